@@ -26,7 +26,7 @@ test-lab: all
 	@.ci/install-packages test lab
 	@tests/support/get-nats-servers
 	@tests/lab/lab sweep
-	@tests/lab/crowd sweep
+	@tests/lab/fleet sweep
 	@ctest --preset release $(AGAIN) -L lab $(if $(ONLY),-R '$(ONLY)') --no-tests=error
 
 # The same of containers: it starts a Docker and a Podman of its own, as root.

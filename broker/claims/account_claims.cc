@@ -25,7 +25,7 @@ ShareKind read_kind(JsonReader& in) {
   in.get("type", text);
   if (text == "stream") return ShareKind::stream;
   if (text == "service") return ShareKind::service;
-  if (in.find("type") != nullptr) in.complain("type");
+  if (in.find("type") != nullptr) in.add_problem("type");
   return ShareKind::unknown;
 }
 
@@ -56,7 +56,7 @@ void read_latency(JsonReader& in, ClaimedExport& claimed_export) {
 void read_mappings(JsonReader& in, AccountClaims& account) {
   const base::Json* mappings = in.find("mappings");
   if (mappings == nullptr) return;
-  if (!mappings->is_object()) return in.complain("mappings");
+  if (!mappings->is_object()) return in.add_problem("mappings");
   JsonReader sources(*mappings);
   for (const auto& [source, destinations] : mappings->fields()) {
     ClaimedMapping& mapping = account.mappings.emplace_back();
@@ -68,7 +68,7 @@ void read_mappings(JsonReader& in, AccountClaims& account) {
       to.weight = weight == 0 ? 100 : weight;
     });
   }
-  if (!sources.done()) in.complain("mappings");
+  if (!sources.done()) in.add_problem("mappings");
 }
 
 void read_export(JsonReader& in, AccountClaims& account) {
@@ -105,7 +105,7 @@ void read_limits(JsonReader& in, ClaimedLimits& limits) {
 void read_signing_keys(JsonReader& in, AccountClaims& account) {
   const base::Json* keys = in.find("signing_keys");
   if (keys == nullptr) return;
-  if (!keys->is_array()) return in.complain("signing_keys");
+  if (!keys->is_array()) return in.add_problem("signing_keys");
   for (const base::Json& item : keys->items()) {
     if (item.is_text()) {
       account.signing_keys[item.text()] = {};
@@ -120,7 +120,7 @@ void read_signing_keys(JsonReader& in, AccountClaims& account) {
     fields.get("kind", kind).get("key", key).with("template", [&](JsonReader& limits) {
       read_user_limits(limits, scope);
     });
-    if (kind != "user_scope" || !fields.done()) in.complain("signing_keys");
+    if (kind != "user_scope" || !fields.done()) in.add_problem("signing_keys");
     account.signing_keys[key] = {std::move(scope)};
   }
 }

@@ -8,10 +8,10 @@
 namespace broker {
 
 // Encodes an OpenSSL object as DER with its i2d_ function; returns an empty string on failure.
-template <class Thing>
-std::string der_of(int (*encode)(const Thing*, unsigned char**), const Thing* thing) {
+template <class Object>
+std::string der_of(int (*encode)(const Object*, unsigned char**), const Object* object) {
   unsigned char* bytes = nullptr;
-  const int size = encode(thing, &bytes);
+  const int size = encode(object, &bytes);
   if (size <= 0) return {};
   std::string der(reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(size));
   OPENSSL_free(bytes);

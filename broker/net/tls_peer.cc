@@ -69,9 +69,9 @@ void read_names(X509* certificate, TlsPeer& peer) {
 }
 
 // Hex SHA-256 of the DER output of `encode`.
-template <class Thing>
-std::string digest_of(int (*encode)(const Thing*, unsigned char**), const Thing* thing) {
-  const std::string der = der_of(encode, thing);
+template <class Object>
+std::string digest_of(int (*encode)(const Object*, unsigned char**), const Object* object) {
+  const std::string der = der_of(encode, object);
   return der.empty() ? der : base::sha256(der);
 }
 

@@ -78,10 +78,9 @@ Stapler::Stapler(std::optional<OcspSettings> settings, StopCallback on_bad_statu
 Stapler::~Stapler() = default;
 
 base::Result<OcspResponse> Stapler::load_stored(const Certificate& certificate) const {
-  if (!settings_ || settings_->folder.empty())
-    return Error(ErrorCode::not_found, "store_dir not set");
+  if (!settings_ || settings_->dir.empty()) return Error(ErrorCode::not_found, "store_dir not set");
   const std::string name = base::sha256(certificate.subject.certificate);
-  const auto bytes = TRY(base::read_file(std::filesystem::path(settings_->folder) / name));
+  const auto bytes = TRY(base::read_file(std::filesystem::path(settings_->dir) / name));
   OcspResponse response = TRY(parse_ocsp_response(certificate.subject, bytes));
   TRY(check_current(response));
   return response;
@@ -95,11 +94,11 @@ base::Result<OcspResponse> Stapler::fetch(Certificate& certificate) const {
   auto response = parse_ocsp_response(subject, bytes);
   if (!response) return std::move(response).error().in("failed to get remote status");
   TRY(check_current(*response));
-  if (settings_ && !settings_->folder.empty()) {
-    const std::filesystem::path folder = settings_->folder;
+  if (settings_ && !settings_->dir.empty()) {
+    const std::filesystem::path dir = settings_->dir;
     std::error_code ignored;
-    std::filesystem::create_directories(folder, ignored);
-    TRY(base::write_file(folder / base::sha256(subject.certificate), bytes));
+    std::filesystem::create_directories(dir, ignored);
+    TRY(base::write_file(dir / base::sha256(subject.certificate), bytes));
   }
   return response;
 }

@@ -27,7 +27,7 @@ enum class OcspMode : std::uint8_t {
 struct OcspSettings {
   OcspMode mode = OcspMode::automatic;
   std::vector<std::string> urls = {};  // replace the responders named by the certificates
-  std::string folder = {};             // stores responses across restarts; empty: not stored
+  std::string dir = {};                // stores responses across restarts; empty: not stored
 
   bool operator==(const OcspSettings&) const = default;
 };

@@ -3,7 +3,7 @@
 
 #include "broker/accounts/account_rules.h"
 #include "broker/accounts/authenticator.h"
-#include "broker/server/conf_report.h"
+#include "broker/server/config_report.h"
 #include "broker/server/options.h"
 
 #include <optional>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "broker/server/conf_report.h"
+#include "broker/server/config_report.h"
 #include "broker/server/options.h"
 
 #include <string>

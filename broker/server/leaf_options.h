@@ -2,7 +2,7 @@
 #pragma once
 
 #include "broker/leaf/settings.h"
-#include "broker/server/conf_report.h"
+#include "broker/server/config_report.h"
 #include "broker/server/options.h"
 
 namespace broker {

@@ -3,7 +3,7 @@
 
 #include "broker/net/tls_context.h"
 #include "broker/ocsp/stapler.h"
-#include "broker/server/conf_report.h"
+#include "broker/server/config_report.h"
 
 #include <optional>
 #include <string>

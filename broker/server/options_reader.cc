@@ -116,7 +116,7 @@ void read_client_listen(const ConfigField& field, Options& options, ConfigReport
 void read_lame_duck_duration(const ConfigField& field, Options& options, ConfigReport& report) {
   const auto value = report.duration_text(field);
   if (!value) return;
-  if (*value < nats::kLameDuckLeastDuration) {
+  if (*value < nats::kMinLameDuckDuration) {
     report.error(field.value,
                  "invalid lame_duck_duration of " + base::format_go_duration(*value) +
                      ", minimum is 30 seconds");
@@ -379,8 +379,7 @@ void apply_config(const ConfigValue& config, Options& options, ConfigReport& rep
       row->second(field, options, report);
     }
   }
-  if (options.ocsp && !options.store_dir.empty())
-    options.ocsp->folder = options.store_dir + "/ocsp";
+  if (options.ocsp && !options.store_dir.empty()) options.ocsp->dir = options.store_dir + "/ocsp";
   complete_trust(options.trust, options.system_account);
   options.auth.trust = operator_rules(options.trust, options.system_account);
   options.auth.only_system = has_only_system_account(options);

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "broker/server/conf_report.h"
+#include "broker/server/config_report.h"
 #include "broker/server/options.h"
 #include "nats/config_parser.h"
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/units.h"
-#include "broker/server/conf_report.h"
+#include "broker/server/config_report.h"
 
 #include <initializer_list>
 #include <optional>

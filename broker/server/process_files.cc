@@ -58,10 +58,10 @@ base::Result<void> write_pid_file(const std::string& file) {
   return write_file(file, std::to_string(getpid()), 0600);
 }
 
-std::string ports_file_path(const std::string& folder) {
+std::string ports_file_path(const std::string& dir) {
   // Uses the name the program was called by, which may be a symbolic link: test suites of clients
   // look for nats-server_<pid>.ports.
-  return folder + "/" + program_invocation_short_name + "_" + std::to_string(getpid()) + ".ports";
+  return dir + "/" + program_invocation_short_name + "_" + std::to_string(getpid()) + ".ports";
 }
 
 base::Result<void> write_ports_file(const std::string& file, const ListenUrls& urls) {

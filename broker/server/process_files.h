@@ -22,7 +22,7 @@ struct ListenUrls {
 };
 
 // "<folder>/nats-broker_<pid>.ports"; the first part is the name of the running program.
-std::string ports_file_path(const std::string& folder);
+std::string ports_file_path(const std::string& dir);
 
 base::Result<void> write_ports_file(const std::string& file, const ListenUrls& urls);
 

@@ -5,7 +5,7 @@
 #include "broker/gateway/gateway_context.h"
 #include "broker/leaf/leaf_context.h"
 #include "broker/net/tls_context.h"
-#include "broker/server/conf_report.h"
+#include "broker/server/config_report.h"
 
 #include <memory>
 #include <optional>

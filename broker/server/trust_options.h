@@ -4,7 +4,7 @@
 #include "broker/accounts/operator_accounts.h"
 #include "broker/claims/operator_claims.h"
 #include "broker/net/tls_context.h"
-#include "broker/server/conf_report.h"
+#include "broker/server/config_report.h"
 
 #include <map>
 #include <optional>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "broker/server/conf_report.h"
+#include "broker/server/config_report.h"
 
 // Blocks and keys of nats-server features that this broker does not support. Their values are
 // validated nevertheless, so that both servers accept the same files. Valid ones have no effect,

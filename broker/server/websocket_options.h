@@ -3,7 +3,7 @@
 
 #include "base/result.h"
 #include "broker/accounts/authenticator.h"
-#include "broker/server/conf_report.h"
+#include "broker/server/config_report.h"
 #include "broker/server/tls_options.h"
 #include "broker/sessions/client_session.h"
 #include "broker/websocket/acceptor.h"

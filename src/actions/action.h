@@ -31,7 +31,7 @@ struct Context {
   const monitor::Baseline& before;
   std::map<std::string, std::unique_ptr<exec::Executor>>&
       executors;  // by node name, including the temporary node
-  monitor::Poller& watcher;
+  monitor::Poller& poller;
   base::Clock& clock;
   std::stop_token stop;  // stop requested: return as soon as no change is incomplete
   std::string run_id;

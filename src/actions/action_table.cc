@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_table.h"
 
-#include "actions/rows.h"
+#include "actions/action_factories.h"
 
 namespace actions {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "actions/action_factories.h"
 #include "actions/complete_releases.h"
 #include "actions/manual_commands.h"
-#include "actions/rows.h"
 #include "actions/server.h"
 
 #include <fmt/core.h>

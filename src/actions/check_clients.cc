@@ -138,11 +138,11 @@ void check_advertised_addresses(std::vector<Finding>& findings,
 
 }  // namespace
 
-std::vector<Finding> check_clients(const plan::Plan& plan, const monitor::Poller& watcher) {
+std::vector<Finding> check_clients(const plan::Plan& plan, const monitor::Poller& poller) {
   ClientsByNode by_node;
   std::vector<std::string> not_advertising;
   std::vector<const plan::Node*> responsive;  // the others have a finding already
-  const auto snapshot = watcher.latest();
+  const auto snapshot = poller.latest();
   for (const auto& node : plan.nodes) {
     const auto* sample = snapshot.find(node.name);
     if (!sample || !sample->varz) continue;
@@ -153,7 +153,7 @@ std::vector<Finding> check_clients(const plan::Plan& plan, const monitor::Poller
   }
   std::mutex mutex;
   exec::for_each_node_parallel(responsive, [&](const plan::Node& node) {
-    auto clients = watcher.clients(node.name);
+    auto clients = poller.clients(node.name);
     const std::lock_guard guard(mutex);
     if (clients) by_node[node.name] = *std::move(clients);
   });

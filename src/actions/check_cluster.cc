@@ -282,22 +282,22 @@ std::vector<Finding> check_release_change(playbook::ReleaseChange release,
   return findings;
 }
 
-std::vector<Finding> check_users(const plan::Plan& plan, const gates::ServerConfigs& confs) {
+std::vector<Finding> check_users(const plan::Plan& plan, const gates::ServerConfigs& configs) {
   std::vector<Finding> findings;
   std::map<std::string, const plan::Node*> firsts;  // by cluster
   for (const auto& node : plan.nodes) {
-    const auto& conf = confs.at(node.name);
-    if (!conf) {
+    const auto& config = configs.at(node.name);
+    if (!config) {
       findings.push_back(
           {node.name,
-           conf.error().what,
+           config.error().what,
            "the config is required to compare its users with those of the other nodes"});
       continue;
     }
     const auto [at, is_first] = firsts.try_emplace(plan.cluster_of(node.name), &node);
     if (is_first) continue;
     const auto& first = at->second->name;
-    const auto differences = gates::auth_differences(*confs.at(first), *conf);
+    const auto differences = gates::auth_differences(*configs.at(first), *config);
     if (differences.empty()) continue;
     findings.push_back({node.name,
                         fmt::format("compared with {}: {}", first, base::join(differences, "; ")),

@@ -131,9 +131,9 @@ std::string text_or_none(const std::string& value) {
   return value.empty() ? "none" : value;
 }
 
-std::vector<Change> changed_settings(const Settings& now, const nats::ConfigValue& conf) {
+std::vector<Change> changed_settings(const Settings& now, const nats::ConfigValue& config) {
   std::vector<Change> changes;
-  for (const auto& setting : settings_in(conf)) {
+  for (const auto& setting : settings_in(config)) {
     const auto& key = setting.first;
     const auto& on_disk = setting.second;
     const auto running = now.find(key);
@@ -154,9 +154,9 @@ std::vector<Change> changed_settings(const Settings& now, const nats::ConfigValu
 
 // Streams belong to an account. If the next start disables JetStream for it, they remain on disk,
 // but are inaccessible.
-std::vector<Change> hidden_streams(const monitor::Sample& sample, const nats::ConfigValue& conf) {
-  const auto accounts = jetstream_accounts(conf);
-  if (!accounts || !sample.jetstream || !jetstream_options(conf).enabled) return {};
+std::vector<Change> hidden_streams(const monitor::Sample& sample, const nats::ConfigValue& config) {
+  const auto accounts = jetstream_accounts(config);
+  if (!accounts || !sample.jetstream || !jetstream_options(config).enabled) return {};
   std::vector<Change> changes;
   for (const auto& account : sample.jetstream->jsz.account_details) {
     if (account.stream_detail.empty() || accounts->contains(account.name)) continue;
@@ -201,8 +201,8 @@ std::optional<std::string> next_account(const nats::ConnInfo& client, const Logi
 
 // Omits user names, since some servers report a client's token as its user name.
 std::vector<Change> lost_clients(const std::vector<nats::ConnInfo>& clients,
-                                 const nats::ConfigValue& conf) {
-  const auto logins = logins_in(conf);
+                                 const nats::ConfigValue& config) {
+  const auto logins = logins_in(config);
   if (!logins || logins->token) return {};
   std::vector<std::string> rejected;
   std::vector<std::string> moved;
@@ -230,21 +230,21 @@ std::vector<Change> lost_clients(const std::vector<nats::ConnInfo>& clients,
 
 std::vector<Change> changes_of(const plan::Node& node,
                                const monitor::Sample& sample,
-                               const nats::ConfigValue& conf,
-                               const monitor::Poller* watcher) {
+                               const nats::ConfigValue& config,
+                               const monitor::Poller* poller) {
   auto settings = settings_of(sample);
   if (const auto store = settings.find("jetstream.store_dir"); store != settings.end())
     store->second = gates::absolute_path(node, store->second).string();
   std::vector<nats::ConnInfo> connected;
-  if (watcher) {
-    if (const auto names = watcher->accounts(node.name))
+  if (poller) {
+    if (const auto names = poller->accounts(node.name))
       settings["accounts"] = accounts_text(*names, settings["system_account"]);
-    if (auto clients = watcher->clients(node.name)) connected = *std::move(clients);
+    if (auto clients = poller->clients(node.name)) connected = *std::move(clients);
   }
-  auto changes = changed_settings(settings, conf);
-  for (auto& change : hidden_streams(sample, conf))
+  auto changes = changed_settings(settings, config);
+  for (auto& change : hidden_streams(sample, config))
     changes.push_back(std::move(change));
-  for (auto& change : lost_clients(connected, conf))
+  for (auto& change : lost_clients(connected, config))
     changes.push_back(std::move(change));
   return changes;
 }
@@ -273,21 +273,21 @@ std::string accept_setting(const plan::Plan& plan, const std::set<std::string>& 
 
 std::vector<Finding> check_config_changes(const plan::Plan& plan,
                                           const monitor::Snapshot& now,
-                                          const gates::ServerConfigs& confs,
+                                          const gates::ServerConfigs& configs,
                                           playbook::ReleaseChange release,
-                                          const monitor::Poller* watcher) {
+                                          const monitor::Poller* poller) {
   std::map<Change, std::vector<std::string>> found;  // merges equal changes of several nodes
   std::vector<const plan::Node*> nodes;
   std::map<std::string, std::vector<Change>> changes;
   for (const auto& node : plan.nodes) {
     const auto* sample = now.find(node.name);
-    if (!confs.at(node.name) || !sample || !sample->varz) continue;  // a separate finding
+    if (!configs.at(node.name) || !sample || !sample->varz) continue;  // a separate finding
     if (node.config.empty() && node.args.empty()) continue;  // the plan does not specify its config
     nodes.push_back(&node);
     changes[node.name];
   }
   exec::for_each_node_parallel(nodes, [&](const plan::Node& node) {
-    changes.at(node.name) = changes_of(node, *now.find(node.name), *confs.at(node.name), watcher);
+    changes.at(node.name) = changes_of(node, *now.find(node.name), *configs.at(node.name), poller);
   });
   for (const auto* node : nodes) {
     for (auto& change : changes.at(node->name))

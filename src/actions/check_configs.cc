@@ -15,19 +15,19 @@ namespace {
 
 using nats::ConfigValue;
 
-bool has_name(const ConfigValue& conf, const char* key) {
-  const auto* name = conf.find(key);
+bool has_name(const ConfigValue& config, const char* key) {
+  const auto* name = config.find(key);
   return name && !name->as_text().empty();
 }
 
 }  // namespace
 
-std::vector<Finding> check_configs(const plan::Plan& plan, const gates::ServerConfigs& confs) {
+std::vector<Finding> check_configs(const plan::Plan& plan, const gates::ServerConfigs& configs) {
   std::vector<Finding> findings;
   for (const auto& node : plan.nodes) {
-    const auto& conf = confs.at(node.name);
-    if (!conf) continue;  // a separate finding
-    const auto drain = plan::server_drain(*conf);
+    const auto& config = configs.at(node.name);
+    if (!config) continue;  // a separate finding
+    const auto drain = plan::server_drain(*config);
     if (drain.grace >= drain.duration) {
       findings.push_back(
           {node.name,
@@ -37,9 +37,9 @@ std::vector<Finding> check_configs(const plan::Plan& plan, const gates::ServerCo
                        base::format_duration(drain.duration)),
            "correct its config"});
     }
-    const auto* cluster = conf->find("cluster");
-    if (!cluster || !jetstream_options(*conf).enabled) continue;
-    if (has_name(*conf, "server_name") && has_name(*cluster, "name")) continue;
+    const auto* cluster = config->find("cluster");
+    if (!cluster || !jetstream_options(*config).enabled) continue;
+    if (has_name(*config, "server_name") && has_name(*cluster, "name")) continue;
     findings.push_back({node.name,
                         "the next start will fail: JetStream in a cluster requires server_name and "
                         "cluster.name, which `nats-server -t` does not check",

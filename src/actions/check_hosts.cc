@@ -129,9 +129,9 @@ void check_disk_space(std::vector<Finding>& findings,
 void check_drain_time(std::vector<Finding>& findings,
                       const plan::Plan& plan,
                       const plan::Node& node,
-                      const base::Result<nats::ConfigValue>& conf) {
-  if (!conf) return;  // a separate finding
-  const auto own = plan::server_drain(*conf);
+                      const base::Result<nats::ConfigValue>& config) {
+  if (!config) return;  // a separate finding
+  const auto own = plan::server_drain(*config);
   const auto& required = plan.policy.drain;
   if (own.duration <= required.duration && own.grace <= required.grace) return;
   findings.push_back(
@@ -176,10 +176,10 @@ void check_new_addresses(std::vector<Finding>& findings,
                          const plan::Node& node,
                          const monitor::Sample& sample,
                          const exec::Facts& facts,
-                         const nats::ConfigValue& conf) {
+                         const nats::ConfigValue& config) {
   if (node.executor.runs_image()) return;  // it has its own network
   const auto now = settings_of(sample);
-  for (const auto& [key, text] : settings_in(conf)) {
+  for (const auto& [key, text] : settings_in(config)) {
     const bool listens = key == "http" || key == "https" || key.ends_with("listen");
     const auto address = plan::parse_address(text);
     const auto running = now.find(key);
@@ -203,14 +203,14 @@ struct NodeState {
   const monitor::Snapshot& now;
   exec::Executor& executor;
   const exec::Facts& facts;
-  const nats::ConfigValue& conf;
+  const nats::ConfigValue& config;
 };
 
 void check_resources(std::vector<Finding>& findings, const NodeState& state) {
-  const auto& [plan, node, now, executor, facts, conf] = state;
+  const auto& [plan, node, now, executor, facts, config] = state;
   const auto* sample = now.find(node.name);
   if (!sample || !sample->varz || !facts.running) return;  // a separate finding
-  check_new_addresses(findings, node, *sample, facts, conf);
+  check_new_addresses(findings, node, *sample, facts, config);
   if (const auto changes = find_unloaded_changes(executor, node, *sample->varz); !changes.empty()) {
     findings.push_back({node.name,
                         changes,
@@ -224,14 +224,14 @@ void check_resources(std::vector<Finding>& findings, const NodeState& state) {
   // It does not need more resources than it has.
   if (!monitor::has_jetstream(*sample) && !has_clients) return;
   const auto resources =
-      executor.resources(facts.running->id, jetstream_options(conf).store_dir, node.executor.dir);
+      executor.resources(facts.running->id, jetstream_options(config).store_dir, node.executor.dir);
   const auto release = nats::Version::parse(plan.release.version);
   const auto& staged = facts.releases;
   const bool is_staged =
       std::find(staged.begin(), staged.end(), plan.release.version) != staged.end();
   const NextStart next{.plan = plan,
                        .node = node,
-                       .conf = conf,
+                       .config = config,
                        .now = now,
                        .sample = *sample,
                        .resources = resources ? *resources : exec::Resources(),
@@ -246,7 +246,7 @@ std::vector<Finding> check_host(const plan::Plan& plan,
                                 const plan::Node& node,
                                 const monitor::Snapshot& now,
                                 exec::Executor& executor,
-                                const base::Result<nats::ConfigValue>& conf) {
+                                const base::Result<nats::ConfigValue>& config) {
   std::vector<Finding> findings;
   const auto facts = executor.facts();
   if (!facts) return {{node.name, facts.error().what}};
@@ -261,11 +261,11 @@ std::vector<Finding> check_host(const plan::Plan& plan,
   }
   for (const auto& audit_finding : *audit)
     findings.push_back(finding_of(node, audit_finding));
-  check_drain_time(findings, plan, node, conf);
-  if (conf) {
-    for (auto& finding : check_store(plan, node, *facts, *conf, now))
+  check_drain_time(findings, plan, node, config);
+  if (config) {
+    for (auto& finding : check_store(plan, node, *facts, *config, now))
       findings.push_back(std::move(finding));
-    check_resources(findings, {plan, node, now, executor, *facts, *conf});
+    check_resources(findings, {plan, node, now, executor, *facts, *config});
   }
   return findings;
 }
@@ -308,7 +308,7 @@ void check_staging(std::vector<Finding>& findings,
 std::vector<Finding> check_hosts(const plan::Plan& plan,
                                  const monitor::Snapshot& now,
                                  Executors& executors,
-                                 const gates::ServerConfigs& confs) {
+                                 const gates::ServerConfigs& configs) {
   std::vector<Finding> findings;
   std::vector<const plan::Node*> nodes;
   std::map<std::string, std::vector<Finding>> found;
@@ -322,7 +322,7 @@ std::vector<Finding> check_hosts(const plan::Plan& plan,
   }
   exec::for_each_node_parallel(nodes, [&](const plan::Node& node) {
     found.at(node.name) =
-        check_host(plan, node, now, *executors.at(node.name), confs.at(node.name));
+        check_host(plan, node, now, *executors.at(node.name), configs.at(node.name));
   });
   for (const auto* node : nodes) {
     for (auto& finding : found[node->name])
@@ -379,12 +379,12 @@ std::vector<Finding> check_release(const plan::Plan& plan, Executors& executors)
 
 std::vector<Finding> check_temp_node(const plan::Plan& plan,
                                      Executors& executors,
-                                     const gates::ServerConfigs& confs) {
+                                     const gates::ServerConfigs& configs) {
   std::vector<Finding> findings;
   if (!plan.temp_node || plan.temp_node->use == plan::TempNode::Use::never) return findings;
   const auto& node = plan.temp_node->node;
-  if (const auto conf = write_temp_config(plan, confs); !conf) {
-    findings.push_back({node.name, "cannot create its config: " + conf.error().what});
+  if (const auto config = write_temp_config(plan, configs); !config) {
+    findings.push_back({node.name, "cannot create its config: " + config.error().what});
   }
   if (const auto release = release_of_temp(plan); !release) {
     findings.push_back(

@@ -37,11 +37,11 @@ std::map<std::string, Accounts> movable_by_domain(const monitor::RaftGroups& gro
 
 // Returns the account of natsctl's login; empty if it has none of these streams.
 Result<std::string> own_account(const plan::Plan& plan,
-                                const monitor::Poller& watcher,
+                                const monitor::Poller& poller,
                                 const monitor::Snapshot& now,
                                 const std::string& domain,
                                 const Accounts& accounts) {
-  auto api = TRY(open_api(plan, watcher, now, domain));
+  auto api = TRY(open_api(plan, poller, now, domain));
   for (const auto& [account, movable] : accounts) {
     if (movable.sample_stream && TRY(api.has(*movable.sample_stream))) return account;
   }
@@ -65,13 +65,13 @@ std::string describe_accounts(const Accounts& accounts) {
 
 }  // namespace
 
-std::vector<Finding> check_leaders(const plan::Plan& plan, const monitor::Poller& watcher) {
+std::vector<Finding> check_leaders(const plan::Plan& plan, const monitor::Poller& poller) {
   std::vector<Finding> findings;
-  const auto now = watcher.latest();
+  const auto now = poller.latest();
   if (playbook::only_gives_access(plan, monitor::observe(plan, now))) return findings;
   const auto groups = monitor::raft_groups(now);
   for (auto& [domain, accounts] : movable_by_domain(groups)) {
-    const auto own = own_account(plan, watcher, now, domain, accounts);
+    const auto own = own_account(plan, poller, now, domain, accounts);
     if (own) accounts.erase(*own);
     if (accounts.empty()) continue;
     findings.push_back(

@@ -18,8 +18,8 @@ constexpr const char* kWholeCluster = "/*";
 constexpr auto kRoutesTimeout = std::chrono::seconds(5);
 constexpr auto kRecheckInterval = std::chrono::milliseconds(500);
 
-std::vector<monitor::UnlistedServer> unlisted_servers_of(const monitor::Poller& watcher) {
-  return monitor::find_unlisted_servers(watcher.latest(), watcher.system());
+std::vector<monitor::UnlistedServer> unlisted_servers_of(const monitor::Poller& poller) {
+  return monitor::find_unlisted_servers(poller.latest(), poller.system());
 }
 
 // Returns the servers that the plan neither lists nor excludes.
@@ -71,14 +71,14 @@ std::set<std::string> other_clusters(const plan::Plan& plan, const monitor::Snap
 
 }  // namespace
 
-std::vector<Finding> check_members(const plan::Plan& plan, const monitor::Poller& watcher) {
+std::vector<Finding> check_members(const plan::Plan& plan, const monitor::Poller& poller) {
   std::vector<Finding> findings;
   std::vector<std::string> missing;
-  const auto unlisted = unlisted_servers_of(watcher);
+  const auto unlisted = unlisted_servers_of(poller);
   const auto servers = servers_missing_from_plan(plan, unlisted);
   for (const auto& server : servers)
     missing.push_back(server.label());
-  const auto clusters = other_clusters(plan, watcher.latest());
+  const auto clusters = other_clusters(plan, poller.latest());
   for (const auto& cluster : clusters)
     missing.push_back(fmt::format("'{}{}'", cluster, kWholeCluster));
   const auto hint = fmt::format("add them to `nodes`, or exclude them with the line {}",
@@ -104,16 +104,16 @@ std::vector<Finding> check_members(const plan::Plan& plan, const monitor::Poller
   return findings;
 }
 
-std::string other_releases(const plan::Plan& plan, monitor::Poller& watcher, base::Clock& clock) {
+std::string other_releases(const plan::Plan& plan, monitor::Poller& poller, base::Clock& clock) {
   const auto end = clock.now() + kRoutesTimeout;
   std::vector<monitor::UnlistedServer> servers;
   do {
-    servers = servers_missing_from_plan(plan, unlisted_servers_of(watcher));
+    servers = servers_missing_from_plan(plan, unlisted_servers_of(poller));
     std::erase_if(servers,
                   [&](const auto& server) { return server.version == plan.release.version; });
     if (servers.empty()) return {};
     clock.wait(kRecheckInterval, {});
-    watcher.look();
+    poller.poll_now();
   } while (clock.now() < end);
   std::vector<std::string> names;
   for (const auto& server : servers)

@@ -54,16 +54,16 @@ Finding finding_of_access(const plan::Plan& plan, const plan::ClusterView& view)
 
 }  // namespace
 
-std::vector<Finding> check_monitoring(const plan::Plan& plan, monitor::Poller& watcher) {
-  auto findings = check_logins(plan, watcher.latest());
+std::vector<Finding> check_monitoring(const plan::Plan& plan, monitor::Poller& poller) {
+  auto findings = check_logins(plan, poller.latest());
   const bool has_failed_login = !findings.empty();
   if (const auto names = node_names(plan, true); !names.empty())
     findings.push_back({names, "monitored over HTTP", {}, Severity::note});
   if (const auto names = node_names(plan, false); !names.empty())
     findings.push_back({names, "monitored through the system account", {}, Severity::note});
-  auto* system = watcher.system();
+  auto* system = poller.system();
   if (!system) {
-    findings.push_back(finding_of_access(plan, monitor::observe(plan, watcher.latest())));
+    findings.push_back(finding_of_access(plan, monitor::observe(plan, poller.latest())));
     return findings;
   }
   if (has_failed_login) return findings;

@@ -153,7 +153,7 @@ void check_accounts(std::vector<Finding>& findings,
                     const NextStart& next,
                     const nats::Jsz& jsz,
                     std::uint64_t file_limit) {
-  const auto accounts = jetstream_accounts(next.conf);
+  const auto accounts = jetstream_accounts(next.config);
   if (!accounts) return;
   std::uint64_t total = 0;
   for (const auto& [name, limits] : *accounts) {
@@ -191,7 +191,7 @@ void check_accounts(std::vector<Finding>& findings,
 }
 
 void check_store_of(std::vector<Finding>& findings, const NextStart& next) {
-  const auto options = jetstream_options(next.conf);
+  const auto options = jetstream_options(next.config);
   if (!options.enabled || !next.sample.jetstream) return;
   const auto& jsz = next.sample.jetstream->jsz;
   const auto& running = next.sample.varz->jetstream["config"];

@@ -42,9 +42,9 @@ std::vector<std::string> unreplicated_streams(const plan::Plan& plan,
 std::vector<Finding> check_store(const plan::Plan& plan,
                                  const plan::Node& node,
                                  const exec::Facts& facts,
-                                 const nats::ConfigValue& conf,
+                                 const nats::ConfigValue& config,
                                  const monitor::Snapshot& now) {
-  const auto jetstream = jetstream_options(conf);
+  const auto jetstream = jetstream_options(config);
   if (!jetstream.enabled || !facts.persistent_directories) return {};
   const auto& store = jetstream.store_dir;
   const auto& persistent_directories = *facts.persistent_directories;

@@ -86,9 +86,9 @@ bool exited_before_opening_store(const std::string& last_output, std::uint64_t p
 std::vector<Finding> check_versions(const plan::Plan& plan,
                                     const monitor::Snapshot& now,
                                     Executors& executors,
-                                    const gates::ServerConfigs& confs) {
+                                    const gates::ServerConfigs& configs) {
   std::vector<Finding> findings;
-  auto facts = version_facts(plan, now, confs);
+  auto facts = version_facts(plan, now, configs);
   test_running_binaries(facts, plan, executors, findings);
   const auto results = rules::evaluate_rules(rules::built_in_rules(), facts);
   for (const auto& found : results) {

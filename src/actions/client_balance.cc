@@ -13,19 +13,19 @@
 
 namespace actions {
 
-base::Result<std::vector<nats::ConnInfo>> movable_clients(const monitor::Poller& watcher,
+base::Result<std::vector<nats::ConnInfo>> movable_clients(const monitor::Poller& poller,
                                                           const std::string& node) {
-  auto clients = TRY(clients_to_move(watcher, node));
+  auto clients = TRY(clients_to_move(poller, node));
   std::erase_if(clients, monitor::is_natsctl_client);
   return clients;
 }
 
-base::Result<Load> clients_by_node(const monitor::Poller& watcher,
+base::Result<Load> clients_by_node(const monitor::Poller& poller,
                                    const plan::Plan& plan,
                                    const std::string& cluster) {
   Load load;
   for (const auto* node : plan.nodes_of_cluster(cluster)) {
-    auto clients = movable_clients(watcher, node->name);
+    auto clients = movable_clients(poller, node->name);
     if (!clients) return std::move(clients).error().in(node->name);
     load[node->name] = static_cast<int>(clients->size());
   }

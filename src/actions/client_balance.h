@@ -17,12 +17,12 @@ using Load = std::map<std::string, int>;  // number of clients by node
 
 // Fetches the clients of a node that can be moved to rebalance the cluster. Excludes natsctl's own
 // clients, which are short-lived.
-base::Result<std::vector<nats::ConnInfo>> movable_clients(const monitor::Poller& watcher,
+base::Result<std::vector<nats::ConnInfo>> movable_clients(const monitor::Poller& poller,
                                                           const std::string& node);
 
 // Fetches the number of movable clients of each member of a cluster; clients cannot move to another
 // cluster. Returns an error if a member does not respond.
-base::Result<Load> clients_by_node(const monitor::Poller& watcher,
+base::Result<Load> clients_by_node(const monitor::Poller& poller,
                                    const plan::Plan& plan,
                                    const std::string& cluster);
 

@@ -26,7 +26,7 @@ constexpr base::nanoseconds kAcceptTimeout =
     std::chrono::seconds(3);  // client libraries retry after 2 s
 constexpr base::nanoseconds kKickInterval = std::chrono::milliseconds(10);  // see close_batch()
 // Max number of consecutive batches without a client that reconnected elsewhere.
-constexpr int kMaxFruitlessBatches = 3;
+constexpr int kMaxStalledBatches = 3;
 
 // `operation` is LDM or KICK. A client that has already disconnected is not an error; the server's
 // response says so.
@@ -79,11 +79,11 @@ class ClientDrain {
     int batch = 0;
     while (context_.clock.now() < end_) {
       // Closes the clients that receive the most messages first, while batches are small.
-      auto clients = quietest_first(TRY(clients_to_move(context_.watcher, node_)));
+      auto clients = quietest_first(TRY(clients_to_move(context_.poller, node_)));
       std::reverse(clients.begin(), clients.end());
       if (clients.empty()) return {};
       if (batch == 0) batch = first_batch(static_cast<int>(clients.size()));
-      if (fruitless_ == kMaxFruitlessBatches) return no_progress_error(clients);
+      if (stalled_batches_ == kMaxStalledBatches) return no_progress_error(clients);
       batch = TRY(close_next_batch(clients, batch));
     }
     return Error(ErrorCode::timeout,
@@ -102,9 +102,9 @@ class ClientDrain {
 
   // Returns the max size of the next batch.
   Result<int> close_next_batch(const std::vector<nats::ConnInfo>& clients, int batch) {
-    if (fruitless_ == 0) initial_clients_ = static_cast<int>(clients.size());
+    if (stalled_batches_ == 0) initial_clients_ = static_cast<int>(clients.size());
     const auto closed = TRY(close_batch(context_, node_, clients, batch));
-    fruitless_ = closed.accepted == 0 ? fruitless_ + 1 : 0;
+    stalled_batches_ = closed.accepted == 0 ? stalled_batches_ + 1 : 0;
     result_.clients += closed.closed;
     ++result_.batches;
     context_.report_progress(
@@ -118,10 +118,10 @@ class ClientDrain {
 
   // Notifies all clients, including natsctl's own, which move immediately.
   Result<void> notify_all() {
-    const auto id = TRY(id_of(context_.watcher.latest(), node_));
-    const auto all = TRY(context_.watcher.clients(node_));
+    const auto id = TRY(id_of(context_.poller.latest(), node_));
+    const auto all = TRY(context_.poller.clients(node_));
     for (const auto& client : all)
-      TRY(request_for_client(*context_.watcher.system(), id, "LDM", client.cid));
+      TRY(request_for_client(*context_.poller.system(), id, "LDM", client.cid));
     if (!all.empty()) {
       context_.report_progress(fmt::format(
           "{}: {} notified of the shutdown", node_, base::count_of(all.size(), "client")));
@@ -132,7 +132,7 @@ class ClientDrain {
   Result<void> wait_for_grace_period() {
     const auto end = std::min(end_, context_.clock.now() + drain_.grace);
     while (context_.clock.now() < end) {
-      if (TRY(clients_to_move(context_.watcher, node_)).empty()) return {};
+      if (TRY(clients_to_move(context_.poller, node_)).empty()) return {};
       if (!context_.clock.wait(kPollInterval, context_.stop)) return stop_requested_error();
     }
     return {};
@@ -142,7 +142,7 @@ class ClientDrain {
   const plan::Policy::Drain& drain_;
   const std::string node_;
   const base::Time end_;
-  int fruitless_ = 0;        // consecutive batches without a client that reconnected elsewhere
+  int stalled_batches_ = 0;  // consecutive batches without a client that reconnected elsewhere
   int initial_clients_ = 0;  // number of clients before the first of them
   DrainResult result_;
 };
@@ -155,9 +155,9 @@ std::string DrainResult::text() const {
                      batches == 1 ? "1 batch" : fmt::format("{} batches", batches));
 }
 
-Result<std::vector<nats::ConnInfo>> clients_to_move(const monitor::Poller& watcher,
+Result<std::vector<nats::ConnInfo>> clients_to_move(const monitor::Poller& poller,
                                                     const std::string& node) {
-  auto clients = TRY(watcher.clients(node));
+  auto clients = TRY(poller.clients(node));
   std::erase_if(clients, [](const nats::ConnInfo& client) {
     return monitor::is_handover_client(client) || client.kind == "Leafnode";
   });
@@ -168,9 +168,9 @@ Result<Batch> close_batch(const Context& context,
                           const std::string& node,
                           const std::vector<nats::ConnInfo>& clients,
                           int count) {
-  const auto before = context.watcher.look();
+  const auto before = context.poller.poll_now();
   const auto id = TRY(id_of(before, node));
-  auto expected = count_clients_elsewhere(context.watcher, node);
+  auto expected = count_clients_elsewhere(context.poller, node);
   // A client misses the messages published while it reconnects. That takes a few milliseconds for a
   // single client, and several times as long if many reconnect at once, so the requests are spread.
   const auto interval = std::min(kKickInterval, kPollInterval / std::max(1, count));
@@ -179,7 +179,7 @@ Result<Batch> close_batch(const Context& context,
     if (static_cast<int>(closed.size()) == count) break;
     if (!closed.empty() && !context.clock.wait(interval, context.stop))
       return stop_requested_error();
-    TRY(request_for_client(*context.watcher.system(), id, "KICK", client.cid));
+    TRY(request_for_client(*context.poller.system(), id, "KICK", client.cid));
     closed.push_back(client);
   }
   const auto closed_counts = count_clients(closed);
@@ -190,7 +190,7 @@ Result<Batch> close_batch(const Context& context,
   const auto end = context.clock.now() + context.plan.policy.drain.duration;
   auto last_activity = context.clock.now();
   for (;;) {
-    const auto current = expected ? count_clients_elsewhere(context.watcher, node) : std::nullopt;
+    const auto current = expected ? count_clients_elsewhere(context.poller, node) : std::nullopt;
     const auto missing_clients =
         current ? missing(closed_counts, *expected, *current) : closed_counts;
     const auto accepted = has_unmonitored_servers
@@ -201,7 +201,7 @@ Result<Batch> close_batch(const Context& context,
     if (is_logging_in || accepted > backpressure.accepted) last_activity = time;
     if (is_logging_in || (current && count_unnamed_logins(*expected, *current) > 0))
       ++polls_with_slow_logins;
-    backpressure = measure_backpressure(node, before, context.watcher.look());
+    backpressure = measure_backpressure(node, before, context.poller.poll_now());
     backpressure.sent = static_cast<int>(closed.size());
     backpressure.accepted = accepted;
     if (!backpressure.is_high() || time - last_activity >= kAcceptTimeout || time >= end) break;
@@ -215,9 +215,9 @@ Result<Batch> close_batch(const Context& context,
 }
 
 DrainResult drain_server(const Context& context, const plan::Node& node) {
-  auto* system = context.watcher.system();
+  auto* system = context.poller.system();
   if (!system) return {.incomplete_reason = "natsctl has no access to the system account"};
-  if (!another_is_healthy(context.watcher.look(), node.name))
+  if (!another_is_healthy(context.poller.poll_now(), node.name))
     return {.incomplete_reason = "no other healthy server found"};
   system->avoid(monitor::client_url(node.client));
   auto result = ClientDrain(context, node).run();
@@ -227,7 +227,7 @@ DrainResult drain_server(const Context& context, const plan::Node& node) {
 
 DrainResult drain_before_lame_duck(const Context& context, const plan::Node& node) {
   DrainResult drained;
-  auto* system = context.watcher.system();
+  auto* system = context.poller.system();
   if (!system) return drained;
   if (context.plan.policy.drain.adaptive) {
     drained = drain_server(context, node);

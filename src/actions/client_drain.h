@@ -14,7 +14,7 @@ namespace actions {
 
 // Fetches the clients of a node that may be closed. Excludes natsctl's handover clients, which move
 // by themselves, and leaf nodes, which are servers and not subject to this drain.
-base::Result<std::vector<nats::ConnInfo>> clients_to_move(const monitor::Poller& watcher,
+base::Result<std::vector<nats::ConnInfo>> clients_to_move(const monitor::Poller& poller,
                                                           const std::string& node);
 
 // Closes up to `count` clients and waits until the other servers have accepted them, or until the

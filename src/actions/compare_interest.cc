@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "actions/action_factories.h"
 #include "actions/leaders.h"
 #include "actions/manual_commands.h"
 #include "actions/preflight.h"
-#include "actions/rows.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "exec/for_each_node_parallel.h"
@@ -54,12 +54,12 @@ struct Subscriptions {
   std::map<std::string, std::string> unavailable;  // with the reason
 };
 
-Subscriptions fetch_subscriptions(const monitor::Poller& watcher,
+Subscriptions fetch_subscriptions(const monitor::Poller& poller,
                                   const std::vector<const plan::Node*>& members) {
   Subscriptions subscriptions;
   std::mutex mutex;
   exec::for_each_node_parallel(members, [&](const plan::Node& node) {
-    auto interest = watcher.interest(node.name);
+    auto interest = poller.interest(node.name);
     const std::lock_guard guard(mutex);
     if (interest) {
       subscriptions.servers[node.name] = *std::move(interest);
@@ -73,7 +73,7 @@ Subscriptions fetch_subscriptions(const monitor::Poller& watcher,
 // Returns the subscriptions that are missing at every poll for kUntilLost, and the last poll.
 // `node`: only those between it and other servers; empty: all.
 std::pair<Missing, Subscriptions> find_missing_subscriptions(
-    const monitor::Poller& watcher,
+    const monitor::Poller& poller,
     base::Clock& clock,
     const std::stop_token& stop,
     const std::vector<const plan::Node*>& members,
@@ -81,7 +81,7 @@ std::pair<Missing, Subscriptions> find_missing_subscriptions(
   const auto started = clock.now();
   std::optional<Missing> missing;
   for (;;) {
-    auto subscriptions = fetch_subscriptions(watcher, members);
+    auto subscriptions = fetch_subscriptions(poller, members);
     auto now = monitor::missing_interest(subscriptions.servers);
     std::erase_if(now, [&](const MissingInterest& one) {
       const bool is_relevant = node.empty() || one.at == node || one.unknown_to == node;
@@ -112,9 +112,9 @@ const monitor::RaftGroupView* stream_of(const MissingInterest& missing,
   return nullptr;
 }
 
-std::string describe_subscriber(const monitor::Poller& watcher, const MissingInterest& missing) {
+std::string describe_subscriber(const monitor::Poller& poller, const MissingInterest& missing) {
   if (!missing.subscriber.leaf.empty()) return "leaf node " + missing.subscriber.leaf;
-  if (const auto clients = watcher.clients(missing.at)) {
+  if (const auto clients = poller.clients(missing.at)) {
     for (const auto& client : *clients) {
       if (client.cid == missing.subscriber.cid && !client.name.empty())
         return "client " + client.name;
@@ -123,7 +123,7 @@ std::string describe_subscriber(const monitor::Poller& watcher, const MissingInt
   return fmt::format("client cid:{}", missing.subscriber.cid);
 }
 
-Finding finding_of(const monitor::Poller& watcher,
+Finding finding_of(const monitor::Poller& poller,
                    const MissingInterest& missing,
                    const monitor::RaftGroupView* stream) {
   const auto& [account, subject] = missing.subscription;
@@ -132,7 +132,7 @@ Finding finding_of(const monitor::Poller& watcher,
                       "server does not know the subscription",
                       subject,
                       account,
-                      stream ? stream->name() : describe_subscriber(watcher, missing),
+                      stream ? stream->name() : describe_subscriber(poller, missing),
                       missing.at),
           stream ? fmt::format("as a user of account {}: nats stream cluster step-down {}",
                                stream->account,
@@ -147,7 +147,7 @@ struct Causes {
   std::set<const monitor::RaftGroupView*> streams;
 };
 
-Causes find_causes(const monitor::Poller& watcher,
+Causes find_causes(const monitor::Poller& poller,
                    const Missing& missing,
                    const Subscriptions& subscriptions,
                    const LeaderOverview& leaders) {
@@ -156,7 +156,7 @@ Causes find_causes(const monitor::Poller& watcher,
     const auto* stream = stream_of(one, subscriptions, leaders);
     if (stream) causes.streams.insert(stream);
     if (causes.findings.size() < kMaxFindings)
-      causes.findings.push_back(finding_of(watcher, one, stream));
+      causes.findings.push_back(finding_of(poller, one, stream));
   }
   return causes;
 }
@@ -166,7 +166,7 @@ Causes find_causes(const monitor::Poller& watcher,
 bool change_leader(const Context& context,
                    const LeaderOverview& leaders,
                    const monitor::RaftGroupView& stream) {
-  auto api = open_api(context.plan, context.watcher, leaders.snapshot, stream.domain);
+  auto api = open_api(context.plan, context.poller, leaders.snapshot, stream.domain);
   if (!api) return false;
   const auto is_accessible = api->has(stream);
   if (!is_accessible || !*is_accessible || !api->step_down(stream)) return false;
@@ -186,7 +186,7 @@ void wait_for_leaders(Context& context,
                       const Missing& missing) {
   const auto started = context.clock.now();
   while (context.clock.now() - started < kSubscribeTimeout) {
-    const auto subscriptions = fetch_subscriptions(context.watcher, members);
+    const auto subscriptions = fetch_subscriptions(context.poller, members);
     const bool all = std::all_of(missing.begin(), missing.end(), [&](const MissingInterest& one) {
       return std::any_of(
           subscriptions.servers.begin(), subscriptions.servers.end(), [&](const auto& server) {
@@ -206,7 +206,7 @@ Result<void> compare(Context& context, const std::vector<const plan::Node*>& mem
   std::set<std::string> moved;
   for (int round = 0;; ++round) {
     const auto found = find_missing_subscriptions(
-        context.watcher, context.clock, context.stop, members, context.step.node);
+        context.poller, context.clock, context.stop, members, context.step.node);
     const auto& missing = found.first;
     const auto& subscriptions = found.second;
     if (context.stop.stop_requested())
@@ -215,8 +215,8 @@ Result<void> compare(Context& context, const std::vector<const plan::Node*>& mem
       if (round == 0) context.add_note(node + ": " + describe_skipped_check(reason));
     }
     if (missing.empty()) break;
-    const auto leaders = find_leaders(context.watcher);
-    const auto causes = find_causes(context.watcher, missing, subscriptions, leaders);
+    const auto leaders = find_leaders(context.poller);
+    const auto causes = find_causes(context.poller, missing, subscriptions, leaders);
     const bool has_time = context.clock.now() - started < context.plan.policy.gates.timeout;
     std::set<std::string> now;
     for (const auto* stream : causes.streams) {
@@ -265,19 +265,19 @@ std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook:
 }  // namespace
 
 std::vector<Finding> check_interest(const plan::Plan& plan,
-                                    monitor::Poller& watcher,
+                                    monitor::Poller& poller,
                                     base::Clock& clock) {
   std::vector<Finding> findings;
   for (const auto& cluster : plan.clusters()) {
     const auto members = servers_of(plan, cluster);
     if (members.size() < 2) continue;
-    const auto found = find_missing_subscriptions(watcher, clock, {}, members, "");
+    const auto found = find_missing_subscriptions(poller, clock, {}, members, "");
     const auto& missing = found.first;
     const auto& subscriptions = found.second;
     for (const auto& [node, reason] : subscriptions.unavailable)
       findings.push_back({node, describe_skipped_check(reason), {}, Severity::note});
-    const auto leaders = find_leaders(watcher);
-    for (auto& finding : find_causes(watcher, missing, subscriptions, leaders).findings)
+    const auto leaders = find_leaders(poller);
+    for (auto& finding : find_causes(poller, missing, subscriptions, leaders).findings)
       findings.push_back(std::move(finding));
   }
   return findings;

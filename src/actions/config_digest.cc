@@ -14,8 +14,8 @@ namespace {
 constexpr base::nanoseconds kCommandTimeout = std::chrono::seconds(10);
 constexpr std::size_t kDigestPrefix = 19;  // "sha256:" and the first 12 digits
 
-bool is_self_contained(const std::string& conf) {
-  return conf.find('$') == std::string::npos && conf.find("include") == std::string::npos;
+bool is_self_contained(const std::string& config) {
+  return config.find('$') == std::string::npos && config.find("include") == std::string::npos;
 }
 
 // Returns the digest of the config file as computed by the running binary.
@@ -88,7 +88,7 @@ bool has_loaded_since(const monitor::NodeBaseline& before, const nats::Varz& var
 }
 
 bool has_loaded_config(Context& context, const plan::Node& node) {
-  const auto snapshot = context.watcher.look();
+  const auto snapshot = context.poller.poll_now();
   const auto* sample = snapshot.find(node.name);
   const auto executor = context.executors.find(node.name);
   if (!sample || !sample->varz || executor == context.executors.end()) return false;

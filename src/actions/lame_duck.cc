@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "actions/action_factories.h"
 #include "actions/client_drain.h"
 #include "actions/manual_commands.h"
 #include "actions/reconnects.h"
-#include "actions/rows.h"
 #include "actions/server.h"
 #include "gates/evaluation.h"
 #include "monitor/probe_connection.h"
@@ -35,7 +35,7 @@ constexpr auto kUnobservedNoticeDelay =
 
 int clients_of_cluster(const Context& context, const std::string& node) {
   int clients = 0;
-  const auto snapshot = context.watcher.latest();
+  const auto snapshot = context.poller.latest();
   for (const auto& [name, sample] : snapshot.nodes) {
     if (context.plan.cluster_of(name) == context.plan.cluster_of(node))
       clients += monitor::client_count(sample);
@@ -47,7 +47,7 @@ int clients_of_cluster(const Context& context, const std::string& node) {
 // server: more than 10 % of them, and more than one, for longer than libraries need to reconnect.
 std::function<bool()> make_stranded_check(const Context& context, const std::string& node) {
   if (context.plan.has_unwatched_servers()) return nullptr;
-  const auto snapshot = context.watcher.latest();
+  const auto snapshot = context.poller.latest();
   const auto* own = snapshot.find(node);
   const int clients = own ? monitor::client_count(*own) : 0;
   const int allowed = std::max(1, clients - gates::min_expected_clients(clients));
@@ -86,7 +86,7 @@ base::Result<void> notify_and_stop(Context& context,
 
 // Returns whether the server has no routes to other servers.
 bool is_alone(const Context& context, const std::string& node) {
-  const auto snapshot = context.watcher.latest();
+  const auto snapshot = context.poller.latest();
   const auto* sample = snapshot.find(node);
   return sample && sample->routez && monitor::route_peers(*sample).empty();
 }
@@ -104,7 +104,7 @@ base::Result<ActionStatus> probe(Context& context) {
   const auto facts = TRY(facts_of(context, *node));
   if (!facts.running) return ActionStatus::yes;
   const auto before = context.before.find(node->name);
-  const auto snapshot = context.watcher.look();
+  const auto snapshot = context.poller.poll_now();
   const auto* sample = snapshot.find(node->name);
   const bool is_restarted = before != context.before.end() && sample && sample->varz &&
                             sample->varz->server_id != before->second.server_id &&
@@ -123,7 +123,7 @@ base::Result<void> apply(Context& context) {
   if (!server && server.error().code == ErrorCode::not_found) return {};
   if (!server) return std::move(server).error();
   auto* executor = TRY(executor_of(context, node->name));
-  const auto clients = list_clients_by_server(context.watcher, node->name);
+  const auto clients = list_clients_by_server(context.poller, node->name);
   if (clients && context.drained_clients != nullptr)
     (*context.drained_clients)[node->name] = *clients;
   if (!is_in_lame_duck_mode(*server, *node)) {

@@ -25,8 +25,8 @@ bool is_domain_of_temp_node(const plan::Plan& plan,
 
 }  // namespace
 
-LeaderOverview find_leaders(monitor::Poller& watcher) {
-  LeaderOverview result{.snapshot = watcher.look(), .groups = {}};
+LeaderOverview find_leaders(monitor::Poller& poller) {
+  LeaderOverview result{.snapshot = poller.poll_now(), .groups = {}};
   for (auto& [key, group] : monitor::raft_groups(result.snapshot)) {
     const auto* leader = group.leader();
     if (leader && !leader->replicas().empty()) result.groups[key] = group;
@@ -43,11 +43,11 @@ std::vector<std::string> LeaderOverview::led_by(const std::string& node) const {
 }
 
 base::Result<monitor::JetStreamApi> open_api(const plan::Plan& plan,
-                                             const monitor::Poller& watcher,
+                                             const monitor::Poller& poller,
                                              const monitor::Snapshot& snapshot,
                                              const std::string& domain,
                                              const std::string& but) {
-  const auto* system = watcher.system();
+  const auto* system = poller.system();
   if (system && is_domain_of_temp_node(plan, snapshot, domain) && system->settings().password)
     return monitor::JetStreamApi::of_every_account(system->settings());
   std::vector<std::string> servers;

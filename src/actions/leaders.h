@@ -19,13 +19,13 @@ struct LeaderOverview {
   std::vector<std::string> led_by(const std::string& node) const;  // group keys
 };
 
-LeaderOverview find_leaders(monitor::Poller& watcher);
+LeaderOverview find_leaders(monitor::Poller& poller);
 
 // Returns access to the streams of every account in the JetStream domain, if the temporary node
 // gives it. Otherwise connects to a member of the domain other than `but`, with the credentials of
 // the plan's `auth`.
 base::Result<monitor::JetStreamApi> open_api(const plan::Plan& plan,
-                                             const monitor::Poller& watcher,
+                                             const monitor::Poller& poller,
                                              const monitor::Snapshot& snapshot,
                                              const std::string& domain,
                                              const std::string& but = {});

@@ -37,7 +37,7 @@ struct LocalContext {
                 .step = step,
                 .before = before,
                 .executors = cluster.executors,
-                .watcher = cluster.watcher,
+                .poller = cluster.poller,
                 .clock = cluster.clock,
                 .stop = cluster.stop,
                 .run_id = {},
@@ -75,10 +75,10 @@ bool follows(const monitor::Sample& sample, const nats::MetaCluster& leading) {
 
 // Returns a member that is missing from JetStream's meta group. It may know no leader, or all
 // servers may report themselves healthy in a group of two, which cannot place a stream with three
-// replicas. Observed with nats-server 2.10.27 on a busy host in one of fifteen starts; raft_mute.h
+// replicas. Observed with nats-server 2.10.27 on a busy host in one of fifteen starts; lost_raft_responses.h
 // describes a cause.
 const plan::Node* find_isolated_node(const LocalCluster& cluster) {
-  const auto now = cluster.watcher.latest();
+  const auto now = cluster.poller.latest();
   std::vector<std::pair<const plan::Node*, const monitor::Sample*>> members;
   std::map<std::string, const nats::MetaCluster*> leading;  // by domain, as reported by the leader
   for (const auto& node : cluster.plan.nodes) {
@@ -112,12 +112,13 @@ Result<void> wait_for_mesh(LocalCluster& cluster) {
     if (cluster.clock.now() - started >= kMetaLeaderTimeout) isolated = find_isolated_node(cluster);
     return isolated ? isolated->name + ": missing from the JetStream meta group" : "";
   };
-  gates::GateWaiter waiter(cluster.clock, [&] { return cluster.watcher.look(); });
+  gates::GateWaiter waiter(cluster.clock, [&] { return cluster.poller.poll_now(); });
   auto result = waiter.wait(request);
   if (isolated) {
     cluster.report_progress(fmt::format("{}; restarting it once", result.failure));
     LocalContext local(cluster, isolated->name);
-    local.before[isolated->name] = monitor::node_baseline(isolated->name, cluster.watcher.look());
+    local.before[isolated->name] =
+        monitor::node_baseline(isolated->name, cluster.poller.poll_now());
     TRY(restart(local.context, *isolated));
     request.find_failure = nullptr;
     result = waiter.wait(request);
@@ -127,7 +128,7 @@ Result<void> wait_for_mesh(LocalCluster& cluster) {
 
 Result<void> stop_server(LocalCluster& cluster, const plan::Node& node) {
   LocalContext local(cluster, node.name);
-  local.before[node.name] = monitor::node_baseline(node.name, cluster.watcher.look());
+  local.before[node.name] = monitor::node_baseline(node.name, cluster.poller.poll_now());
   auto* executor = TRY(executor_of(local.context, node.name));
   const auto server = verified_server(local.context, node);
   if (server) {

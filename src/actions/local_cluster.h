@@ -17,7 +17,7 @@ namespace actions {
 struct LocalCluster {
   const plan::Plan& plan;
   Executors& executors;
-  monitor::Poller& watcher;  // polls every member
+  monitor::Poller& poller;  // polls every member
   base::Clock& clock;
   std::stop_token stop;
   std::function<void(const std::string& sentence)> report_progress;

@@ -21,14 +21,14 @@ constexpr base::nanoseconds kMetaElectionTimeout =
 // Fetches the current meta leader from the members; the poller's JetStream samples may be seconds
 // old.
 Result<std::string> meta_leader_now(const Context& context) {
-  const auto snapshot = context.watcher.latest();
+  const auto snapshot = context.poller.latest();
   std::vector<monitor::ServerResponse> responses;
   Error no_response(ErrorCode::not_found, "no node responds");
   for (const auto& node : context.plan.nodes) {
     const auto* sample = snapshot.find(node.name);
     if (!sample || !sample->varz) continue;
     const auto& varz = *sample->varz;
-    auto response = context.watcher.system()->request_server(varz.server_id, "JSZ", {});
+    auto response = context.poller.system()->request_server(varz.server_id, "JSZ", {});
     if (!response) {
       no_response = std::move(response).error();
       continue;
@@ -58,7 +58,7 @@ Result<bool> wait_for_new_leader(const Context& context, const std::string& node
 }
 
 bool was_leader_in_last_sample(const Context& context, const std::string& node) {
-  const auto snapshot = context.watcher.latest();
+  const auto snapshot = context.poller.latest();
   const auto* sample = snapshot.find(node);
   return sample && sample->jetstream && sample->jetstream->jsz.meta_cluster &&
          sample->jetstream->jsz.meta_cluster->leader == node;
@@ -78,7 +78,7 @@ std::string meta_leader_of(const std::vector<monitor::ServerResponse>& responses
 }
 
 Result<void> transfer_meta_leadership(const Context& context, const plan::Node& node) {
-  auto* system = context.watcher.system();
+  auto* system = context.poller.system();
   const auto leader =
       system ? meta_leader_now(context)
              : Result<std::string>(

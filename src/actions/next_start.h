@@ -15,7 +15,7 @@ namespace actions {
 struct NextStart {
   const plan::Plan& plan;
   const plan::Node& node;
-  const nats::ConfigValue& conf;  // the config on disk
+  const nats::ConfigValue& config;  // the config on disk
   const monitor::Snapshot& now;
   const monitor::Sample& sample;  // of the node
   exec::Resources resources;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/preflight.h"
 
+#include "actions/action_factories.h"
 #include "actions/complete_releases.h"
 #include "actions/manual_commands.h"
-#include "actions/rows.h"
 #include "base/text.h"
 
 namespace actions {
@@ -35,12 +35,12 @@ bool is_covered_by_rule(const Finding& finding, const std::vector<Finding>& rule
 
 Result<void> apply(Context& context) {
   auto findings = preflight(context.plan,
-                            context.watcher.look(),
+                            context.poller.poll_now(),
                             context.executors,
                             playbook::release_of(context.step),
-                            &context.watcher);
-  append(findings, check_members(context.plan, context.watcher));
-  append(findings, check_monitoring(context.plan, context.watcher));
+                            &context.poller);
+  append(findings, check_members(context.plan, context.poller));
+  append(findings, check_monitoring(context.plan, context.poller));
   std::vector<std::string> errors;
   for (const auto& finding : findings) {
     if (finding.severity == Severity::error) errors.push_back(finding.sentence());
@@ -97,24 +97,24 @@ std::vector<Finding> preflight(plan::Plan plan,
                                const monitor::Snapshot& now,
                                Executors& executors,
                                playbook::ReleaseChange release,
-                               const monitor::Poller* watcher,
+                               const monitor::Poller* poller,
                                const exec::DownloadOptions& options) {
-  const auto confs = gates::read_server_configs(plan);
+  const auto configs = gates::read_server_configs(plan);
   auto findings = check_cluster(plan, now, release);
   append(findings, complete_releases(plan, now, executors, options));
   append(findings, check_release_change(release, plan, now));
   append(findings, check_jetstream(plan, now, release));
-  append(findings, check_users(plan, confs));
-  append(findings, check_configs(plan, confs));
-  append(findings, check_config_changes(plan, now, confs, release, watcher));
-  append(findings, check_hosts(plan, now, executors, confs));
+  append(findings, check_users(plan, configs));
+  append(findings, check_configs(plan, configs));
+  append(findings, check_config_changes(plan, now, configs, release, poller));
+  append(findings, check_hosts(plan, now, executors, configs));
   auto release_findings = check_release(plan, executors);
-  const auto rule_findings = check_versions(plan, now, executors, confs);
+  const auto rule_findings = check_versions(plan, now, executors, configs);
   std::erase_if(release_findings,
                 [&](const auto& finding) { return is_covered_by_rule(finding, rule_findings); });
   append(findings, std::move(release_findings));
   append(findings, rule_findings);
-  append(findings, check_temp_node(plan, executors, confs));
+  append(findings, check_temp_node(plan, executors, configs));
   return merge_unreachable_findings(std::move(findings));
 }
 
@@ -124,14 +124,14 @@ std::vector<Finding> check_next_config(const plan::Plan& plan,
                                        const monitor::Snapshot& now,
                                        Executors& executors,
                                        playbook::ReleaseChange release,
-                                       const monitor::Poller* watcher) {
+                                       const monitor::Poller* poller) {
   auto single = plan;
   std::erase_if(single.nodes, [&](const auto& other) { return other.name != node; });
   const auto& own = single.nodes.front();
   if (own.config.empty()) return {};
-  const auto confs = gates::read_server_configs(single);
-  auto findings = check_configs(single, confs);
-  append(findings, check_config_changes(single, now, confs, release, watcher));
+  const auto configs = gates::read_server_configs(single);
+  auto findings = check_configs(single, configs);
+  append(findings, check_config_changes(single, now, configs, release, poller));
   const auto error = find_config_error(single, own, executors.at(node).get());
   if (!error.empty()) findings.push_back({node, error, "correct its config"});
   return findings;

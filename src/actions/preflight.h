@@ -44,13 +44,13 @@ std::vector<Finding> merge_unreachable_findings(std::vector<Finding> findings);
 using Executors = std::map<std::string, std::unique_ptr<exec::Executor>>;
 
 // Runs all checks below that need no other input. `release`: the change of release that the
-// playbook requires. `watcher`: used to fetch clients and accounts; these checks are skipped if it
+// playbook requires. `poller`: used to fetch clients and accounts; these checks are skipped if it
 // is nullptr. `options`: for the download of a release that the plan names only by version.
 std::vector<Finding> preflight(plan::Plan plan,
                                const monitor::Snapshot& now,
                                Executors& executors,
                                playbook::ReleaseChange release = playbook::ReleaseChange::any,
-                               const monitor::Poller* watcher = nullptr,
+                               const monitor::Poller* poller = nullptr,
                                const exec::DownloadOptions& options = {});
 
 // Checks that the plan's release is the change that the playbook requires.
@@ -66,11 +66,11 @@ std::vector<Finding> check_cluster(const plan::Plan& plan,
 
 // Checks that the plan lists or excludes every server of its clusters. Sends requests to unlisted
 // servers.
-std::vector<Finding> check_members(const plan::Plan& plan, const monitor::Poller& watcher);
+std::vector<Finding> check_members(const plan::Plan& plan, const monitor::Poller& poller);
 
 // Returns a sentence about the servers that are neither listed nor excluded and run another release
 // than the plan's; empty if there are none. Sends requests to them.
-std::string other_releases(const plan::Plan& plan, monitor::Poller& watcher, base::Clock& clock);
+std::string other_releases(const plan::Plan& plan, monitor::Poller& poller, base::Clock& clock);
 
 // Checks that JetStream groups are complete, and that the plan accepts the data that is unavailable
 // or lost while a member restarts. Pure. Missing data is no finding, since gates wait for it.
@@ -80,53 +80,53 @@ std::vector<Finding> check_jetstream(
     playbook::ReleaseChange release = playbook::ReleaseChange::any);
 
 // Checks that all members have the same users, since clients may reconnect to any of them.
-std::vector<Finding> check_users(const plan::Plan& plan, const gates::ServerConfigs& confs);
+std::vector<Finding> check_users(const plan::Plan& plan, const gates::ServerConfigs& configs);
 
 // Reports the effects of config changes that the next start activates, where the config on disk
 // differs from the one that the server has loaded. Loss of data, quorum or clients is an error
 // unless the plan accepts the config key.
 std::vector<Finding> check_config_changes(const plan::Plan& plan,
                                           const monitor::Snapshot& now,
-                                          const gates::ServerConfigs& confs,
+                                          const gates::ServerConfigs& configs,
                                           playbook::ReleaseChange release,
-                                          const monitor::Poller* watcher = nullptr);
+                                          const monitor::Poller* poller = nullptr);
 
 // Checks for config errors that a server rejects at its start, but not with -t.
-std::vector<Finding> check_configs(const plan::Plan& plan, const gates::ServerConfigs& confs);
+std::vector<Finding> check_configs(const plan::Plan& plan, const gates::ServerConfigs& configs);
 
 // Checks each login of the plan (`auth`, `probe.auth`, `system_auth`) on every server that answers.
 std::vector<Finding> check_logins(const plan::Plan& plan, const monitor::Snapshot& now);
 
 // Reports how each node is monitored, as notes, and whether the plan's logins and the system
 // account are usable. Sends requests to it.
-std::vector<Finding> check_monitoring(const plan::Plan& plan, monitor::Poller& watcher);
+std::vector<Finding> check_monitoring(const plan::Plan& plan, monitor::Poller& poller);
 
 // Reports the accounts whose JetStream leaders natsctl cannot move before a server stops, because
 // it has no user in them. Sends requests to the JetStream API.
-std::vector<Finding> check_leaders(const plan::Plan& plan, const monitor::Poller& watcher);
+std::vector<Finding> check_leaders(const plan::Plan& plan, const monitor::Poller& poller);
 
 // Checks that messages reach subscribers on other servers (compare_interest.cc). Sends requests to
 // every member.
 std::vector<Finding> check_interest(const plan::Plan& plan,
-                                    monitor::Poller& watcher,
+                                    monitor::Poller& poller,
                                     base::Clock& clock);
 
 // Reports the connected client libraries and their support for lame duck notifications. Sends
 // requests to every member.
-std::vector<Finding> check_clients(const plan::Plan& plan, const monitor::Poller& watcher);
+std::vector<Finding> check_clients(const plan::Plan& plan, const monitor::Poller& poller);
 
 // Checks the hosts: the process behind each port, disk space, service configuration. Checks several
 // hosts in parallel.
 std::vector<Finding> check_hosts(const plan::Plan& plan,
                                  const monitor::Snapshot& now,
                                  Executors& executors,
-                                 const gates::ServerConfigs& confs);
+                                 const gates::ServerConfigs& configs);
 
 // Checks that the node's JetStream data is stored outside its container or Pod. Pure.
 std::vector<Finding> check_store(const plan::Plan& plan,
                                  const plan::Node& node,
                                  const exec::Facts& facts,
-                                 const nats::ConfigValue& conf,
+                                 const nats::ConfigValue& config,
                                  const monitor::Snapshot& now);
 
 // Checks the version that the release's binary reports, and that it accepts every node's config.
@@ -139,7 +139,7 @@ std::vector<Finding> check_next_config(const plan::Plan& plan,
                                        const monitor::Snapshot& now,
                                        Executors& executors,
                                        playbook::ReleaseChange release,
-                                       const monitor::Poller* watcher);
+                                       const monitor::Poller* poller);
 
 // Returns why the release rejects the node's config; empty if it accepts it, or if that cannot be
 // determined yet.
@@ -160,7 +160,7 @@ std::string config_error(exec::Executor* executor,
 std::vector<Finding> check_versions(const plan::Plan& plan,
                                     const monitor::Snapshot& now,
                                     Executors& executors,
-                                    const gates::ServerConfigs& confs);
+                                    const gates::ServerConfigs& configs);
 
 // Returns whether the last output of an exited server proves that it did not open its JetStream
 // store, so that the previous release can be started again. Ignores the output of the previous
@@ -179,6 +179,6 @@ std::string rollback_blocker(const plan::Plan& plan,
 // created.
 std::vector<Finding> check_temp_node(const plan::Plan& plan,
                                      Executors& executors,
-                                     const gates::ServerConfigs& confs);
+                                     const gates::ServerConfigs& configs);
 
 }  // namespace actions

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "actions/action_factories.h"
 #include "actions/client_balance.h"
 #include "actions/client_drain.h"
-#include "actions/rows.h"
 #include "actions/server.h"
 #include "base/text.h"
 
@@ -22,8 +22,8 @@ using base::ErrorCode;
 using base::Result;
 
 constexpr double kDefaultMaxOverMean = 1.2;
-constexpr int kMaxRounds = 12;          // three servers needed four; more rounds gain little
-constexpr int kMaxFruitlessRounds = 3;  // consecutive rounds without an improvement
+constexpr int kMaxRounds = 12;        // three servers needed four; more rounds gain little
+constexpr int kMaxStalledRounds = 3;  // consecutive rounds without an improvement
 // For the clients of a round to reconnect.
 constexpr base::nanoseconds kSettleTimeout = std::chrono::seconds(10);
 constexpr base::nanoseconds kPollInterval = std::chrono::milliseconds(250);
@@ -37,7 +37,7 @@ double max_over_mean_of(const playbook::Step& step) {
 Result<void> close_excess(const Context& context, const std::string& node, int count) {
   int batch = std::max(1, count / 2);
   while (count > 0) {
-    const auto clients = quietest_first(TRY(movable_clients(context.watcher, node)));
+    const auto clients = quietest_first(TRY(movable_clients(context.poller, node)));
     if (clients.empty()) return {};
     const auto closed = TRY(close_batch(context, node, clients, std::min(batch, count)));
     count -= std::max(closed.closed, 1);
@@ -52,7 +52,7 @@ Result<Load> wait_for_reconnected_clients(const Context& context,
                                           int total) {
   const auto end = context.clock.now() + kSettleTimeout;
   for (;;) {
-    auto load = clients_by_node(context.watcher, context.plan, cluster);
+    auto load = clients_by_node(context.poller, context.plan, cluster);
     if (load && summarize_load(*load).total >= total) return load;
     if (context.clock.now() >= end) return load;
     if (!context.clock.wait(kPollInterval, context.stop)) {
@@ -74,27 +74,27 @@ Result<Load> run_round(const Context& context, const std::string& cluster, const
 // the clients are balanced.
 Result<Load> run_rounds(const Context& context, const std::string& cluster, std::string& reason) {
   const double max_ratio = max_over_mean_of(context.step);
-  auto load = TRY(clients_by_node(context.watcher, context.plan, cluster));
-  int fruitless = 0;
+  auto load = TRY(clients_by_node(context.poller, context.plan, cluster));
+  int stalled_rounds = 0;
   for (int round = 1;; ++round) {
     reason = imbalance_reason(load, max_ratio);
     if (summarize_load(load).max_over_mean() <= max_ratio || !reason.empty()) return load;
     reason =
-        fruitless == kMaxFruitlessRounds
+        stalled_rounds == kMaxStalledRounds
             ? "no improvement in three rounds: disconnected clients may reconnect to the busiest "
               "server again, for example if they know only that one"
             : fmt::format("not balanced after {} rounds", kMaxRounds);
-    if (fruitless == kMaxFruitlessRounds || round > kMaxRounds) return load;
+    if (stalled_rounds == kMaxStalledRounds || round > kMaxRounds) return load;
     context.report_progress(fmt::format("round {}: {}", round, describe_load(load)));
     auto next = TRY(run_round(context, cluster, load));
-    fruitless = summarize_load(next).max < summarize_load(load).max ? 0 : fruitless + 1;
+    stalled_rounds = summarize_load(next).max < summarize_load(load).max ? 0 : stalled_rounds + 1;
     load = std::move(next);
   }
 }
 
 Result<ActionStatus> probe_balanced(Context& context) {
   for (const auto& cluster : context.plan.clusters()) {
-    const auto load = clients_by_node(context.watcher, context.plan, cluster);
+    const auto load = clients_by_node(context.poller, context.plan, cluster);
     if (!load || summarize_load(*load).max_over_mean() > max_over_mean_of(context.step))
       return ActionStatus::no;
   }
@@ -104,7 +104,7 @@ Result<ActionStatus> probe_balanced(Context& context) {
 // An unbalanced cluster does not fail the upgrade; the reason is added as a note.
 Result<void> rebalance_cluster(Context& context, const std::string& cluster) {
   std::string reason;
-  const auto load = context.watcher.system()
+  const auto load = context.poller.system()
                         ? run_rounds(context, cluster, reason)
                         : Result<Load>(Error(ErrorCode::not_found,
                                              "natsctl has no access to the system account"));
@@ -130,7 +130,7 @@ Result<void> rebalance_all_clusters(Context& context) {
 }
 
 Result<ActionStatus> probe_empty(Context& context) {
-  const auto clients = clients_to_move(context.watcher, context.step.node);
+  const auto clients = clients_to_move(context.poller, context.step.node);
   return clients && clients->empty() ? ActionStatus::yes : ActionStatus::no;
 }
 

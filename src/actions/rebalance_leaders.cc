@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "actions/action_factories.h"
 #include "actions/leaders.h"
 #include "actions/manual_commands.h"
-#include "actions/rows.h"
 #include "base/text.h"
 #include "nats/version.h"
 
@@ -86,7 +86,7 @@ int move_surplus_leaders(monitor::JetStreamApi& api,
 }
 
 Result<void> rebalance_domain(Context& context, LeaderOverview leaders, const std::string& domain) {
-  auto api = open_api(context.plan, context.watcher, leaders.snapshot, domain);
+  auto api = open_api(context.plan, context.poller, leaders.snapshot, domain);
   if (!api) {
     context.report_progress(api.error().what + "; leaders are not rebalanced");
     return {};
@@ -95,7 +95,7 @@ Result<void> rebalance_domain(Context& context, LeaderOverview leaders, const st
     if (move_surplus_leaders(*api, context, leaders, domain) == 0) break;
     if (!context.clock.wait(kElection, context.stop))
       return base::Error(ErrorCode::canceled, "stopped waiting for other leaders");
-    leaders = find_leaders(context.watcher);
+    leaders = find_leaders(context.poller);
   }
   context.report_progress(fmt::format("JetStream leaders{}: {}",
                                       domain.empty() ? "" : " of domain " + domain,
@@ -104,7 +104,7 @@ Result<void> rebalance_domain(Context& context, LeaderOverview leaders, const st
 }
 
 Result<void> apply(Context& context) {
-  const auto leaders = find_leaders(context.watcher);
+  const auto leaders = find_leaders(context.poller);
   std::set<std::string> domains;
   for (const auto& [key, group] : leaders.groups)
     domains.insert(group.domain);

@@ -13,9 +13,9 @@ namespace {
 constexpr base::nanoseconds kReconnectTimeout = std::chrono::seconds(30);
 constexpr base::nanoseconds kPollInterval = std::chrono::seconds(1);
 
-std::set<std::string> find_responsive_servers(const monitor::Poller& watcher) {
+std::set<std::string> find_responsive_servers(const monitor::Poller& poller) {
   std::set<std::string> names;
-  const auto snapshot = watcher.latest();
+  const auto snapshot = poller.latest();
   for (const auto& [name, sample] : snapshot.nodes) {
     if (sample.varz) names.insert(name);
   }
@@ -23,11 +23,11 @@ std::set<std::string> find_responsive_servers(const monitor::Poller& watcher) {
 }
 
 // Returns nothing if one of the servers cannot list its clients.
-std::optional<ClientCounts> count_clients_on(const monitor::Poller& watcher,
+std::optional<ClientCounts> count_clients_on(const monitor::Poller& poller,
                                              const std::set<std::string>& servers) {
   ClientCounts counts;
   for (const auto& name : servers) {
-    const auto clients = watcher.clients(name);
+    const auto clients = poller.clients(name);
     if (!clients) return std::nullopt;
     merge(counts, count_clients(*clients));
   }
@@ -36,20 +36,20 @@ std::optional<ClientCounts> count_clients_on(const monitor::Poller& watcher,
 
 }  // namespace
 
-std::optional<ClientCounts> count_clients_elsewhere(const monitor::Poller& watcher,
+std::optional<ClientCounts> count_clients_elsewhere(const monitor::Poller& poller,
                                                     const std::string& node) {
-  auto servers = find_responsive_servers(watcher);
+  auto servers = find_responsive_servers(poller);
   servers.erase(node);
-  return count_clients_on(watcher, servers);
+  return count_clients_on(poller, servers);
 }
 
-std::optional<Clients> list_clients_by_server(const monitor::Poller& watcher,
+std::optional<Clients> list_clients_by_server(const monitor::Poller& poller,
                                               const std::string& node) {
-  const auto own = watcher.clients(node);
+  const auto own = poller.clients(node);
   if (!own) return std::nullopt;
-  auto servers = find_responsive_servers(watcher);
+  auto servers = find_responsive_servers(poller);
   servers.erase(node);
-  const auto others = count_clients_on(watcher, servers);
+  const auto others = count_clients_on(poller, servers);
   if (!others) return std::nullopt;
   Clients clients{.of_node = count_clients(*own), .all = *others, .responsive_servers = servers};
   merge(clients.all, clients.of_node);
@@ -72,14 +72,14 @@ void wait_for_reconnects(const Context& context,
   ClientCounts missing_clients;
   bool known = false;
   for (;;) {
-    const auto servers = find_responsive_servers(context.watcher);
+    const auto servers = find_responsive_servers(context.poller);
     // A server that responded before and does not now may have the clients, so the missing ones are
     // unknown.
     known = std::includes(servers.begin(),
                           servers.end(),
                           before->responsive_servers.begin(),
                           before->responsive_servers.end());
-    const auto now = known ? count_clients_on(context.watcher, servers) : std::nullopt;
+    const auto now = known ? count_clients_on(context.poller, servers) : std::nullopt;
     known = now.has_value();
     if (now) {
       missing_clients = missing(before->of_node, before->all, *now);

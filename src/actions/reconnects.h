@@ -12,11 +12,11 @@ namespace actions {
 
 // Fetches the clients of all responding servers except `node`. Returns nothing if one of them
 // cannot list its clients.
-std::optional<ClientCounts> count_clients_elsewhere(const monitor::Poller& watcher,
+std::optional<ClientCounts> count_clients_elsewhere(const monitor::Poller& poller,
                                                     const std::string& node);
 
 // Returns nothing if a responding server cannot list its clients.
-std::optional<Clients> list_clients_by_server(const monitor::Poller& watcher,
+std::optional<Clients> list_clients_by_server(const monitor::Poller& poller,
                                               const std::string& node);
 
 // Waits up to 30 seconds until all of these clients have reconnected; adds a note to the step that

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "actions/action_factories.h"
 #include "actions/config_digest.h"
 #include "actions/manual_commands.h"
 #include "actions/preflight.h"
-#include "actions/rows.h"
 #include "actions/server.h"
 #include "base/text.h"
 
@@ -28,7 +28,7 @@ bool has_argument(const Context& context, const std::string& argument) {
 }
 
 std::optional<nats::Varz> fetch_varz(Context& context, const plan::Node& node) {
-  const auto snapshot = context.watcher.look();
+  const auto snapshot = context.poller.poll_now();
   const auto* sample = snapshot.find(node.name);
   return sample ? sample->varz : std::nullopt;
 }

@@ -55,7 +55,7 @@ Result<exec::RunningServer> verified_server(Context& context, const plan::Node& 
   if (!facts.running) return Error(ErrorCode::not_found, node.name + ": no server is running");
   const auto& running = *facts.running;
   const bool is_managed = !running.release.empty();
-  const auto snapshot = context.watcher.look();
+  const auto snapshot = context.poller.poll_now();
   const auto* sample = snapshot.find(node.name);
   if (!sample || !sample->varz) {
     if (is_managed) return running;
@@ -100,7 +100,7 @@ Result<void> wait_for_exit(Context& context,
   std::string reported;
   for (;;) {
     if (!TRY(executor->runs(id))) return {};
-    const auto snapshot = context.watcher.latest();
+    const auto snapshot = context.poller.latest();
     const auto* sample = snapshot.find(node.name);
     auto connected = sample && sample->varz ? monitor::describe_clients(*sample)
                                             : std::string("monitoring does not respond");
@@ -143,10 +143,10 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
   auto* executor = TRY(executor_of(context, node.name));
   const auto id = TRY(executor->start({server_args(node)}));
   context.report_progress(fmt::format("{}: started (process {})", node.name, id.pid));
-  context.watcher.add(node);
+  context.poller.add(node);
   const auto started = context.clock.now();
   for (;;) {
-    const auto snapshot = context.watcher.look();
+    const auto snapshot = context.poller.poll_now();
     const auto* sample = snapshot.find(node.name);
     if (!TRY(executor->runs(id))) {
       return Error(ErrorCode::io,
@@ -196,7 +196,7 @@ Result<void> adopt(Context& context, const plan::Node& node) {
   const auto facts = TRY(facts_of(context, node));
   if (!facts.running || !facts.running->release.empty()) return {};
   TRY(verified_server(context, node));
-  const auto snapshot = context.watcher.look();
+  const auto snapshot = context.poller.poll_now();
   const auto* sample = snapshot.find(node.name);
   if (!sample || !sample->varz) {
     return Error(ErrorCode::refused, node.name + ": version of the running server is unknown");
@@ -213,8 +213,8 @@ std::vector<std::string> server_args(const plan::Node& node) {
 }
 
 base::nanoseconds drain_limit(const plan::Plan& plan, const plan::Node& node) {
-  const auto conf = gates::read_server_config(node);
-  const auto own = conf ? plan::server_drain(*conf) : plan::Policy::Drain();
+  const auto config = gates::read_server_config(node);
+  const auto own = config ? plan::server_drain(*config) : plan::Policy::Drain();
   // In addition to its duration, lame duck mode shuts down JetStream and closes the remaining
   // connections, which takes less than 15 s.
   return std::max(plan.policy.drain.duration, own.duration) + std::chrono::seconds(15);

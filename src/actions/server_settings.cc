@@ -103,15 +103,15 @@ void set_listener(Settings& settings, const std::string& key, const ConfigValue*
   set_address(settings, key, address_in(block, {kDefaultHost, 0}));
 }
 
-void set_client_and_monitoring_addresses(Settings& settings, const ConfigValue& conf) {
-  const auto clients = address_in(&conf, {kDefaultHost, 4222});
+void set_client_and_monitoring_addresses(Settings& settings, const ConfigValue& config) {
+  const auto clients = address_in(&config, {kDefaultHost, 4222});
   // /varz reports the advertised address. Source: nats-server server/server.go, setInfoHostPort
-  const auto reported = text_in(&conf, {"client_advertise"});
+  const auto reported = text_in(&config, {"client_advertise"});
   const auto advertised = HostPort::parse(reported, clients.port);
   set_address(settings, "listen", !reported.empty() && advertised ? *advertised : clients);
   const HostPort off{clients.host, 0};
-  set_address(settings, "http", address_in(&conf, off, {"http", "http_port", "monitor_port"}));
-  set_address(settings, "https", address_in(&conf, off, {"https", "https_port"}));
+  set_address(settings, "http", address_in(&config, off, {"http", "http_port", "monitor_port"}));
+  set_address(settings, "https", address_in(&config, off, {"https", "https_port"}));
 }
 
 bool requires_tls(const ConfigValue* block) {
@@ -165,30 +165,30 @@ const std::vector<Number>& numbers() {
   return table;
 }
 
-void set_numbers(Settings& settings, const ConfigValue& conf) {
+void set_numbers(Settings& settings, const ConfigValue& config) {
   for (const auto& [key, spellings, fallback] : numbers()) {
-    const auto* value = find_any(&conf, spellings);
+    const auto* value = find_any(&config, spellings);
     if (value && !value->is(Kind::integer)) continue;
     const auto number = value ? value->as_integer() : 0;
     settings[key] = std::to_string(number == 0 ? fallback : number);
   }
 }
 
-bool has_jwts(const ConfigValue& conf) {
+bool has_jwts(const ConfigValue& config) {
   return find_any(
-             &conf,
+             &config,
              {"operator", "operators", "root", "roots", "trusted", "trusted_keys", "resolver"}) !=
          nullptr;
 }
 
-std::string system_account_in(const ConfigValue& conf) {
-  return text_in(&conf, {"system_account", "system"}, "$SYS");
+std::string system_account_in(const ConfigValue& config) {
+  return text_in(&config, {"system_account", "system"}, "$SYS");
 }
 
 // Returns the account names of an accounts block, which may also be a list of names.
-std::vector<std::string> account_names(const ConfigValue& conf) {
+std::vector<std::string> account_names(const ConfigValue& config) {
   std::vector<std::string> names;
-  const auto* accounts = conf.find("accounts");
+  const auto* accounts = config.find("accounts");
   if (!accounts) return names;
   for (const auto& field : accounts->fields())
     names.push_back(field.key);
@@ -232,15 +232,15 @@ std::string accounts_text(std::vector<std::string> names, const std::string& sys
   return joined(std::move(names));
 }
 
-JetStreamOptions jetstream_options(const ConfigValue& conf) {
+JetStreamOptions jetstream_options(const ConfigValue& config) {
   JetStreamOptions options;
-  const auto* block = conf.find("jetstream");
+  const auto* block = config.find("jetstream");
   if (!block) return options;
   const auto* enabled = block->is(Kind::map) ? find_any(block, {"enabled", "enable"}) : block;
   options.enabled = !enabled || (enabled->is(Kind::boolean) && enabled->as_boolean()) ||
                     base::lower(enabled->as_text()).starts_with("enable");
   const Keys stores = {"store_dir", "storedir", "store"};
-  const auto outside = text_in(&conf, {"store_dir", "storedir"}, kDefaultStore);
+  const auto outside = text_in(&config, {"store_dir", "storedir"}, kDefaultStore);
   options.store_dir = normalize_directory(text_in(block, stores, outside));
   options.encrypted = !text_in(block, {"key", "ek", "encryption_key"}).empty();
   options.max_file_store = size_in(block, {"max_file_store", "max_file"});
@@ -248,34 +248,34 @@ JetStreamOptions jetstream_options(const ConfigValue& conf) {
   return options;
 }
 
-Settings settings_in(const ConfigValue& conf) {
+Settings settings_in(const ConfigValue& config) {
   Settings settings;
-  settings["server_name"] = text_in(&conf, {"server_name"});
-  set_client_and_monitoring_addresses(settings, conf);
-  set_cluster(settings, conf.find("cluster"));
-  set_listener(settings, "gateway.listen", conf.find("gateway"));
-  settings["gateway.name"] = text_in(conf.find("gateway"), {"name"});
-  set_listener(settings, "leafnodes.listen", find_any(&conf, {"leafnodes", "leaf"}));
-  set_listener(settings, "websocket.listen", find_any(&conf, {"websocket", "ws"}));
-  set_listener(settings, "mqtt.listen", conf.find("mqtt"));
-  set_numbers(settings, conf);
-  settings["tls"] = on_or_off(requires_tls(&conf) && !flag_in(&conf, {"allow_non_tls"}));
-  settings["tls.verify"] = on_or_off(verifies_clients(&conf));
-  if (!has_jwts(conf)) {
-    const auto system = system_account_in(conf);
+  settings["server_name"] = text_in(&config, {"server_name"});
+  set_client_and_monitoring_addresses(settings, config);
+  set_cluster(settings, config.find("cluster"));
+  set_listener(settings, "gateway.listen", config.find("gateway"));
+  settings["gateway.name"] = text_in(config.find("gateway"), {"name"});
+  set_listener(settings, "leafnodes.listen", find_any(&config, {"leafnodes", "leaf"}));
+  set_listener(settings, "websocket.listen", find_any(&config, {"websocket", "ws"}));
+  set_listener(settings, "mqtt.listen", config.find("mqtt"));
+  set_numbers(settings, config);
+  settings["tls"] = on_or_off(requires_tls(&config) && !flag_in(&config, {"allow_non_tls"}));
+  settings["tls.verify"] = on_or_off(verifies_clients(&config));
+  if (!has_jwts(config)) {
+    const auto system = system_account_in(config);
     settings["system_account"] = system;
-    settings["accounts"] = accounts_text(account_names(conf), system);
+    settings["accounts"] = accounts_text(account_names(config), system);
   }
-  if (const auto logins = logins_in(conf)) settings["authorization"] = on_or_off(logins->needed);
-  const auto ping = plan::duration_in(conf, "ping_interval", std::chrono::minutes(2));
+  if (const auto logins = logins_in(config)) settings["authorization"] = on_or_off(logins->needed);
+  const auto ping = plan::duration_in(config, "ping_interval", std::chrono::minutes(2));
   settings["ping_interval"] = base::format_duration(ping);
-  const auto write = plan::duration_in(conf, "write_deadline", std::chrono::seconds(10));
+  const auto write = plan::duration_in(config, "write_deadline", std::chrono::seconds(10));
   settings["write_deadline"] = base::format_duration(write);
-  const auto jetstream = jetstream_options(conf);
+  const auto jetstream = jetstream_options(config);
   settings["jetstream"] = on_or_off(jetstream.enabled);
   if (!jetstream.enabled) return settings;
   settings["jetstream.store_dir"] = jetstream.store_dir;
-  settings["jetstream.domain"] = text_in(conf.find("jetstream"), {"domain"});
+  settings["jetstream.domain"] = text_in(config.find("jetstream"), {"domain"});
   if (jetstream.max_file_store)
     settings["jetstream.max_file_store"] = std::to_string(*jetstream.max_file_store);
   if (jetstream.max_memory_store)
@@ -344,10 +344,10 @@ Settings settings_of(const monitor::Sample& sample) {
   return settings;
 }
 
-std::optional<Logins> logins_in(const ConfigValue& conf) {
-  const auto* authorization = conf.find("authorization");
-  const auto* tls = conf.find("tls");
-  if (has_jwts(conf) || find_any(authorization, {"auth_callout", "auth_hook"}) ||
+std::optional<Logins> logins_in(const ConfigValue& config) {
+  const auto* authorization = config.find("authorization");
+  const auto* tls = config.find("tls");
+  if (has_jwts(config) || find_any(authorization, {"auth_callout", "auth_hook"}) ||
       flag_in(tls, {"verify_and_map"}))
     return std::nullopt;
   Logins logins;
@@ -355,8 +355,8 @@ std::optional<Logins> logins_in(const ConfigValue& conf) {
   if (!single.empty()) logins.accounts[single] = kGlobalAccount;
   logins.token = find_any(authorization, {"token"}) != nullptr;
   add_users(logins, find_any(authorization, {"users"}), kGlobalAccount);
-  const auto system = system_account_in(conf);
-  if (const auto* accounts = conf.find("accounts")) {
+  const auto system = system_account_in(config);
+  if (const auto* accounts = config.find("accounts")) {
     for (const auto& account : accounts->fields())
       add_users(logins, find_any(&account.value, {"users", "nkeys"}), account.key);
   }
@@ -365,7 +365,7 @@ std::optional<Logins> logins_in(const ConfigValue& conf) {
                                    logins.accounts.end(),
                                    [&](const auto& user) { return user.second == system; });
   logins.needed = logins.token || !logins.accounts.empty();
-  const auto no_auth_user = logins.accounts.find(text_in(&conf, {"no_auth_user"}));
+  const auto no_auth_user = logins.accounts.find(text_in(&config, {"no_auth_user"}));
   if (no_auth_user != logins.accounts.end()) {
     logins.anonymous = no_auth_user->second;
   } else if (only_system) {
@@ -374,15 +374,15 @@ std::optional<Logins> logins_in(const ConfigValue& conf) {
   return logins;
 }
 
-std::optional<std::map<std::string, AccountLimits>> jetstream_accounts(const ConfigValue& conf) {
-  if (has_jwts(conf)) return std::nullopt;
+std::optional<std::map<std::string, AccountLimits>> jetstream_accounts(const ConfigValue& config) {
+  if (has_jwts(config)) return std::nullopt;
   std::map<std::string, AccountLimits> result;
-  const auto system = system_account_in(conf);
-  const auto names = account_names(conf);
+  const auto system = system_account_in(config);
+  const auto names = account_names(config);
   const bool global = std::none_of(
       names.begin(), names.end(), [&](const auto& name) { return is_own_account(name, system); });
   if (global) result[kGlobalAccount];
-  const auto* accounts = conf.find("accounts");
+  const auto* accounts = config.find("accounts");
   if (!accounts) return result;
   for (const auto& account : accounts->fields()) {
     const auto* block = account.value.find("jetstream");

@@ -19,7 +19,7 @@ using Settings = std::map<std::string, std::string>;
 
 // Reads the settings of a config, with nats-server's alternative key names and defaults. Source:
 // nats-server server/opts.go.
-Settings settings_in(const nats::ConfigValue& conf);
+Settings settings_in(const nats::ConfigValue& config);
 
 // Reads the settings of a running server from its monitoring data.
 Settings settings_of(const monitor::Sample& sample);
@@ -36,7 +36,7 @@ struct JetStreamOptions {
   std::optional<std::uint64_t> max_memory_store = {};
 };
 
-JetStreamOptions jetstream_options(const nats::ConfigValue& conf);
+JetStreamOptions jetstream_options(const nats::ConfigValue& config);
 
 // The logins that the config defines; absent with JWTs or an authorization service.
 struct Logins {
@@ -46,7 +46,7 @@ struct Logins {
   bool needed = false;  // clients need credentials, or no_auth_user applies
 };
 
-std::optional<Logins> logins_in(const nats::ConfigValue& conf);
+std::optional<Logins> logins_in(const nats::ConfigValue& config);
 
 // The limits of an account with JetStream in the config; absent: unlimited.
 struct AccountLimits {
@@ -56,6 +56,6 @@ struct AccountLimits {
 
 // By account name; "$G" if the config has no accounts. Absent with JWTs.
 std::optional<std::map<std::string, AccountLimits>> jetstream_accounts(
-    const nats::ConfigValue& conf);
+    const nats::ConfigValue& config);
 
 }  // namespace actions

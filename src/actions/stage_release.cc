@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "actions/action_factories.h"
 #include "actions/complete_releases.h"
 #include "actions/manual_commands.h"
 #include "actions/preflight.h"
-#include "actions/rows.h"
 #include "actions/server.h"
 #include "base/text.h"
 #include "exec/for_each_node_parallel.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "actions/action_factories.h"
+#include "actions/lost_raft_responses.h"
 #include "actions/manual_commands.h"
-#include "actions/raft_mute.h"
-#include "actions/rows.h"
 #include "actions/server.h"
 
 // start-node: starts the active release with the plan's config and arguments.
@@ -20,7 +20,7 @@ base::Result<ActionStatus> probe(Context& context) {
 base::Result<void> apply(Context& context) {
   const auto* node = TRY(node_of(context));
   TRY(start_and_wait(context, *node));
-  return restart_if_muted(context, *node);
+  return restart_if_raft_responses_lost(context, *node);
 }
 
 void report_follow_ups(Context& context) {

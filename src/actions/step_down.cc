@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "actions/action_factories.h"
 #include "actions/leaders.h"
 #include "actions/manual_commands.h"
 #include "actions/meta_leader.h"
-#include "actions/rows.h"
 #include "actions/server.h"
 #include "base/text.h"
 
@@ -59,7 +59,7 @@ Result<void> wait_for_new_leaders(Context& context,
   for (;;) {
     if (!context.clock.wait(kPollInterval, context.stop))
       return Error(ErrorCode::canceled, node + ": stopped waiting for other leaders");
-    leaders = find_leaders(context.watcher);
+    leaders = find_leaders(context.poller);
     const auto led = leaders.led_by(node);
     const bool moved =
         std::none_of(requested.begin(), requested.end(), [&](const std::string& key) {
@@ -78,7 +78,7 @@ std::string describe_remaining(const LeaderOverview& leaders, const std::string&
 Result<void> move_leaders(Context& context, const std::string& node, LeaderOverview leaders) {
   const auto* sample = leaders.snapshot.find(node);
   auto api = open_api(context.plan,
-                      context.watcher,
+                      context.poller,
                       leaders.snapshot,
                       sample ? monitor::domain_of(*sample) : "",
                       node);
@@ -113,7 +113,7 @@ Result<void> move_leaders(Context& context, const std::string& node, LeaderOverv
 
 Result<void> apply(Context& context) {
   const auto* node = TRY(node_of(context));
-  auto leaders = find_leaders(context.watcher);
+  auto leaders = find_leaders(context.poller);
   if (leaders.led_by(node->name).empty()) {
     context.report_progress(node->name + ": no JetStream leaders to transfer");
   } else {

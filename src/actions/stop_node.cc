@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "actions/action_factories.h"
 #include "actions/manual_commands.h"
-#include "actions/rows.h"
 #include "actions/server.h"
 
 // stop-node: stops the server with SIGINT, SIGTERM or SIGKILL. The exit code is not significant:

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "actions/action_factories.h"
 #include "actions/binary_version.h"
 #include "actions/client_drain.h"
 #include "actions/complete_releases.h"
 #include "actions/manual_commands.h"
 #include "actions/preflight.h"
 #include "actions/reconnects.h"
-#include "actions/rows.h"
 #include "actions/server.h"
 #include "actions/temp_node_config.h"
 #include "base/text.h"
@@ -72,15 +72,15 @@ Result<void> run_on_host(exec::Executor& executor, const std::vector<std::string
 // The config contains every user's password.
 Result<void> write_config(exec::Executor& executor,
                           const plan::Node& node,
-                          const std::string& conf) {
+                          const std::string& config) {
   if (!node.executor.is_pod())
     TRY(run_on_host(executor, {"chmod", "700", node.executor.dir.string()}));
-  return executor.write_file(node.config, conf, true);
+  return executor.write_file(node.config, config, true);
 }
 
 // The upgrade is possible without access, only less gentle to clients.
 void note_missing_access(const Context& context) {
-  auto* system = context.watcher.system();
+  auto* system = context.poller.system();
   const auto access =
       system ? system->verify() : Result<void>(Error(ErrorCode::timeout, "no response"));
   if (!access) context.add_note("no access to the system account: " + access.error().what);
@@ -90,19 +90,19 @@ Result<void> add(Context& context) {
   const auto* temp = TRY(temp_of(context));
   const auto node = as_started(*temp);
   if (TRY(probe_added(context)) == ActionStatus::yes) {
-    context.watcher.add(node);
+    context.poller.add(node);
     return {};
   }
   auto* executor = TRY(executor_of(context, node.name));
-  const auto confs = gates::read_server_configs(context.plan);
-  const auto conf =
-      TRY(playbook::is_access_only(context.step) ? write_access_config(context.plan, confs)
-                                                 : write_temp_config(context.plan, confs));
+  const auto configs = gates::read_server_configs(context.plan);
+  const auto config =
+      TRY(playbook::is_access_only(context.step) ? write_access_config(context.plan, configs)
+                                                 : write_temp_config(context.plan, configs));
   const auto release = TRY(release_of_temp(context.plan));
   TRY(stage_replacing_other(*executor, release, node));
   TRY(executor->activate(release.version));
   TRY(remove_temp_config(*executor, *temp));
-  TRY(write_config(*executor, node, conf));
+  TRY(write_config(*executor, node, config));
   TRY(start_and_wait(context, node));
   if (playbook::is_access_only(context.step)) note_missing_access(context);
   return {};
@@ -121,12 +121,12 @@ Result<void> drain(Context& context, const plan::Node& node) {
   const auto server = verified_server(context, node);
   if (!server && server.error().code == ErrorCode::not_found) return {};
   if (!server) return server.error();
-  const auto snapshot = context.watcher.latest();
+  const auto snapshot = context.poller.latest();
   const auto* sample = snapshot.find(node.name);
   // Its only client is natsctl, for which lame duck mode would wait.
   if (sample && monitor::is_access_only(*sample))
     return stop_with_escalation(context, node, server->id);
-  const auto clients = list_clients_by_server(context.watcher, node.name);
+  const auto clients = list_clients_by_server(context.poller, node.name);
   drain_before_lame_duck(context, node);
   TRY(confirm_stop(context));
   if (auto sent = executor->signal(exec::Signal::lame_duck, server->id); !sent) {

@@ -40,12 +40,12 @@ base::Result<nats::ConfigValue> make_temp_config(const plan::Plan& plan,
 // text. Errors name the file that could not be read, or the member whose users differ from those of
 // `copy_from`.
 base::Result<std::string> write_temp_config(const plan::Plan& plan,
-                                            const gates::ServerConfigs& confs);
+                                            const gates::ServerConfigs& configs);
 
 // Returns the config of a temporary node that takes no clients and gives natsctl access to every
 // account (monitor/temp_node_access.h): the same without the members' users, with users of natsctl
 // that have a new random password. An error in operator mode, where users are not in the config.
 base::Result<std::string> write_access_config(const plan::Plan& plan,
-                                              const gates::ServerConfigs& confs);
+                                              const gates::ServerConfigs& configs);
 
 }  // namespace actions

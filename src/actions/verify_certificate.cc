@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "actions/action_factories.h"
 #include "actions/manual_commands.h"
-#include "actions/rows.h"
 #include "actions/server.h"
 #include "gates/server_config.h"
 #include "monitor/certificate.h"
@@ -19,8 +19,8 @@ using base::Result;
 
 // Returns the certificate file for clients in the node's config; empty without TLS.
 Result<plan::fs::path> certificate_file(const plan::Node& node) {
-  const auto conf = TRY(gates::read_server_config(node));
-  const auto* tls = conf.find("tls");
+  const auto config = TRY(gates::read_server_config(node));
+  const auto* tls = config.find("tls");
   const auto* file = tls ? tls->find("cert_file") : nullptr;
   return plan::fs::path(file ? file->as_text() : "");
 }

@@ -86,10 +86,10 @@ class Assets {
 
 rules::ServerFacts server_of(const plan::Node& node,
                              const monitor::Sample* sample,
-                             const gates::ServerConfigs& confs) {
+                             const gates::ServerConfigs& configs) {
   rules::ServerFacts server{.name = node.name, .has_unit = !node.executor.service.empty()};
-  if (const auto at = confs.find(node.name); at != confs.end() && at->second)
-    server.conf = *at->second;
+  if (const auto at = configs.find(node.name); at != configs.end() && at->second)
+    server.config = *at->second;
   if (!sample || !sample->varz) return server;
   const auto& varz = *sample->varz;
   server.cluster = varz.cluster.name;
@@ -133,7 +133,7 @@ void test_running_binary(rules::ServerFacts& server,
 
 rules::Facts version_facts(const plan::Plan& plan,
                            const monitor::Snapshot& now,
-                           const gates::ServerConfigs& confs) {
+                           const gates::ServerConfigs& configs) {
   rules::Facts facts{.target = plan.release.version,
                      .requires_rollback = plan.policy.on_failure == plan::OnFailure::rollback};
   facts.accepted = {plan.policy.accept_rules.begin(), plan.policy.accept_rules.end()};
@@ -141,7 +141,7 @@ rules::Facts version_facts(const plan::Plan& plan,
   bool all_known = true;
   for (const auto& node : plan.nodes) {
     const auto* sample = now.find(node.name);
-    facts.servers.push_back(server_of(node, sample, confs));
+    facts.servers.push_back(server_of(node, sample, configs));
     if (facts.servers.back().jetstream == false) continue;
     const auto* jsz = sample && sample->jetstream ? &sample->jetstream->jsz : nullptr;
     all_known = all_known && jsz && !jsz->disabled;

@@ -13,7 +13,7 @@ namespace actions {
 // are known only if every server with JetStream has reported all of its own.
 rules::Facts version_facts(const plan::Plan& plan,
                            const monitor::Snapshot& now,
-                           const gates::ServerConfigs& confs);
+                           const gates::ServerConfigs& configs);
 
 // Tests each node's config file with the binary that it runs, if its release is not the plan's:
 // that binary is started again if the new one fails. Adds a finding to `unknown` for each node

@@ -8,7 +8,7 @@
 namespace base {
 
 // Converts SIGINT and SIGTERM into stop requests. The first signal requests a graceful stop at the
-// next safe point (`gentle`), the second an immediate stop (`urgent`). A dedicated thread waits for
+// next safe point (`graceful`), the second an immediate stop (`immediate`). A dedicated thread waits for
 // the signals, so no code runs in a signal handler. Threads started later inherit the blocked
 // signal mask.
 //

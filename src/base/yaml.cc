@@ -41,8 +41,8 @@ std::string kind_name(Yaml::Kind kind) {
 std::string require_single_line(std::string text, const Yaml& at) {
   if (text.ends_with('\n')) text.pop_back();  // block scalars (`key: |`) end with a line end
   if (text.find_first_of("\n\t") != std::string::npos || printable(text) != text) {
-    at.complain("values must not contain line breaks, tabs or other control characters",
-                "use a single line; put longer commands into a script");
+    at.add_problem("values must not contain line breaks, tabs or other control characters",
+                   "use a single line; put longer commands into a script");
   }
   return text;
 }
@@ -91,7 +91,7 @@ Place Yaml::place() const {
   return {node_->mark.line + 1, node_->mark.column + 1};
 }
 
-void Yaml::complain(const std::string& what, const std::string& hint) const {
+void Yaml::add_problem(const std::string& what, const std::string& hint) const {
   if (!node_) return;
   const auto where = path_.empty() ? "" : path_ + ": ";
   const Problem problem{
@@ -106,7 +106,7 @@ void Yaml::complain(const std::string& what, const std::string& hint) const {
 std::string Yaml::text() const {
   if (!node_) return "";
   if (kind() != Kind::scalar) {
-    complain(fmt::format("expected a string, got {}", kind_name(kind())));
+    add_problem(fmt::format("expected a string, got {}", kind_name(kind())));
     return "";
   }
   return require_single_line(node_->node.Scalar(), *this);
@@ -115,7 +115,7 @@ std::string Yaml::text() const {
 std::int64_t Yaml::number() const {
   if (!node_) return 0;
   const auto value = parse_int(text());
-  if (!value) complain(value.error().what);
+  if (!value) add_problem(value.error().what);
   return value ? *value : 0;
 }
 
@@ -123,11 +123,11 @@ std::int64_t Yaml::number_between(std::int64_t min, std::int64_t max) const {
   if (!node_) return min;
   const auto value = parse_int(text());
   if (!value) {
-    complain(value.error().what);
+    add_problem(value.error().what);
     return min;
   }
   if (*value < min || *value > max) {
-    complain(fmt::format("{} is out of range; expected {} to {}", *value, min, max));
+    add_problem(fmt::format("{} is out of range; expected {} to {}", *value, min, max));
     return min;
   }
   return *value;
@@ -136,7 +136,7 @@ std::int64_t Yaml::number_between(std::int64_t min, std::int64_t max) const {
 double Yaml::fraction() const {
   if (!node_) return 0;
   const auto value = parse_float(text());
-  if (!value) complain(value.error().what);
+  if (!value) add_problem(value.error().what);
   return value ? *value : 0;
 }
 
@@ -144,15 +144,15 @@ bool Yaml::flag() const {
   if (!node_) return false;
   const auto word = lower(text());
   if (word != "true" && word != "false")
-    complain(fmt::format("invalid boolean '{}'; expected true or false", word));
+    add_problem(fmt::format("invalid boolean '{}'; expected true or false", word));
   return word == "true";
 }
 
 nanoseconds Yaml::duration() const {
   if (!node_) return {};
   const auto value = parse_duration(text());
-  if (!value) complain(value.error().what);
-  if (value && *value < nanoseconds(0)) complain("duration must not be negative");
+  if (!value) add_problem(value.error().what);
+  if (value && *value < nanoseconds(0)) add_problem("duration must not be negative");
   return value ? *value : nanoseconds(0);
 }
 
@@ -168,7 +168,7 @@ std::vector<Yaml> Yaml::items() const {
   std::vector<Yaml> result;
   if (!node_) return result;
   if (kind() != Kind::list) {
-    complain(fmt::format("expected a list, got {}", kind_name(kind())));
+    add_problem(fmt::format("expected a list, got {}", kind_name(kind())));
     return result;
   }
   for (std::size_t i = 0; i < node_->node.size(); ++i) {
@@ -186,7 +186,7 @@ std::vector<std::pair<std::string, Yaml>> Yaml::fields() const {
   std::vector<std::pair<std::string, Yaml>> result;
   if (!node_) return result;
   if (kind() != Kind::map) {
-    complain(fmt::format("expected a map, got {}", kind_name(kind())));
+    add_problem(fmt::format("expected a map, got {}", kind_name(kind())));
     return result;
   }
   for (const auto& entry : node_->node) {
@@ -200,7 +200,7 @@ std::vector<std::pair<std::string, Yaml>> Yaml::fields() const {
     const auto duplicate =
         std::find_if(result.begin(), result.end(), [&](const auto& f) { return f.first == key; });
     if (duplicate != result.end()) {
-      field.complain(
+      field.add_problem(
           fmt::format("duplicate key '{}'", key),
           fmt::format("first defined in line {}", duplicate->second.node_->mark.line + 1));
     } else {
@@ -215,7 +215,7 @@ YamlMap::YamlMap(const Yaml& yaml) : yaml_(yaml), fields_(yaml.fields()) {}
 Yaml YamlMap::required(const std::string& key) {
   auto field = optional(key);
   if (!field && yaml_.kind() == Yaml::Kind::map)
-    yaml_.complain(fmt::format("missing key '{}'", key));
+    yaml_.add_problem(fmt::format("missing key '{}'", key));
   return field;
 }
 
@@ -236,16 +236,16 @@ void YamlMap::finish() {
         std::find(known_.begin(), known_.end(), first) != known_.end()) {
       Yaml at = field;
       at.path_ = yaml_.path_;
-      at.complain(fmt::format("unknown key '{}'", name),
-                  fmt::format("move it below `{}:`, as `{}`", first, name.substr(dot + 1)));
+      at.add_problem(fmt::format("unknown key '{}'", name),
+                     fmt::format("move it below `{}:`, as `{}`", first, name.substr(dot + 1)));
       continue;
     }
     const auto suggestion = nearest(name, known_);
     Yaml at = field;
     at.path_ = yaml_.path_;
-    at.complain(fmt::format("unknown key '{}'", name),
-                suggestion.empty() ? "known keys: " + join(known_, ", ")
-                                   : fmt::format("did you mean '{}'?", suggestion));
+    at.add_problem(fmt::format("unknown key '{}'", name),
+                   suggestion.empty() ? "known keys: " + join(known_, ", ")
+                                      : fmt::format("did you mean '{}'?", suggestion));
   }
 }
 

@@ -50,7 +50,7 @@ class Yaml {
   Place place() const;
 
   // Adds a Problem for this value.
-  void complain(const std::string& what, const std::string& hint = "") const;
+  void add_problem(const std::string& what, const std::string& hint = "") const;
 
   std::string text() const;  // a scalar; reports control characters
   std::int64_t number() const;

@@ -60,7 +60,7 @@ void print_findings(std::vector<actions::Finding> findings, const report::Termin
   for (auto& finding : findings) {
     const auto word = fmt::format("{:7}", severity_name(finding.severity));
     if (finding.severity == actions::Severity::note) finding.source.clear();
-    say(fmt::format(
+    print_line(fmt::format(
         "{}  {}", terminal.paint(severity_color(finding.severity), word), finding.sentence()));
   }
   const auto errors = static_cast<std::size_t>(
@@ -68,30 +68,30 @@ void print_findings(std::vector<actions::Finding> findings, const report::Termin
         return finding.severity == actions::Severity::error;
       }));
   if (errors == 0) {
-    say(terminal.paint(report::Color::green, "preflight passed"));
+    print_line(terminal.paint(report::Color::green, "preflight passed"));
   } else {
-    say(fmt::format("preflight failed: {} must be resolved before the upgrade",
-                    base::count_of(errors, "finding")));
+    print_line(fmt::format("preflight failed: {} must be resolved before the upgrade",
+                           base::count_of(errors, "finding")));
   }
 }
 
 }  // namespace
 
 std::vector<actions::Finding> run_checks(Session& session, const playbook::Playbook& playbook) {
-  auto& watcher = *session.watcher;
-  watcher.look();
+  auto& poller = *session.poller;
+  poller.poll_now();
   session.clock->wait(kSampleInterval, {});
   auto findings = actions::preflight(session.plan,
-                                     watcher.look(),
+                                     poller.poll_now(),
                                      session.executors,
                                      playbook.release,
-                                     &watcher,
+                                     &poller,
                                      download_options(session.globals));
-  for (auto& more : {actions::check_members(session.plan, watcher),
-                     actions::check_monitoring(session.plan, watcher),
-                     actions::check_leaders(session.plan, watcher),
-                     actions::check_interest(session.plan, watcher, *session.clock),
-                     actions::check_clients(session.plan, watcher)}) {
+  for (auto& more : {actions::check_members(session.plan, poller),
+                     actions::check_monitoring(session.plan, poller),
+                     actions::check_leaders(session.plan, poller),
+                     actions::check_interest(session.plan, poller, *session.clock),
+                     actions::check_clients(session.plan, poller)}) {
     findings.insert(findings.end(), more.begin(), more.end());
   }
   return findings;
@@ -101,7 +101,7 @@ int report_checks(const Globals& globals, const std::vector<actions::Finding>& f
   if (globals.output == report::Output::text) {
     print_findings(findings, globals.terminal());
   } else {
-    say(to_json(findings).dump_pretty());
+    print_line(to_json(findings).dump_pretty());
   }
   return actions::any_error(findings) ? run::kPreflightFailed : run::kSuccess;
 }

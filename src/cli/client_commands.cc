@@ -28,8 +28,8 @@ int run_step(Session& session, playbook::Step step, const std::string& verified)
 }
 
 bool has_system_account(Session& session) {
-  session.watcher->look();
-  if (session.watcher->system()) return true;
+  session.poller->poll_now();
+  if (session.poller->system()) return true;
   print_error(
       "no system account access: set `system_auth` in the plan, or use --system-user or "
       "--system-creds");
@@ -67,12 +67,12 @@ int rebalance(const Globals& globals, const MoveOptions& options) {
                       .gate = {}};
   const int code = run_step(*session, std::move(step), "clients rebalanced");
   if (code != run::kSuccess) return code;
-  session->watcher->look();
+  session->poller->poll_now();
   bool all_balanced = true;
   for (const auto& cluster : session->plan.clusters()) {
-    const auto load = actions::clients_by_node(*session->watcher, session->plan, cluster);
+    const auto load = actions::clients_by_node(*session->poller, session->plan, cluster);
     if (!load) return fail(load.error(), run::kHalted);
-    say(actions::describe_load(*load));
+    print_line(actions::describe_load(*load));
     const bool is_balanced =
         actions::summarize_load(*load).max_over_mean() <= options.max_over_mean ||
         !actions::imbalance_reason(*load, options.max_over_mean).empty();

@@ -87,7 +87,7 @@ Command version_command();
 
 // Write one line to stdout or stderr; print() adds no newline. Terminal control characters are
 // escaped.
-void say(const std::string& line);
+void print_line(const std::string& line);
 void print_error(const std::string& line);
 void print(const std::string& text);
 

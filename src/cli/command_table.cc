@@ -38,7 +38,7 @@ const std::vector<Command>& command_table() {
   return kTable;
 }
 
-void say(const std::string& line) {
+void print_line(const std::string& line) {
   print(line + "\n");
 }
 

@@ -51,7 +51,7 @@ int resume(const Globals& globals, const ControlOptions& options) {
     return run::kUsageError;
   }
   if (state.phase == run::Phase::finished) {
-    print_error(fmt::format("run {} has already finished: {}", *run, state.why));
+    print_error(fmt::format("run {} has already finished: {}", *run, state.reason));
     return state.exit_code == run::kSuccess ? run::kSuccess : run::kUsageError;
   }
   auto plan = load_plan(store, *run, state);
@@ -67,15 +67,15 @@ int send_request(const run::RunStore& store, const std::string& run, run::Contro
     return fail(sent.error(), run::kInternalError);
   switch (request) {
     case run::ControlRequest::pause:
-      say(fmt::format(
+      print_line(fmt::format(
           "run {} will pause before the next node; resume it with: natsctl resume {}", run, run));
       break;
     case run::ControlRequest::abort:
-      say(fmt::format("run {} will abort before the next node", run));
+      print_line(fmt::format("run {} will abort before the next node", run));
       break;
     case run::ControlRequest::rollback:
-      say(fmt::format("run {} will roll back all upgraded nodes before it changes another one",
-                      run));
+      print_line(fmt::format(
+          "run {} will roll back all upgraded nodes before it changes another one", run));
       break;
   }
   return run::kSuccess;

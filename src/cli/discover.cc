@@ -63,17 +63,17 @@ bool accepts_login(const plan::Address& client, const plan::Auth& auth) {
 }
 
 int write_snapshot(Session& session, const run::fs::path& file) {
-  session.watcher->look();
+  session.poller->poll_now();
   const auto cluster = rehearsal::read_cluster(
-      session.plan, *session.watcher, session.watcher->latest(), session.executors);
+      session.plan, *session.poller, session.poller->latest(), session.executors);
   if (!cluster) return fail(cluster.error(), run::kPreflightFailed);
   if (auto written = base::write_file(file, rehearsal::to_text(*cluster)); !written)
     return fail(written.error(), run::kInternalError);
-  say(fmt::format("{}: {}, {}; next: natsctl rehearse PLAN --snapshot {}",
-                  file.string(),
-                  base::count_of(cluster->nodes.size(), "server"),
-                  base::count_of(cluster->streams.size(), "stream"),
-                  file.string()));
+  print_line(fmt::format("{}: {}, {}; next: natsctl rehearse PLAN --snapshot {}",
+                         file.string(),
+                         base::count_of(cluster->nodes.size(), "server"),
+                         base::count_of(cluster->streams.size(), "stream"),
+                         file.string()));
   return run::kSuccess;
 }
 
@@ -135,7 +135,8 @@ int discover_cluster(const Globals& globals, const DiscoverOptions& options) {
   }
   if (auto written = base::write_file(file, text); !written)
     return fail(written.error(), run::kInternalError);
-  say(fmt::format("{}: {}; {}natsctl check {}",
+  print_line(
+      fmt::format("{}: {}; {}natsctl check {}",
                   options.out,
                   base::count_of(result.plan.nodes.size(), "server"),
                   options.version.empty() ? "set release.version, then run: " : "next, run: ",

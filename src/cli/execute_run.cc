@@ -125,7 +125,7 @@ run::RunnerOptions runner_options(Session& session,
   };
   result.loss = [&traffic](run::Count count) { return traffic.loss(count); };
   result.find_outdated_servers = [&session] {
-    return actions::other_releases(session.plan, *session.watcher, *session.clock);
+    return actions::other_releases(session.plan, *session.poller, *session.clock);
   };
   if (traffic.flows()) result.traffic = [&traffic] { return traffic.ledger(); };
   return result;
@@ -134,8 +134,8 @@ run::RunnerOptions runner_options(Session& session,
 void print_next_steps(const Session& session, const ActiveRun& active_run, run::Phase phase) {
   if (session.globals.output != report::Output::text) return;
   if (phase != run::Phase::finished)
-    say(fmt::format("resume the run with: natsctl resume {}", active_run.run));
-  say(fmt::format("report: {}", active_run.store.report_of(active_run.run).string()));
+    print_line(fmt::format("resume the run with: natsctl resume {}", active_run.run));
+  print_line(fmt::format("report: {}", active_run.store.report_of(active_run.run).string()));
 }
 
 // Reports a server that is down after the run stopped.
@@ -202,10 +202,11 @@ RunSummary run_steps(Session& session,
   if (!traffic) {
     // The probe tries all servers and reports only the last one.
     std::vector<std::string> login_errors;
-    for (const auto& finding : actions::check_logins(session.plan, session.watcher->look()))
+    for (const auto& finding : actions::check_logins(session.plan, session.poller->poll_now()))
       login_errors.push_back(finding.sentence());
-    const auto why = login_errors.empty() ? traffic.error().what : base::join(login_errors, "\n");
-    const int exit_code = fail(Error(traffic.error().code, why), run::kPreflightFailed);
+    const auto reason =
+        login_errors.empty() ? traffic.error().what : base::join(login_errors, "\n");
+    const int exit_code = fail(Error(traffic.error().code, reason), run::kPreflightFailed);
     if (is_required) {
       result.exit_code = exit_code;
       return result;
@@ -221,7 +222,7 @@ RunSummary run_steps(Session& session,
     return active_run.store.pending_request(active_run.run).has_value();
   });
   LiveView live(session);
-  gates::GateWaiter waiter(*session.clock, [&] { return session.watcher->look(); });
+  gates::GateWaiter waiter(*session.clock, [&] { return session.poller->poll_now(); });
   auto actions = actions::action_table();
   run::WaitAtGate wait_at_gate = [&](const gates::GateRequest& request) {
     return waiter.wait(request).status(*request.step.gate);
@@ -230,7 +231,7 @@ RunSummary run_steps(Session& session,
   run::RunnerContext context{.plan = session.plan,
                              .actions = actions,
                              .executors = session.executors,
-                             .watcher = *session.watcher,
+                             .poller = *session.poller,
                              .clock = *session.clock,
                              .wait_at_gate = std::move(wait_at_gate)};
   Observers observers(live.observer(), options);

@@ -61,7 +61,7 @@ class Rehearsals {
         start_(start) {}
 
   int run(const Numbers& numbers) {
-    const auto began = std::chrono::steady_clock::now();
+    const auto started_at = std::chrono::steady_clock::now();
     const auto processors = std::max(1U, std::thread::hardware_concurrency());
     const auto workers =
         std::min(static_cast<unsigned>(options_.runs), processors * kRunsPerProcessor);
@@ -75,11 +75,11 @@ class Rehearsals {
     }
     if (globals_.graceful().stop_requested()) return run::kInterrupted;
     const std::chrono::duration<double, std::ratio<60>> minutes =
-        std::chrono::steady_clock::now() - began;
-    say(fmt::format("{} with faults, {} violated invariants; {:.1f} per minute",
-                    base::count_of(static_cast<std::size_t>(finished_.load()), "run"),
-                    failed_.load(),
-                    finished_ / minutes.count()));
+        std::chrono::steady_clock::now() - started_at;
+    print_line(fmt::format("{} with faults, {} violated invariants; {:.1f} per minute",
+                           base::count_of(static_cast<std::size_t>(finished_.load()), "run"),
+                           failed_.load(),
+                           finished_ / minutes.count()));
     if (not_started_) return run::kPreflightFailed;
     return failed_ == 0 ? run::kSuccess : run::kHalted;
   }
@@ -93,9 +93,9 @@ class Rehearsals {
 
   // Runs the upgrade with the chosen faults of the seed, all if `numbers` is empty. Returns nothing
   // if it could not be started or was canceled. `list` receives the faults.
-  std::optional<FaultRunResult> play(std::uint64_t seed,
-                                     const Numbers& numbers,
-                                     std::vector<Fault>& list) {
+  std::optional<FaultRunResult> run_once(std::uint64_t seed,
+                                         const Numbers& numbers,
+                                         std::vector<Fault>& list) {
     std::optional<StartedSandbox> started;
     {
       const std::lock_guard lock(starting_);
@@ -134,7 +134,7 @@ class Rehearsals {
     std::error_code failed;
     run::fs::remove_all(evidence_of(seed), failed);
     std::vector<Fault> list;
-    const auto result = play(seed, numbers, list);
+    const auto result = run_once(seed, numbers, list);
     if (!result) return;
     std::string text = fmt::format("\nseed {}\n", seed);
     for (std::size_t at = 0; at < list.size(); ++at) {
@@ -174,7 +174,7 @@ class Rehearsals {
       auto fewer = numbers;
       fewer.erase(number);
       std::vector<Fault> list;
-      const auto result = play(seed, fewer, list);
+      const auto result = run_once(seed, fewer, list);
       if (result && !result->violations.empty()) numbers = fewer;
     }
     return numbers;

@@ -48,7 +48,7 @@ LiveView::LiveView(Session& session)
       serialized_view_(std::make_unique<SerializedObserver>(*view_)),
       poll_thread_([this, &session](const std::stop_token& stop) {
         while (session.clock->wait(kRefreshInterval, stop))
-          serialized_view_->on_snapshot(session.watcher->latest());
+          serialized_view_->on_snapshot(session.poller->latest());
       }) {}
 
 LiveView::~LiveView() = default;

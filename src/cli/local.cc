@@ -18,12 +18,13 @@ int local(const Globals& globals, const std::string& plan, Operation operation) 
   if (operation == actions::up && !session->complete_releases()) return run::kPreflightFailed;
   const auto lock = globals.store().lock({.who = "natsctl up or down", .run = ""});
   if (!lock) return fail(lock.error(), run::kLocked);
-  actions::LocalCluster cluster{.plan = session->plan,
-                                .executors = session->executors,
-                                .watcher = *session->watcher,
-                                .clock = *session->clock,
-                                .stop = globals.graceful(),
-                                .report_progress = [](const std::string& text) { say(text); }};
+  actions::LocalCluster cluster{
+      .plan = session->plan,
+      .executors = session->executors,
+      .poller = *session->poller,
+      .clock = *session->clock,
+      .stop = globals.graceful(),
+      .report_progress = [](const std::string& text) { print_line(text); }};
   if (auto result = operation(cluster); !result) {
     const bool is_canceled = result.error().code == base::ErrorCode::canceled;
     return fail(result.error(), is_canceled ? run::kInterrupted : run::kHalted);

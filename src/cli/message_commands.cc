@@ -72,10 +72,11 @@ int sub(const Globals& globals, const TrafficOptions& options) {
   subscription.max_messages = options.count;
   subscription.on_message = [&](const monitor::Message& message) {
     if (globals.output == report::Output::text) {
-      say(fmt::format(
+      print_line(fmt::format(
           "{}  {}  {}", report::time_of_day(clock->wall()), message.subject, message.data));
     } else {
-      say(base::Json::object(
+      print_line(
+          base::Json::object(
               {{"subject", message.subject}, {"reply", message.reply}, {"data", message.data}})
               .dump());
     }
@@ -116,7 +117,7 @@ int request(const Globals& globals, const TrafficOptions& options) {
   if (!response) return fail(response.error(), run::kInternalError);
   // Raw bytes when the output is piped.
   if (::isatty(STDOUT_FILENO) == 1) {
-    say(*response);
+    print_line(*response);
   } else {
     std::fwrite(response->data(), 1, response->size(), stdout);
     std::fputc('\n', stdout);

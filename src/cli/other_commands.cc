@@ -77,7 +77,7 @@ Command schema_command() {
                               : *what == "snapshot"
                                   ? rehearsal::snapshot_schema()
                                   : playbook::playbook_schema(gates::condition_words());
-          say(schema.dump_pretty());
+          print_line(schema.dump_pretty());
           return run::kSuccess;
         };
       }};
@@ -105,9 +105,9 @@ Command version_command() {
   return {"version", "Print the version", [](CLI::App&) -> Run {
             return [](const Globals& globals) {
               if (globals.output == report::Output::text) {
-                say(fmt::format("natsctl {}", base::kNatsctlVersion));
+                print_line(fmt::format("natsctl {}", base::kNatsctlVersion));
               } else {
-                say(base::Json::object({{"natsctl", base::kNatsctlVersion}}).dump());
+                print_line(base::Json::object({{"natsctl", base::kNatsctlVersion}}).dump());
               }
               return run::kSuccess;
             };

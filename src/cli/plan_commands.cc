@@ -49,10 +49,10 @@ std::string summarize_preflight_errors(Session& session,
                                        const playbook::Playbook& playbook,
                                        const std::string& plan) {
   const auto findings = actions::preflight(session.plan,
-                                           session.watcher->latest(),
+                                           session.poller->latest(),
                                            session.executors,
                                            playbook.release,
-                                           session.watcher.get(),
+                                           session.poller.get(),
                                            download_options(session.globals));
   const auto errors = static_cast<std::size_t>(
       std::count_if(findings.begin(), findings.end(), [](const actions::Finding& finding) {

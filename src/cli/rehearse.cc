@@ -71,9 +71,9 @@ class SandboxDirectory {
 
 NewRun order_of(const plan::Plan& after,
                 const playbook::Playbook& playbook,
-                const playbook::Preview& outlook) {
-  return {.steps = outlook.steps,
-          .forecast = outlook.chosen,
+                const playbook::Preview& preview) {
+  return {.steps = preview.steps,
+          .forecast = preview.chosen,
           .playbook = playbook.name,
           .command = "rehearse",
           .verified = fmt::format("every server of the sandbox runs {}", after.release.version)};
@@ -99,7 +99,7 @@ int write_reports(const RehearseOptions& options,
 
 // Compares the data after the upgrade, and adjusts the exit code.
 report::ExtraCheck compare_data(Session& session, rehearsal::JetStreamLoad& load, RunSummary& run) {
-  const auto data = load.finish(*session.watcher, session.globals.graceful());
+  const auto data = load.finish(*session.poller, session.globals.graceful());
   const bool passed = data && data->violations.empty();
   if (run.exit_code == run::kSuccess && !passed) run.exit_code = run::kMessagesLost;
   return {.name = "JetStream data",
@@ -107,16 +107,16 @@ report::ExtraCheck compare_data(Session& session, rehearsal::JetStreamLoad& load
           .details = data ? data->sentence() : data.error().what};
 }
 
-int play(const Globals& globals,
-         const RehearseOptions& options,
-         const rehearsal::Sandbox& sandbox,
-         const playbook::Playbook& playbook,
-         rehearsal::JetStreamLoad* load) {
+int run_once(const Globals& globals,
+             const RehearseOptions& options,
+             const rehearsal::Sandbox& sandbox,
+             const playbook::Playbook& playbook,
+             rehearsal::JetStreamLoad* load) {
   const auto& plan = sandbox.plan;
   Session session(globals, plan);
-  const auto outlook = playbook::make_preview(session.plan, playbook, session.view());
-  if (globals.output == report::Output::text) print(playbook::to_text(session.plan, outlook));
-  auto carried = execute_run(session, order_of(plan, playbook, outlook), options.carry);
+  const auto preview = playbook::make_preview(session.plan, playbook, session.view());
+  if (globals.output == report::Output::text) print(playbook::to_text(session.plan, preview));
+  auto carried = execute_run(session, order_of(plan, playbook, preview), options.carry);
   const auto result = report::make_run_result(carried.events);
   std::vector<report::ExtraCheck> checks;
   // An interrupted run says nothing about the data.
@@ -134,9 +134,9 @@ int play(const Globals& globals,
     checks.push_back({.name = "not rehearsed", .passed = true, .details = part});
   if (globals.output == report::Output::text) {
     for (const auto& check : checks)
-      say(fmt::format("{}: {}", check.name, check.details));
-    say(fmt::format("traffic: {}", report::traffic_sentence(result.traffic)));
-    say(fmt::format(
+      print_line(fmt::format("{}: {}", check.name, check.details));
+    print_line(fmt::format("traffic: {}", report::traffic_sentence(result.traffic)));
+    print_line(fmt::format(
         "rehearsal: {} (exit code {})", report::describe_result(result.state), carried.exit_code));
   }
   return write_reports(options, plan.cluster, carried, checks);
@@ -161,15 +161,15 @@ struct Started {
 
 base::Result<void> start_servers(const Globals& globals, const rehearsal::Sandbox& sandbox) {
   Session session(globals, sandbox.plan);
-  const auto say_progress = [&](const std::string& sentence) {
-    if (globals.output == report::Output::text) say(sentence);
+  const auto print_progress = [&](const std::string& sentence) {
+    if (globals.output == report::Output::text) print_line(sentence);
   };
   actions::LocalCluster cluster{.plan = session.plan,
                                 .executors = session.executors,
-                                .watcher = *session.watcher,
+                                .poller = *session.poller,
                                 .clock = *session.clock,
                                 .stop = globals.graceful(),
-                                .report_progress = say_progress,
+                                .report_progress = print_progress,
                                 .releases = sandbox.before};
   return actions::up(cluster);
 }
@@ -214,7 +214,7 @@ Started start_sandbox(const Globals& globals, const RehearseOptions& options, co
 std::vector<std::string> find_lost_data(const Started& started) {
   if (!started.load) return {};
   Session session(started.globals, started.sandbox->plan);
-  const auto data = started.load->finish(*session.watcher, session.globals.graceful());
+  const auto data = started.load->finish(*session.poller, session.globals.graceful());
   return data ? data->violations : std::vector<std::string>{data.error().what};
 }
 
@@ -238,7 +238,7 @@ int rehearse_with_faults(const Globals& globals,
 int rehearse_once(const Globals& globals, const RehearseOptions& options, const Model& model) {
   const auto started = start_sandbox(globals, options, model);
   if (started.failed != run::kSuccess) return started.failed;
-  return play(started.globals, options, *started.sandbox, model.playbook, started.load.get());
+  return run_once(started.globals, options, *started.sandbox, model.playbook, started.load.get());
 }
 
 // The plan, its cluster and the access to it, or the exit code if the rehearsal must not start.
@@ -251,10 +251,10 @@ struct Input {
 };
 
 // Reports the findings of the preflight checks if they prevent the upgrade.
-int judge_findings(const Globals& globals,
-                   const RehearseOptions& options,
-                   const plan::Plan& plan,
-                   const std::vector<actions::Finding>& findings) {
+int report_findings(const Globals& globals,
+                    const RehearseOptions& options,
+                    const plan::Plan& plan,
+                    const std::vector<actions::Finding>& findings) {
   if (!actions::any_error(findings)) return run::kSuccess;
   std::vector<report::ExtraCheck> checks;
   for (const auto& finding : findings) {
@@ -275,10 +275,10 @@ Input read_running_cluster(const Globals& globals, const RehearseOptions& option
   if (!playbook) return input;
   input.playbook = *std::move(playbook);
   input.failed =
-      judge_findings(globals, options, session.plan, run_checks(session, input.playbook));
+      report_findings(globals, options, session.plan, run_checks(session, input.playbook));
   if (input.failed != run::kSuccess) return input;
   auto cluster = rehearsal::read_cluster(
-      session.plan, *session.watcher, session.watcher->latest(), session.executors);
+      session.plan, *session.poller, session.poller->latest(), session.executors);
   if (cluster)
     input.cluster = *std::move(cluster);
   else
@@ -307,9 +307,9 @@ Input read_recorded_cluster(const Globals& globals, const RehearseOptions& optio
   input.cluster = *std::move(cluster);
   const auto findings =
       rehearsal::check_snapshot(input.plan, input.cluster, input.playbook.release);
-  input.failed = judge_findings(globals, options, input.plan, findings);
+  input.failed = report_findings(globals, options, input.plan, findings);
   if (input.failed == run::kSuccess && globals.output == report::Output::text)
-    say(findings.back().sentence());
+    print_line(findings.back().sentence());
   return input;
 }
 

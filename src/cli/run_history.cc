@@ -62,7 +62,7 @@ int list_runs(const Globals& globals) {
   if (globals.output == report::Output::text) {
     const auto terminal = globals.terminal();
     for (const auto& line : format_table(table, terminal))
-      say(line);
+      print_line(line);
     return run::kSuccess;
   }
   auto list = base::Json::array();
@@ -72,7 +72,7 @@ int list_runs(const Globals& globals) {
       json.set(table.heads[column], row[column]);
     list.push(std::move(json));
   }
-  say(base::Json::object({{"runs", std::move(list)}}).dump_pretty());
+  print_line(base::Json::object({{"runs", std::move(list)}}).dump_pretty());
   return run::kSuccess;
 }
 
@@ -96,7 +96,7 @@ int show_report(const Globals& globals, const ReportOptions& options) {
   if (globals.output == report::Output::text) {
     print(report::text_report(events));
   } else {
-    say(report::events_to_json(events).dump_pretty());
+    print_line(report::events_to_json(events).dump_pretty());
   }
   return run::kSuccess;
 }
@@ -107,9 +107,9 @@ int show_journal(const Globals& globals, const ReportOptions& options) {
   const auto terminal = globals.terminal();
   for (const auto& event : std::get<Events>(found)) {
     if (globals.output != report::Output::text) {
-      say(to_json(event).dump());
+      print_line(to_json(event).dump());
     } else if (const auto line = report::format_event(event, terminal)) {
-      say(*line);
+      print_line(*line);
     }
   }
   return run::kSuccess;

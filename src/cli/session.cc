@@ -43,26 +43,26 @@ Session::Session(const Globals& options, plan::Plan initial_plan)
     if (!plan.system_auth) plan.system_auth.emplace();
     override_auth(*plan.system_auth, globals.system);
   }
-  watcher = std::make_unique<monitor::Poller>(*clock, monitor::system_settings(plan));
+  poller = std::make_unique<monitor::Poller>(*clock, monitor::system_settings(plan));
   for (const auto& node : plan.nodes) {
     executors[node.name] = exec::make_executor(node);
-    watcher->add(node);
+    poller->add(node);
   }
   for (const auto& node : plan.excluded_nodes)
-    watcher->add(node);
+    poller->add(node);
   if (!plan.temp_node) return;
   const auto& temp = plan.temp_node->node;
   executors[temp.name] = exec::make_executor(temp);
-  watcher->add(temp);
+  poller->add(temp);
 }
 
 plan::ClusterView Session::view() {
-  return monitor::observe(plan, watcher->look());
+  return monitor::observe(plan, poller->poll_now());
 }
 
 bool Session::complete_releases() {
   const auto findings =
-      actions::complete_releases(plan, watcher->latest(), executors, download_options(globals));
+      actions::complete_releases(plan, poller->latest(), executors, download_options(globals));
   for (const auto& finding : findings)
     print_error(finding.sentence());
   return findings.empty();

@@ -27,8 +27,8 @@ struct Session {
   std::unique_ptr<base::Clock> clock;
   plan::Plan plan;
   std::map<std::string, std::unique_ptr<exec::Executor>>
-      executors;                             // members and the temporary node
-  std::unique_ptr<monitor::Poller> watcher;  // polls all of them
+      executors;                            // members and the temporary node
+  std::unique_ptr<monitor::Poller> poller;  // polls all of them
 
   Session(const Globals& options, plan::Plan initial_plan);
 

@@ -45,7 +45,7 @@ report::Notes notes_of(const Session& session) {
 report::Drains drains_of(const Session& session, const monitor::Snapshot& snapshot) {
   report::Drains drains;
   const auto& drain = session.plan.policy.drain;
-  const bool has_access = session.watcher->system() != nullptr;
+  const bool has_access = session.poller->system() != nullptr;
   for (const auto& [node, sample] : snapshot.nodes) {
     if (!sample.varz) continue;
     const auto& version = sample.varz->version;
@@ -65,20 +65,20 @@ bool all_healthy(const Session& session, const monitor::Snapshot& snapshot) {
 }
 
 int print_status(Session& session) {
-  const auto snapshot = session.watcher->look();
+  const auto snapshot = session.poller->poll_now();
   const auto servers = shown_servers(session, snapshot);
   const auto drains = drains_of(session, snapshot);
   if (session.globals.output == report::Output::json) {
-    say(report::cluster_json(servers, snapshot, drains).dump_pretty());
+    print_line(report::cluster_json(servers, snapshot, drains).dump_pretty());
   } else if (session.globals.output == report::Output::jsonl) {
-    say(report::cluster_json(servers, snapshot, drains).dump());
+    print_line(report::cluster_json(servers, snapshot, drains).dump());
   } else {
     const auto terminal = session.globals.terminal();
     for (const auto& line :
          format_table(report::cluster_table(servers, snapshot, notes_of(session), terminal, drains),
                       terminal))
-      say(line);
-    if (const auto line = report::jetstream_line(snapshot); !line.empty()) say(line);
+      print_line(line);
+    if (const auto line = report::jetstream_line(snapshot); !line.empty()) print_line(line);
   }
   return all_healthy(session, snapshot) ? run::kSuccess : run::kPreflightFailed;
 }
@@ -93,13 +93,13 @@ int watch_status(Session& session, base::nanoseconds interval) {
   }
   report::LinePrinter printer(stdout, session.globals.terminal());
   // The poller has its own interval; explicit polls would double the requests.
-  if (interval < std::chrono::seconds(1)) session.watcher->set_pace(monitor::Poller::Pace::fast);
-  auto snapshot = session.watcher->look();
+  if (interval < std::chrono::seconds(1)) session.poller->set_pace(monitor::Poller::Pace::fast);
+  auto snapshot = session.poller->poll_now();
   bool first = true;
   do {
     if (!std::exchange(first, false)) {
       snapshot = {};  // avoids holding two snapshots in memory
-      snapshot = session.watcher->latest();
+      snapshot = session.poller->latest();
     }
     const auto table = report::cluster_table(shown_servers(session, snapshot),
                                              snapshot,
@@ -113,7 +113,7 @@ int watch_status(Session& session, base::nanoseconds interval) {
       printer.show(lines);
     } else {
       for (const auto& line : lines)
-        say(line);
+        print_line(line);
     }
   } while (session.clock->wait(interval, session.globals.graceful()));
   return all_healthy(session, snapshot) ? run::kSuccess : run::kPreflightFailed;

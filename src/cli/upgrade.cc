@@ -51,7 +51,7 @@ int confirm(const UpgradeOptions& options, const playbook::Steps& steps) {
   std::string reply;
   std::getline(std::cin, reply);
   if (reply == "y" || reply == "Y" || reply == "yes") return run::kSuccess;
-  say("nothing was changed");
+  print_line("nothing was changed");
   return run::kAborted;
 }
 

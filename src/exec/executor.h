@@ -18,7 +18,7 @@
 // Access to the host of one node. All operations can be repeated after a crash of natsctl or of the
 // host: completed parts remain in effect, and incomplete parts have no effect. After
 // ErrorCode::timeout, which includes a lost connection, the effect is unknown; use facts() to
-// determine it. tests/support/executor_promises.h tests this contract for every executor.
+// determine it. tests/support/executor_contract.h tests this contract for every executor.
 //
 // Not thread-safe; different executors are independent.
 namespace exec {

@@ -26,7 +26,7 @@ using BeginResult = Result<std::unique_ptr<ActiveFault>>;
 
 // Longer than a gate's stable_for in a rehearsal, shorter than its timeout.
 constexpr auto kDuration = 6s;
-constexpr auto kStartPatience = 20s;
+constexpr auto kStartTimeout = 20s;
 
 void send_signal(const std::optional<exec::ProcessRecord>& server, int signal) {
   if (server && exec::is_alive(server->id)) ::kill(server->id.pid, signal);
@@ -57,7 +57,7 @@ class Killed final : public NodeFault {
     if (!facts || facts->running) return;
     if (const auto started = executor->start({actions::server_args(node_)}); !started)
       base::log::warn("{}", started.error().what);
-    const auto until = Clock::now() + kStartPatience;
+    const auto until = Clock::now() + kStartTimeout;
     while (!exec::listener_on(node_.client) && Clock::now() < until)
       std::this_thread::sleep_for(20ms);
   }
@@ -84,13 +84,13 @@ class Slow final : public NodeFault {
 
   void tick() override {
     constexpr auto kPeriod = 200ms;
-    const bool runs = (Clock::now() - began_) % kPeriod < kPeriod / 10;
+    const bool runs = (Clock::now() - started_at_) % kPeriod < kPeriod / 10;
     if (runs != std::exchange(runs_, runs)) send_signal(slowed_, runs ? SIGCONT : SIGSTOP);
   }
 
  private:
   std::optional<exec::ProcessRecord> slowed_;
-  Clock::time_point began_ = Clock::now();
+  Clock::time_point started_at_ = Clock::now();
   bool runs_ = true;
 };
 

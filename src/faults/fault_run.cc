@@ -178,12 +178,12 @@ class FaultRun {
       if (!succeeded) {
         note(fmt::format("natsctl stopped with exit code {}: {}", code, last_words()));
         wait_for_second();
-        begun_.clear();  // repairs the causes
+        started_steps_.clear();  // repairs the causes
         end_disturbances();
       }
     }
     wait_for_second();
-    begun_.clear();
+    started_steps_.clear();
     end_disturbances();
     result_.canceled = stop_.stop_requested();
     if (!result_.canceled) verify(succeeded);
@@ -286,7 +286,7 @@ class FaultRun {
         disturbances_.push_back({*kind.effect, fault->node, from, WallTime::max()});
         affected = kind.group == Group::server;
       }
-      begun_.push_back({fault, &kind, *std::move(active), until, disturbances_.size() - 1});
+      started_steps_.push_back({fault, &kind, *std::move(active), until, disturbances_.size() - 1});
       return true;
     });
     tick();
@@ -304,7 +304,7 @@ class FaultRun {
   }
 
   void tick() {
-    begun_.remove_if([&](InjectedFault& fault) {
+    started_steps_.remove_if([&](InjectedFault& fault) {
       if (fault.active) fault.active->tick();
       if (Clock::now() < fault.until) return false;
       fault.active.reset();
@@ -380,7 +380,7 @@ class FaultRun {
   Sandbox& sandbox_;
   std::stop_token stop_;
   std::vector<const Fault*> pending_;
-  std::list<InjectedFault> begun_;
+  std::list<InjectedFault> started_steps_;
   std::vector<verify::Disturbance> disturbances_;
   std::optional<ServerRecorder> recorder_;
   std::vector<std::string> unsynced_;

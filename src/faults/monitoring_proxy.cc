@@ -99,9 +99,10 @@ void MonitoringProxy::serve(const std::stop_token& stop) {
     std::vector<Connection> open;
     for (std::size_t at = 0; at < connections_.size(); ++at) {
       auto& connection = connections_[at];
-      const bool asks = watched[2 * at + 1].revents != 0;
+      const bool has_request = watched[2 * at + 1].revents != 0;
       const bool answers = (watched[2 * at + 2].revents & (POLLIN | POLLHUP)) != 0;
-      if ((!asks || forward_request(connection)) && (!answers || forward_response(connection)))
+      if ((!has_request || forward_request(connection)) &&
+          (!answers || forward_response(connection)))
         open.push_back(std::move(connection));
     }
     connections_ = std::move(open);

@@ -39,10 +39,10 @@ NatsctlProcess::~NatsctlProcess() {
   kill();
 }
 
-std::optional<run::Event> NatsctlProcess::next_event(base::milliseconds patience) {
+std::optional<run::Event> NatsctlProcess::next_event(base::milliseconds timeout) {
   if (auto event = take_event()) return event;
   pollfd watched{process_.output.get(), POLLIN, 0};
-  if (::poll(&watched, 1, static_cast<int>(patience.count())) <= 0) return std::nullopt;
+  if (::poll(&watched, 1, static_cast<int>(timeout.count())) <= 0) return std::nullopt;
   std::array<char, 64 * 1024> buffer{};
   const ssize_t size = ::read(process_.output.get(), buffer.data(), buffer.size());
   if (size > 0) output_.append(buffer.data(), static_cast<std::size_t>(size));

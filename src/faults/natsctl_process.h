@@ -24,8 +24,8 @@ class NatsctlProcess {
   NatsctlProcess& operator=(NatsctlProcess&&) = delete;
   ~NatsctlProcess();
 
-  // Returns the next event, or nothing if there is none within `patience`.
-  std::optional<run::Event> next_event(base::milliseconds patience);
+  // Returns the next event, or nothing if there is none within `timeout`.
+  std::optional<run::Event> next_event(base::milliseconds timeout);
 
   // natsctl continues after the event.
   void acknowledge() const;

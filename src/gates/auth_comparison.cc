@@ -148,12 +148,13 @@ std::vector<std::string> user_differences(const ConfigValue* a, const ConfigValu
     if (other == second.end()) {
       result.push_back("user '" + name + "' is missing");
     } else if (!(other->second == user)) {
-      const auto* rights = user.find("permissions");
-      const auto* other_rights = other->second.find("permissions");
-      const bool same_rights =
-          rights && other_rights ? *rights == *other_rights : rights == other_rights;
+      const auto* permissions = user.find("permissions");
+      const auto* other_permissions = other->second.find("permissions");
+      const bool same_permissions = permissions && other_permissions
+                                        ? *permissions == *other_permissions
+                                        : permissions == other_permissions;
       result.push_back("user '" + name + "' has " +
-                       (same_rights ? "a different password" : "different permissions"));
+                       (same_permissions ? "a different password" : "different permissions"));
     }
   }
   for (const auto& [name, user] : second) {

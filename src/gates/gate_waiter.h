@@ -54,7 +54,7 @@ struct GateResult {
 // Not thread-safe.
 class GateWaiter {
  public:
-  // Polls every node (monitor::Poller::look); tests replace it.
+  // Polls every node (monitor::Poller::poll_now); tests replace it.
   using Poll = std::function<monitor::Snapshot()>;
 
   GateWaiter(base::Clock& clock, Poll poll) : clock_(clock), poll_(std::move(poll)) {}

@@ -48,7 +48,7 @@ void ConfirmedPublisher::return_home() {
   }
   // Does not wait: subscribers that have not received the greeting by the next call get another
   // one.
-  if (!ledger_.is_greeted_by_all(greeting_, MessageLedger::Kind::careful)) {
+  if (!ledger_.is_greeted_by_all(greeting_, MessageLedger::Kind::handover)) {
     static_cast<void>(home_->connection->publish(servers_.subject, greeting_));
     return;
   }

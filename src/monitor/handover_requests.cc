@@ -60,7 +60,7 @@ HandoverRequester::HandoverRequester(const ServerList& servers,
       ledger_(ledger),
       selector_(servers, clock, home, "natsctl probe, requester"),
       clock_(clock),
-      id_(ledger.add_requester(RequestLedger::Kind::careful)) {}
+      id_(ledger.add_requester(RequestLedger::Kind::handover)) {}
 
 base::Result<void> HandoverRequester::start() {
   link_ = TRY(selector_.connect_next(kAnyServer));

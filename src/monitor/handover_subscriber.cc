@@ -23,9 +23,9 @@ HandoverSubscriber::HandoverSubscriber(const ServerList& servers,
                                        std::size_t home)
     : ledger_(ledger),
       clock_(clock),
-      selector_(servers, clock, home, "natsctl probe, careful"),
+      selector_(servers, clock, home, "natsctl probe, handover"),
       subject_(servers.subject),
-      id_(ledger.add_subscriber(MessageLedger::Kind::careful)) {}
+      id_(ledger.add_subscriber(MessageLedger::Kind::handover)) {}
 
 base::Result<void> HandoverSubscriber::start() {
   TRY(subscribe_on_next());

@@ -31,7 +31,7 @@ Json to_json(const ReceptionStats& reception) {
                        {"duplicated", reception.duplicated},
                        {"longest_gap_ns", std::int64_t{reception.longest_gap.count()}},
                        {"gap_subscriber", reception.gap_subscriber},
-                       {"gap_began_ns", std::int64_t{reception.gap_began.count()}},
+                       {"gap_start_ns", std::int64_t{reception.gap_start.count()}},
                        {"slowest_ns", std::int64_t{reception.slowest.count()}}});
 }
 
@@ -42,7 +42,7 @@ ReceptionStats reception_from(const Json& json) {
           json["duplicated"].integer(),
           base::nanoseconds(json["longest_gap_ns"].integer()),
           static_cast<int>(json["gap_subscriber"].integer()),
-          base::nanoseconds(json["gap_began_ns"].integer()),
+          base::nanoseconds(json["gap_start_ns"].integer()),
           base::nanoseconds(json["slowest_ns"].integer())};
 }
 
@@ -53,7 +53,7 @@ ProbeResult& ProbeResult::operator+=(const ProbeResult& other) {
     if (from.longest_gap > to.longest_gap) {
       to.longest_gap = from.longest_gap;
       to.gap_subscriber = to.subscribers + from.gap_subscriber;
-      to.gap_began = from.gap_began;
+      to.gap_start = from.gap_start;
     }
     to.subscribers += from.subscribers;
     to.received += from.received;
@@ -64,10 +64,10 @@ ProbeResult& ProbeResult::operator+=(const ProbeResult& other) {
   sent += other.sent;
   confirmed += other.confirmed;
   resent += other.resent;
-  add(careful, other.careful);
+  add(handover, other.handover);
   add(plain, other.plain);
   lost_numbers.insert(lost_numbers.end(), other.lost_numbers.begin(), other.lost_numbers.end());
-  careful_requests += other.careful_requests;
+  handover_requests += other.handover_requests;
   plain_requests += other.plain_requests;
   return *this;
 }
@@ -76,10 +76,10 @@ Json ProbeResult::to_json() const {
   return Json::object({{"sent", sent},
                        {"confirmed", confirmed},
                        {"resent", resent},
-                       {"handover", monitor::to_json(careful)},
+                       {"handover", monitor::to_json(handover)},
                        {"plain", monitor::to_json(plain)},
                        {"lost_numbers", Json(lost_numbers)},
-                       {"careful_requests", careful_requests.to_json()},
+                       {"handover_requests", handover_requests.to_json()},
                        {"plain_requests", plain_requests.to_json()}});
 }
 
@@ -88,25 +88,25 @@ ProbeResult ProbeResult::from_json(const Json& json) {
   result.sent = json["sent"].integer();
   result.confirmed = json["confirmed"].integer();
   result.resent = json["resent"].integer();
-  result.careful = reception_from(json["handover"]);
+  result.handover = reception_from(json["handover"]);
   result.plain = reception_from(json["plain"]);
   for (const auto& number : json["lost_numbers"].items())
     result.lost_numbers.push_back(number.integer());
-  result.careful_requests = RequestStats::from_json(json["careful_requests"]);
+  result.handover_requests = RequestStats::from_json(json["handover_requests"]);
   result.plain_requests = RequestStats::from_json(json["plain_requests"]);
   return result;
 }
 
 int MessageLedger::add_subscriber(Kind kind) {
   const std::lock_guard lock(mutex_);
-  subscribers_.push_back({.kind = kind, .from = static_cast<std::int64_t>(sendings_.size())});
+  subscribers_.push_back({.kind = kind, .from = static_cast<std::int64_t>(sent_messages_.size())});
   return static_cast<int>(subscribers_.size()) - 1;
 }
 
 std::int64_t MessageLedger::next_number(base::Time now) {
   const std::lock_guard lock(mutex_);
-  sendings_.push_back({.sent = now});
-  return static_cast<std::int64_t>(sendings_.size()) - 1;
+  sent_messages_.push_back({.sent = now});
+  return static_cast<std::int64_t>(sent_messages_.size()) - 1;
 }
 
 void MessageLedger::resent(std::int64_t count) {
@@ -116,7 +116,7 @@ void MessageLedger::resent(std::int64_t count) {
 
 void MessageLedger::confirmed(std::int64_t number, base::Time now) {
   const std::lock_guard lock(mutex_);
-  auto& sending = sendings_[static_cast<std::size_t>(number)];
+  auto& sending = sent_messages_[static_cast<std::size_t>(number)];
   if (sending.is_confirmed) return;
   sending.is_confirmed = true;
   sending.confirmed = now;
@@ -125,20 +125,20 @@ void MessageLedger::confirmed(std::int64_t number, base::Time now) {
 
 void MessageLedger::received(int subscriber, int connection, std::int64_t number, base::Time now) {
   const std::lock_guard lock(mutex_);
-  if (number < 0 || number >= static_cast<std::int64_t>(sendings_.size()))
+  if (number < 0 || number >= static_cast<std::int64_t>(sent_messages_.size()))
     return;  // not a message of this probe
   auto& receiver = subscribers_[static_cast<std::size_t>(subscriber)];
   if (!mark(receiver.by_connection[connection], number)) ++receiver.duplicated;
   if (!mark(receiver.has, number)) return;
-  const auto& first = sendings_[static_cast<std::size_t>(receiver.from)];
+  const auto& first = sent_messages_[static_cast<std::size_t>(receiver.from)];
   if (++receiver.received == 1) receiver.last = first.sent;
   if (const base::nanoseconds gap = now - receiver.last; gap > receiver.longest_gap) {
     receiver.longest_gap = gap;
-    receiver.gap_began = receiver.last;
+    receiver.gap_start = receiver.last;
   }
   receiver.last = now;
   receiver.slowest = std::max<base::nanoseconds>(
-      receiver.slowest, now - sendings_[static_cast<std::size_t>(number)].sent);
+      receiver.slowest, now - sent_messages_[static_cast<std::size_t>(number)].sent);
 }
 
 void MessageLedger::greeted(int subscriber, const std::string& greeting) {
@@ -159,28 +159,28 @@ bool MessageLedger::is_greeted_by_all(const std::string& greeting, Kind kind) co
 ProbeResult MessageLedger::result(base::Time now, bool final) const {
   const std::lock_guard lock(mutex_);
   ProbeResult result;
-  result.sent = static_cast<std::int64_t>(sendings_.size());
+  result.sent = static_cast<std::int64_t>(sent_messages_.size());
   result.confirmed = confirmed_;
   result.resent = resent_;
   for (const auto& subscriber : subscribers_) {
-    auto& reception = subscriber.kind == Kind::careful ? result.careful : result.plain;
+    auto& reception = subscriber.kind == Kind::handover ? result.handover : result.plain;
     ++reception.subscribers;
     reception.received += subscriber.received;
     reception.duplicated += subscriber.duplicated;
     if (subscriber.longest_gap > reception.longest_gap) {
       reception.longest_gap = subscriber.longest_gap;
       reception.gap_subscriber = reception.subscribers;
-      reception.gap_began = subscriber.gap_began - sendings_.front().sent;
+      reception.gap_start = subscriber.gap_start - sent_messages_.front().sent;
     }
     reception.slowest = std::max(reception.slowest, subscriber.slowest);
-    for (auto number = static_cast<std::size_t>(subscriber.from); number < sendings_.size();
+    for (auto number = static_cast<std::size_t>(subscriber.from); number < sent_messages_.size();
          ++number) {
-      const auto& sending = sendings_[number];
+      const auto& sending = sent_messages_[number];
       if (!sending.is_confirmed || is_marked(subscriber.has, number)) continue;
       if (!final && now - sending.confirmed < kArrivalTimeout) continue;
       ++reception.lost;
       const bool is_omitted =
-          subscriber.kind != Kind::careful || result.lost_numbers.size() >= kMaxLostNumbers;
+          subscriber.kind != Kind::handover || result.lost_numbers.size() >= kMaxLostNumbers;
       if (!is_omitted) result.lost_numbers.push_back(static_cast<std::int64_t>(number));
     }
   }
@@ -190,9 +190,9 @@ ProbeResult MessageLedger::result(base::Time now, bool final) const {
 bool MessageLedger::complete() const {
   const std::lock_guard lock(mutex_);
   return std::all_of(subscribers_.begin(), subscribers_.end(), [&](const Subscriber& subscriber) {
-    for (auto number = static_cast<std::size_t>(subscriber.from); number < sendings_.size();
+    for (auto number = static_cast<std::size_t>(subscriber.from); number < sent_messages_.size();
          ++number) {
-      if (sendings_[number].is_confirmed && !is_marked(subscriber.has, number)) return false;
+      if (sent_messages_[number].is_confirmed && !is_marked(subscriber.has, number)) return false;
     }
     return true;
   });

@@ -24,7 +24,7 @@ struct ReceptionStats {
   std::int64_t duplicated = 0;      // received again over the same connection
   base::nanoseconds longest_gap{};  // longest time without a message at one subscriber
   int gap_subscriber = 0;           // that subscriber; 1 is the first of its kind, 0: none
-  base::nanoseconds gap_began{};    // start of the gap, relative to the first message sent
+  base::nanoseconds gap_start{};    // start of the gap, relative to the first message sent
   base::nanoseconds slowest{};      // maximum latency from the first send to the arrival
 
   bool operator==(const ReceptionStats&) const = default;
@@ -35,10 +35,10 @@ struct ProbeResult {
   std::int64_t confirmed = 0;  // number of messages confirmed by a server
   std::int64_t resent = 0;     // number of resends after a missing confirmation
   // Handover subscribers, which connect to the next server first: must not lose messages.
-  ReceptionStats careful;
+  ReceptionStats handover;
   ReceptionStats plain;  // subscribers with library defaults, like ordinary clients
   std::vector<std::int64_t> lost_numbers;  // lost by handover subscribers; the first hundred
-  RequestStats careful_requests;           // handover requesters and responders
+  RequestStats handover_requests;          // handover requesters and responders
   RequestStats plain_requests;             // requesters and responders with library defaults
 
   std::int64_t unconfirmed() const { return sent - confirmed; }
@@ -55,7 +55,7 @@ struct ProbeResult {
 // Thread-safe.
 class MessageLedger {
  public:
-  enum class Kind { careful, plain };
+  enum class Kind { handover, plain };
 
   // How long a confirmed message may be in flight before it counts as lost while the probe is
   // running.
@@ -82,7 +82,7 @@ class MessageLedger {
   bool complete() const;
 
  private:
-  struct Sending {
+  struct SentMessage {
     base::Time sent = {};
     base::Time confirmed = {};
     bool is_confirmed = false;
@@ -97,12 +97,12 @@ class MessageLedger {
     std::int64_t duplicated = 0;
     base::Time last = {};
     base::nanoseconds longest_gap{};
-    base::Time gap_began{};
+    base::Time gap_start{};
     base::nanoseconds slowest{};
   };
 
   mutable std::mutex mutex_;
-  std::vector<Sending> sendings_;
+  std::vector<SentMessage> sent_messages_;
   std::vector<Subscriber> subscribers_;
   std::map<std::string, std::set<int>> greetings_;  // subscribers that received each greeting
   std::int64_t resent_ = 0;

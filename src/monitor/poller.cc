@@ -23,7 +23,7 @@ using Instant = std::chrono::steady_clock::time_point;
 constexpr auto kNormalInterval = std::chrono::seconds(1);
 constexpr auto kFastInterval = std::chrono::milliseconds(250);
 
-// Delay before the first regular poll of a new node. A look() within this time makes a second poll
+// Delay before the first regular poll of a new node. A poll_now() within this time makes a second poll
 // unnecessary.
 constexpr auto kFirstPollDelay = std::chrono::milliseconds(20);
 
@@ -221,7 +221,7 @@ Snapshot Poller::latest() const {
   return snapshot;
 }
 
-Snapshot Poller::look() {
+Snapshot Poller::poll_now() {
   {
     std::unique_lock lock(state_->mutex);
     std::vector<std::pair<NodePollerPtr, std::uint64_t>> requests;

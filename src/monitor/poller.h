@@ -38,7 +38,7 @@ class Poller {
   Snapshot latest() const;
 
   // Polls every node now; blocks until each has responded or failed.
-  Snapshot look();
+  Snapshot poll_now();
 
   // Makes the next poll of every node include its JetStream state. Otherwise that may be up to 30 s
   // old if the server takes long to report it.

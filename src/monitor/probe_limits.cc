@@ -18,23 +18,23 @@ std::string format_milliseconds(base::nanoseconds duration) {
 std::optional<std::string> find_probe_violation(const ProbeResult& result,
                                                 const plan::Probe& limits,
                                                 bool final) {
-  const auto& careful = result.careful;
-  if (careful.lost > limits.max_lost) {
-    return fmt::format("{} of {} confirmed messages were lost", careful.lost, result.confirmed);
+  const auto& handover = result.handover;
+  if (handover.lost > limits.max_lost) {
+    return fmt::format("{} of {} confirmed messages were lost", handover.lost, result.confirmed);
   }
   if (final && result.confirmed == 0) {
     return fmt::format("none of {} messages was confirmed", result.sent);
   }
-  if (final && careful.lost + result.unconfirmed() > limits.max_lost) {
+  if (final && handover.lost + result.unconfirmed() > limits.max_lost) {
     return fmt::format("{} of {} messages were never confirmed", result.unconfirmed(), result.sent);
   }
-  if (careful.longest_gap > limits.max_gap) {
+  if (handover.longest_gap > limits.max_gap) {
     return fmt::format(
         "handover subscriber {} received nothing for {}, starting {} after the first message; the "
         "plan allows {}",
-        careful.gap_subscriber,
-        format_milliseconds(careful.longest_gap),
-        format_milliseconds(careful.gap_began),
+        handover.gap_subscriber,
+        format_milliseconds(handover.longest_gap),
+        format_milliseconds(handover.gap_start),
         format_milliseconds(limits.max_gap));
   }
   return std::nullopt;

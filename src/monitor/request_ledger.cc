@@ -12,7 +12,7 @@ RequestStats& RequestStats::operator+=(const RequestStats& other) {
   if (other.longest_gap > longest_gap) {
     longest_gap = other.longest_gap;
     gap_requester = requesters + other.gap_requester;
-    gap_began = other.gap_began;
+    gap_start = other.gap_start;
   }
   requesters += other.requesters;
   sent += other.sent;
@@ -27,7 +27,7 @@ Json RequestStats::to_json() const {
                        {"failed", failed},
                        {"longest_gap_ns", std::int64_t{longest_gap.count()}},
                        {"gap_requester", gap_requester},
-                       {"gap_began_ns", std::int64_t{gap_began.count()}},
+                       {"gap_start_ns", std::int64_t{gap_start.count()}},
                        {"slowest_ns", std::int64_t{slowest.count()}}});
 }
 
@@ -37,7 +37,7 @@ RequestStats RequestStats::from_json(const Json& json) {
           json["failed"].integer(),
           base::nanoseconds(json["longest_gap_ns"].integer()),
           static_cast<int>(json["gap_requester"].integer()),
-          base::nanoseconds(json["gap_began_ns"].integer()),
+          base::nanoseconds(json["gap_start_ns"].integer()),
           base::nanoseconds(json["slowest_ns"].integer())};
 }
 
@@ -58,7 +58,7 @@ void RequestLedger::answered(int requester, base::Time sent, base::Time now) {
   auto& sender = requesters_[static_cast<std::size_t>(requester)];
   if (const base::nanoseconds gap = now - sender.last; gap > sender.stats.longest_gap) {
     sender.stats.longest_gap = gap;
-    sender.gap_began = sender.last;
+    sender.gap_start = sender.last;
   }
   sender.last = now;
   sender.stats.slowest = std::max<base::nanoseconds>(sender.stats.slowest, now - sent);
@@ -85,7 +85,7 @@ RequestStats RequestLedger::result(Kind kind) const {
     if (requester.stats.longest_gap <= sum.longest_gap) continue;
     sum.longest_gap = requester.stats.longest_gap;
     sum.gap_requester = sum.requesters;
-    sum.gap_began = requester.gap_began - *first;
+    sum.gap_start = requester.gap_start - *first;
   }
   return sum;
 }

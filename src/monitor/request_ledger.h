@@ -20,7 +20,7 @@ struct RequestStats {
   std::int64_t failed = 0;          // no responders, or no response in time
   base::nanoseconds longest_gap{};  // longest time without a response at one requester
   int gap_requester = 0;            // that requester; 1 is the first of its kind, 0: none
-  base::nanoseconds gap_began{};    // start of the gap, relative to the first request of all
+  base::nanoseconds gap_start{};    // start of the gap, relative to the first request of all
   base::nanoseconds slowest{};      // maximum time from a request to its response
 
   // Numbers the other's requesters after the existing ones.
@@ -34,7 +34,7 @@ struct RequestStats {
 // Thread-safe.
 class RequestLedger {
  public:
-  enum class Kind { careful, plain };
+  enum class Kind { handover, plain };
 
   int add_requester(Kind kind);  // returns its number
   void sent(int requester, base::Time now);
@@ -45,11 +45,11 @@ class RequestLedger {
 
  private:
   struct Requester {
-    Kind kind = Kind::careful;
+    Kind kind = Kind::handover;
     RequestStats stats = {};
     base::Time first = {};
     base::Time last = {};  // the last response; before the first one, the first request
-    base::Time gap_began = {};
+    base::Time gap_start = {};
   };
 
   mutable std::mutex mutex_;

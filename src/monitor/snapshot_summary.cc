@@ -20,7 +20,7 @@ constexpr std::size_t kMaxListedClients = 5;  // enough to identify the applicat
 plan::NodeView make_node_view(const Sample* sample) {
   plan::NodeView view;
   if (!sample || !sample->varz) {
-    view.why_not = sample ? sample->error : "no sample yet";
+    view.unreachable_reason = sample ? sample->error : "no sample yet";
     return view;
   }
   const auto& varz = *sample->varz;

@@ -84,7 +84,7 @@ struct TrafficProbe::State {
       const auto greeting = fmt::format("publisher {}", i);
       for (;;) {
         TRY(publishers[i]->greet(greeting));
-        if (ledger.is_greeted_by_all(greeting, MessageLedger::Kind::careful) &&
+        if (ledger.is_greeted_by_all(greeting, MessageLedger::Kind::handover) &&
             ledger.is_greeted_by_all(greeting, MessageLedger::Kind::plain))
           break;
         if (clock.now() > end) {
@@ -177,7 +177,7 @@ struct TrafficProbe::State {
 
   ProbeResult result(bool final) const {
     auto result = ledger.result(clock.now(), final);
-    result.careful_requests = requests.result(RequestLedger::Kind::careful);
+    result.handover_requests = requests.result(RequestLedger::Kind::handover);
     result.plain_requests = requests.result(RequestLedger::Kind::plain);
     return result;
   }

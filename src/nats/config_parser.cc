@@ -189,9 +189,9 @@ class Parser {
   base::Result<void> include(ConfigValue& into) {
     const std::string name = TRY(lexer_.include_path());
     const fs::path path = directory_ / fs::path(name).relative_path();
-    const auto wrap = [&](const std::string& why) {
+    const auto wrap = [&](const std::string& reason) {
       return base::Error(base::ErrorCode::invalid,
-                         "error parsing include file '" + name + "', " + why);
+                         "error parsing include file '" + name + "', " + reason);
     };
     if (context_.includes >= kMaxIncludeDepth) return wrap("included too deeply");
     const auto text = context_.read_text(path);

@@ -13,14 +13,14 @@ JsonReader::JsonReader(const Json& json) : json_(json) {
 
 JsonReader& JsonReader::get(std::string_view key, std::string& out) {
   if (const Json* field = find(key)) {
-    field->is_text() ? void(out = field->text()) : complain(key);
+    field->is_text() ? void(out = field->text()) : add_problem(key);
   }
   return *this;
 }
 
 JsonReader& JsonReader::get(std::string_view key, bool& out) {
   if (const Json* field = find(key)) {
-    field->kind() == Json::Kind::boolean ? void(out = field->boolean()) : complain(key);
+    field->kind() == Json::Kind::boolean ? void(out = field->boolean()) : add_problem(key);
   }
   return *this;
 }
@@ -28,10 +28,10 @@ JsonReader& JsonReader::get(std::string_view key, bool& out) {
 JsonReader& JsonReader::get(std::string_view key, std::vector<std::string>& out) {
   const Json* field = find(key);
   if (field == nullptr) return *this;
-  if (!field->is_array()) return complain(key), *this;
+  if (!field->is_array()) return add_problem(key), *this;
   out.clear();
   for (const Json& item : field->items()) {
-    if (!item.is_text()) return complain(key), *this;
+    if (!item.is_text()) return add_problem(key), *this;
     out.push_back(item.text());
   }
   return *this;
@@ -41,13 +41,13 @@ JsonReader& JsonReader::get(std::string_view key,
                             std::vector<std::pair<std::string, std::int64_t>>& out) {
   const Json* field = find(key);
   if (field == nullptr) return *this;
-  if (!field->is_object()) return complain(key), *this;
+  if (!field->is_object()) return add_problem(key), *this;
   JsonReader inner(*field);
   for (const auto& [name, value] : field->fields()) {
     out.emplace_back(name, 0);
     inner.get(name, out.back().second);
   }
-  if (!inner.error_.empty()) complain(key);
+  if (!inner.error_.empty()) add_problem(key);
   return *this;
 }
 
@@ -66,7 +66,7 @@ const Json* JsonReader::find(std::string_view key) const {
   return field != nullptr && field->is_null() ? nullptr : field;
 }
 
-void JsonReader::complain(std::string_view key) {
+void JsonReader::add_problem(std::string_view key) {
   if (error_.empty()) error_ = "field '" + std::string(key) + "' has the wrong type";
 }
 

@@ -38,7 +38,7 @@ class JsonReader {
           field->kind() == base::Json::Kind::unsigned_integer
               ? std::in_range<T>(field->unsigned_integer())
               : field->kind() == base::Json::Kind::integer && std::in_range<T>(field->integer());
-      is_in_range ? void(out = static_cast<T>(field->unsigned_integer())) : complain(key);
+      is_in_range ? void(out = static_cast<T>(field->unsigned_integer())) : add_problem(key);
     }
     return *this;
   }
@@ -54,7 +54,7 @@ class JsonReader {
     if (const base::Json* field = find(key)) {
       JsonReader inner(*field);
       read(inner);
-      if (!inner.error_.empty()) complain(key);
+      if (!inner.error_.empty()) add_problem(key);
     }
     return *this;
   }
@@ -64,11 +64,11 @@ class JsonReader {
   JsonReader& each(std::string_view key, const Read& read) {
     const base::Json* field = find(key);
     if (field == nullptr) return *this;
-    if (!field->is_array()) complain(key);
+    if (!field->is_array()) add_problem(key);
     for (const base::Json& item : field->items()) {
       JsonReader inner(item);
       read(inner);
-      if (!inner.error_.empty()) complain(key);
+      if (!inner.error_.empty()) add_problem(key);
     }
     return *this;
   }
@@ -77,7 +77,7 @@ class JsonReader {
   const base::Json* find(std::string_view key) const;
 
   // Records an error that the caller detected.
-  void complain(std::string_view key);
+  void add_problem(std::string_view key);
 
   base::Result<void> done() const;
 

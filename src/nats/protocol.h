@@ -38,7 +38,7 @@ inline constexpr base::nanoseconds kWriteDeadline = std::chrono::seconds(10);
 inline constexpr base::nanoseconds kAuthTimeout = std::chrono::seconds(2);
 
 inline constexpr base::nanoseconds kLameDuckDuration = std::chrono::minutes(2);
-inline constexpr base::nanoseconds kLameDuckLeastDuration = std::chrono::seconds(30);
+inline constexpr base::nanoseconds kMinLameDuckDuration = std::chrono::seconds(30);
 inline constexpr base::nanoseconds kLameDuckGracePeriod = std::chrono::seconds(10);
 
 inline constexpr base::nanoseconds kRouteConnectDelay =

@@ -6,8 +6,8 @@
 namespace nats {
 namespace {
 
-base::Error address_error(std::string_view text, std::string_view why) {
-  return {base::ErrorCode::invalid, "address " + std::string(text) + ": " + std::string(why)};
+base::Error address_error(std::string_view text, std::string_view reason) {
+  return {base::ErrorCode::invalid, "address " + std::string(text) + ": " + std::string(reason)};
 }
 
 int hex_digit(char c) {

@@ -11,7 +11,7 @@ namespace plan {
 
 struct NodeView {
   bool reachable = false;
-  std::string why_not = {};  // reason if not reachable, as a sentence
+  std::string unreachable_reason = {};  // reason if not reachable, as a sentence
   std::string server_id = {};
   std::string version = {};
   std::string server_name = {};

@@ -22,7 +22,7 @@ std::string written_path(const fs::path& path, const fs::path& directory) {
 
 void reject_leading_dash(const base::Yaml& yaml, const std::string& text) {
   if (text.starts_with('-'))
-    yaml.complain(
+    yaml.add_problem(
         fmt::format("'{}' must not start with '-', or it would be parsed as an option", text));
 }
 
@@ -64,8 +64,8 @@ Codec<std::string> url_value() {
                           : value.substr(start + 3, value.find('/', start + 3) - start - 3);
     const bool is_http = value.starts_with("https://") || value.starts_with("http://");
     if (value.empty() || (is_http && !host.empty() && host.find('@') == std::string::npos)) return;
-    yaml.complain("expected an http or https URL without credentials",
-                  "for example https://example.com/nats");
+    yaml.add_problem("expected an http or https URL without credentials",
+                     "for example https://example.com/nats");
     value.clear();
   };
   return codec;
@@ -82,11 +82,11 @@ Codec<std::string> name_value() {
     });
     if (yaml.kind() != base::Yaml::Kind::scalar) return;
     if (!is_valid) {
-      yaml.complain(fmt::format("invalid node name '{}'", value),
-                    "allowed are letters, digits, '_', '.' and '-'");
+      yaml.add_problem(fmt::format("invalid node name '{}'", value),
+                       "allowed are letters, digits, '_', '.' and '-'");
     } else if (value == "cluster") {
-      yaml.complain("the node name 'cluster' is reserved",
-                    "it identifies steps of the whole cluster");
+      yaml.add_problem("the node name 'cluster' is reserved",
+                       "it identifies steps of the whole cluster");
     }
     reject_leading_dash(yaml, value);
   };
@@ -114,12 +114,12 @@ Codec<fs::path> path_value() {
             const auto text = source.text(yaml);
             if (text.empty()) {
               if (yaml.kind() == base::Yaml::Kind::scalar)
-                yaml.complain("expected a path, got an empty string");
+                yaml.add_problem("expected a path, got an empty string");
               return;
             }
             if (text.find("://") != std::string::npos) {
-              yaml.complain(fmt::format("expected a path on this host, got the URL '{}'", text),
-                            "download the file and specify its path");
+              yaml.add_problem(fmt::format("expected a path on this host, got the URL '{}'", text),
+                               "download the file and specify its path");
               return;
             }
             value = (source.directory / text).lexically_normal();
@@ -141,7 +141,7 @@ Codec<Address> address_value() {
             const auto text = source.text(yaml);
             if (yaml.kind() != base::Yaml::Kind::scalar) return;
             const auto address = parse_address(text);
-            if (!address) return yaml.complain(address.error().what);
+            if (!address) return yaml.add_problem(address.error().what);
             if (!address->host.empty()) value.host = address->host;
             value.port = address->port;
           },
@@ -182,7 +182,7 @@ void add_choice_problem(const base::Yaml& yaml,
                         const std::vector<std::string>& names) {
   if (yaml.kind() != base::Yaml::Kind::scalar) return;
   const auto suggestion = base::nearest(text, names);
-  yaml.complain(
+  yaml.add_problem(
       fmt::format("invalid value '{}'; expected one of {}", text, base::join(names, ", ")),
       suggestion.empty() ? "" : fmt::format("did you mean '{}'?", suggestion));
 }

@@ -19,8 +19,8 @@ Codec<std::string> unit_value() {
              std::string_view(":-_.@").find(c) != std::string_view::npos;
     });
     if (!plain || value.empty()) {
-      yaml.complain(fmt::format("'{}' is no name of a systemd unit", value),
-                    "write it like nats-server");
+      yaml.add_problem(fmt::format("'{}' is no name of a systemd unit", value),
+                       "write it like nats-server");
     } else if (value.find('.') == std::string::npos) {
       value += ".service";
     }
@@ -130,11 +130,12 @@ Codec<ExecutorSpec> executor_value() {
     const auto word = type ? type.text() : spec.type;
     if (std::find(kTypes.begin(), kTypes.end(), word) != kTypes.end())
       return read(spec, yaml, source);
-    type.complain(fmt::format("unknown executor '{}'", word),
-                  word == "systemd"
-                      ? "use 'process' or 'ssh' with service: UNIT"
-                      : "expected process (servers on this host), ssh (on other hosts), docker or "
-                        "podman (in containers) or kubernetes (in Pods of a StatefulSet)");
+    type.add_problem(
+        fmt::format("unknown executor '{}'", word),
+        word == "systemd"
+            ? "use 'process' or 'ssh' with service: UNIT"
+            : "expected process (servers on this host), ssh (on other hosts), docker or "
+              "podman (in containers) or kubernetes (in Pods of a StatefulSet)");
   };
   return codec;
 }
@@ -152,13 +153,14 @@ void check_pod(const Node& node, const base::Yaml& at) {
                               !spec.context.empty() || !spec.kubeconfig.empty() ||
                               !spec.kubectl.empty();
   if (has_pod_fields && !spec.is_pod()) {
-    at.complain("executor.pod, namespace, context, kubeconfig and kubectl require type: kubernetes",
-                "add type: kubernetes");
+    at.add_problem(
+        "executor.pod, namespace, context, kubeconfig and kubectl require type: kubernetes",
+        "add type: kubernetes");
   }
   const auto& pod = spec.pod.empty() ? node.name : spec.pod;
   if (spec.is_pod() && !is_stateful_set_pod(pod)) {
-    at.complain(fmt::format("'{}' is not a Pod of a StatefulSet", pod),
-                "expected a name like nats-0; add pod: NAME-NUMBER to executor");
+    at.add_problem(fmt::format("'{}' is not a Pod of a StatefulSet", pod),
+                   "expected a name like nats-0; add pod: NAME-NUMBER to executor");
   }
 }
 
@@ -177,8 +179,8 @@ void complete_temporary_pod(Node& node, const base::Yaml& executor) {
   if (!field_of(executor, "dir")) spec.dir = "/etc/natsctl";
   if (spec.pod.empty()) spec.pod = temporary_pod_name(node.name);
   if (is_stateful_set_pod(spec.pod))
-    executor.complain(fmt::format("'{}' is a name for Pods of a StatefulSet", spec.pod),
-                      "choose a name for the temporary node that does not end with a number");
+    executor.add_problem(fmt::format("'{}' is a name for Pods of a StatefulSet", spec.pod),
+                         "choose a name for the temporary node that does not end with a number");
 }
 
 // Reports contradictory fields after `defaults` are merged in.
@@ -187,32 +189,32 @@ void check_executor(const Node& node, const base::Yaml& yaml) {
   const auto own = field_of(yaml, "executor");
   const auto& at = own ? own : yaml;
   if (spec.is_remote() && spec.host.empty()) {
-    at.complain("executor 'ssh' requires `host`", "add host: user@h1 to executor");
+    at.add_problem("executor 'ssh' requires `host`", "add host: user@h1 to executor");
   }
   if (!spec.is_remote() && !spec.host.empty()) {
-    at.complain("executor.host requires type: ssh, docker or podman", "add type: ssh");
+    at.add_problem("executor.host requires type: ssh, docker or podman", "add type: ssh");
   }
   if (!spec.service.empty() && (!spec.start.empty() || !spec.stop.empty() || !spec.hold.empty())) {
-    at.complain("executor.service cannot be combined with start, stop or hold", "keep one");
+    at.add_problem("executor.service cannot be combined with start, stop or hold", "keep one");
   }
   if (!spec.is_pod() && spec.is_container() == spec.container.empty()) {
-    at.complain(spec.is_container()
-                    ? fmt::format("executor '{}' requires `container`", spec.type)
-                    : "executor.container requires type: docker, podman or kubernetes",
-                spec.is_container() ? "add container: NAME to executor" : "add type: docker");
+    at.add_problem(spec.is_container()
+                       ? fmt::format("executor '{}' requires `container`", spec.type)
+                       : "executor.container requires type: docker, podman or kubernetes",
+                   spec.is_container() ? "add container: NAME to executor" : "add type: docker");
   }
   if (spec.update_compose && !spec.is_container())
-    at.complain("executor.update_compose requires type: docker or podman", "remove it");
+    at.add_problem("executor.update_compose requires type: docker or podman", "remove it");
   const bool may_have_unit = spec.type == "podman" || !spec.runs_image();
   if ((!spec.service.empty() && !may_have_unit) || (!spec.start.empty() && spec.runs_image())) {
-    at.complain(
+    at.add_problem(
         "executor.service and start are not supported for containers, which are started by their "
         "engine",
         "remove them");
   }
   check_pod(node, at);
   if (spec.start.empty() && (!spec.stop.empty() || !spec.hold.empty())) {
-    at.complain("executor.stop and executor.hold require executor.start");
+    at.add_problem("executor.stop and executor.hold require executor.start");
   }
 }
 
@@ -240,7 +242,7 @@ void set_node_variable(const base::Yaml& yaml, Source& source) {
 void require_host(const Node& node, const base::Yaml& yaml) {
   if (!node.client || !node.client.host.empty()) return;
   field_of(yaml, "client")
-      .complain("expected HOST:PORT, got a port only", "for example 127.0.0.1:4222");
+      .add_problem("expected HOST:PORT, got a port only", "for example 127.0.0.1:4222");
 }
 
 void read_node(Node& node, const base::Yaml& yaml, Source& source) {
@@ -252,7 +254,7 @@ void read_node(Node& node, const base::Yaml& yaml, Source& source) {
     for (const auto& row : node_map()) {
       if (row.need == Need::somewhere &&
           !source.locations.contains(source.where + "." + row.name)) {
-        yaml.complain(fmt::format("missing key '{}'", row.name));
+        yaml.add_problem(fmt::format("missing key '{}'", row.name));
       }
     }
   }
@@ -292,8 +294,8 @@ void read_temp_node(TempNode& temp, const base::Yaml& yaml, Source& source) {
   temp.node.line = yaml.place().line;
   const auto executor = field_of(yaml, "executor");
   if (temp.node.executor.is_container()) {
-    executor.complain("the temporary node must be a process or a Pod, not a container",
-                      "use type: process, on a host that can reach the containers' networks");
+    executor.add_problem("the temporary node must be a process or a Pod, not a container",
+                         "use type: process, on a host that can reach the containers' networks");
   }
   require_host(temp.node, yaml);
   if (temp.node.executor.is_pod()) {

@@ -32,16 +32,16 @@ void sort_and_deduplicate(base::Problems& problems) {
 // Detects files that are not plans, to report a single error instead of a list of unknown keys.
 bool is_other_document(const base::Yaml& yaml) {
   if (yaml.kind() != base::Yaml::Kind::map) {
-    yaml.complain("expected a ClusterPlan: a map that starts with apiVersion and kind");
+    yaml.add_problem("expected a ClusterPlan: a map that starts with apiVersion and kind");
     return true;
   }
   for (const auto& [key, field] : yaml.fields()) {
     if (key != "kind" || field.kind() != base::Yaml::Kind::scalar || field.text() == "ClusterPlan")
       continue;
     const bool playbook = field.text() == "Playbook";
-    field.complain(fmt::format("this file is a {}, expected a ClusterPlan", field.text()),
-                   playbook ? "pass the plan file, and specify this file in its policy.playbook"
-                            : "set kind: ClusterPlan");
+    field.add_problem(fmt::format("this file is a {}, expected a ClusterPlan", field.text()),
+                      playbook ? "pass the plan file, and specify this file in its policy.playbook"
+                               : "set kind: ClusterPlan");
     return true;
   }
   return false;

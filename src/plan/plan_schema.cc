@@ -17,8 +17,8 @@ Codec<std::string> version_value() {
     value = source.text(yaml);
     if (value.starts_with('v')) value.erase(0, 1);
     if (yaml.kind() == base::Yaml::Kind::scalar && !nats::Version::parse(value)) {
-      yaml.complain(fmt::format("invalid server version '{}'", value),
-                    "expected a version like 2.10.27");
+      yaml.add_problem(fmt::format("invalid server version '{}'", value),
+                       "expected a version like 2.10.27");
     }
     source.variables.values["release.version"] = value;
   };
@@ -32,9 +32,9 @@ Codec<std::string> digest_value() {
     value = base::lower(source.text(yaml));
     const bool is_hex = value.find_first_not_of("0123456789abcdef") == std::string::npos;
     if (yaml.kind() == base::Yaml::Kind::scalar && (value.size() != 64 || !is_hex)) {
-      yaml.complain(fmt::format("expected a SHA-256 of 64 hex digits, got {}",
-                                base::count_of(value.size(), "character")),
-                    "`sha256sum FILE` prints it");
+      yaml.add_problem(fmt::format("expected a SHA-256 of 64 hex digits, got {}",
+                                   base::count_of(value.size(), "character")),
+                       "`sha256sum FILE` prints it");
     }
   };
   return codec;
@@ -49,7 +49,7 @@ Key<Plan> fixed(const std::string& name, const std::string& value, const std::st
           [value](Plan&, const base::Yaml& yaml, Source&) {
             const auto text = yaml.text();
             if (text != value && yaml.kind() == base::Yaml::Kind::scalar) {
-              yaml.complain(fmt::format("expected '{}', got '{}'", value, text));
+              yaml.add_problem(fmt::format("expected '{}', got '{}'", value, text));
             }
           },
           [value](const Plan&, const fs::path&) { return base::Json(value); }};

@@ -117,7 +117,7 @@ Codec<std::vector<std::string>> commands_value() {
     const auto add = [&](const base::Yaml& item) {
       value.push_back(item.text());
       if (const auto expanded = expand(value.back(), variables); !expanded)
-        item.complain(expanded.error().what);
+        item.add_problem(expanded.error().what);
     };
     if (yaml.kind() == base::Yaml::Kind::scalar) return add(yaml);
     for (const auto& item : yaml.items())
@@ -138,9 +138,9 @@ Codec<std::vector<std::string>> rules_value() {
     for (const auto& id : value) {
       if (rules::built_in_rules().find(id)) continue;
       const auto suggestion = base::nearest(id, known);
-      yaml.complain(fmt::format("unknown rule '{}'", id),
-                    suggestion.empty() ? "natsctl check lists the IDs of the rules that apply"
-                                       : fmt::format("did you mean '{}'?", suggestion));
+      yaml.add_problem(fmt::format("unknown rule '{}'", id),
+                       suggestion.empty() ? "natsctl check lists the IDs of the rules that apply"
+                                          : fmt::format("did you mean '{}'?", suggestion));
     }
   };
   return codec;

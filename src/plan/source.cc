@@ -14,9 +14,9 @@ std::string Source::expanded(const std::string& text, const base::Yaml& yaml) co
   // Only expanded text is checked here; the original text was checked by the YAML reader.
   const bool is_new = result && *result != text;
   if (is_new && (base::printable(*result) != *result || result->find('\n') != std::string::npos))
-    yaml.complain("the value of a variable contains line breaks or other control characters");
+    yaml.add_problem("the value of a variable contains line breaks or other control characters");
   if (result) return *std::move(result);
-  yaml.complain(result.error().what);
+  yaml.add_problem(result.error().what);
   return text;
 }
 

@@ -139,9 +139,9 @@ class Simulation {
     for (auto& [name, count] : load_)
       count += std::exchange(disconnected_clients_[plan_.cluster_of(name)], 0.0);
     for (const auto& [name, count] : load_) {
-      if (count <= result_.most && !result_.most_on.empty()) continue;
-      result_.most = count;
-      result_.most_on = name;
+      if (count <= result_.peak_clients && !result_.peak_node.empty()) continue;
+      result_.peak_clients = count;
+      result_.peak_node = name;
     }
   }
 

@@ -31,9 +31,9 @@ struct Forecast {
   std::vector<ForecastRow> rows;  // one per step
   Load after;
   base::nanoseconds total{};
-  double moved = 0;  // total number of moved connections
-  double most = 0;   // max clients on one server during the run
-  std::string most_on;
+  double moved = 0;         // total number of moved connections
+  double peak_clients = 0;  // max clients on one server during the run
+  std::string peak_node;
 
   double max_clients_after() const;  // Returns the max clients on one server at the end of the run.
 };

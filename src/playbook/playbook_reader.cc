@@ -32,9 +32,9 @@ void report_unknown(const base::Yaml& at,
                     const std::string& name,
                     const std::vector<std::string>& known) {
   const auto suggestion = base::nearest(name, known);
-  at.complain(fmt::format("unknown {} '{}'", kind, name),
-              suggestion.empty() ? "known: " + base::join(known, ", ")
-                                 : fmt::format("did you mean '{}'?", suggestion));
+  at.add_problem(fmt::format("unknown {} '{}'", kind, name),
+                 suggestion.empty() ? "known: " + base::join(known, ", ")
+                                    : fmt::format("did you mean '{}'?", suggestion));
 }
 
 bool is_allowed_while_stopped(const ActionType& type) {
@@ -51,11 +51,11 @@ class StoppedServerCheck {
     stopped_ = !type.starts_member() && (stopped_ || type.stops_server());
     if (!stopped_) return;
     if (!step.gate.empty()) {
-      at.complain("a gate is not allowed while the server is stopped",
-                  "remove it, or move it to start-node");
+      at.add_problem("a gate is not allowed while the server is stopped",
+                     "remove it, or move it to start-node");
     } else if (!is_allowed_while_stopped(type)) {
-      at.complain(fmt::format("'{}' is not allowed while the server is stopped", step.action),
-                  "move it before the stop or after start-node");
+      at.add_problem(fmt::format("'{}' is not allowed while the server is stopped", step.action),
+                     "move it before the stop or after start-node");
     }
   }
 
@@ -88,7 +88,7 @@ class Reader {
 
  private:
   static void fixed(const base::Yaml& yaml, const std::string& expected) {
-    if (yaml && yaml.text() != expected) yaml.complain(fmt::format("expected '{}'", expected));
+    if (yaml && yaml.text() != expected) yaml.add_problem(fmt::format("expected '{}'", expected));
   }
 
   void read_order(const base::Yaml& yaml) {
@@ -106,7 +106,7 @@ class Reader {
       if (name == word) playbook_.release = is;
     }
     if (word != release_change_name(playbook_.release))
-      yaml.complain("expected 'any', 'downgrade' or 'none'");
+      yaml.add_problem("expected 'any', 'downgrade' or 'none'");
   }
 
   void read_list(const base::Yaml& yaml, Position position, std::vector<StepTemplate>& steps) {
@@ -128,7 +128,7 @@ class Reader {
         for (const auto& item : all.items())
           gate.conditions.push_back(read_condition(item));
         if (all.kind() == base::Yaml::Kind::list && gate.conditions.empty()) {
-          all.complain("a gate requires at least one condition");
+          all.add_problem("a gate requires at least one condition");
         }
       }
       if (const auto stable_for = map.optional("stable_for"))
@@ -136,7 +136,8 @@ class Reader {
       if (const auto timeout = map.optional("timeout")) gate.timeout = timeout.duration();
       map.finish();
       if (gate.timeout > base::nanoseconds(0) && gate.stable_for >= gate.timeout) {
-        field.complain("stable_for must be shorter than timeout", "otherwise the gate cannot pass");
+        field.add_problem("stable_for must be shorter than timeout",
+                          "otherwise the gate cannot pass");
       }
       playbook_.gates[name] = std::move(gate);
     }
@@ -152,7 +153,7 @@ class Reader {
 
   void read_steps(const base::Yaml& yaml) {
     const auto items = yaml.items();
-    if (items.empty()) yaml.complain("a playbook requires at least one step");
+    if (items.empty()) yaml.add_problem("a playbook requires at least one step");
     for (const auto& item : items) {
       const auto fields = item.kind() == base::Yaml::Kind::map ? item.fields() : Fields{};
       if (fields.size() == 1 && fields.front().first == "each-node") {
@@ -172,7 +173,8 @@ class Reader {
     if (item.kind() == base::Yaml::Kind::map) {
       const auto fields = item.fields();
       if (fields.size() != 1) {
-        item.complain("expected a single action", "write `- action` or `- action: { gate: NAME }`");
+        item.add_problem("expected a single action",
+                         "write `- action` or `- action: { gate: NAME }`");
         return std::nullopt;
       }
       step.action = fields.front().first;
@@ -183,8 +185,8 @@ class Reader {
     }
     const auto& at = settings ? settings : item;
     if (step.action == "each-node") {
-      at.complain("each-node is only allowed at the top level of `steps`",
-                  "nodes are processed one at a time");
+      at.add_problem("each-node is only allowed at the top level of `steps`",
+                     "nodes are processed one at a time");
       return std::nullopt;
     }
     const auto& type = step.type();
@@ -200,10 +202,10 @@ class Reader {
   static void check_position(const base::Yaml& at, const ActionType& type, Position position) {
     using Scope = ActionType::Scope;
     if (type.scope == Scope::each_node && position == Position::cluster) {
-      at.complain(fmt::format("'{}' applies to a single node", type.name),
-                  "move it into each-node");
+      at.add_problem(fmt::format("'{}' applies to a single node", type.name),
+                     "move it into each-node");
     } else if (type.scope == Scope::temp_node && position != Position::cluster) {
-      at.complain(fmt::format("'{}' runs only once", type.name), "move it out of each-node");
+      at.add_problem(fmt::format("'{}' runs only once", type.name), "move it out of each-node");
     }
   }
 
@@ -219,12 +221,13 @@ class Reader {
     if (const auto when = map.optional("when")) {
       step.when = when.text();
       if (step.when != kWhenJetStream && step.when != kWhenSystemAccount) {
-        when.complain(fmt::format("expected '{}' or '{}'", kWhenJetStream, kWhenSystemAccount));
+        when.add_problem(fmt::format("expected '{}' or '{}'", kWhenJetStream, kWhenSystemAccount));
       }
     }
     if (const auto unless = map.optional(kUnless)) {
       step.args[kUnless] = unless.text();
-      if (unless.text() != kConfigRead) unless.complain(fmt::format("expected '{}'", kConfigRead));
+      if (unless.text() != kConfigRead)
+        unless.add_problem(fmt::format("expected '{}'", kConfigRead));
     }
     for (const auto& argument : step.type().arguments) {
       const auto value = map.optional(argument);
@@ -232,7 +235,7 @@ class Reader {
       step.args[argument] = value.text();
       const auto expanded =
           plan::expand(step.args[argument], {{{"node", ""}, {"release.version", ""}}, nullptr});
-      if (!expanded) value.complain(expanded.error().what);
+      if (!expanded) value.add_problem(expanded.error().what);
     }
     map.finish();
   }

@@ -66,7 +66,7 @@ Preview make_preview(const plan::Plan& plan,
     result.steps = std::move(with);
     result.chosen = std::move(with_temp);
   }
-  result.steps.temp_node = choice.why;
+  result.steps.temp_node = choice.reason;
   return result;
 }
 

@@ -16,7 +16,7 @@ namespace {
 std::vector<std::string> reasons(const Preview& preview) {
   std::vector<std::string> sentences;
   for (const auto& skipped : preview.steps.skipped)
-    sentences.push_back("skipped: " + skipped.why);
+    sentences.push_back("skipped: " + skipped.reason);
   if (!preview.last.empty()) sentences.push_back(preview.last);
   if (!preview.steps.temp_node.empty()) sentences.push_back(preview.steps.temp_node);
   return sentences;
@@ -39,8 +39,8 @@ base::Json to_json(const Forecast& forecast) {
   }
   return base::Json::object({{"total", about(forecast.total)},
                              {"moved", std::round(forecast.moved * 10) / 10},
-                             {"most", std::round(forecast.most * 10) / 10},
-                             {"most_on", forecast.most_on},
+                             {"peak_clients", std::round(forecast.peak_clients * 10) / 10},
+                             {"peak_node", forecast.peak_node},
                              {"before", to_json(forecast.before)},
                              {"after", to_json(forecast.after)},
                              {"steps", std::move(rows)}});

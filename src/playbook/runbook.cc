@@ -121,7 +121,7 @@ std::string to_runbook(const plan::Plan& plan,
   text += fmt::format("`all` queries every running server. Define it first:\n\n```sh\n{}\n```\n\n",
                       all_servers_command(plan));
   for (const auto& skipped : preview.steps.skipped)
-    text += fmt::format("Skipped: {}.\n\n", skipped.why);
+    text += fmt::format("Skipped: {}.\n\n", skipped.reason);
   if (!preview.last.empty()) text += preview.last + ".\n\n";
   if (!preview.steps.temp_node.empty()) text += preview.steps.temp_node + ".\n\n";
   for (const auto& sentence : forecast_summary(plan, preview))

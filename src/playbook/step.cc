@@ -76,8 +76,8 @@ base::Json to_json(const Steps& steps) {
   for (const auto& [node, list] : steps.recovery)
     recovery.set(node, to_json(list));
   auto skipped = base::Json::array();
-  for (const auto& [node, why] : steps.skipped)
-    skipped.push(base::Json::object({{"node", node}, {"why", why}}));
+  for (const auto& [node, reason] : steps.skipped)
+    skipped.push(base::Json::object({{"node", node}, {"reason", reason}}));
   return base::Json::object({{"steps", to_json(steps.list)},
                              {"recovery", std::move(recovery)},
                              {"skipped", std::move(skipped)},
@@ -93,7 +93,7 @@ base::Result<Steps> steps_from_json(const base::Json& json) {
   for (const auto& [node, list] : json["recovery"].fields())
     steps.recovery[node] = TRY(list_from_json(list));
   for (const auto& item : json["skipped"].items()) {
-    steps.skipped.push_back({item["node"].text(), item["why"].text()});
+    steps.skipped.push_back({item["node"].text(), item["reason"].text()});
   }
   steps.order = json["order"].texts();
   steps.temp_node = json["temp_node"].text();

@@ -41,7 +41,7 @@ struct Step {
 // A node without steps, and the reason: "B already runs 2.10.28".
 struct Skipped {
   std::string node;
-  std::string why;
+  std::string reason;
 
   bool operator==(const Skipped&) const = default;
 };

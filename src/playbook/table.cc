@@ -52,8 +52,8 @@ std::string describe_forecast(const Forecast& forecast) {
   return fmt::format("final clients {}; {} reconnects; max {} clients on one server ({}); about {}",
                      load_text(forecast.after),
                      std::lround(forecast.moved),
-                     std::lround(forecast.most),
-                     forecast.most_on,
+                     std::lround(forecast.peak_clients),
+                     forecast.peak_node,
                      about(forecast.total));
 }
 

@@ -62,15 +62,15 @@ TempNodeChoice choose_by_forecast(const plan::Plan& plan,
             name,
             rounded(without.max_clients_after()))};
   }
-  if (with.most < kMaxPeakRatio * without.most) {
+  if (with.peak_clients < kMaxPeakRatio * without.peak_clients) {
     return {true,
             fmt::format(
                 "{} is used: the busiest server has at most about {} of {} clients; without {}, {}",
                 name,
-                rounded(with.most),
+                rounded(with.peak_clients),
                 all,
                 name,
-                rounded(without.most))};
+                rounded(without.peak_clients))};
   }
   if (members.size() == 2) {
     return {true,

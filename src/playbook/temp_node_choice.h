@@ -13,7 +13,7 @@ namespace playbook {
 // Whether to use the temporary node, with the reason as a sentence for the operator.
 struct TempNodeChoice {
   bool use = false;
-  std::string why;
+  std::string reason;
 };
 
 // Decides as the plan says; `auto` compares the forecasts. The temporary node is used if it clearly

@@ -280,9 +280,9 @@ Result<ClusterSnapshot> read_cluster(const plan::Plan& plan,
                                      actions::Executors& executors) {
   ClusterSnapshot snapshot{.natsctl = std::string(base::kNatsctlVersion),
                            .taken = std::chrono::system_clock::now()};
-  auto confs = gates::read_server_configs(plan);
+  auto configs = gates::read_server_configs(plan);
   for (const auto& node : plan.nodes) {
-    auto read = read_node(node, poller, *executors.at(node.name), std::move(confs.at(node.name)));
+    auto read = read_node(node, poller, *executors.at(node.name), std::move(configs.at(node.name)));
     if (!read) return std::move(read).error().in(node.name);
     snapshot.nodes.push_back(*std::move(read));
   }

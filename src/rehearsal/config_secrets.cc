@@ -80,10 +80,10 @@ void remove_variables(ConfigValue& value, const std::set<std::string>& secrets) 
 
 }  // namespace
 
-void remove_secrets(ConfigValue& conf) {
+void remove_secrets(ConfigValue& config) {
   std::set<std::string> secrets;
-  remove_within(conf, false, secrets);
-  remove_variables(conf, secrets);
+  remove_within(config, false, secrets);
+  remove_variables(config, secrets);
 }
 
 }  // namespace rehearsal

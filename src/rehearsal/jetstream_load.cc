@@ -33,9 +33,9 @@ constexpr std::uint64_t kMaxMessages = 50'000;  // of all streams together
 constexpr std::uint64_t kMinSize = 32;
 constexpr std::uint64_t kMaxSize = 512 * 1024;  // below max_payload, also in base64
 
-constexpr std::size_t kWindow = 256;  // unanswered requests of one kind
-constexpr auto kNoProgress = 3s;      // afterwards the missing answers are not expected any more
-constexpr auto kApiPatience = 40s;    // JetStream is not ready at once after a start
+constexpr std::size_t kWindow = 256;    // unanswered requests of one kind
+constexpr auto kNoProgress = 3s;        // afterwards the missing answers are not expected any more
+constexpr auto kApiRetryTimeout = 40s;  // JetStream is not ready at once after a start
 constexpr auto kApiTimeout = 2s;
 // Error code of the JetStream API: servers without statistics of their peers cannot place a stream.
 constexpr std::int64_t kNoPeers = 10005;
@@ -111,7 +111,7 @@ struct JetStreamLoad::State {
   std::condition_variable changed;
   std::size_t reading = 0;             // the stream whose messages are compared
   std::map<std::uint64_t, Json> read;  // its answers, by sequence
-  steady_clock::time_point begun = steady_clock::now();
+  steady_clock::time_point started = steady_clock::now();
   std::jthread traffic;
 
   explicit State(const plan::Plan& its_sandbox) : sandbox(its_sandbox) {}
@@ -214,7 +214,7 @@ struct JetStreamLoad::State {
         });
   }
 
-  // Sends an API request until it succeeds. Returns the server's error after kApiPatience.
+  // Sends an API request until it succeeds. Returns the server's error after kApiRetryTimeout.
   static Result<Json> request(const Client& client,
                               const std::string& what,
                               const Json& payload,
@@ -222,7 +222,7 @@ struct JetStreamLoad::State {
     constexpr auto kPause = 250ms;
     const auto text = payload.is_null() ? std::string() : payload.dump();
     std::string cause;
-    for (const auto end = steady_clock::now() + kApiPatience; steady_clock::now() < end;) {
+    for (const auto end = steady_clock::now() + kApiRetryTimeout; steady_clock::now() < end;) {
       if (stop.stop_requested()) return Error(ErrorCode::canceled, "interrupted");
       const auto answer = client.connection->request("$JS.API." + what, text, kApiTimeout);
       auto json = answer ? Json::parse(answer->data) : Result<Json>(answer.error());
@@ -310,7 +310,7 @@ struct JetStreamLoad::State {
       if (!open) return {};
       if (stop.stop_requested()) return Error(ErrorCode::canceled, "interrupted");
       if (std::exchange(stored, now) != now) progress = steady_clock::now();
-      if (steady_clock::now() - progress > kApiPatience) {
+      if (steady_clock::now() - progress > kApiRetryTimeout) {
         return Error(ErrorCode::timeout,
                      fmt::format("stream {}: accepts no messages in the sandbox: {}",
                                  open->model.title(),
@@ -424,7 +424,7 @@ struct JetStreamLoad::State {
       }
       if (stop.stop_requested()) return Error(ErrorCode::canceled, "interrupted");
       const auto silence = steady_clock::now() - progress;
-      if (silence > kApiPatience)
+      if (silence > kApiRetryTimeout)
         return Error(ErrorCode::timeout, "stream " + stream.model.title() + ": cannot be read");
       if (silence > kNoProgress) std::for_each(asked.begin(), asked.end(), ask);
     }
@@ -446,7 +446,7 @@ struct JetStreamLoad::State {
     const auto info = TRY(request(client, "STREAM.INFO." + name, {}, stop));
     const auto expected = [&] {
       const std::lock_guard lock(mutex);
-      return stream.ledger.expected(info["state"], steady_clock::now() - begun);
+      return stream.ledger.expected(info["state"], steady_clock::now() - started);
     }();
     auto violations = TRY(compare_messages(index, expected, stop));
     std::map<std::string, Json> consumers;
@@ -531,13 +531,13 @@ std::vector<std::string> wait_for_replicas(const plan::Plan& sandbox,
                                                    .timeout = kSettled}};
   const monitor::Baseline nothing;
   const auto clock = base::system_clock();
-  gates::GateWaiter waiter(*clock, [&] { return poller.look(); });
+  gates::GateWaiter waiter(*clock, [&] { return poller.poll_now(); });
   const auto result = waiter.wait({.plan = sandbox, .step = step, .before = nothing, .stop = stop});
   if (result.end != gates::GateResult::End::passed) return {result.sentence(*step.gate)};
-  auto differences = replica_differences(poller.look());
+  auto differences = replica_differences(poller.poll_now());
   for (const auto end = steady_clock::now() + kSettled;
        !differences.empty() && steady_clock::now() < end && clock->wait(250ms, stop);)
-    differences = replica_differences(poller.look());
+    differences = replica_differences(poller.poll_now());
   return differences;
 }
 

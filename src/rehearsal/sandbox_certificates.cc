@@ -96,12 +96,12 @@ Result<plan::Auth> replace_certificates(std::vector<SandboxServer>& servers,
                                         const fs::path& directory) {
   Replacements replacements(directory / "certificates");
   for (auto& server : servers)
-    TRY(replace_in(server.original_conf, server, replacements));
+    TRY(replace_in(server.original_config, server, replacements));
   TRY(replace_in(plan.auth, replacements));
   if (plan.system_auth) TRY(replace_in(*plan.system_auth, replacements));
   if (plan.probe) TRY(replace_in(plan.probe->auth, replacements));
   plan::Auth own;
-  const auto* tls = servers.front().original_conf.find("tls");
+  const auto* tls = servers.front().original_config.find("tls");
   if (!tls) return own;
   own.ca = TRY(replacements.authority_file());
   const auto* verify = tls->find("verify");

@@ -81,8 +81,8 @@ ConfigValue urls_like(const std::vector<std::string>& originals, const std::vect
 
 using Servers = std::vector<SandboxServer>;
 
-void place_cluster(ConfigValue& conf, const SandboxServer& own, const Servers& servers) {
-  auto* cluster = conf.find("cluster");
+void place_cluster(ConfigValue& config, const SandboxServer& own, const Servers& servers) {
+  auto* cluster = config.find("cluster");
   if (!cluster || !cluster->is(ConfigValue::Kind::map)) return;
   const auto originals = urls_in(cluster->find("routes"));
   listen_on(*cluster, own.node.route.port);
@@ -105,15 +105,15 @@ const ConfigValue* entry_for(const ConfigValue* gateways, const std::string& clu
 }
 
 const ConfigValue* gateway_of(const SandboxServer& server) {
-  const auto* gateway = server.original_conf.find("gateway");
+  const auto* gateway = server.original_config.find("gateway");
   return gateway && gateway->is(ConfigValue::Kind::map) ? gateway : nullptr;
 }
 
-void place_gateway(ConfigValue& conf,
+void place_gateway(ConfigValue& config,
                    const SandboxServer& own,
                    const Servers& servers,
                    std::set<std::string>& left_out) {
-  auto* gateway = conf.find("gateway");
+  auto* gateway = config.find("gateway");
   if (!gateway || !gateway->is(ConfigValue::Kind::map)) return;
   listen_on(*gateway, own.gateway_port);
   std::map<std::string, std::vector<int>> ports;  // by cluster
@@ -140,8 +140,8 @@ void place_gateway(ConfigValue& conf,
   gateway->set("gateways", ConfigValue::list(std::move(entries)));
 }
 
-const ConfigValue* leafnodes_of(const ConfigValue& conf) {
-  const auto* block = find_any(conf, {"leafnodes", "leaf"});
+const ConfigValue* leafnodes_of(const ConfigValue& config) {
+  const auto* block = find_any(config, {"leafnodes", "leaf"});
   return block && block->is(ConfigValue::Kind::map) ? block : nullptr;
 }
 
@@ -149,7 +149,7 @@ constexpr int kLeafPort = 7422;  // the default port of leaf node URLs
 
 // Returns the addresses at which a node accepts leaf nodes, as other configs may name it.
 std::set<std::string> leaf_addresses(const SandboxServer& server) {
-  const auto* block = leafnodes_of(server.original_conf);
+  const auto* block = leafnodes_of(server.original_config);
   std::set<std::string> addresses;
   if (!block) return addresses;
   int port = 0;
@@ -172,11 +172,11 @@ std::set<std::string> leaf_addresses(const SandboxServer& server) {
   return addresses;
 }
 
-void place_leafnodes(ConfigValue& conf,
+void place_leafnodes(ConfigValue& config,
                      const SandboxServer& own,
                      const Servers& servers,
                      std::set<std::string>& left_out) {
-  auto* block = find_any(conf, {"leafnodes", "leaf"});
+  auto* block = find_any(config, {"leafnodes", "leaf"});
   if (!block || !block->is(ConfigValue::Kind::map)) return;
   if (find_any(*block, {"listen", "port"})) listen_on(*block, own.leaf_port);
   auto* remotes = block->find("remotes");
@@ -208,11 +208,11 @@ void place_leafnodes(ConfigValue& conf,
   *remotes = ConfigValue::list(std::move(kept));
 }
 
-void place_jetstream(ConfigValue& conf, const SandboxServer& own) {
-  const auto options = actions::jetstream_options(conf);
-  remove_all(conf, {"store_dir", "storedir"});
+void place_jetstream(ConfigValue& config, const SandboxServer& own) {
+  const auto options = actions::jetstream_options(config);
+  remove_all(config, {"store_dir", "storedir"});
   if (!options.enabled) return;
-  auto* jetstream = conf.find("jetstream");
+  auto* jetstream = config.find("jetstream");
   if (!jetstream->is(ConfigValue::Kind::map)) *jetstream = ConfigValue::map();
   remove_all(*jetstream, {"store_dir", "storedir", "store"});
   jetstream->set("store_dir", ConfigValue::text(store_directory(own.node).string()));
@@ -226,8 +226,8 @@ void place_jetstream(ConfigValue& conf, const SandboxServer& own) {
 ConfigValue make_config(const SandboxServer& own,
                         const Servers& servers,
                         std::set<std::string>& left_out) {
-  auto conf = own.original_conf;
-  remove_all(conf,
+  auto config = own.original_config;
+  remove_all(config,
              {"http",
               "https",
               "http_port",
@@ -241,35 +241,35 @@ ConfigValue make_config(const SandboxServer& own,
               "logfile",
               "syslog",
               "remote_syslog"});
-  conf.set("server_name", ConfigValue::text(own.node.name));
-  listen_on(conf, own.node.client.port);
-  conf.set("http", ConfigValue::text(own.node.monitor.text()));
-  place_cluster(conf, own, servers);
-  place_gateway(conf, own, servers, left_out);
-  place_leafnodes(conf, own, servers, left_out);
-  if (auto* block = find_any(conf, {"websocket", "ws"})) listen_on(*block, own.websocket_port);
-  if (auto* block = conf.find("mqtt")) listen_on(*block, own.mqtt_port);
-  place_jetstream(conf, own);
-  if (auto* directory = gates::resolver_directory(conf))
+  config.set("server_name", ConfigValue::text(own.node.name));
+  listen_on(config, own.node.client.port);
+  config.set("http", ConfigValue::text(own.node.monitor.text()));
+  place_cluster(config, own, servers);
+  place_gateway(config, own, servers, left_out);
+  place_leafnodes(config, own, servers, left_out);
+  if (auto* block = find_any(config, {"websocket", "ws"})) listen_on(*block, own.websocket_port);
+  if (auto* block = config.find("mqtt")) listen_on(*block, own.mqtt_port);
+  place_jetstream(config, own);
+  if (auto* directory = gates::resolver_directory(config))
     *directory = ConfigValue::text((own.node.executor.dir / "accounts").string());
   // The accounts of a remote resolver are preloaded.
-  if (auto* resolver = conf.find("resolver"); resolver && resolver->is(ConfigValue::Kind::text))
+  if (auto* resolver = config.find("resolver"); resolver && resolver->is(ConfigValue::Kind::text))
     *resolver = ConfigValue::text("MEMORY");
-  conf.set("lame_duck_duration", ConfigValue::text(kLameDuckDuration));
-  conf.set("lame_duck_grace_period", ConfigValue::text(kLameDuckGrace));
-  return conf;
+  config.set("lame_duck_duration", ConfigValue::text(kLameDuckDuration));
+  config.set("lame_duck_grace_period", ConfigValue::text(kLameDuckGrace));
+  return config;
 }
 
 }  // namespace
 
 std::vector<ConfigValue> make_sandbox_configs(const Servers& servers,
                                               std::vector<std::string>& left_out) {
-  std::vector<ConfigValue> confs;
+  std::vector<ConfigValue> configs;
   std::set<std::string> links;
   for (const auto& server : servers)
-    confs.push_back(make_config(server, servers, links));
+    configs.push_back(make_config(server, servers, links));
   left_out.insert(left_out.end(), links.begin(), links.end());
-  return confs;
+  return configs;
 }
 
 fs::path store_directory(const plan::Node& node) {

@@ -49,22 +49,22 @@ ConfigValue* users_of_block(ConfigValue& login) {
 }
 
 // Returns the users of an account; nullptr if its clients need no login or log in by JWT.
-ConfigValue* users_of(ConfigValue& conf, const std::string& account) {
-  auto* accounts = conf.find("accounts");
+ConfigValue* users_of(ConfigValue& config, const std::string& account) {
+  auto* accounts = config.find("accounts");
   if (accounts) {
     for (auto& field : accounts->fields()) {
       if (field.key == account) return block(field.value, "users", ConfigValue::list());
     }
   }
   if (account != kGlobalAccount) return nullptr;
-  auto* login = conf.find("authorization");
+  auto* login = config.find("authorization");
   if (!login && !accounts) return nullptr;
-  return users_of_block(*block(conf, "authorization", ConfigValue::map()));
+  return users_of_block(*block(config, "authorization", ConfigValue::map()));
 }
 
 // An authorization service answers for all users but these.
-void exempt_from_callout(ConfigValue& conf, const std::string& user) {
-  auto* login = conf.find("authorization");
+void exempt_from_callout(ConfigValue& config, const std::string& user) {
+  auto* login = config.find("authorization");
   auto* callout = login ? login->find("auth_callout") : nullptr;
   auto* users = callout ? callout->find("auth_users") : nullptr;
   if (users) users->items().push_back(ConfigValue::text(user));
@@ -72,15 +72,15 @@ void exempt_from_callout(ConfigValue& conf, const std::string& user) {
 
 }  // namespace
 
-OwnAccounts own_accounts(const ConfigValue& conf) {
+OwnAccounts own_accounts(const ConfigValue& config) {
   OwnAccounts own{.clients = kGlobalAccount, .system = "$SYS"};
   for (const auto* key : {"system_account", "system"}) {
-    if (const auto* system = conf.find(key)) own.system = system->as_text();
+    if (const auto* system = config.find(key)) own.system = system->as_text();
   }
-  const auto* login = conf.find("authorization");
+  const auto* login = config.find("authorization");
   if (login && login->find("users")) return own;
-  const auto* jwts = conf.find("resolver_preload");
-  const auto* accounts = jwts ? jwts : conf.find("accounts");
+  const auto* jwts = config.find("resolver_preload");
+  const auto* accounts = jwts ? jwts : config.find("accounts");
   if (!accounts) return own;
   for (const auto& account : accounts->fields()) {
     if (account.key == own.system || (!jwts && !account.value.find("users"))) continue;
@@ -101,10 +101,10 @@ Result<std::map<std::string, plan::Auth>> add_users(std::vector<SandboxServer>& 
     const auto name = account == kGlobalAccount ? "natsctl" : "natsctl-" + account;
     auto& auth = logins[account];  // stays empty if the servers require no login
     for (auto& server : servers) {
-      auto* users = users_of(server.original_conf, account);
+      auto* users = users_of(server.original_config, account);
       if (!users) continue;
       users->items().push_back(make_user(name, password));
-      exempt_from_callout(server.original_conf, name);
+      exempt_from_callout(server.original_config, name);
       auth = {.user = name, .password = {.file = file}};
     }
   }

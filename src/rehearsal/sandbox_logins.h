@@ -25,6 +25,6 @@ struct OwnAccounts {
   std::string system;
 };
 
-OwnAccounts own_accounts(const nats::ConfigValue& conf);
+OwnAccounts own_accounts(const nats::ConfigValue& config);
 
 }  // namespace rehearsal

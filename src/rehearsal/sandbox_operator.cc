@@ -54,9 +54,9 @@ Result<std::string> adopt_account(const std::string& jwt,
 }
 
 // The system account may be named by the operator only.
-Json operator_claims(const ConfigValue& conf) {
+Json operator_claims(const ConfigValue& config) {
   auto own = Json::object({{"type", "operator"}, {"version", kClaimsVersion}});
-  const auto* original = conf.find("operator");
+  const auto* original = config.find("operator");
   if (!original->items().empty()) original = &original->items().front();
   const auto claims = claims_in(original->as_text());
   const auto system = claims ? (*claims)["nats"]["system_account"].text() : std::string();
@@ -96,13 +96,13 @@ Result<std::map<std::string, plan::Auth>> replace_operator(std::vector<SandboxSe
   const auto operator_jwt =
       TRY(sign(Json::object({{"name", "natsctl rehearse"},
                              {"sub", own_operator.public_key},
-                             {"nats", operator_claims(servers.front().original_conf)}}),
+                             {"nats", operator_claims(servers.front().original_config)}}),
                own_operator));
   std::map<std::string, std::string> adopted;  // by public key
   for (auto& server : servers) {
-    auto& conf = server.original_conf;
-    conf.set("operator", ConfigValue::text(operator_jwt));
-    auto* preloaded = conf.find("resolver_preload");
+    auto& config = server.original_config;
+    config.set("operator", ConfigValue::text(operator_jwt));
+    auto* preloaded = config.find("resolver_preload");
     if (!preloaded) continue;
     for (auto& field : preloaded->fields()) {
       auto& jwt = adopted[field.key];

@@ -99,14 +99,14 @@ Result<std::vector<SandboxServer>> place_servers(const SandboxSource& source,
       return Error(ErrorCode::not_found,
                    node.name + ": not in the snapshot; take it again with this plan");
     }
-    server.original_conf = original->config;
+    server.original_config = original->config;
     server.certificates = original->certificates;
     const auto varz = original->monitoring.find("varz");
     if (varz != original->monitoring.end())
       server.jetstream_limits = varz->second["jetstream"]["config"];
     if (source.bundled_broker) {
-      server.original_conf.remove("jetstream");
-      server.original_conf.remove("mqtt");
+      server.original_config.remove("jetstream");
+      server.original_config.remove("mqtt");
     }
     servers.push_back(std::move(server));
   }
@@ -124,13 +124,13 @@ Result<void> log_in(const SandboxSource& source,
     plan.probe->auth = {};
     if (plan.system_auth) plan.system_auth = plan::Auth();
   }
-  const auto& conf = servers.front().original_conf;
-  const bool has_operator = conf.find("operator");
-  const auto own = own_accounts(conf);
-  const auto* login = conf.find("authorization");
+  const auto& config = servers.front().original_config;
+  const bool has_operator = config.find("operator");
+  const auto own = own_accounts(config);
+  const auto* login = config.find("authorization");
   // A token cannot be combined with the users that are added.
   const bool needs_login =
-      (plan.auth.empty() && !conf.find("no_auth_user")) || (login && login->find("token"));
+      (plan.auth.empty() && !config.find("no_auth_user")) || (login && login->find("token"));
   const bool needs_system_login = plan.system_auth && plan.system_auth->empty();
   auto accounts = source.accounts;
   if (needs_login) accounts.insert(own.clients);
@@ -185,10 +185,10 @@ Result<Sandbox> make_sandbox(const SandboxSource& source, const fs::path& direct
     if (source.bundled_broker) plan.temp_node->binary.clear();
   }
   TRY(log_in(source, servers, sandbox, directory));
-  const auto confs = make_sandbox_configs(servers, sandbox.left_out);
+  const auto configs = make_sandbox_configs(servers, sandbox.left_out);
   for (std::size_t i = 0; i < servers.size(); ++i) {
     TRY(base::write_file(
-        servers[i].node.config, nats::write_config(confs[i]), base::FileMode::secret));
+        servers[i].node.config, nats::write_config(configs[i]), base::FileMode::secret));
   }
   return sandbox;
 }

@@ -11,17 +11,17 @@ std::vector<Finding> check_snapshot(const plan::Plan& plan,
                                     const ClusterSnapshot& snapshot,
                                     playbook::ReleaseChange release) {
   const auto now = monitoring_of(snapshot);
-  gates::ServerConfigs confs;
+  gates::ServerConfigs configs;
   for (const auto& node : snapshot.nodes)
-    confs.emplace(node.name, node.config);
+    configs.emplace(node.name, node.config);
   actions::Executors none;
   std::vector<Finding> findings;
   for (const auto& more : {actions::check_cluster(plan, now, release),
                            actions::check_release_change(release, plan, now),
                            actions::check_jetstream(plan, now, release),
-                           actions::check_users(plan, confs),
-                           actions::check_configs(plan, confs),
-                           actions::check_versions(plan, now, none, confs)})
+                           actions::check_users(plan, configs),
+                           actions::check_configs(plan, configs),
+                           actions::check_versions(plan, now, none, configs)})
     findings.insert(findings.end(), more.begin(), more.end());
   findings.push_back(
       {.node = {},

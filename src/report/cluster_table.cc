@@ -118,7 +118,7 @@ base::Json cluster_json(const std::vector<std::string>& nodes,
       json.set("uptime", varz.uptime);
       json.set("routes", base::Json(std::vector<std::string>(names.begin(), names.end())));
     } else if (sample != nullptr) {
-      json.set("trouble", sample->error);
+      json.set("error", sample->error);
     }
     list.push(std::move(json));
   }

@@ -33,7 +33,7 @@ std::string html_head(const RunResult& result) {
   text += fmt::format("<p class=\"result {}\">{}</p>\n<p>{}</p>\n<dl>\n",
                       class_of(state),
                       escaped(describe_result(state)),
-                      escaped(state.why));
+                      escaped(state.reason));
   const auto add_row = [&](std::string_view name, const std::string& value) {
     if (!value.empty()) text += fmt::format("<dt>{}</dt><dd>{}</dd>\n", name, escaped(value));
   };
@@ -45,7 +45,7 @@ std::string html_head(const RunResult& result) {
   add_row("traffic", traffic_sentence(result.traffic));
   add_row("JetStream", jetstream_summary(result));
   for (const auto& skipped : state.steps.skipped)
-    add_row("skipped", fmt::format("{}: {}", skipped.node, skipped.why));
+    add_row("skipped", fmt::format("{}: {}", skipped.node, skipped.reason));
   if (state.temp_node_present)
     add_row("still running", "the temporary node; natsctl remove-temp-node removes it");
   const bool resumable = !state.exit_code || state.phase == run::Phase::paused ||
@@ -58,7 +58,7 @@ std::string html_head(const RunResult& result) {
 std::string time_bar(const StepResult& step, const RunResult& result) {
   if (step.end == StepStatus::not_started) return {};
   const auto total = std::max(html_seconds(result.took), 0.001);
-  const auto offset = 100 * html_seconds(step.began - result.state.started) / total;
+  const auto offset = 100 * html_seconds(step.started_at - result.state.started) / total;
   const auto width = 100 * html_seconds(step.took) / total;
   const auto* css_class = step.end == StepStatus::failed ? "bad" : step.recovery ? "back" : "";
   return fmt::format(
@@ -77,16 +77,16 @@ std::string steps_table(const RunResult& result) {
     const auto* css_class = is_failed                             ? "bad"
                             : step.end == StepStatus::not_started ? "soft"
                                                                   : "good";
-    const auto why = step.why.empty()
-                         ? ""
-                         : fmt::format("<br><span class=\"soft\">{}</span>", escaped(step.why));
+    const auto reason = step.reason.empty() ? ""
+                                            : fmt::format("<br><span class=\"soft\">{}</span>",
+                                                          escaped(step.reason));
     const auto took =
         step.end == StepStatus::not_started ? "" : fmt::format("{:.1f} s", html_seconds(step.took));
     text += fmt::format(
         "<tr><td><code>{}</code>{}</td><td class=\"{}\">{}</td><td "
         "class=\"n\">{}</td><td>{}</td><td>{}</td></tr>\n",
         escaped(step.id),
-        why,
+        reason,
         css_class,
         step_status_name(step.end),
         took,

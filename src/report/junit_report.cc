@@ -30,14 +30,15 @@ std::string step_case(const StepResult& step, const std::string& suite) {
   }
   return text + fmt::format(">\n      <failure message=\"{}\">{}</failure>\n    </testcase>\n",
                             escaped(step_status_name(step.end)),
-                            escaped(step.why));
+                            escaped(step.reason));
 }
 
 // Returns why the traffic probe failed; empty: it did not.
 std::string traffic_error(const RunResult& result) {
   if (!result.traffic) return {};
-  if (result.traffic->careful.lost > 0) return fmt::format("{} lost", result.traffic->careful.lost);
-  return result.state.exit_code == run::kMessagesLost ? result.state.why : std::string();
+  if (result.traffic->handover.lost > 0)
+    return fmt::format("{} lost", result.traffic->handover.lost);
+  return result.state.exit_code == run::kMessagesLost ? result.state.reason : std::string();
 }
 
 std::string traffic_case(const RunResult& result, const std::string& suite) {
@@ -99,7 +100,7 @@ std::string junit_report(const std::vector<run::Event>& events,
     text += check_case(check, suite);
   return text + fmt::format("    <system-out>{}</system-out>\n  </testsuite>\n</testsuites>\n",
                             escaped(fmt::format(
-                                "{}: {}", describe_result(result.state), result.state.why)));
+                                "{}: {}", describe_result(result.state), result.state.reason)));
 }
 
 }  // namespace report

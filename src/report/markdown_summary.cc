@@ -42,10 +42,10 @@ std::string markdown_summary(const std::vector<run::Event>& events,
   text += fmt::format("| upgrade to {} | {} {} |\n",
                       inline_text(result.state.release),
                       done ? "✅" : "❌",
-                      inline_text(done ? describe_result(result.state) : result.state.why));
+                      inline_text(done ? describe_result(result.state) : result.state.reason));
   for (const auto& step : result.steps) {
     if (step.end == StepStatus::failed || step.end == StepStatus::incomplete)
-      text += fmt::format("| step {} | ❌ {} |\n", inline_text(step.id), inline_text(step.why));
+      text += fmt::format("| step {} | ❌ {} |\n", inline_text(step.id), inline_text(step.reason));
   }
   if (const auto traffic = traffic_sentence(result.traffic); !traffic.empty())
     text += fmt::format("| traffic | {} |\n", inline_text(traffic));

@@ -75,7 +75,7 @@ void add_step_lines(std::vector<std::string>& lines,
   std::size_t shown = 0;
   for (const auto& result : progress.condition_results) {
     if (++shown > kMaxResults) break;
-    const bool is_met = result["green"].boolean();
+    const bool is_met = result["met"].boolean();
     const auto mark = terminal.paint(is_met ? Color::green : Color::red, is_met ? "✓" : "✗");
     const auto expected = is_met ? "" : fmt::format(", expected {}", result["expected"].text());
     lines.push_back(fmt::format("    {} {:<18} {:<6} {}{}",

@@ -21,8 +21,10 @@ StepResult* last_of(std::vector<StepResult>& steps, const std::string& id) {
 }
 
 StepResult make_step_result(const run::Event& event, const run::RunState& state) {
-  StepResult result{
-      .id = event.step, .node = event.node, .end = StepStatus::incomplete, .began = event.time};
+  StepResult result{.id = event.step,
+                    .node = event.node,
+                    .end = StepStatus::incomplete,
+                    .started_at = event.time};
   const auto* step = state.find(event.step);
   result.recovery = step == nullptr;
   if (step != nullptr) {
@@ -45,19 +47,20 @@ void apply_event(RunResult& result, const run::Event& event) {
   }
   auto* step = event.step.empty() ? nullptr : last_of(result.steps, event.step);
   if (step == nullptr) return;
-  step->took = event.time - step->began;
+  step->took = event.time - step->started_at;
   switch (event.kind) {
     case EventKind::step_skipped:
     case EventKind::step_waiting:
-      step->why = event.text;
+      step->reason = event.text;
       break;
     case EventKind::step_finished:
-      step->end = step->why == "already applied" ? StepStatus::already_applied : StepStatus::done;
-      step->why = event.text;
+      step->end =
+          step->reason == "already applied" ? StepStatus::already_applied : StepStatus::done;
+      step->reason = event.text;
       break;
     case EventKind::step_failed:
       step->end = StepStatus::failed;
-      step->why = event.text;
+      step->reason = event.text;
       break;
     default:
       break;
@@ -186,19 +189,19 @@ std::string traffic_sentence(const std::optional<monitor::ProbeResult>& traffic)
       "{} (max gap {})",
       traffic->confirmed,
       traffic->unconfirmed() > 0 ? fmt::format(", {} unconfirmed", traffic->unconfirmed()) : "",
-      traffic->careful.lost,
-      gap(traffic->careful),
+      traffic->handover.lost,
+      gap(traffic->handover),
       traffic->plain.lost,
       gap(traffic->plain));
-  const auto& careful = traffic->careful_requests;
+  const auto& handover = traffic->handover_requests;
   const auto& plain = traffic->plain_requests;
-  if (careful.sent == 0) return text;
+  if (handover.sent == 0) return text;
   return text + fmt::format(
                     "; {} of {} requests failed (max gap {}), {} of {} requests of plain clients "
                     "failed (max gap {})",
-                    careful.failed,
-                    careful.sent,
-                    gap(careful),
+                    handover.failed,
+                    handover.sent,
+                    gap(handover),
                     plain.failed,
                     plain.sent,
                     gap(plain));

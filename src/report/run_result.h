@@ -21,9 +21,9 @@ struct StepResult {
   std::string gate = {};
   StepStatus end = StepStatus::not_started;
   bool recovery = false;  // the step belongs to a recovery
-  base::WallTime began = {};
+  base::WallTime started_at = {};
   base::nanoseconds took{};
-  std::string why = {};  // the error; or what the step was waiting for, if no later event exists
+  std::string reason = {};  // the error; or what the step was waiting for, if no later event exists
 };
 
 struct RunResult {

@@ -24,13 +24,13 @@ std::string head(const RunResult& result) {
   text += fmt::format("result    {}", describe_result(state));
   if (state.exit_code) text += fmt::format(" (exit code {})", *state.exit_code);
   text += '\n';
-  if (!state.why.empty()) text += fmt::format("          {}\n", state.why);
+  if (!state.reason.empty()) text += fmt::format("          {}\n", state.reason);
   if (const auto traffic = traffic_sentence(result.traffic); !traffic.empty())
     text += fmt::format("traffic   {}\n", traffic);
   if (const auto jetstream = jetstream_summary(result); !jetstream.empty())
     text += fmt::format("jetstream {}\n", jetstream);
   for (const auto& skipped : state.steps.skipped)
-    text += fmt::format("skipped   {}: {}\n", skipped.node, skipped.why);
+    text += fmt::format("skipped   {}: {}\n", skipped.node, skipped.reason);
   return text;
 }
 
@@ -61,7 +61,7 @@ std::string text_report(const std::vector<run::Event>& events) {
                           step_status_name(step.end),
                           has_started ? seconds(step.took) : "",
                           step.gate,
-                          step.why});
+                          step.reason});
   }
   std::string text = head(result) + "\n";
   Terminal wide;

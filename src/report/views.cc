@@ -59,7 +59,7 @@ base::Json events_to_json(const std::vector<run::Event>& events) {
   auto list = base::Json::array();
   for (const auto& event : events)
     list.push(to_json(event));
-  auto document = base::Json::object({{"run", state.run}, {"text", state.why}});
+  auto document = base::Json::object({{"run", state.run}, {"text", state.reason}});
   document.set("exit_code", state.exit_code ? base::Json(*state.exit_code) : base::Json());
   document.set("events", std::move(list));
   return document;

@@ -69,9 +69,9 @@ ConditionResult has_unit(const ConditionInput& input) {
 
 // Paths like "jetstream.limits.default_max_consumers"; also through lists,
 // "leafnodes.remotes.disabled", and with wildcards, "accounts.*.limits".
-bool has_key(const ConfigValue& conf, std::string_view path) {
-  if (conf.is(ConfigValue::Kind::list)) {
-    return std::any_of(conf.items().begin(), conf.items().end(), [&](const ConfigValue& item) {
+bool has_key(const ConfigValue& config, std::string_view path) {
+  if (config.is(ConfigValue::Kind::list)) {
+    return std::any_of(config.items().begin(), config.items().end(), [&](const ConfigValue& item) {
       return has_key(item, path);
     });
   }
@@ -81,11 +81,11 @@ bool has_key(const ConfigValue& conf, std::string_view path) {
     return dot == std::string_view::npos || has_key(value, path.substr(dot + 1));
   };
   if (key == "*") {
-    return std::any_of(conf.fields().begin(), conf.fields().end(), [&](const auto& field) {
+    return std::any_of(config.fields().begin(), config.fields().end(), [&](const auto& field) {
       return matches_rest(field.value);
     });
   }
-  const auto* value = conf.find(key);
+  const auto* value = config.find(key);
   return value && matches_rest(*value);
 }
 
@@ -93,7 +93,8 @@ ConditionResult config_has(const ConditionInput& input) {
   std::vector<std::string> matches;
   for (const auto& server : input.facts.servers) {
     for (const auto& key : input.arguments) {
-      if (server.conf && has_key(*server.conf, key)) matches.push_back(server.name + ": " + key);
+      if (server.config && has_key(*server.config, key))
+        matches.push_back(server.name + ": " + key);
     }
   }
   return make_result(std::move(matches));  // an unreadable config is a separate finding
@@ -110,7 +111,7 @@ ConditionResult config_test(const ConditionInput& input) {
 }
 
 bool flag_is(const ServerFacts& server, const std::string& flag, bool expected) {
-  const auto* flags = server.conf ? server.conf->find("feature_flags") : nullptr;
+  const auto* flags = server.config ? server.config->find("feature_flags") : nullptr;
   const auto* value = flags ? flags->find(flag) : nullptr;
   return value && value->is(ConfigValue::Kind::boolean) && value->as_boolean() == expected;
 }

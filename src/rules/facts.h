@@ -20,7 +20,7 @@ struct ServerFacts {
   std::optional<bool> jetstream = {};
   std::optional<bool> has_unit = {};  // managed by systemd
   std::optional<int> pool_size = {};  // of its routes; absent in 2.9
-  std::optional<nats::ConfigValue> conf = {};
+  std::optional<nats::ConfigValue> config = {};
   // Errors of a release's own config test (-t), by release.
   std::map<std::string, std::string> config_errors = {};
 };

@@ -17,7 +17,8 @@ E parse_enum(const base::Yaml& yaml, const std::vector<std::pair<std::string, E>
   for (const auto& [word, value] : choices) {
     if (word == text) return value;
   }
-  if (yaml.kind() == base::Yaml::Kind::scalar) yaml.complain("'" + text + "' is not a valid value");
+  if (yaml.kind() == base::Yaml::Kind::scalar)
+    yaml.add_problem("'" + text + "' is not a valid value");
   return choices.front().second;
 }
 
@@ -25,14 +26,14 @@ Range read_range(const base::Yaml& yaml) {
   if (!yaml) return {};
   auto range = Range::parse(yaml.text());
   if (range) return *std::move(range);
-  yaml.complain(range.error().what);
+  yaml.add_problem(range.error().what);
   return {};
 }
 
 nats::Version read_version(const base::Yaml& yaml) {
   auto version = nats::Version::parse(yaml.text());
   if (version) return *std::move(version);
-  yaml.complain(version.error().what);
+  yaml.add_problem(version.error().what);
   return {};
 }
 
@@ -41,7 +42,7 @@ std::vector<When> read_conditions(const base::Yaml& yaml) {
   if (!yaml) return when;
   for (const auto& [name, arguments] : yaml.fields()) {
     when.push_back({name, arguments.texts()});
-    if (!find_condition(name)) arguments.complain("unknown condition '" + name + "'");
+    if (!find_condition(name)) arguments.add_problem("unknown condition '" + name + "'");
   }
   return when;
 }
@@ -92,7 +93,7 @@ Rules read_rules(const std::string& file, const std::string& text, base::Problem
   std::set<std::string> ids;
   for (const auto& item : map.required("rules").items()) {
     auto rule = read_rule(item);
-    if (!ids.insert(rule.id).second) item.complain("duplicate rule '" + rule.id + "'");
+    if (!ids.insert(rule.id).second) item.add_problem("duplicate rule '" + rule.id + "'");
     rules.rules.push_back(std::move(rule));
   }
   map.finish();

@@ -50,7 +50,7 @@ Execution::Execution(RunnerContext& runner_context,
 
 base::Result<void> Execution::record_baseline(const std::vector<std::string>& nodes,
                                               const std::string& version) {
-  const auto snapshot = context.watcher.look();
+  const auto snapshot = context.poller.poll_now();
   const auto pids = find_server_pids(context, nodes);
   monitor::Baseline baseline;
   for (const auto& node : nodes) {

@@ -15,14 +15,14 @@ using playbook::Step;
 
 constexpr int kLastLogLines = 200;  // more than a server logs at startup
 
-Result<bool> Recovery::recover(const std::string& node, const std::string& why) {
-  return recover(node, rollback_steps(run_.state(), node), why);
+Result<bool> Recovery::recover(const std::string& node, const std::string& cause) {
+  return recover(node, rollback_steps(run_.state(), node), cause);
 }
 
 Result<bool> Recovery::recover(const std::string& node,
                                const std::vector<Step>& steps,
-                               const std::string& why) {
-  TRY(run_.recorder.record({.kind = EventKind::recovery_started, .node = node, .text = why}));
+                               const std::string& cause) {
+  TRY(run_.recorder.record({.kind = EventKind::recovery_started, .node = node, .text = cause}));
   Event finished{.kind = EventKind::recovery_finished, .node = node};
   bool succeeded = !steps.empty();
   if (!succeeded) finished.text = "the playbook has no recovery steps for this node";
@@ -59,7 +59,7 @@ bool Recovery::is_recovered(const std::string& node) const {
   const auto facts = run_.context.executors.at(node)->facts();
   const auto installed = facts && facts->running ? facts->running->release : std::string();
   if (!installed.empty() && installed != before->second.version) return false;
-  const auto snapshot = run_.context.watcher.look();
+  const auto snapshot = run_.context.poller.poll_now();
   const auto* sample = snapshot.find(node);
   return sample != nullptr && sample->varz && !before->second.version.empty() &&
          before->second.version != run_.context.plan.release.version &&
@@ -77,7 +77,7 @@ std::string Recovery::blocker(const std::string& node) const {
   if (!was_started || !run_.context.plan.is_member(node) || before == state.before.end()) return {};
   auto& context = run_.context;
   const auto reason =
-      actions::rollback_blocker(context.plan, context.watcher.look(), node, before->second);
+      actions::rollback_blocker(context.plan, context.poller.poll_now(), node, before->second);
   if (reason.empty()) return {};
   auto& executor = *context.executors.at(node);
   const auto facts = executor.facts();
@@ -95,10 +95,10 @@ bool Recovery::has_stopped(const std::string& node) const {
   return facts && !facts->running;
 }
 
-Result<void> Recovery::restart_stopped_server(const std::string& why) {
+Result<void> Recovery::restart_stopped_server(const std::string& cause) {
   const auto node = run_.state().node_in_progress();
   if (!has_stopped(node) || !run_.take_leases()) return {};
-  TRY(recover(node, why));
+  TRY(recover(node, cause));
   return {};
 }
 

@@ -15,11 +15,11 @@ class Recovery {
   explicit Recovery(Execution& run) : run_(run) {}
 
   // Executes the steps that undo the node's changes (rollback_steps()), or `steps`, as far as they
-  // are still necessary. Returns whether all of them succeeded. `why` is recorded.
-  base::Result<bool> recover(const std::string& node, const std::string& why);
+  // are still necessary. Returns whether all of them succeeded. `cause` is recorded.
+  base::Result<bool> recover(const std::string& node, const std::string& cause);
   base::Result<bool> recover(const std::string& node,
                              const std::vector<playbook::Step>& steps,
-                             const std::string& why);
+                             const std::string& cause);
 
   // Returns whether the node already runs its previous release, in a process started after the
   // change: by natsctl before it was killed, or by a supervisor. Such a server is not stopped
@@ -34,7 +34,7 @@ class Recovery {
 
   // Recovers the node in progress if this run has stopped its server. Called when the run ends for
   // a reason unrelated to that node.
-  base::Result<void> restart_stopped_server(const std::string& why);
+  base::Result<void> restart_stopped_server(const std::string& cause);
 
  private:
   std::string start_installed_release(const std::string& node,

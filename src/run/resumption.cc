@@ -27,14 +27,14 @@ Result<Outcome> Resumption::complete_recovery() {
   if (auto leased = run_.take_leases(); !leased)
     return Outcome{.exit_code = kLocked, .text = leased.error().what};
   const auto& state = run_.state();
-  const auto why = state.why;
+  const auto reason = state.reason;
   const auto* step = state.failed ? state.find(*state.failed) : nullptr;
   const auto node = state.recovering.value_or(step != nullptr ? step->node : "");
   const bool keeps_release = !state.recovering && step != nullptr && is_final_check(state, *step);
   if (!node.empty() && !keeps_release && state.has_started(node) &&
-      !TRY(recovery_.recover(node, why)))
-    return Outcome{.exit_code = kManualIntervention, .text = why};
-  return rollback_.pause_or_roll_back(why);
+      !TRY(recovery_.recover(node, reason)))
+    return Outcome{.exit_code = kManualIntervention, .text = reason};
+  return rollback_.pause_or_roll_back(reason);
 }
 
 // Restarts the upgrade of the node in progress with its drain if its server was stopped but runs
@@ -46,18 +46,18 @@ Result<EarlyOutcome> Resumption::restart_node_upgrade() {
     return EarlyOutcome();
   if (auto leased = run_.take_leases(); !leased)
     return EarlyOutcome({.exit_code = kLocked, .text = leased.error().what});
-  const auto why = node + " runs its previous release again; restarting its upgrade";
+  const auto reason = node + " runs its previous release again; restarting its upgrade";
   const auto next = run_.state().remaining_steps().front()->id;
-  TRY(run_.recorder.record({.kind = EventKind::step_waiting, .step = next, .text = why}));
+  TRY(run_.recorder.record({.kind = EventKind::step_waiting, .step = next, .text = reason}));
   auto steps = rollback_steps(run_.state(), node);
   std::erase_if(steps, [](const Step& step) { return step.type().starts_member(); });
-  if (TRY(recovery_.recover(node, steps, why))) return EarlyOutcome();
-  return EarlyOutcome({.exit_code = kManualIntervention, .text = why});
+  if (TRY(recovery_.recover(node, steps, reason))) return EarlyOutcome();
+  return EarlyOutcome({.exit_code = kManualIntervention, .text = reason});
 }
 
 // Restarts nodes that this run had started and that stopped while no natsctl process was running.
 Result<EarlyOutcome> Resumption::restart_stopped_nodes() {
-  const auto now = run_.context.watcher.look();
+  const auto now = run_.context.poller.poll_now();
   for (const auto& step : std::vector<Step>(run_.state().steps.list)) {
     if (!step.type().starts_member() || !run_.state().done.contains(step.id)) continue;
     const auto* sample = now.find(step.node);
@@ -75,7 +75,7 @@ Result<void> Resumption::lower_client_baseline() {
   const auto node = run_.state().node_in_progress();
   const auto recorded = run_.state().before.find(node);
   if (node.empty() || recorded == run_.state().before.end()) return {};
-  const auto now = monitor::node_baseline(node, run_.context.watcher.look());
+  const auto now = monitor::node_baseline(node, run_.context.poller.poll_now());
   const auto lowered = limit_to_current(recorded->second, now);
   if (lowered == recorded->second) return {};
   return run_.recorder.record({.kind = EventKind::baseline_recorded,

@@ -44,7 +44,7 @@ Result<Outcome> Rollback::handle_failure(const Step& step, const Error& error) {
   return pause_or_roll_back(error.what + (ends_here ? run_.remove_temp_node_files() : ""));
 }
 
-Result<Outcome> Rollback::pause_or_roll_back(const std::string& why) {
+Result<Outcome> Rollback::pause_or_roll_back(const std::string& cause) {
   const auto& state = run_.state();
   if (!changed_the_cluster(state) && !state.has_recovered_node) {
     // The server may be down because another run is changing it; then the result must not suggest
@@ -53,16 +53,16 @@ Result<Outcome> Rollback::pause_or_roll_back(const std::string& why) {
                                           : run_.leases.other_owner(run_.options.lease_owner_state);
     return Outcome{EventKind::run_finished,
                    other.empty() ? kPreflightFailed : kLocked,
-                   fmt::format("{}; nothing was changed", other.empty() ? why : other)};
+                   fmt::format("{}; nothing was changed", other.empty() ? cause : other)};
   }
   if (run_.context.plan.policy.on_failure != plan::OnFailure::rollback ||
       keeps_release(state.steps)) {
-    return Outcome{.exit_code = kHalted, .text = why};
+    return Outcome{.exit_code = kHalted, .text = cause};
   }
-  if (auto early = TRY(roll_back_nodes(why))) return *std::move(early);
+  if (auto early = TRY(roll_back_nodes(cause))) return *std::move(early);
   return Outcome{EventKind::run_finished,
                  kRolledBack,
-                 fmt::format("{}; all nodes run their previous release", why)};
+                 fmt::format("{}; all nodes run their previous release", cause)};
 }
 
 Outcome Rollback::lease_outcome(const Error& error) const {
@@ -91,13 +91,13 @@ Result<Outcome> Rollback::interrupt() {
 }
 
 Result<Outcome> Rollback::handle_request(ControlRequest request) {
-  auto& poller = run_.context.watcher;
+  auto& poller = run_.context.poller;
   // Nodes that were recreated with the new release must be rolled back, too.
-  for (const auto& node : find_recreated_nodes(run_, poller.look()))
+  for (const auto& node : find_recreated_nodes(run_, poller.poll_now()))
     TRY(skip_to_start(run_, node));
   auto requested = run_.state();
   requested.request = request;
-  if (const auto drift = find_drift(run_.context.plan, requested, poller.look())) {
+  if (const auto drift = find_drift(run_.context.plan, requested, poller.poll_now())) {
     TRY(recovery_.restart_stopped_server(*drift));
     return reject(kDrift, *drift);
   }
@@ -115,9 +115,9 @@ Result<Outcome> Rollback::handle_request(ControlRequest request) {
 }
 
 // Rejects a request before any change. A finished run keeps its result.
-Outcome Rollback::reject(int exit_code, std::string why) {
+Outcome Rollback::reject(int exit_code, std::string cause) {
   return {.exit_code = exit_code,
-          .text = std::move(why),
+          .text = std::move(cause),
           .is_recorded = run_.state().phase != Phase::finished};
 }
 
@@ -133,15 +133,15 @@ Result<Outcome> Rollback::execute_request(ControlRequest request) {
 }
 
 Result<Outcome> Rollback::abort() {
-  const std::string why = "run aborted";
+  const std::string cause = "run aborted";
   const auto& state = run_.state();
   std::vector<std::string> nodes = {state.node_in_progress()};
   if (state.temp_node_present) nodes.push_back(nodes_to_roll_back(state).back());
   for (const auto& node : nodes) {
-    if (!node.empty() && !TRY(recovery_.recover(node, why))) {
+    if (!node.empty() && !TRY(recovery_.recover(node, cause))) {
       return Outcome{.exit_code = kManualIntervention,
                      .text = fmt::format(
-                         "{}; recovery of {} failed; manual intervention required", why, node)};
+                         "{}; recovery of {} failed; manual intervention required", cause, node)};
     }
   }
   return Outcome{EventKind::run_finished,
@@ -156,7 +156,7 @@ bool Rollback::is_upgraded(const std::string& node) const {
 // Rolls back all changed nodes. As during the upgrade, the temporary node takes over clients, and a
 // serving node is stopped only while the others are healthy. A requested rollback can pause between
 // two nodes; one started by policy.on_failure cannot.
-Result<EarlyOutcome> Rollback::roll_back_nodes(const std::string& why) {
+Result<EarlyOutcome> Rollback::roll_back_nodes(const std::string& cause) {
   const auto& state = run_.state();
   const auto nodes = nodes_to_roll_back(state);
   if (std::any_of(
@@ -171,13 +171,13 @@ Result<EarlyOutcome> Rollback::roll_back_nodes(const std::string& why) {
     // A retry, after a kill or a failure, uses the baseline of the first attempt.
     const bool is_first_attempt = state.recovering != node && !recovery_.is_recovered(node);
     if (is_first_attempt && is_upgraded(node)) {
-      if (auto early = TRY(prepare_rollback(steps.front(), why))) return early;
+      if (auto early = TRY(prepare_rollback(steps.front(), cause))) return early;
     }
-    if (TRY(recovery_.recover(node, steps, why))) continue;
+    if (TRY(recovery_.recover(node, steps, cause))) continue;
     if (run_.steps.changed_nothing()) {
       return EarlyOutcome(
           {.exit_code = kHalted,
-           .text = fmt::format("{}; {} was not rolled back and keeps running", why, node)});
+           .text = fmt::format("{}; {} was not rolled back and keeps running", cause, node)});
     }
     return EarlyOutcome(
         {.exit_code = kManualIntervention,
@@ -188,7 +188,7 @@ Result<EarlyOutcome> Rollback::roll_back_nodes(const std::string& why) {
 
 // Waits until the other nodes are healthy (I1). Then records the baseline for the gates of the
 // rollback: the current process must be replaced, and the version must be the previous one again.
-Result<EarlyOutcome> Rollback::prepare_rollback(const Step& first, const std::string& why) {
+Result<EarlyOutcome> Rollback::prepare_rollback(const Step& first, const std::string& cause) {
   const auto others = run_.steps.wait_for_other_nodes(
       first, run_.context.plan.policy.gates.stable_for, run_.options.immediate);
   if (!others && others.error().code == ErrorCode::canceled) return EarlyOutcome(TRY(interrupt()));
@@ -196,7 +196,7 @@ Result<EarlyOutcome> Rollback::prepare_rollback(const Step& first, const std::st
     return EarlyOutcome(
         {.exit_code = kHalted,
          .text = fmt::format("{}; {} was not rolled back because another node is unhealthy: {}",
-                             why,
+                             cause,
                              first.node,
                              others.error().what)});
   }
@@ -258,7 +258,7 @@ std::string Rollback::describe_versions() const {
 
 Result<EarlyOutcome> Rollback::stop_on_drift() {
   if (run_.state().before.empty()) return EarlyOutcome();
-  const auto now = run_.context.watcher.look();
+  const auto now = run_.context.poller.poll_now();
   const auto drift =
       find_drift(run_.context.plan, run_.state(), now, find_recreated_nodes(run_, now));
   if (!drift) return EarlyOutcome();

@@ -18,7 +18,7 @@ class Rollback {
   base::Result<Outcome> handle_failure(const playbook::Step& step, const base::Error& error);
 
   // Pauses the run, or rolls back all nodes if the plan says so (policy.on_failure).
-  base::Result<Outcome> pause_or_roll_back(const std::string& why);
+  base::Result<Outcome> pause_or_roll_back(const std::string& cause);
 
   // Ends the run because leases are missing.
   Outcome lease_outcome(const base::Error& error) const;
@@ -45,10 +45,11 @@ class Rollback {
 
  private:
   base::Result<Outcome> abort();
-  base::Result<EarlyOutcome> roll_back_nodes(const std::string& why);
-  base::Result<EarlyOutcome> prepare_rollback(const playbook::Step& first, const std::string& why);
+  base::Result<EarlyOutcome> roll_back_nodes(const std::string& cause);
+  base::Result<EarlyOutcome> prepare_rollback(const playbook::Step& first,
+                                              const std::string& cause);
   base::Result<EarlyOutcome> pause_if_requested();
-  Outcome reject(int exit_code, std::string why);
+  Outcome reject(int exit_code, std::string cause);
   std::string missing_previous_release() const;
   std::string describe_versions() const;
   bool is_upgraded(const std::string& node) const;

@@ -57,7 +57,7 @@ void start_recovery(RunState& state, const Event& event) {
 
 void stop(RunState& state, const Event& event, Phase phase) {
   state.phase = phase;
-  state.why = event.text;
+  state.reason = event.text;
   state.exit_code = static_cast<int>(event.data["exit_code"].integer());
 }
 
@@ -109,7 +109,7 @@ void apply(RunState& state, const Event& event) {
         state.before[node] = before;
       break;
     case EventKind::order_changed:
-      state.steps.list = playbook::apply_node_order(state.steps.list, event.data["turns"].texts());
+      state.steps.list = playbook::apply_node_order(state.steps.list, event.data["order"].texts());
       break;
     case EventKind::step_started: {
       state.current = event.step;
@@ -128,7 +128,7 @@ void apply(RunState& state, const Event& event) {
       state.failed = event.step;
       state.current.reset();
       if (event.data["changed_nothing"].boolean()) state.touched.erase(event.step);
-      state.why = event.text;
+      state.reason = event.text;
       break;
     case EventKind::recovery_started:
       start_recovery(state, event);

@@ -32,7 +32,7 @@ struct RunState {
   monitor::Baseline before;
   Phase phase = Phase::running;
   std::optional<int> exit_code;  // of the last regular exit; nullopt: running or killed
-  std::string why;               // the latest reason for `phase`
+  std::string reason;            // the latest reason for `phase`
 
   std::set<std::string> done;          // step IDs, of the list and of the current recovery
   std::optional<std::string> current;  // started, neither finished nor failed

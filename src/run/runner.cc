@@ -74,13 +74,13 @@ Result<bool> Runner::update_node_order(const Step& next) {
       started.insert(step.node);
   }
   if (started.contains(next.node)) return false;
-  const auto view = monitor::observe(run_.context.plan, run_.context.watcher.look());
+  const auto view = monitor::observe(run_.context.plan, run_.context.poller.poll_now());
   const auto order = playbook::reorder_remaining(state().steps, started, view);
   if (!order) return false;
   TRY(run_.recorder.record(
       {.kind = EventKind::order_changed,
        .text = order->back() + " is now the JetStream meta leader and is upgraded last",
-       .data = base::Json::object({{"turns", base::Json(*order)}})}));
+       .data = base::Json::object({{"order", base::Json(*order)}})}));
   return true;
 }
 
@@ -142,7 +142,7 @@ Result<void> Runner::prepare_change(const Step& step) {
 // Another operator or tool may be restarting the server. Two of them would start it twice.
 Result<void> Runner::check_accepts_clients(const std::string& node) const {
   const auto& context = run_.context;
-  const auto now = context.watcher.look();
+  const auto now = context.poller.poll_now();
   const auto* sample = now.find(node);
   const auto executor = context.executors.find(node);
   if (sample == nullptr || !sample->varz || executor == context.executors.end()) return {};
@@ -165,10 +165,10 @@ Result<void> Runner::check_config(const std::string& node) const {
   std::vector<std::string> errors;
   for (const auto& finding : actions::check_next_config(context.plan,
                                                         node,
-                                                        context.watcher.latest(),
+                                                        context.poller.latest(),
                                                         context.executors,
                                                         playbook::release_of(*preflight),
-                                                        &context.watcher)) {
+                                                        &context.poller)) {
     if (finding.severity == actions::Severity::error) errors.push_back(finding.sentence());
   }
   if (errors.empty()) return {};
@@ -196,7 +196,7 @@ Result<Outcome> Runner::end(Outcome outcome) {
   if (before != state().before.end() && before->second.jetstream) {
     monitor::Baseline now;
     now[monitor::kWholeCluster].jetstream =
-        monitor::make_jetstream_baseline(run_.context.watcher.latest());
+        monitor::make_jetstream_baseline(run_.context.poller.latest());
     event.data.set("jetstream", to_json(now));
   }
   // Release the leases first: after the final event no process would release them.

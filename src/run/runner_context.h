@@ -26,7 +26,7 @@ struct RunnerContext {
   const plan::Plan& plan;
   const std::vector<actions::Action>& actions;
   std::map<std::string, std::unique_ptr<exec::Executor>>& executors;
-  monitor::Poller& watcher;
+  monitor::Poller& poller;
   base::Clock& clock;
   // Blocks until the gate has passed: GateWaiter::wait() and GateResult::status().
   WaitAtGate wait_at_gate;

@@ -36,7 +36,7 @@ base::Json to_json(const std::vector<gates::ConditionResult>& results) {
   for (const auto& result : results) {
     json.push(base::Json::object({{"condition", result.condition},
                                   {"node", result.node},
-                                  {"green", result.status == gates::ConditionStatus::met},
+                                  {"met", result.status == gates::ConditionStatus::met},
                                   {"actual", result.actual},
                                   {"expected", result.expected}}));
   }
@@ -70,7 +70,7 @@ actions::Context StepRunner::action_context(const playbook::Step& step,
       .step = step,
       .before = recorder_.state().before,
       .executors = context_.executors,
-      .watcher = context_.watcher,
+      .poller = context_.poller,
       .clock = context_.clock,
       .stop = stop,
       .run_id = recorder_.run(),
@@ -215,7 +215,7 @@ Result<void> StepRunner::wait_until_dispensable(const playbook::Step& step,
     }
   }
   const auto renew_data = [this] {
-    context_.watcher.renew_jetstream();
+    context_.poller.renew_jetstream();
     return std::string();
   };
   auto passed = wait_at_gate(check, stop, renew_data);
@@ -244,7 +244,7 @@ Result<void> StepRunner::execute(const playbook::Step& step, const std::stop_tok
   last_progress_at_.reset();
   similar_progress_at_.clear();
   const bool is_quick = step.type().needs_leases() || step.gate;
-  context_.watcher.set_pace(is_quick ? monitor::Poller::Pace::fast : monitor::Poller::Pace::normal);
+  context_.poller.set_pace(is_quick ? monitor::Poller::Pace::fast : monitor::Poller::Pace::normal);
   TRY(recorder_.record({.kind = EventKind::step_started,
                         .step = step.id,
                         .node = step.node,

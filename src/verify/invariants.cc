@@ -81,7 +81,7 @@ bool takes_down_a_healthy_server(const Timeline& timeline, const Stop& stop) {
 }
 
 // Returns what was wrong with another node for so long that natsctl had to know it; empty: nothing.
-std::string trouble_of(const Timeline& timeline, const plan::Node& node, WallTime time) {
+std::string unhealthy_reason(const Timeline& timeline, const plan::Node& node, WallTime time) {
   const auto known_since = time - timeline.notice_time();
   const auto* process = timeline.running(node.name, time);
   if (process == nullptr && timeline.running(node.name, known_since) == nullptr)
@@ -121,15 +121,15 @@ Violations others_are_healthy(const Timeline& timeline) {
     if (!takes_down_a_healthy_server(timeline, stop)) continue;
     const auto& name = stop.process->node;
     const auto others = timeline.other_members(name);
-    std::vector<std::string> troubles;
+    std::vector<std::string> errors;
     for (const auto* other : others)
-      troubles.push_back(trouble_of(timeline, *other, stop.time));
-    troubles.push_back(
+      errors.push_back(unhealthy_reason(timeline, *other, stop.time));
+    errors.push_back(
         missing_route(timeline, others, stop.time - timeline.notice_time(), stop.time));
-    std::erase(troubles, "");
-    if (!troubles.empty())
+    std::erase(errors, "");
+    if (!errors.empty())
       result.push_back(
-          found(fmt::format("{} was stopped while {}", name, base::join(troubles, " and ")),
+          found(fmt::format("{} was stopped while {}", name, base::join(errors, " and ")),
                 describe(stop)));
   }
   return result;
@@ -254,11 +254,12 @@ Violations no_gate_keeps_a_server_down(const Timeline& timeline) {
   Violations result;
   for (std::size_t run = 0; run < timeline.evidence().runs.size(); ++run) {
     for (const auto& event : timeline.evidence().runs[run]) {
-      const auto& readings = event.data.items();
-      const bool waits = event.kind == EventKind::step_waiting &&
-                         std::any_of(readings.begin(), readings.end(), [](const auto& reading) {
-                           return !reading["green"].boolean(true);
-                         });
+      const auto& results = event.data.items();
+      const bool waits =
+          event.kind == EventKind::step_waiting &&
+          std::any_of(results.begin(), results.end(), [](const auto& condition_result) {
+            return !condition_result["met"].boolean(true);
+          });
       if (!waits && !is_end(event)) continue;
       for (const auto& node : timeline.plan().nodes) {
         const auto* starting = timeline.intent(node.name, event.time);
@@ -368,7 +369,7 @@ Violations handover_clients_lose_nothing(const Timeline& timeline) {
         since = event.time;
       const auto* ledger = is_end(event) ? event.data.find("traffic") : nullptr;
       if (ledger == nullptr || timeline.lost_servers(since, event.time)) continue;
-      const auto lost = monitor::ProbeResult::from_json(*ledger).careful.lost;
+      const auto lost = monitor::ProbeResult::from_json(*ledger).handover.lost;
       if (lost > 0)
         result.push_back(
             found(fmt::format("handover subscribers lost {} confirmed messages", lost),

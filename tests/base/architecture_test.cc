@@ -2,7 +2,7 @@
 
 // The architecture, as a test: folders include only those listed before them and depended on in
 // CMake, each library comes in through one door, files stay small enough to read in one sitting.
-#include "tests/places.h"
+#include "tests/project_paths.h"
 
 #include <filesystem>
 #include <fstream>
@@ -58,14 +58,14 @@ const Names kBroker = {"base",
                        "broker/main"};
 
 // Headers of a library, and the files that may include them.
-struct Door {
+struct LibraryUsers {
   std::string library;
   std::regex header;
   Names files;  // beginnings of paths from the repository
 };
 
-const std::vector<Door>& doors() {
-  static const std::vector<Door> rows = {
+const std::vector<LibraryUsers>& library_users() {
+  static const std::vector<LibraryUsers> rows = {
       {"yaml-cpp", std::regex("yaml-cpp/.*"), {"src/base/yaml.cc"}},
       {"fmt, compiled", std::regex("fmt/format-inl\\.h"), {"src/base/fmt.cc"}},
       {"Boost.JSON", std::regex("boost/json.*"), {"src/base/json.cc"}},
@@ -123,46 +123,46 @@ Names includes_of(const fs::path& file) {
   return names;
 }
 
-fs::path path_of(const std::string& folder) {
-  return fs::path(support::in_project()) / (folder.starts_with("broker/") ? "" : "src") / folder;
+fs::path path_of(const std::string& dir) {
+  return fs::path(support::in_project()) / (dir.starts_with("broker/") ? "" : "src") / dir;
 }
 
-bool is_ours(const std::string& folder) {
+bool is_ours(const std::string& dir) {
   const auto known = [&](const Names& names) {
-    return std::find(names.begin(), names.end(), folder) != names.end();
+    return std::find(names.begin(), names.end(), dir) != names.end();
   };
   return known(kNatsctl) || known(kBroker);
 }
 
 // "broker/net" of "broker/net/mailbox.h".
-std::string folder_of(const std::string& include) {
+std::string directory_of(const std::string& include) {
   return fs::path(include).parent_path().string();
 }
 
 // The folders that module(NAME DEPENDS …) or add_executable name, with those that they name in
 // turn.
-std::set<std::string> dependencies(const std::string& folder) {
-  auto text = text_of(path_of(folder) / "CMakeLists.txt");
+std::set<std::string> dependencies(const std::string& dir) {
+  auto text = text_of(path_of(dir) / "CMakeLists.txt");
   text = std::regex_replace(text, std::regex("#[^\n]*"), "");
   std::set<std::string> found;
   static const std::regex word("[A-Za-z_0-9]+");
   for (std::sregex_iterator at(text.begin(), text.end(), word), end; at != end; ++at) {
     auto name = at->str();
     if (name.starts_with("broker_")) name = "broker/" + name.substr(7);
-    if (name == folder || !is_ours(name) || !found.insert(name).second) continue;
+    if (name == dir || !is_ours(name) || !found.insert(name).second) continue;
     found.merge(dependencies(name));
   }
   return found;
 }
 
-void check_order(const Names& folders) {
+void check_order(const Names& directories) {
   std::set<std::string> before;
-  for (const auto& folder : folders) {
-    const auto linked = dependencies(folder);
-    for (const auto& file : sources(path_of(folder))) {
+  for (const auto& dir : directories) {
+    const auto linked = dependencies(dir);
+    for (const auto& file : sources(path_of(dir))) {
       for (const auto& include : includes_of(file)) {
-        const auto included = folder_of(include);
-        if (!is_ours(included) || included == folder) continue;
+        const auto included = directory_of(include);
+        if (!is_ours(included) || included == dir) continue;
         CAPTURE(file.string());
         CAPTURE(include);
         CHECK_MESSAGE(before.contains(included),
@@ -170,22 +170,22 @@ void check_order(const Names& folders) {
         CHECK_MESSAGE(linked.contains(included), "CMake does not link what is included");
       }
     }
-    before.insert(folder);
+    before.insert(dir);
   }
 }
 
 }  // namespace
 
 TEST_SUITE("architecture") {
-  TEST_CASE("every folder of natsctl includes only folders listed before it") {
+  TEST_CASE("every directory of natsctl includes only directories listed before it") {
     check_order(kNatsctl);
   }
 
-  TEST_CASE("every folder of nats-broker includes only folders listed before it") {
+  TEST_CASE("every directory of nats-broker includes only directories listed before it") {
     check_order(kBroker);
   }
 
-  TEST_CASE("every folder of sources is in the lists") {
+  TEST_CASE("every source directory is listed") {
     for (const auto* top : {"src", "broker"}) {
       for (const auto& entry : fs::directory_iterator(fs::path(support::in_project()) / top)) {
         if (!entry.is_directory()) continue;
@@ -196,41 +196,41 @@ TEST_SUITE("architecture") {
     }
   }
 
-  TEST_CASE("every library comes in through its one door") {
+  TEST_CASE("a third-party library is included only by its designated modules") {
     for (const auto* top : {"src", "broker"}) {
       for (const auto& file : sources(fs::path(support::in_project()) / top)) {
         const auto path = fs::relative(file, support::in_project()).string();
         for (const auto& include : includes_of(file)) {
-          for (const auto& door : doors()) {
-            if (!std::regex_match(include, door.header)) continue;
-            const bool may =
-                std::any_of(door.files.begin(), door.files.end(), [&](const std::string& allowed) {
+          for (const auto& users : library_users()) {
+            if (!std::regex_match(include, users.header)) continue;
+            const bool may = std::any_of(
+                users.files.begin(), users.files.end(), [&](const std::string& allowed) {
                   return path.starts_with(allowed);
                 });
             CAPTURE(path);
-            CHECK_MESSAGE(may, door.library << " is included outside of its door");
+            CHECK_MESSAGE(may, users.library << " is included outside of its door");
           }
         }
       }
     }
   }
 
-  TEST_CASE("no header opens the door of a library") {
+  TEST_CASE("no header exposes a third-party library") {
     for (const auto* top : {"src", "broker"}) {
       for (const auto& file : sources(fs::path(support::in_project()) / top)) {
         if (file.extension() != ".h" || file.string().find("broker/net/") != std::string::npos)
           continue;
         for (const auto& include : includes_of(file)) {
-          for (const auto& door : doors()) {
+          for (const auto& users : library_users()) {
             CAPTURE(file.string());
-            CHECK_FALSE(std::regex_match(include, door.header));
+            CHECK_FALSE(std::regex_match(include, users.header));
           }
         }
       }
     }
   }
 
-  TEST_CASE("every header is included once and is whole: it starts with #pragma once") {
+  TEST_CASE("every header starts with #pragma once") {
     for (const auto* top : {"src", "broker", "tests"}) {
       for (const auto& file : sources(fs::path(support::in_project()) / top)) {
         if (file.extension() != ".h") continue;
@@ -240,7 +240,7 @@ TEST_SUITE("architecture") {
     }
   }
 
-  TEST_CASE("no title of a test has a semicolon, which is two titles for CMake") {
+  TEST_CASE("no test title has a semicolon, at which CMake would split it") {
     static const std::regex title(R"re(TEST_CASE\(\s*"[^"]*;)re");
     for (const auto& file : sources(fs::path(support::in_project()) / "tests")) {
       CAPTURE(file.string());

@@ -5,7 +5,7 @@
 
 // The vectors of RFC 4648, section 10.
 TEST_SUITE("base64") {
-  TEST_CASE("any number of bytes is written and read again") {
+  TEST_CASE("input of any length round-trips") {
     const std::pair<std::string, std::string> vectors[] = {{"", ""},
                                                            {"f", "Zg=="},
                                                            {"fo", "Zm8="},
@@ -20,7 +20,7 @@ TEST_SUITE("base64") {
     }
   }
 
-  TEST_CASE("the alphabet for URLs has no padding, and is read as the other one is") {
+  TEST_CASE("the URL alphabet has no padding and is decoded like the standard one") {
     const std::string bytes = "\xfb\xff\xfe";
     CHECK(base::to_base64(bytes) == "+//+");
     CHECK(base::to_base64url(bytes) == "-__-");
@@ -28,7 +28,7 @@ TEST_SUITE("base64") {
     CHECK(*base::from_base64("Zm9vYg") == "foob");
   }
 
-  TEST_CASE("what is no base64 is refused") {
+  TEST_CASE("invalid base64 is rejected") {
     CHECK_FALSE(base::from_base64("Zm9v!"));
     CHECK_FALSE(base::from_base64("Z"));
     CHECK_FALSE(base::from_base64("Zm 9v"));

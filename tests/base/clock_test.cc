@@ -8,7 +8,7 @@
 using namespace std::chrono_literals;
 
 TEST_SUITE("base: clock") {
-  TEST_CASE("a wait lasts as long as it was asked to") {
+  TEST_CASE("a wait lasts for the requested duration") {
     const auto clock = base::system_clock();
     const auto before = clock->now();
     CHECK(clock->wait(5ms, {}));

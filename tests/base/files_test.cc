@@ -18,19 +18,19 @@ namespace {
 namespace fs = std::filesystem;
 
 // A folder that is gone with the test.
-struct Folder {
+struct Directory {
   fs::path path;
 
-  Folder() {
+  Directory() {
     std::string name = (fs::temp_directory_path() / "natsctl-base-XXXXXX").string();
     REQUIRE(::mkdtemp(name.data()) != nullptr);
     path = name;
   }
 
-  Folder(const Folder&) = delete;
-  Folder& operator=(const Folder&) = delete;
+  Directory(const Directory&) = delete;
+  Directory& operator=(const Directory&) = delete;
 
-  ~Folder() { fs::remove_all(path); }
+  ~Directory() { fs::remove_all(path); }
 
   fs::path operator/(const std::string& name) const { return path / name; }
 
@@ -67,32 +67,30 @@ class FullDisk {
 
 TEST_SUITE("base: files") {
   TEST_CASE(
-      "what is written is read, with the mode that was asked for and nothing left beside it") {
-    const Folder folder;
-    REQUIRE(base::write_file(folder / "a", "one"));
-    REQUIRE(base::write_file(folder / "a", "two", base::FileMode::secret));
-    CHECK(*base::read_file(folder / "a") == "two");
-    CHECK(fs::status(folder / "a").permissions() ==
-          (fs::perms::owner_read | fs::perms::owner_write));
-    CHECK(folder.entries() == 1);
+      "a written file has the content and the requested mode, and no temporary file remains") {
+    const Directory dir;
+    REQUIRE(base::write_file(dir / "a", "one"));
+    REQUIRE(base::write_file(dir / "a", "two", base::FileMode::secret));
+    CHECK(*base::read_file(dir / "a") == "two");
+    CHECK(fs::status(dir / "a").permissions() == (fs::perms::owner_read | fs::perms::owner_write));
+    CHECK(dir.entries() == 1);
   }
 
-  TEST_CASE(
-      "what a killed process had half written goes with the next write, a living one's stays") {
-    const Folder folder;
+  TEST_CASE("a write removes temporary files of dead processes and keeps those of live ones") {
+    const Directory dir;
     const pid_t gone = ::fork();
     if (gone == 0) ::_exit(0);
     ::waitpid(gone, nullptr, 0);
     const auto part = [&](pid_t writer) { return ".b.json." + std::to_string(writer) + ".new"; };
     for (const auto& name : {part(gone), part(::getppid()), std::string(".b.new")})
-      std::ofstream(folder / name) << "half";
-    REQUIRE(base::write_file(folder / "a", "one"));
-    CHECK_FALSE(fs::exists(folder / part(gone)));
-    CHECK(fs::exists(folder / part(::getppid())));
-    CHECK(fs::exists(folder / ".b.new"));
+      std::ofstream(dir / name) << "half";
+    REQUIRE(base::write_file(dir / "a", "one"));
+    CHECK_FALSE(fs::exists(dir / part(gone)));
+    CHECK(fs::exists(dir / part(::getppid())));
+    CHECK(fs::exists(dir / ".b.new"));
   }
 
-  TEST_CASE("a file that is not there is told by name") {
+  TEST_CASE("the error for a missing file names it") {
     const auto text = base::read_file("/nowhere/a");
     REQUIRE_FALSE(text);
     CHECK(text.error().code == base::ErrorCode::not_found);
@@ -102,12 +100,12 @@ TEST_SUITE("base: files") {
   }
 
   TEST_CASE("a named pipe is refused at once, the shell's <(…) is read") {
-    const Folder folder;
-    REQUIRE(::mkfifo((folder / "pipe").c_str(), 0600) == 0);
-    CHECK_FALSE(base::read_file(folder / "pipe"));
-    CHECK_FALSE(base::AppendFile::open(folder / "pipe"));
-    fs::create_symlink("/dev/zero", folder / "endless");
-    CHECK_FALSE(base::read_file(folder / "endless"));
+    const Directory dir;
+    REQUIRE(::mkfifo((dir / "pipe").c_str(), 0600) == 0);
+    CHECK_FALSE(base::read_file(dir / "pipe"));
+    CHECK_FALSE(base::AppendFile::open(dir / "pipe"));
+    fs::create_symlink("/dev/zero", dir / "endless");
+    CHECK_FALSE(base::read_file(dir / "endless"));
     int ends[2];
     REQUIRE(::pipe(ends) == 0);
     REQUIRE(::write(ends[1], "text", 4) == 4);
@@ -116,105 +114,105 @@ TEST_SUITE("base: files") {
     ::close(ends[0]);
   }
 
-  TEST_CASE("a write that fails leaves the old text and nothing beside it") {
-    const Folder folder;
-    REQUIRE(base::write_file(folder / "a", "old"));
+  TEST_CASE("a failed write keeps the old content and leaves no temporary file") {
+    const Directory dir;
+    REQUIRE(base::write_file(dir / "a", "old"));
     {
       const FullDisk full(100);
-      CHECK_FALSE(base::write_file(folder / "a", std::string(1000, 'x')));
+      CHECK_FALSE(base::write_file(dir / "a", std::string(1000, 'x')));
     }
-    CHECK(*base::read_file(folder / "a") == "old");
-    CHECK(folder.entries() == 1);
+    CHECK(*base::read_file(dir / "a") == "old");
+    CHECK(dir.entries() == 1);
   }
 
-  TEST_CASE("a copy is the same and can be executed when that was asked for") {
-    const Folder folder;
+  TEST_CASE("a copy is identical, and executable if requested") {
+    const Directory dir;
     const std::string bytes("\0\n\xff#!", 5);
-    REQUIRE(base::write_file(folder / "a", bytes));
-    REQUIRE(base::copy_file(folder / "a", folder / "b", base::FileMode::executable));
-    CHECK(*base::read_file(folder / "b") == bytes);
-    CHECK(::access((folder / "b").c_str(), X_OK) == 0);
-    CHECK_FALSE(base::copy_file(folder / "none", folder / "b", base::FileMode::shared));
-    CHECK(*base::read_file(folder / "b") == bytes);
+    REQUIRE(base::write_file(dir / "a", bytes));
+    REQUIRE(base::copy_file(dir / "a", dir / "b", base::FileMode::executable));
+    CHECK(*base::read_file(dir / "b") == bytes);
+    CHECK(::access((dir / "b").c_str(), X_OK) == 0);
+    CHECK_FALSE(base::copy_file(dir / "none", dir / "b", base::FileMode::shared));
+    CHECK(*base::read_file(dir / "b") == bytes);
   }
 
-  TEST_CASE("a link is replaced in one step") {
-    const Folder folder;
-    REQUIRE(base::replace_link(folder / "active", "one"));
-    REQUIRE(base::replace_link(folder / "active", "two"));
-    CHECK(fs::read_symlink(folder / "active") == "two");
-    CHECK(folder.entries() == 1);
+  TEST_CASE("a link is replaced atomically") {
+    const Directory dir;
+    REQUIRE(base::replace_link(dir / "active", "one"));
+    REQUIRE(base::replace_link(dir / "active", "two"));
+    CHECK(fs::read_symlink(dir / "active") == "two");
+    CHECK(dir.entries() == 1);
   }
 
-  TEST_CASE("a folder is made with those above it, and a file in the way is told") {
-    const Folder folder;
-    CHECK(base::create_directory(folder / "a/b/c"));
-    CHECK(base::create_directory(folder / "a/b/c"));
-    REQUIRE(base::write_file(folder / "f", ""));
-    CHECK_FALSE(base::create_directory(folder / "f/g"));
+  TEST_CASE("a directory is created with its parents, and a file in its path is an error") {
+    const Directory dir;
+    CHECK(base::create_directory(dir / "a/b/c"));
+    CHECK(base::create_directory(dir / "a/b/c"));
+    REQUIRE(base::write_file(dir / "f", ""));
+    CHECK_FALSE(base::create_directory(dir / "f/g"));
   }
 
-  TEST_CASE("free space is told also for a folder that is yet to be made") {
-    const Folder folder;
-    CHECK(*base::free_space(folder / "not/yet") > 0);
+  TEST_CASE("free space is reported for a directory that does not exist yet") {
+    const Directory dir;
+    CHECK(*base::free_space(dir / "not/yet") > 0);
   }
 
   TEST_CASE("appended text follows what was there") {
-    const Folder folder;
+    const Directory dir;
     for (const auto* line : {"one\n", "two\n"}) {
-      auto file = base::AppendFile::open(folder / "log");
+      auto file = base::AppendFile::open(dir / "log");
       REQUIRE(file);
       CHECK(file->append(line));
     }
-    CHECK(*base::read_file(folder / "log") == "one\ntwo\n");
+    CHECK(*base::read_file(dir / "log") == "one\ntwo\n");
   }
 
-  TEST_CASE("an append that fails leaves no half line") {
-    const Folder folder;
-    auto file = base::AppendFile::open(folder / "log");
+  TEST_CASE("a failed append leaves no partial line") {
+    const Directory dir;
+    auto file = base::AppendFile::open(dir / "log");
     REQUIRE(file);
     REQUIRE(file->append("one\n"));
     {
       const FullDisk full(10);
       CHECK_FALSE(file->append("a line that does not fit\n"));
     }
-    CHECK(*base::read_file(folder / "log") == "one\n");
+    CHECK(*base::read_file(dir / "log") == "one\n");
     CHECK(file->append("two\n"));
-    CHECK(*base::read_file(folder / "log") == "one\ntwo\n");
+    CHECK(*base::read_file(dir / "log") == "one\ntwo\n");
   }
 
-  TEST_CASE("a lock is held by one, and free again when its holder lets go or dies") {
-    const Folder folder;
+  TEST_CASE("a lock is exclusive and is freed when its holder releases it or dies") {
+    const Directory dir;
     {
-      const auto lock = base::FileLock::take(folder / "lock");
+      const auto lock = base::FileLock::take(dir / "lock");
       REQUIRE(lock);
-      const auto second = base::FileLock::take(folder / "lock");
+      const auto second = base::FileLock::take(dir / "lock");
       REQUIRE_FALSE(second);
       CHECK(second.error().code == base::ErrorCode::refused);
     }
-    CHECK(base::FileLock::take(folder / "lock"));
+    CHECK(base::FileLock::take(dir / "lock"));
     const auto child = ::fork();
     if (child == 0) {
-      const auto held = base::FileLock::take(folder / "lock");
+      const auto held = base::FileLock::take(dir / "lock");
       ::_exit(held ? 0 : 1);  // without a destructor, as one that is killed
     }
     int status = 0;
     REQUIRE(::waitpid(child, &status, 0) == child);
     CHECK(WEXITSTATUS(status) == 0);
-    CHECK(base::FileLock::take(folder / "lock"));
+    CHECK(base::FileLock::take(dir / "lock"));
   }
 
-  TEST_CASE("a server we start inherits neither our lock nor our journal") {
-    const Folder folder;
-    const auto lock = base::FileLock::take(folder / "lock");
-    const auto journal = base::AppendFile::open(folder / "journal");
+  TEST_CASE("a started server inherits neither the lock nor the journal") {
+    const Directory dir;
+    const auto lock = base::FileLock::take(dir / "lock");
+    const auto journal = base::AppendFile::open(dir / "journal");
     REQUIRE((lock && journal));
     int open_files = 0;
     for (int descriptor = 3; descriptor < 64; ++descriptor) {
       const int flags = ::fcntl(descriptor, F_GETFD);
       std::error_code unused;
       const auto target = fs::read_symlink("/proc/self/fd/" + std::to_string(descriptor), unused);
-      if (flags < 0 || target.parent_path() != folder.path) continue;
+      if (flags < 0 || target.parent_path() != dir.path) continue;
       ++open_files;
       CHECK((flags & FD_CLOEXEC) != 0);
     }
@@ -224,16 +222,16 @@ TEST_SUITE("base: files") {
 
 TEST_SUITE("base: digest") {
   // Source: FIPS 180-2, examples of SHA-256.
-  TEST_CASE("the known digests come out") {
+  TEST_CASE("digests match the test vectors") {
     CHECK(base::sha256("") == "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
     CHECK(base::sha256("abc") ==
           "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
   }
 
   TEST_CASE("a file has the digest of its bytes") {
-    const Folder folder;
-    REQUIRE(base::write_file(folder / "a", "abc"));
-    CHECK(*base::sha256_of_file(folder / "a") == base::sha256("abc"));
-    CHECK_FALSE(base::sha256_of_file(folder / "none"));
+    const Directory dir;
+    REQUIRE(base::write_file(dir / "a", "abc"));
+    CHECK(*base::sha256_of_file(dir / "a") == base::sha256("abc"));
+    CHECK_FALSE(base::sha256_of_file(dir / "none"));
   }
 }

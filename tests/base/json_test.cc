@@ -6,7 +6,7 @@
 using base::Json;
 
 TEST_SUITE("base: JSON") {
-  TEST_CASE("what is written reads back the same, in the same order") {
+  TEST_CASE("JSON round-trips and keeps its key order") {
     for (const auto* text : {"null",
                              "true",
                              "-1",
@@ -24,7 +24,7 @@ TEST_SUITE("base: JSON") {
     CHECK(Json::parse(R"({"b":1,"a":2})")->dump() == R"({"b":1,"a":2})");
   }
 
-  TEST_CASE("what is no JSON is an error, never a crash") {
+  TEST_CASE("invalid JSON is an error") {
     for (const auto* text : {"", "{", "[1,]", "{\"a\":}", "nul", "1 2", "\"\\u12\"", "\xff"}) {
       CAPTURE(text);
       CHECK_FALSE(Json::parse(text));
@@ -32,7 +32,7 @@ TEST_SUITE("base: JSON") {
     CHECK_FALSE(Json::parse(std::string(10000, '[')));
   }
 
-  TEST_CASE("reading another kind gives what the caller would have otherwise") {
+  TEST_CASE("reading a value as another type returns the default") {
     const auto json = *Json::parse(R"({"n":5,"s":"x","l":["a","b"]})");
     CHECK(json["s"].integer(7) == 7);
     CHECK(json["n"].text("none") == "none");
@@ -56,7 +56,7 @@ TEST_SUITE("base: JSON") {
     CHECK(array.dump() == R"(["x"])");
   }
 
-  TEST_CASE("numbers above what a signed one holds stay exact") {
+  TEST_CASE("numbers above the signed 64-bit range stay exact") {
     CHECK(Json::parse("18446744073709551615")->unsigned_integer() == 18446744073709551615ULL);
   }
 }

@@ -3,7 +3,7 @@
 
 #include <doctest/doctest.h>
 
-TEST_CASE("a line for which the log's disk has no room is lost, and nothing ends for that") {
+TEST_CASE("a full disk drops the log line without terminating the process") {
   base::log::Settings settings;
   settings.file = "/dev/full";
   REQUIRE(base::log::configure(settings));

@@ -6,7 +6,7 @@
 #include <doctest/doctest.h>
 
 TEST_SUITE("base: text") {
-  TEST_CASE("split gives every piece, also empty ones, and join puts them back") {
+  TEST_CASE("split keeps empty parts, and join reverses it") {
     for (const auto* text : {"", "a", "a,b", ",", "a,,b,"}) {
       CHECK(base::join(base::split(text, ','), ",") == text);
     }
@@ -19,7 +19,7 @@ TEST_SUITE("base: text") {
     CHECK(base::trim(" \n") == "");
   }
 
-  TEST_CASE("a number is the whole text or an error that quotes it") {
+  TEST_CASE("a number must span the whole text, and the error quotes the text") {
     CHECK(*base::parse_int("-12") == -12);
     for (const auto* text : {"", "12a", " 1", "1.5", "99999999999999999999"}) {
       const auto number = base::parse_int(text);
@@ -36,7 +36,7 @@ TEST_SUITE("base: text") {
     CHECK(base::lower("ÄB") == "Äb");
   }
 
-  TEST_CASE("the nearest word is one that may have been meant, or none") {
+  TEST_CASE("nearest suggests a similar word or nothing") {
     const std::vector<std::string> known = {"client", "route", "monitor"};
     CHECK(base::nearest("clinet", known) == "client");
     CHECK(base::nearest("Routes", known) == "route");
@@ -44,18 +44,18 @@ TEST_SUITE("base: text") {
     CHECK(base::nearest("x", {}) == "");
   }
 
-  TEST_CASE("of many names the first are said, and how many there are beside them") {
+  TEST_CASE("a long list is shortened to its first names and a count") {
     CHECK(base::first_few({"a", "b"}, 3) == "a, b");
     CHECK(base::first_few({"a", "b", "c", "d"}, 2) == "a, b and 2 more");
     CHECK(base::first_few({"a", "b"}, 5, 9) == "a, b and 7 more");  // only the first are at hand
     CHECK(base::first_few({}, 3) == "");
   }
 
-  TEST_CASE("what cannot be printed is escaped as in Go") {
+  TEST_CASE("unprintable characters are escaped as in Go") {
     CHECK(base::quoted("a\r\n\"\\\x01\x7fé") == R"("a\r\n\"\\\x01\x7fé")");
   }
 
-  TEST_CASE("one is said without s") {
+  TEST_CASE("a count of one uses the singular") {
     CHECK(base::count_of(1, "node") == "1 node");
     CHECK(base::count_of(0, "node") == "0 nodes");
   }

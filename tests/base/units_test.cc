@@ -24,7 +24,7 @@ TEST_SUITE("base: units") {
     }
   }
 
-  TEST_CASE("what is no duration is refused with an example of one") {
+  TEST_CASE("an invalid duration is rejected with an example") {
     for (const auto* text : {"", "30", "s", "1 s", "1x", "1s2", "--1s", "1..5s", "999999999h"}) {
       CAPTURE(text);
       const auto duration = base::parse_duration(text);
@@ -33,7 +33,7 @@ TEST_SUITE("base: units") {
     }
   }
 
-  TEST_CASE("a duration written for people reads back the same") {
+  TEST_CASE("a formatted duration round-trips") {
     for (const auto duration : {0ms, 1ms, 999ms, 1000ms, 1500ms, 61000ms, 3600000ms, 3723004ms}) {
       CHECK(*base::parse_duration(base::format_duration(duration)) == duration);
     }
@@ -62,14 +62,14 @@ TEST_SUITE("base: units") {
     CHECK(base::format_uptime(std::chrono::hours(24 * 366)) == "1y1d0h0m0s");
   }
 
-  TEST_CASE("sizes are whole where they are whole") {
+  TEST_CASE("integral sizes are formatted without a fraction") {
     CHECK(base::format_bytes(812) == "812 B");
     CHECK(base::format_bytes(8192) == "8 KiB");
     CHECK(base::format_bytes(1536) == "1.5 KiB");
     CHECK(base::format_bytes(64 << 20) == "64 MiB");
   }
 
-  TEST_CASE("a moment reads back the same, from any zone") {
+  TEST_CASE("a timestamp round-trips from any time zone") {
     for (const auto* text :
          {"2026-01-02T03:04:05Z", "2026-01-02T03:04:05.123456789Z", "1999-12-31T23:59:59.5Z"}) {
       REQUIRE(base::parse_time(text));

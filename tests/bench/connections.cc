@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "tests/bench/bench_cluster.h"
 #include "tests/bench/frames.h"
 #include "tests/bench/scenario.h"
-#include "tests/bench/stand.h"
 #include "tests/support/ports.h"
 
 #include <optional>
@@ -24,21 +24,21 @@ class IdleConnections final : public Trial {
   // Uses a new server in each round, because memory retained from an earlier one would distort the
   // result.
   Numbers round() override {
-    Stand stand(release_);
-    const double before = resident_kib(stand.pids()[0]);
+    BenchCluster cluster(release_);
+    const double before = resident_kib(cluster.pids()[0]);
     std::vector<Peer> peers;
     peers.reserve(count_);
-    const Stretch stretch(stand.pids());
+    const Measurement measurement(cluster.pids());
     while (peers.size() < count_) {
       const std::size_t begin = peers.size();
       for (std::size_t i = 0; i < kAtOnce && peers.size() < count_; ++i)
-        peers.emplace_back(stand.port()).say(kHello);
+        peers.emplace_back(cluster.port()).send_all(kHello);
       for (std::size_t i = begin; i < peers.size(); ++i)
         peers[i].await("PONG\r\n");
     }
-    Numbers numbers = stretch.take(static_cast<double>(count_));
+    Numbers numbers = measurement.take(static_cast<double>(count_));
     numbers[Quantity::memory] =
-        (resident_kib(stand.pids()[0]) - before) / static_cast<double>(count_);
+        (resident_kib(cluster.pids()[0]) - before) / static_cast<double>(count_);
     return numbers;
   }
 
@@ -50,16 +50,17 @@ class IdleConnections final : public Trial {
 // Subscribes to and unsubscribes from changing subjects, while other subscriptions remain.
 class Churn final : public Trial {
  public:
-  Churn(const support::Release& release, const Effort& effort) : stand_(release), effort_(effort) {
+  Churn(const support::Release& release, const Effort& effort)
+      : cluster_(release), effort_(effort) {
     for (std::size_t i = 0; i < kStaying; ++i)
-      peer_.say("SUB stays." + std::to_string(i) + " " + std::to_string(i) + "\r\n");
+      peer_.send_all("SUB stays." + std::to_string(i) + " " + std::to_string(i) + "\r\n");
     peer_.sync();
   }
 
   Numbers round() override {
     const auto end = Clock::now() + effort_.round;
     std::size_t changes = 0;
-    const Stretch stretch(stand_.pids());
+    const Measurement measurement(cluster_.pids());
     while (Clock::now() < end) {
       std::string lines;
       for (std::size_t i = 0; i < kBatch; ++i) {
@@ -68,19 +69,19 @@ class Churn final : public Trial {
         lines += "UNSUB " + sid + "\r\n";
         changes += 2;
       }
-      peer_.say(lines);
+      peer_.send_all(lines);
     }
     peer_.sync();
-    return stretch.take(static_cast<double>(changes));
+    return measurement.take(static_cast<double>(changes));
   }
 
  private:
   static constexpr std::size_t kStaying = 10'000;
   static constexpr std::size_t kBatch = 500;
 
-  Stand stand_;
+  BenchCluster cluster_;
   Effort effort_;
-  Peer& peer_ = stand_.near();
+  Peer& peer_ = cluster_.near();
   std::size_t next_ = 0;
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "tests/bench/bench_cluster.h"
 #include "tests/bench/flow.h"
 #include "tests/bench/scenario.h"
-#include "tests/bench/stand.h"
 #include "tests/bench/tls.h"
 #include "tests/support/temp_dir.h"
 
@@ -12,10 +12,10 @@ namespace bench {
 namespace {
 
 // Returns whether a server of this release starts with the config; false if it exits immediately.
-bool accepts(const support::Release& release, const std::string& conf) {
+bool accepts(const support::Release& release, const std::string& config) {
   support::ServerSettings settings;
   settings.release = release;
-  settings.conf = conf;
+  settings.config = config;
   settings.may_fail = true;
   support::ServerProcess server(settings);
   for (int tries = 0; tries < 400; ++tries) {
@@ -32,8 +32,10 @@ bool accepts(const support::Release& release, const std::string& conf) {
 
 class EncryptedOneToOne final : public Trial {
  public:
-  EncryptedOneToOne(const support::Release& release, const std::string& conf, const Effort& effort)
-      : stand_(release, Stand::Servers::one, conf), effort_(effort) {
+  EncryptedOneToOne(const support::Release& release,
+                    const std::string& config,
+                    const Effort& effort)
+      : cluster_(release, BenchCluster::Servers::one, config), effort_(effort) {
     constexpr std::size_t kPayload = 128;
     subscribe(sink_, "bench.x");
     const auto frame = pub_frame("bench.x", std::string(kPayload, 'x'));
@@ -44,45 +46,47 @@ class EncryptedOneToOne final : public Trial {
     flow_.sink_bytes = msg_bytes("bench.x", "1", kPayload);
   }
 
-  Numbers round() override { return flow_.run(effort_.round, stand_.pids()); }
+  Numbers round() override { return flow_.run(effort_.round, cluster_.pids()); }
 
  private:
-  Stand stand_;
+  BenchCluster cluster_;
   Effort effort_;
-  Peer source_ = tls_client(stand_.port());
-  Peer sink_ = tls_client(stand_.port());
+  Peer source_ = tls_client(cluster_.port());
+  Peer sink_ = tls_client(cluster_.port());
   Flow flow_;
 };
 
 class EncryptedConnects final : public Trial {
  public:
-  EncryptedConnects(const support::Release& release, const std::string& conf, const Effort& effort)
-      : stand_(release, Stand::Servers::one, conf), effort_(effort) {}
+  EncryptedConnects(const support::Release& release,
+                    const std::string& config,
+                    const Effort& effort)
+      : cluster_(release, BenchCluster::Servers::one, config), effort_(effort) {}
 
   Numbers round() override {
     const auto end = std::chrono::steady_clock::now() + effort_.round;
     std::size_t count = 0;
-    const Stretch stretch(stand_.pids());
+    const Measurement measurement(cluster_.pids());
     for (; std::chrono::steady_clock::now() < end; ++count)
-      tls_client(stand_.port());
-    return stretch.take(static_cast<double>(count));
+      tls_client(cluster_.port());
+    return measurement.take(static_cast<double>(count));
   }
 
  private:
-  Stand stand_;
+  BenchCluster cluster_;
   Effort effort_;
 };
 
-template <class Made>
+template <class TrialType>
 Scenario encrypted(const std::string& name, const std::string& title, std::vector<Goal> goals) {
   return {name,
           title,
           std::move(goals),
           [](const auto& release, const auto& effort) -> std::unique_ptr<Trial> {
-            const support::TempDir folder;  // must exist until the servers have read it
-            const std::string conf = tls_config(folder.path());
-            if (!accepts(release, conf)) return nullptr;
-            return std::make_unique<Made>(release, conf, effort);
+            const support::TempDir dir;  // must exist until the servers have read it
+            const std::string config = tls_config(dir.path());
+            if (!accepts(release, config)) return nullptr;
+            return std::make_unique<TrialType>(release, config, effort);
           }};
 }
 

@@ -11,7 +11,7 @@ namespace bench {
 namespace {
 
 constexpr std::size_t kReadBytes = 256 * 1024;
-constexpr auto kPatience = std::chrono::seconds(20);
+constexpr auto kWaitTimeout = std::chrono::seconds(20);
 constexpr std::size_t kLineBytes = 6;  // size of PING and PONG with line end
 
 // One execution of a flow.
@@ -35,14 +35,14 @@ class Run {
       receive(wrote ? 0 : 20);
       // Started blocks are always written completely.
       for (const auto& source : flow_.sources)
-        more = more || source.begun;
+        more = more || source.started;
     }
   }
 
   // Waits until all bytes of the messages have arrived. A PING from the server counts as well, so
   // this may return a few bytes too early; receive_rest() receives the rest.
   void finish() {
-    const auto end = std::chrono::steady_clock::now() + kPatience;
+    const auto end = std::chrono::steady_clock::now() + kWaitTimeout;
     while (!flow_.sinks.empty() && received_ < expected()) {
       receive(20);
       if (std::chrono::steady_clock::now() > end) throw std::runtime_error("messages are missing");
@@ -56,12 +56,12 @@ class Run {
   void receive_rest() {
     std::size_t behind = 0;
     for (Peer* sink : flow_.sinks) {
-      sink->say("PING\r\n");
+      sink->send_all("PING\r\n");
       behind += sink->await("PONG\r\n").size();
     }
     if (flow_.sinks.empty()) return;
-    const std::size_t questions = received_ + behind - expected() - kLineBytes * flow_.sinks.size();
-    if (questions % kLineBytes != 0 || questions > kLineBytes * flow_.sinks.size())
+    const std::size_t requests = received_ + behind - expected() - kLineBytes * flow_.sinks.size();
+    if (requests % kLineBytes != 0 || requests > kLineBytes * flow_.sinks.size())
       throw std::runtime_error("what came is not what was sent");
   }
 
@@ -74,15 +74,15 @@ class Run {
 
   // Returns whether anything was written.
   bool write_some(Flow::Source& source, bool may_begin) {
-    if (!source.begun && (!may_begin || !has_room())) return false;
+    if (!source.started && (!may_begin || !has_room())) return false;
     const Block& block = source.blocks[source.next];
-    if (!source.begun) published_ += block.messages;
-    source.begun = true;
+    if (!source.started) published_ += block.messages;
+    source.started = true;
     const auto bytes = source.peer->write(std::string_view(block.bytes).substr(source.written));
     source.written += bytes;
     if (source.written == block.bytes.size()) {
       source.written = 0;
-      source.begun = false;
+      source.started = false;
       source.next = (source.next + 1) % source.blocks.size();
     }
     return bytes > 0;
@@ -106,10 +106,10 @@ class Run {
 
 Numbers Flow::run(std::chrono::nanoseconds time, const std::vector<pid_t>& servers) {
   Run run(*this);
-  const Stretch stretch(servers);
+  const Measurement measurement(servers);
   run.publish_for(time);
   run.finish();
-  Numbers numbers = stretch.take(static_cast<double>(run.published() * copies));
+  Numbers numbers = measurement.take(static_cast<double>(run.published() * copies));
   run.receive_rest();
   return numbers;
 }

@@ -23,7 +23,7 @@ struct Flow {
     std::vector<Block> blocks = {};
     std::size_t next = 0;     // index of the current block
     std::size_t written = 0;  // bytes written of the current block
-    bool begun = false;       // the current block is partly written and must be completed
+    bool started = false;     // the current block is partly written and must be completed
   };
 
   std::vector<Source> sources = {};

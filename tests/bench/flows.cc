@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "tests/bench/bench_cluster.h"
 #include "tests/bench/flow.h"
 #include "tests/bench/scenario.h"
-#include "tests/bench/stand.h"
 
 namespace bench {
 
@@ -13,27 +13,29 @@ constexpr std::size_t kDeliveredAtOnce = 4 * 1024 * 1024;
 constexpr std::string_view kHeaders = "NATS/1.0\r\nTrace: 0123456789abcdef\r\nKind: order\r\n\r\n";
 
 struct FlowTrial final : Trial {
-  FlowTrial(const support::Release& release, Stand::Servers servers, const Effort& its_effort)
-      : stand(release, servers), effort(its_effort) {}
+  FlowTrial(const support::Release& release,
+            BenchCluster::Servers servers,
+            const Effort& its_effort)
+      : cluster(release, servers), effort(its_effort) {}
 
   Numbers round() override {
-    Numbers numbers = flow.run(effort.round, stand.pids());
+    Numbers numbers = flow.run(effort.round, cluster.pids());
     numbers[Quantity::memory] = 0;
-    for (const pid_t pid : stand.pids())
+    for (const pid_t pid : cluster.pids())
       numbers[Quantity::memory] += resident_kib(pid);
     return numbers;
   }
 
-  Stand stand;
+  BenchCluster cluster;
   Effort effort;
   Flow flow;
 };
 
-using Made = std::unique_ptr<FlowTrial>;
+using TrialType = std::unique_ptr<FlowTrial>;
 
-Made fresh(const support::Release& release,
-           const Effort& effort,
-           Stand::Servers servers = Stand::Servers::one) {
+TrialType fresh(const support::Release& release,
+                const Effort& effort,
+                BenchCluster::Servers servers = BenchCluster::Servers::one) {
   return std::make_unique<FlowTrial>(release, servers, effort);
 }
 
@@ -49,19 +51,19 @@ Scenario publish_only(std::size_t payload, const std::string& name, const std::s
   goals[0].limit = 1.0 / 5;
   return {"publish-" + name, "publish only, " + size, goals, [=](const auto& release, auto effort) {
             auto trial = fresh(release, effort);
-            trial->flow.sources.push_back({&trial->stand.near(), same("bench.x", payload)});
+            trial->flow.sources.push_back({&trial->cluster.near(), same("bench.x", payload)});
             return trial;
           }};
 }
 
 // `pairs` publishers, each with its own subscriber.
-Made one_to_one(Made trial, std::size_t payload, std::size_t pairs = 1) {
+TrialType one_to_one(TrialType trial, std::size_t payload, std::size_t pairs = 1) {
   Flow& flow = trial->flow;
   for (std::size_t i = 0; i < pairs; ++i) {
     const std::string subject = "bench." + std::to_string(i);
-    Peer& sink = trial->stand.far();
+    Peer& sink = trial->cluster.far();
     subscribe(sink, subject);
-    Peer& source = trial->stand.near();
+    Peer& source = trial->cluster.near();
     wait_for_interest(source, sink, subject);
     flow.sources.push_back({&source, same(subject, payload)});
     flow.sinks.push_back(&sink);
@@ -83,7 +85,8 @@ Scenario across_a_route(std::size_t payload, const std::string& name, const std:
           "1 to 1 across a route, " + size,
           flow_goals(),
           [=](const auto& release, auto effort) {
-            return one_to_one(fresh(release, effort, Stand::Servers::two_with_a_route), payload);
+            return one_to_one(fresh(release, effort, BenchCluster::Servers::two_with_a_route),
+                              payload);
           }};
 }
 
@@ -101,21 +104,21 @@ Scenario with_headers() {
 
 Scenario fan_out(std::size_t receivers) {
   const std::string number = std::to_string(receivers);
-  return {
-      "fan-out-" + number,
-      "1 to " + number + ", 128 B",
-      flow_goals(),
-      [=](const auto& release, auto effort) {
-        auto trial = fresh(release, effort);
-        for (std::size_t i = 0; i < receivers; ++i) {
-          trial->flow.sinks.push_back(&trial->stand.near());
-          subscribe(*trial->flow.sinks.back(), "bench.x");
-        }
-        trial->flow.sources.push_back({&trial->stand.near(), same("bench.x", 128, receivers * 2)});
-        trial->flow.copies = receivers;
-        trial->flow.sink_bytes = receivers * msg_bytes("bench.x", "1", 128);
-        return trial;
-      }};
+  return {"fan-out-" + number,
+          "1 to " + number + ", 128 B",
+          flow_goals(),
+          [=](const auto& release, auto effort) {
+            auto trial = fresh(release, effort);
+            for (std::size_t i = 0; i < receivers; ++i) {
+              trial->flow.sinks.push_back(&trial->cluster.near());
+              subscribe(*trial->flow.sinks.back(), "bench.x");
+            }
+            trial->flow.sources.push_back(
+                {&trial->cluster.near(), same("bench.x", 128, receivers * 2)});
+            trial->flow.copies = receivers;
+            trial->flow.sink_bytes = receivers * msg_bytes("bench.x", "1", 128);
+            return trial;
+          }};
 }
 
 Scenario queue_group() {
@@ -123,10 +126,10 @@ Scenario queue_group() {
       "queue-10", "queue group of 10, 128 B", flow_goals(), [](const auto& release, auto effort) {
         auto trial = fresh(release, effort);
         for (int i = 0; i < 10; ++i) {
-          trial->flow.sinks.push_back(&trial->stand.near());
+          trial->flow.sinks.push_back(&trial->cluster.near());
           subscribe(*trial->flow.sinks.back(), "bench.x crew");
         }
-        trial->flow.sources.push_back({&trial->stand.near(), same("bench.x", 128)});
+        trial->flow.sources.push_back({&trial->cluster.near(), same("bench.x", 128)});
         trial->flow.sink_bytes = msg_bytes("bench.x", "1", 128);
         return trial;
       }};
@@ -141,12 +144,12 @@ Scenario four_to_four() {
 // Publishes to `count` subjects in order, with one subscriber for all of them.
 void publish_subjects(FlowTrial& trial, std::size_t count, std::string_view filter) {
   constexpr std::size_t kDigits = 6;
-  Peer& sink = trial.stand.near();
+  Peer& sink = trial.cluster.near();
   if (filter.empty()) {
     std::string lines;
     for (std::size_t i = 0; i < count; ++i)
       lines += "SUB bench." + padded(i, kDigits) + " " + padded(i, kDigits) + "\r\n";
-    sink.say(lines);
+    sink.send_all(lines);
     sink.sync();
   } else {
     subscribe(sink, std::string(filter), padded(0, kDigits));
@@ -154,9 +157,10 @@ void publish_subjects(FlowTrial& trial, std::size_t count, std::string_view filt
   const std::string payload(128, 'x');
   trial.flow.sinks.push_back(&sink);
   trial.flow.sink_bytes = msg_bytes("bench." + padded(0, kDigits), padded(0, kDigits), 128);
-  trial.flow.sources.push_back({&trial.stand.near(), render(count, kBlockBytes, [&](std::size_t i) {
-                                  return pub_frame("bench." + padded(i, kDigits), payload);
-                                })});
+  trial.flow.sources.push_back(
+      {&trial.cluster.near(), render(count, kBlockBytes, [&](std::size_t i) {
+         return pub_frame("bench." + padded(i, kDigits), payload);
+       })});
 }
 
 Scenario wildcard() {
@@ -170,28 +174,29 @@ Scenario wildcard() {
           }};
 }
 
-Scenario subjects(bool beside_others) {
+Scenario subjects(bool with_other_subscriptions) {
   auto goals = flow_goals();
-  if (beside_others)
+  if (with_other_subscriptions)
     goals.push_back({Quantity::server_cpu, Goal::Kind::like_scenario, 1.25, "subjects"});
-  return {beside_others ? "subjects-beside" : "subjects",
-          beside_others ? "1,000 subjects beside 100,000 other subscriptions, 128 B"
-                        : "1,000 subjects, 128 B",
-          goals,
-          [=](const auto& release, auto effort) {
-            auto trial = fresh(release, effort);
-            Peer& others = trial->stand.near();
-            for (std::size_t i = 0; beside_others && i < effort.subscriptions; ++i) {
-              others.say("SUB other." + std::to_string(i) + ".x " + std::to_string(i) + "\r\n");
-              if (i % 1000 == 999) others.sync();
-            }
-            others.sync();
-            publish_subjects(*trial, 1000, {});
-            return trial;
-          }};
+  return {
+      with_other_subscriptions ? "subjects-beside" : "subjects",
+      with_other_subscriptions ? "1,000 subjects beside 100,000 other subscriptions, 128 B"
+                               : "1,000 subjects, 128 B",
+      goals,
+      [=](const auto& release, auto effort) {
+        auto trial = fresh(release, effort);
+        Peer& others = trial->cluster.near();
+        for (std::size_t i = 0; with_other_subscriptions && i < effort.subscriptions; ++i) {
+          others.send_all("SUB other." + std::to_string(i) + ".x " + std::to_string(i) + "\r\n");
+          if (i % 1000 == 999) others.sync();
+        }
+        others.sync();
+        publish_subjects(*trial, 1000, {});
+        return trial;
+      }};
 }
 
-Scenario beside_connections() {
+Scenario with_idle_connections() {
   auto goals = flow_goals();
   goals.push_back({Quantity::server_cpu, Goal::Kind::like_scenario, 1.25, "one-to-one-128"});
   return {"one-to-one-beside",
@@ -200,7 +205,7 @@ Scenario beside_connections() {
           [](const auto& release, auto effort) {
             auto trial = fresh(release, effort);
             for (std::size_t i = 0; i < effort.connections; ++i)
-              trial->stand.near();
+              trial->cluster.near();
             return one_to_one(std::move(trial), 128);
           },
           false};
@@ -229,7 +234,7 @@ void add_flows(std::vector<Scenario>& list) {
   list.push_back(wildcard());
   list.push_back(subjects(false));
   list.push_back(subjects(true));
-  list.push_back(beside_connections());
+  list.push_back(with_idle_connections());
   list.push_back(across_a_route(128, "128", "128 B"));
   list.push_back(across_a_route(4096, "4k", "4 KiB"));
 }

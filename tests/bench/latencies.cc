@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "tests/bench/bench_cluster.h"
 #include "tests/bench/epoll.h"
 #include "tests/bench/frames.h"
 #include "tests/bench/scenario.h"
-#include "tests/bench/stand.h"
 
 #include <array>
 #include <cstring>
@@ -17,7 +17,7 @@ using Clock = std::chrono::steady_clock;
 constexpr std::size_t kPayload = 16;  // contains the number of the message
 constexpr std::size_t kDigits = 8;
 constexpr std::string_view kPing = "PING\r\n";
-constexpr auto kPatience = std::chrono::seconds(20);
+constexpr auto kWaitTimeout = std::chrono::seconds(20);
 
 // Splits received data into frames of equal length.
 class FrameReader {
@@ -64,7 +64,7 @@ double microseconds(Clock::duration duration) {
   return std::chrono::duration<double, std::micro>(duration).count();
 }
 
-void say(Peer& peer, std::string_view bytes) {
+void send_all(Peer& peer, std::string_view bytes) {
   if (peer.write(bytes) != bytes.size()) throw std::runtime_error("a small message did not fit");
 }
 
@@ -72,7 +72,7 @@ void say(Peer& peer, std::string_view bytes) {
 class RequestReply final : public Trial {
  public:
   RequestReply(const support::Release& release, const Effort& effort, std::size_t in_flight)
-      : stand_(release), effort_(effort), in_flight_(in_flight) {
+      : cluster_(release), effort_(effort), in_flight_(in_flight) {
     subscribe(requester_, "inbox");
     subscribe(responder_, "service");
     epoll_.watch(requester_.fd(), 0);
@@ -83,28 +83,28 @@ class RequestReply final : public Trial {
     sent_.clear();
     durations_.clear();
     const auto end = Clock::now() + effort_.round;
-    const Stretch stretch(stand_.pids());
+    const Measurement measurement(cluster_.pids());
     for (std::size_t i = 0; i < in_flight_; ++i)
       request();
     while (durations_.size() < sent_.size()) {
       epoll_.wait(20, [&](std::size_t index) { index == 0 ? take_replies(end) : answer(); });
-      if (Clock::now() > end + kPatience) throw std::runtime_error("replies are missing");
+      if (Clock::now() > end + kWaitTimeout) throw std::runtime_error("replies are missing");
     }
-    Numbers numbers = stretch.take(static_cast<double>(durations_.size()));
+    Numbers numbers = measurement.take(static_cast<double>(durations_.size()));
     add_latencies(numbers, std::move(durations_));
     return numbers;
   }
 
  private:
   void request() {
-    say(requester_, pub_frame("service", payload_of(sent_.size()), "inbox"));
+    send_all(requester_, pub_frame("service", payload_of(sent_.size()), "inbox"));
     sent_.push_back(Clock::now());
   }
 
   void answer() {
     std::string all;
     requests_.read([&](std::string_view payload) { all += pub_frame("inbox", payload); });
-    if (!all.empty()) say(responder_, all);
+    if (!all.empty()) send_all(responder_, all);
   }
 
   void take_replies(Clock::time_point end) {
@@ -115,11 +115,11 @@ class RequestReply final : public Trial {
     });
   }
 
-  Stand stand_;
+  BenchCluster cluster_;
   Effort effort_;
   std::size_t in_flight_;
-  Peer& requester_ = stand_.near();
-  Peer& responder_ = stand_.near();
+  Peer& requester_ = cluster_.near();
+  Peer& responder_ = cluster_.near();
   FrameReader requests_{responder_, msg_bytes("service", "1", kPayload) + std::strlen("inbox ")};
   FrameReader replies_{requester_, msg_bytes("inbox", "1", kPayload)};
   Epoll epoll_;
@@ -131,7 +131,7 @@ class RequestReply final : public Trial {
 class Paced final : public Trial {
  public:
   Paced(const support::Release& release, const Effort& effort, std::size_t per_second)
-      : stand_(release),
+      : cluster_(release),
         effort_(effort),
         step_(std::chrono::nanoseconds(std::chrono::seconds(1)) / per_second) {
     subscribe(sink_, "bench.x");
@@ -143,13 +143,13 @@ class Paced final : public Trial {
     std::vector<double> durations;
     const auto begin = Clock::now();
     const auto count = static_cast<std::size_t>(effort_.round / step_);
-    const Stretch stretch(stand_.pids());
+    const Measurement measurement(cluster_.pids());
     while (durations.size() < count) {
       const auto now = Clock::now();
       const auto due = begin + step_ * sent.size();
       if (sent.size() < count && now >= due) {
         sent.push_back(now);
-        say(source_, pub_frame("bench.x", payload_of(sent.size() - 1)));
+        send_all(source_, pub_frame("bench.x", payload_of(sent.size() - 1)));
         continue;
       }
       epoll_.wait(sent.size() < count ? due - now : std::chrono::milliseconds(20),
@@ -158,19 +158,20 @@ class Paced final : public Trial {
                       durations.push_back(microseconds(Clock::now() - sent.at(number_of(payload))));
                     });
                   });
-      if (now > begin + effort_.round + kPatience) throw std::runtime_error("messages are missing");
+      if (now > begin + effort_.round + kWaitTimeout)
+        throw std::runtime_error("messages are missing");
     }
-    Numbers numbers = stretch.take(static_cast<double>(count));
+    Numbers numbers = measurement.take(static_cast<double>(count));
     add_latencies(numbers, std::move(durations));
     return numbers;
   }
 
  private:
-  Stand stand_;
+  BenchCluster cluster_;
   Effort effort_;
   std::chrono::nanoseconds step_;
-  Peer& source_ = stand_.near();
-  Peer& sink_ = stand_.near();
+  Peer& source_ = cluster_.near();
+  Peer& sink_ = cluster_.near();
   FrameReader frames_{sink_, msg_bytes("bench.x", "1", kPayload)};
   Epoll epoll_;
 };

@@ -8,7 +8,7 @@
 //   bench --quick                    small and short: proves that each scenario works
 //   bench --only-broker --rounds 9   ours alone, e.g. under a profiler
 #include "tests/bench/tables.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 #include "tests/support/replace_part.h"
 
 #include <algorithm>
@@ -35,30 +35,30 @@ using bench::Scenario;
 using bench::Trial;
 using support::Release;
 
-struct Wanted {
+struct BenchOptions {
   Effort effort;
   std::vector<std::string> names;
   bool write = false;
   bool only_broker = false;
 };
 
-Wanted read_arguments(int count, char** arguments) {
-  Wanted wanted;
+BenchOptions read_arguments(int count, char** arguments) {
+  BenchOptions options;
   for (int i = 1; i < count; ++i) {
     const std::string word = arguments[i];
     if (word == "--write") {
-      wanted.write = true;
+      options.write = true;
     } else if (word == "--quick") {
-      wanted.effort = Effort::quick();
+      options.effort = Effort::quick();
     } else if (word == "--only-broker") {
-      wanted.only_broker = true;
+      options.only_broker = true;
     } else if (word == "--rounds" && i + 1 < count) {
-      wanted.effort.rounds = std::max(1, std::stoi(arguments[++i]));
+      options.effort.rounds = std::max(1, std::stoi(arguments[++i]));
     } else {
-      wanted.names.push_back(word);
+      options.names.push_back(word);
     }
   }
-  return wanted;
+  return options;
 }
 
 std::vector<const Scenario*> chosen(const std::vector<std::string>& names) {
@@ -83,7 +83,7 @@ Outcome measure(const Scenario& scenario,
                 const Effort& effort) {
   std::vector<std::unique_ptr<Trial>> trials(releases.size());
   std::vector<std::vector<Numbers>> rounds(releases.size());
-  const auto in_turns = [&](std::size_t begin, std::size_t end) {
+  const auto run_interleaved = [&](std::size_t begin, std::size_t end) {
     for (std::size_t i = begin; i < end; ++i)
       trials[i] = scenario.make(releases[i], effort);
     for (int round = 0; round < effort.rounds; ++round) {
@@ -95,10 +95,10 @@ Outcome measure(const Scenario& scenario,
       trials[i].reset();
   };
   if (scenario.alternating) {
-    in_turns(0, releases.size());
+    run_interleaved(0, releases.size());
   } else {
     for (std::size_t i = 0; i < releases.size(); ++i)
-      in_turns(i, i + 1);
+      run_interleaved(i, i + 1);
   }
   Outcome outcome{&scenario, {}};
   for (const auto& all : rounds) {
@@ -109,16 +109,16 @@ Outcome measure(const Scenario& scenario,
 
 void write_readme(const std::vector<Outcome>& outcomes,
                   const Names& names,
-                  const std::string& machine) {
+                  const std::string& host) {
   const std::filesystem::path readme = support::in_project("tests/bench/README.md");
-  const std::string where = "Measured on " + machine + ".\n\n";
+  const std::string where = "Measured on " + host + ".\n\n";
   support::replace_part(readme, "bench", where + bench::ratio_table(outcomes));
   support::replace_part(readme, "results", where + bench::figure_table(outcomes, names));
 }
 
-int run(const Wanted& wanted) {
+int run(const BenchOptions& options) {
   std::vector<Release> releases = {Release::broker()};
-  if (!wanted.only_broker) {
+  if (!options.only_broker) {
     releases.push_back(Release::real("2.9"));
     releases.push_back(Release::real("newest"));
   }
@@ -126,16 +126,16 @@ int run(const Wanted& wanted) {
   for (const Release& release : releases)
     names.push_back(release.bundled ? "nats-broker" : "nats-server " + release.version);
 
-  const std::string machine = bench::machine();
-  fmt::print("{}\n", machine);
+  const std::string host = bench::host();
+  fmt::print("{}\n", host);
   std::vector<Outcome> outcomes;
-  for (const Scenario* scenario : chosen(wanted.names)) {
-    outcomes.push_back(measure(*scenario, releases, wanted.effort));
+  for (const Scenario* scenario : chosen(options.names)) {
+    outcomes.push_back(measure(*scenario, releases, options.effort));
     fmt::print("{}", bench::plain_text(outcomes.back(), names));
     std::fflush(stdout);
   }
   fmt::print("\n{}", bench::ratio_table(outcomes));
-  if (wanted.write) write_readme(outcomes, names, machine);
+  if (options.write) write_readme(outcomes, names, host);
   return 0;
 }
 

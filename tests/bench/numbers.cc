@@ -128,18 +128,18 @@ double private_kib(pid_t process) {
   return status_kib(process, "RssAnon:");
 }
 
-Stretch::Stretch(std::vector<pid_t> servers)
+Measurement::Measurement(std::vector<pid_t> servers)
     : servers_(std::move(servers)),
       begin_(std::chrono::steady_clock::now()),
       server_cpu_(cpu_time(servers_)),
       kernel_cpu_(kernel_time(servers_)),
       own_cpu_(read_clock(CLOCK_PROCESS_CPUTIME_ID)) {}
 
-double Stretch::seconds() const {
+double Measurement::seconds() const {
   return std::chrono::duration<double>(std::chrono::steady_clock::now() - begin_).count();
 }
 
-Numbers Stretch::take(double count) const {
+Numbers Measurement::take(double count) const {
   const double wall = seconds();
   const std::chrono::duration<double> own = read_clock(CLOCK_PROCESS_CPUTIME_ID) - own_cpu_;
   const std::chrono::duration<double, std::nano> servers = cpu_time(servers_) - server_cpu_;

@@ -57,9 +57,9 @@ double private_kib(pid_t process);
 
 // Measures wall time and the CPU time of the servers and of this process, from construction to
 // take().
-class Stretch {
+class Measurement {
  public:
-  explicit Stretch(std::vector<pid_t> servers);
+  explicit Measurement(std::vector<pid_t> servers);
 
   double seconds() const;
 

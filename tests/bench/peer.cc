@@ -18,7 +18,7 @@ namespace bench {
 
 namespace {
 
-constexpr int kPatienceMs = 20'000;
+constexpr int kIoTimeoutMs = 20'000;
 
 std::runtime_error failure(const char* what) {
   return std::runtime_error(std::string(what) + ": " + std::generic_category().message(errno));
@@ -32,9 +32,9 @@ Peer::Peer(int port) : fd_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
   address.sin_port = htons(static_cast<std::uint16_t>(port));
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
   if (fd_ < 0 || ::connect(fd_, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0) {
-    const auto why = failure("connect");
+    const auto reason = failure("connect");
     if (fd_ >= 0) ::close(fd_);
-    throw why;
+    throw reason;
   }
   const int on = 1;
   ::setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
@@ -52,17 +52,17 @@ Peer::~Peer() {
 
 Peer Peer::client(int port) {
   Peer peer(port);
-  peer.say(kHello);
+  peer.send_all(kHello);
   peer.await("PONG\r\n");
   return peer;
 }
 
 void Peer::wait(short events) const {
   pollfd poll{fd_, events, 0};
-  if (::poll(&poll, 1, kPatienceMs) <= 0) throw std::runtime_error("the server says nothing");
+  if (::poll(&poll, 1, kIoTimeoutMs) <= 0) throw std::runtime_error("the server says nothing");
 }
 
-void Peer::say(std::string_view bytes) {
+void Peer::send_all(std::string_view bytes) {
   while (!bytes.empty()) {
     const std::size_t written = write(bytes);
     bytes.remove_prefix(written);

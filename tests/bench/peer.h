@@ -35,12 +35,12 @@ class Peer {
   void encrypt(std::unique_ptr<Cipher> cipher) { cipher_ = std::move(cipher); }
 
   // Blocking; for setup only.
-  void say(std::string_view bytes);
+  void send_all(std::string_view bytes);
   // Reads until `end` is received; returns everything read.
   std::string await(std::string_view end);
 
   void sync() {
-    say("PING\r\n");
+    send_all("PING\r\n");
     await("PONG\r\n");
   }
 

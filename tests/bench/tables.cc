@@ -86,14 +86,14 @@ std::string ratio_table(const std::vector<Outcome>& outcomes) {
   for (const Outcome& outcome : outcomes) {
     std::string title = outcome.scenario->title;
     for (const Goal& goal : outcome.scenario->goals) {
-      const Verdict verdict = judge(goal, outcome, outcomes);
+      const GoalResult verdict = evaluate(goal, outcome, outcomes);
       text += fmt::format("| {} | {} | {} | {}{}{} |\n",
                           title,
-                          verdict.wanted,
+                          verdict.options,
                           verdict.seen,
                           word_of(verdict.met),
-                          verdict.why.empty() ? "" : ": ",
-                          verdict.why);
+                          verdict.reason.empty() ? "" : ": ",
+                          verdict.reason);
       title.clear();
     }
   }
@@ -122,7 +122,7 @@ std::string figure_table(const std::vector<Outcome>& outcomes, const Names& name
   return text;
 }
 
-std::string machine() {
+std::string host() {
   utsname kernel{};
   ::uname(&kernel);
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "tests/bench/verdict.h"
+#include "tests/bench/goals.h"
 
 #include <string>
 #include <vector>
@@ -19,6 +19,6 @@ std::string ratio_table(const std::vector<Outcome>& outcomes);
 std::string figure_table(const std::vector<Outcome>& outcomes, const Names& names);
 
 // Describes the host: "2 cores of AMD EPYC, 23 GiB, Linux 6.1.0; load average 3.2 when it began."
-std::string machine();
+std::string host();
 
 }  // namespace bench

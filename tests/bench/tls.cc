@@ -86,11 +86,11 @@ class OpenSsl final : public Cipher {
 
 }  // namespace
 
-std::string tls_config(const std::filesystem::path& folder) {
+std::string tls_config(const std::filesystem::path& dir) {
   const Key key(EVP_EC_gen("P-256"));
   const Certificate certificate = certify(key.get());
-  const auto key_file = folder / "key.pem";
-  const auto certificate_file = folder / "certificate.pem";
+  const auto key_file = dir / "key.pem";
+  const auto certificate_file = dir / "certificate.pem";
   write_pem(key_file, [&](std::FILE* file) {
     return PEM_write_PrivateKey(file, key.get(), nullptr, nullptr, 0, nullptr, nullptr);
   });
@@ -116,7 +116,7 @@ Peer tls_client(int port) {
     if (!waits || ::poll(&poll, 1, 20'000) <= 0) throw std::runtime_error("no TLS handshake");
   }
   peer.encrypt(std::make_unique<OpenSsl>(std::move(session)));
-  peer.say(kHello);
+  peer.send_all(kHello);
   peer.await("PONG\r\n");
   return peer;
 }

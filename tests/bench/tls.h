@@ -9,7 +9,7 @@
 namespace bench {
 
 // Creates a key with a self-signed certificate, and returns the server config that uses them.
-std::string tls_config(const std::filesystem::path& folder);
+std::string tls_config(const std::filesystem::path& dir);
 
 // Connects a client over TLS and waits for PONG. Accepts any certificate.
 Peer tls_client(int port);

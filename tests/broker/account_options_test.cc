@@ -9,13 +9,13 @@ namespace {
 
 ConfigReport read(const std::string& text, Options& options) {
   ConfigReport report;
-  const auto conf = nats::parse_config(text + "\n", "t.conf");
-  REQUIRE(conf);
-  apply_config(*conf, options, report);
+  const auto config = nats::parse_config(text + "\n", "t.conf");
+  REQUIRE(config);
+  apply_config(*config, options, report);
   return report;
 }
 
-std::string mistakes(const std::string& text) {
+std::string errors(const std::string& text) {
   Options options;
   std::string lines;
   for (const std::string& line : read(text, options).errors)
@@ -73,7 +73,7 @@ TEST_SUITE("broker: account options") {
   }
 
   // Observed with nats-server 2.10.27 -t.
-  TEST_CASE("mistakes in accounts and mappings are told in nats-server's words") {
+  TEST_CASE("errors in accounts and mappings match nats-server's") {
     const std::pair<const char*, const char*> rows[] = {
         {"accounts { A { exports: 1 } }", "1:15: Exports should be an array, got int64"},
         {"accounts { A { exports: [1 ] } }",
@@ -294,21 +294,21 @@ TEST_SUITE("broker: account options") {
         {"accounts { A { mappings { a: 1 } } }",
          "1:26: Expected an entry for the mapping destination"},
     };
-    for (const auto& [text, says] : rows) {
+    for (const auto& [text, message] : rows) {
       CAPTURE(text);
       // A message may end with a space or a line break.
-      std::string told = mistakes(text);
-      while (told.ends_with(' ') || told.ends_with('\n'))
-        told.pop_back();
-      CHECK(told == "t.conf:" + std::string(says));
+      std::string reported = errors(text);
+      while (reported.ends_with(' ') || reported.ends_with('\n'))
+        reported.pop_back();
+      CHECK(reported == "t.conf:" + std::string(message));
     }
   }
 
-  TEST_CASE("functions of newer releases are taken, too") {
+  TEST_CASE("mapping functions of newer releases are accepted") {
     for (const char* to :
          {"b.{{partition(3)}}", "b.{{left(1,2)}}", "b.{{right(1,2)}}", "b.{{random(4)}}"}) {
       CAPTURE(to);
-      CHECK(mistakes(std::string("mappings { \"a.*\": \"") + to + "\" }").empty());
+      CHECK(errors(std::string("mappings { \"a.*\": \"") + to + "\" }").empty());
     }
   }
 }

@@ -19,21 +19,21 @@ void check_across(const Release& there, const Release& here) {
   CAPTURE(there.binary.string());
   CAPTURE(here.binary.string());
   const KeyPair issuer = KeyPair::named(nats::NkeyKind::account, "issuer");
-  const std::string conf = fmt::format(
+  const std::string config = fmt::format(
       "accounts {{ AUTH {{ users: [ {{ user: auth, password: p }} ] }}, APP {{}} }}\n"
       "authorization {{ auth_callout {{ issuer: {}, account: AUTH, auth_users: [ auth ] }} }}\n",
       issuer.public_key());
-  const ServerProcess far(
-      {.release = there, .name = "FAR", .conf = conf, .clustered = true, .cluster_name = "C"});
+  const ServerProcess remote(
+      {.release = there, .name = "FAR", .config = config, .clustered = true, .cluster_name = "C"});
   const ServerProcess near({.release = here,
                             .name = "NEAR",
-                            .conf = conf,
+                            .config = config,
                             .clustered = true,
                             .cluster_name = "C",
-                            .routes = {far.cluster_port()}});
-  AuthorizationService service(Wire::client(far.port(), kService), issuer);
+                            .routes = {remote.cluster_port()}});
+  AuthorizationService service(Wire::client(remote.port(), kService), issuer);
   // Interest is propagated in order: once this one is known, so are the earlier ones.
-  Wire later = Wire::client(far.port(), kService);
+  Wire later = Wire::client(remote.port(), kService);
   later.send("SUB later 1");
   later.sync();
   Wire publisher = Wire::client(near.port(), kService);
@@ -53,7 +53,7 @@ void check_across(const Release& there, const Release& here) {
 }  // namespace
 
 TEST_SUITE("broker: authorization services in a mesh") {
-  TEST_CASE("a service is asked wherever it is") {
+  TEST_CASE("an auth callout reaches a service on another server") {
     check_across(Release::broker(), Release::broker());
     for (const char* line : {"2.10", "newest"}) {
       check_across(Release::real(line), Release::broker());

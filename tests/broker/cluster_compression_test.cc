@@ -20,7 +20,7 @@ namespace {
 ServerSettings named(const std::string& name, const Release& release, const std::string& mode) {
   ServerSettings settings = member(name, release);
   settings.cluster_name = "X";
-  if (!mode.empty()) settings.conf = "cluster { compression: " + mode + " }";
+  if (!mode.empty()) settings.config = "cluster { compression: " + mode + " }";
   return settings;
 }
 
@@ -62,16 +62,16 @@ void check_order(const ServerProcess& here, const ServerProcess& there) {
 
 struct Pairing {
   std::string seed_mode;
-  std::string dialler_mode;
+  std::string dialer_mode;
   std::string seen_by_seed;
-  std::string seen_by_dialler;
+  std::string seen_by_dialer;
 };
 
-void check_pair(const Release& seed, const Release& dialler, const Pairing& pairing) {
+void check_pair(const Release& seed, const Release& dialer, const Pairing& pairing) {
   CAPTURE(pairing.seed_mode);
-  CAPTURE(pairing.dialler_mode);
+  CAPTURE(pairing.dialer_mode);
   const ServerProcess a(named("A", seed, pairing.seed_mode));
-  auto settings = named("B", dialler, pairing.dialler_mode);
+  auto settings = named("B", dialer, pairing.dialer_mode);
   settings.routes = {a.cluster_port()};
   const ServerProcess b(settings);
   support::wait_for_remotes(a, 1);
@@ -79,10 +79,10 @@ void check_pair(const Release& seed, const Release& dialler, const Pairing& pair
   check_order(a, b);
   check_order(b, a);
   CHECK(modes(a) == std::set<std::string>{pairing.seen_by_seed});
-  CHECK(modes(b) == std::set<std::string>{pairing.seen_by_dialler});
+  CHECK(modes(b) == std::set<std::string>{pairing.seen_by_dialer});
 }
 
-void check_pairs(const Release& seed, const Release& dialler) {
+void check_pairs(const Release& seed, const Release& dialer) {
   for (const Pairing& pairing :
        {Pairing{"s2_fast", "s2_fast", "s2_fast", "s2_fast"},
         Pairing{"accept", "s2_better", "s2_better", "s2_better"},
@@ -90,34 +90,34 @@ void check_pairs(const Release& seed, const Release& dialler) {
         Pairing{"{ mode: s2_auto, rtt_thresholds: [5s] }", "accept", "s2_uncompressed", "s2_fast"},
         Pairing{"off", "s2_fast", "off", "off"},
         Pairing{"accept", "accept", "off", "off"}})
-    check_pair(seed, dialler, pairing);
+    check_pair(seed, dialer, pairing);
 }
 
 }  // namespace
 
 TEST_SUITE("broker: compressed routes") {
-  TEST_CASE("ours among themselves") {
+  TEST_CASE("route compression between two brokers") {
     check_pairs(Release::broker(), Release::broker());
   }
-  TEST_CASE("we dial 2.10") {
+  TEST_CASE("route compression: nats-broker dials 2.10") {
     check_pairs(Release::real("2.10"), Release::broker());
   }
-  TEST_CASE("2.10 dials us") {
+  TEST_CASE("route compression: 2.10 dials nats-broker") {
     check_pairs(Release::broker(), Release::real("2.10"));
   }
-  TEST_CASE("we dial the newest") {
+  TEST_CASE("route compression: nats-broker dials the newest release") {
     check_pairs(Release::real("newest"), Release::broker());
   }
-  TEST_CASE("the newest dials us") {
+  TEST_CASE("route compression: the newest release dials nats-broker") {
     check_pairs(Release::broker(), Release::real("newest"));
   }
 
-  TEST_CASE("2.9 knows of no compression, and is no worse for it") {
+  TEST_CASE("a route to 2.9 works without compression") {
     const Pairing pairing{"", "s2_fast", "", "not supported"};
     check_pair(Release::real("2.9"), Release::broker(), pairing);
   }
 
-  TEST_CASE("one mesh of three releases and us, each compressing as it can") {
+  TEST_CASE("a mesh of three releases and nats-broker compresses where supported") {
     const ServerProcess a(named("A", Release::broker(), "s2_fast"));
     std::vector<std::unique_ptr<ServerProcess>> others;
     for (const char* line : {"2.9", "2.10", "newest"}) {

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/broker/mesh.h"
-#include "tests/support/mint.h"
+#include "tests/support/jwt_issuer.h"
 
 #include <filesystem>
 #include <set>
 
 #include <doctest/doctest.h>
 
-using support::Mint;
+using support::JwtIssuer;
 using support::Release;
 using support::ServerProcess;
 using support::ServerSettings;
@@ -44,7 +44,7 @@ class Pair {
             user("ann_jwt", "acme"),
             user("bob_jwt", "blue"),
         }) {
-      REQUIRE(mint_.define(line));
+      REQUIRE(jwt_issuer_.define(line));
     }
     a_.emplace(
         settings("A", first, "resolver_preload { @sys@: '@sys_jwt@', @acme@: '@acme_jwt@' }"));
@@ -62,26 +62,26 @@ class Pair {
   std::pair<Wire, std::string> enter(const ServerProcess& server, const std::string& jwt) {
     Wire wire(server.port());
     const std::string nonce = wire.info()["nonce"].text();
-    wire.send(mint_.filled(
+    wire.send(jwt_issuer_.filled(
         "CONNECT {\"verbose\":false,\"jwt\":\"@" + jwt + "@\",\"sig\":\"@sign ann@\"}", nonce));
     wire.send("PING");
-    std::string said = wire.line_with_any({"PONG", "-ERR"});
-    return {std::move(wire), std::move(said)};
+    std::string received = wire.line_with_any({"PONG", "-ERR"});
+    return {std::move(wire), std::move(received)};
   }
 
   std::filesystem::path file(const std::string& server, const std::string& key) const {
-    return folder_ / server / (mint_.filled("@" + key + "@") + ".jwt");
+    return dir_ / server / (jwt_issuer_.filled("@" + key + "@") + ".jwt");
   }
 
   void publish(Wire& wire, const std::string& subject, const std::string& jwt) const {
-    const std::string token = mint_.filled("@" + jwt + "@");
-    wire.send(mint_.filled("PUB " + subject + " " + std::to_string(token.size())));
+    const std::string token = jwt_issuer_.filled("@" + jwt + "@");
+    wire.send(jwt_issuer_.filled("PUB " + subject + " " + std::to_string(token.size())));
     wire.send(token);
   }
 
-  std::string name_of(const std::string& key) const { return mint_.filled("@" + key + "@"); }
+  std::string name_of(const std::string& key) const { return jwt_issuer_.filled("@" + key + "@"); }
 
-  void define(const std::string& line) { REQUIRE(mint_.define(line)); }
+  void define(const std::string& line) { REQUIRE(jwt_issuer_.define(line)); }
 
  private:
   static std::string user(const std::string& name, const std::string& account) {
@@ -94,14 +94,14 @@ class Pair {
                           const std::string& preload) const {
     ServerSettings settings = support::member(name, release);
     settings.cluster_name = "X";
-    settings.conf =
-        mint_.filled("operator: '@op_jwt@'\nresolver { type: full, dir: '" +
-                     (folder_ / name).string() + "', interval: '1s' }\n" + preload + "\n");
+    settings.config =
+        jwt_issuer_.filled("operator: '@op_jwt@'\nresolver { type: full, dir: '" +
+                           (dir_ / name).string() + "', interval: '1s' }\n" + preload + "\n");
     return settings;
   }
 
-  TempDir folder_;
-  Mint mint_;
+  TempDir dir_;
+  JwtIssuer jwt_issuer_;
   std::optional<ServerProcess> a_;
   std::optional<ServerProcess> b_;
 };
@@ -133,10 +133,10 @@ void check_pair(const Release& first, const Release& second) {
 }  // namespace
 
 TEST_SUITE("broker: JWTs in a cluster") {
-  TEST_CASE("two of us tell each other what we have") {
+  TEST_CASE("two brokers synchronize their account JWTs") {
     check_pair(Release::broker(), Release::broker());
   }
-  TEST_CASE("what an account wants reaches a server where nobody has used the account yet") {
+  TEST_CASE("interest reaches a server that has not loaded the account yet") {
     Pair pair(Release::broker(), Release::broker());
     auto [subscriber, subscribes] = pair.enter(pair.a(), "ann_jwt");
     REQUIRE(subscribes == "PONG");
@@ -151,7 +151,7 @@ TEST_SUITE("broker: JWTs in a cluster") {
     publisher.send_raw("PUB orders 2\r\nhi\r\n");
     subscriber.line_with("MSG orders 1 2");
   }
-  TEST_CASE("what the system account offers is shown once") {
+  TEST_CASE("exports of the system account are listed once") {
     Pair pair(Release::real("2.10"), Release::broker());
     for (const char* jwt : {"root_jwt", "ann_jwt"}) {  // the login of a user loads its account
       pair.enter(pair.a(), jwt);
@@ -171,15 +171,15 @@ TEST_SUITE("broker: JWTs in a cluster") {
         CHECK_MESSAGE(subjects.count(subject) == 1, subject);
     }
   }
-  TEST_CASE("2.10 tells us, and we tell 2.10") {
+  TEST_CASE("account JWTs are synchronized with 2.10 in both directions") {
     check_pair(Release::real("2.10"), Release::broker());
     check_pair(Release::broker(), Release::real("2.10"));
   }
-  TEST_CASE("the newest tells us, and we tell the newest") {
+  TEST_CASE("account JWTs are synchronized with the newest release in both directions") {
     check_pair(Release::real("newest"), Release::broker());
     check_pair(Release::broker(), Release::real("newest"));
   }
-  TEST_CASE("2.9 tells us, and we tell 2.9") {
+  TEST_CASE("account JWTs are synchronized with 2.9 in both directions") {
     check_pair(Release::real("2.9"), Release::broker());
     check_pair(Release::broker(), Release::real("2.9"));
   }

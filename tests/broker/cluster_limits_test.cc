@@ -18,7 +18,7 @@ constexpr const char* kTooMany = "maximum account active connections exceeded";
 ServerSettings limited(const std::string& name, const Release& release) {
   ServerSettings settings = member(name, release);
   settings.cluster_name = "X";
-  settings.conf =
+  settings.config =
       "accounts { RED { users: [ { user: red, password: r } ], limits: { max_connections: 2 } } }";
   return settings;
 }
@@ -62,13 +62,13 @@ void check(const Release& here, const Release& there) {
 }  // namespace
 
 TEST_SUITE("broker: limits of a cluster") {
-  TEST_CASE("an account has no more connections than it may, at all of our servers together") {
+  TEST_CASE("an account's connection limit applies across brokers") {
     check(Release::broker(), Release::broker());
   }
-  TEST_CASE("... at ours and a real one") {
+  TEST_CASE("an account's connection limit applies across a broker and a real server") {
     check(Release::broker(), Release::real("2.10"));
   }
-  TEST_CASE("... at a real one and ours") {
+  TEST_CASE("an account's connection limit applies across a real server and a broker") {
     check(Release::real("2.10"), Release::broker());
   }
 }

@@ -25,36 +25,36 @@ ServerSettings named(const std::string& name,
   return settings;
 }
 
-// Checks a pair of servers in which `dialler` has a route to `seed`.
-void check_pair(const Release& seed, const Release& dialler) {
+// Checks a pair of servers in which `dialer` has a route to `seed`.
+void check_pair(const Release& seed, const Release& dialer) {
   ServerProcess a(named("A", seed));
-  ServerProcess b(named("B", dialler, {a.cluster_port()}));
+  ServerProcess b(named("B", dialer, {a.cluster_port()}));
   check_full_mesh({&a, &b});
 }
 
 }  // namespace
 
 TEST_SUITE("broker: cluster with real servers") {
-  TEST_CASE("we dial 2.9") {
+  TEST_CASE("route: nats-broker dials 2.9") {
     check_pair(Release::real("2.9"), Release::broker());
   }
-  TEST_CASE("we dial 2.10") {
+  TEST_CASE("route: nats-broker dials 2.10") {
     check_pair(Release::real("2.10"), Release::broker());
   }
-  TEST_CASE("we dial the newest") {
+  TEST_CASE("route: nats-broker dials the newest release") {
     check_pair(Release::real("newest"), Release::broker());
   }
-  TEST_CASE("2.9 dials us") {
+  TEST_CASE("route: 2.9 dials nats-broker") {
     check_pair(Release::broker(), Release::real("2.9"));
   }
-  TEST_CASE("2.10 dials us") {
+  TEST_CASE("route: 2.10 dials nats-broker") {
     check_pair(Release::broker(), Release::real("2.10"));
   }
-  TEST_CASE("the newest dials us") {
+  TEST_CASE("route: the newest release dials nats-broker") {
     check_pair(Release::broker(), Release::real("newest"));
   }
 
-  TEST_CASE("one mesh of three releases and us, grown from our seed") {
+  TEST_CASE("a mixed mesh forms with nats-broker as the seed") {
     ServerProcess a(named("A", Release::broker()));
     ServerProcess b(named("B", Release::real("2.9"), {a.cluster_port()}));
     ServerProcess c(named("C", Release::real("2.10"), {a.cluster_port()}));
@@ -62,7 +62,7 @@ TEST_SUITE("broker: cluster with real servers") {
     check_full_mesh({&a, &b, &c, &d});
   }
 
-  TEST_CASE("one mesh of three releases and us, grown from the oldest as seed") {
+  TEST_CASE("a mixed mesh forms with the oldest release as the seed") {
     ServerProcess a(named("A", Release::real("2.9")));
     ServerProcess b(named("B", Release::broker(), {a.cluster_port()}));
     ServerProcess c(named("C", Release::real("2.10"), {a.cluster_port()}));
@@ -70,7 +70,7 @@ TEST_SUITE("broker: cluster with real servers") {
     check_full_mesh({&a, &b, &c, &d});
   }
 
-  TEST_CASE("one mesh of three releases and us, grown from the newest as seed") {
+  TEST_CASE("a mixed mesh forms with the newest release as the seed") {
     ServerProcess a(named("A", Release::real("newest")));
     ServerProcess b(named("B", Release::real("2.10"), {a.cluster_port()}));
     ServerProcess c(named("C", Release::broker(), {a.cluster_port()}));
@@ -78,7 +78,7 @@ TEST_SUITE("broker: cluster with real servers") {
     check_full_mesh({&a, &b, &c, &d});
   }
 
-  TEST_CASE("without a name, where all list all, real servers and we agree on one") {
+  TEST_CASE("real servers and brokers without a cluster name agree on one") {
     const int first = support::free_port();
     const int second = support::free_port();
     const auto at = [&](const std::string& name, int port, const Release& release) {
@@ -93,26 +93,26 @@ TEST_SUITE("broker: cluster with real servers") {
     check_full_mesh({&a, &b, &c});
   }
 
-  TEST_CASE("clients reach the JetStream of other servers, who has it by an account or all") {
+  TEST_CASE("clients reach JetStream on other servers, enabled per account or globally") {
     const std::string user = "users: [ { user: ann, password: a } ]";
     for (const std::string& accounts :
          {std::string(), "accounts { ACME { jetstream: enabled, " + user + " } }\n"}) {
       for (const Release& release : {Release::real("2.10"), Release::broker()}) {
         CAPTURE(accounts);
         CAPTURE(release.binary.string());
-        const support::TempDir folder;
+        const support::TempDir dir;
         const std::vector<int> ports = {support::free_port(), support::free_port()};
         const auto keeper = [&](const std::string& name, int port) {
           ServerSettings settings = named(name, Release::real("2.10"), ports);
           settings.cluster_port = port;
-          settings.conf =
-              accounts + "jetstream { store_dir: \"" + (folder / name).string() + "\" }\n";
+          settings.config =
+              accounts + "jetstream { store_dir: \"" + (dir / name).string() + "\" }\n";
           return settings;
         };
         const ServerProcess a(keeper("A", ports[0]));
         const ServerProcess b(keeper("B", ports[1]));
         ServerSettings other = named("C", release, ports);
-        other.conf = accounts;
+        other.config = accounts;
         const ServerProcess c(other);
         support::Wire client = support::Wire::client(
             c.port(),
@@ -133,7 +133,7 @@ TEST_SUITE("broker: cluster with real servers") {
     }
   }
 
-  TEST_CASE("a real member that is killed and upgraded comes back") {
+  TEST_CASE("a real server that is killed and upgraded rejoins") {
     ServerProcess a(named("A", Release::broker()));
     ServerProcess b(named("B", Release::real("2.9"), {a.cluster_port()}));
     // C learns of B by gossip from A. With a configured route between them, and both dialing at the

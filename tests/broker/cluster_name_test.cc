@@ -7,7 +7,7 @@ using broker::ClusterName;
 using Verdict = broker::ClusterName::Verdict;
 
 TEST_SUITE("broker: cluster name") {
-  TEST_CASE("a chosen name stands") {
+  TEST_CASE("a configured cluster name is kept") {
     ClusterName name("X");
     CHECK_FALSE(name.is_dynamic());
     CHECK(name.reconcile("X", false) == Verdict::same);
@@ -16,7 +16,7 @@ TEST_SUITE("broker: cluster name") {
     CHECK(name.text() == "X");
   }
 
-  TEST_CASE("a name that was made up gives way to a chosen one") {
+  TEST_CASE("a generated cluster name yields to a configured one") {
     ClusterName name("");
     CHECK(name.is_dynamic());
     CHECK(name.text().size() == 22);
@@ -24,7 +24,7 @@ TEST_SUITE("broker: cluster name") {
     CHECK(name.text() == "!chosen");
   }
 
-  TEST_CASE("of two names that were made up the greater one stays, whoever asks") {
+  TEST_CASE("the greater of two generated cluster names wins on both sides") {
     ClusterName one("");
     ClusterName other("");
     const std::string first = one.text();
@@ -37,7 +37,7 @@ TEST_SUITE("broker: cluster name") {
   }
 
   // As observed with nats-server 2.9.10 and 2.10.27 after a reload.
-  TEST_CASE("configuration may choose another one") {
+  TEST_CASE("the configuration can change the cluster name") {
     ClusterName name("X");
     CHECK_FALSE(name.configure("X"));
     CHECK(name.configure("Y"));
@@ -48,7 +48,7 @@ TEST_SUITE("broker: cluster name") {
     CHECK(name.reconcile("Z", false) == Verdict::adopted);
   }
 
-  TEST_CASE("no name is no name to take") {
+  TEST_CASE("an empty cluster name is not adopted") {
     ClusterName name("");
     CHECK(name.reconcile("", false) == Verdict::conflict);
   }

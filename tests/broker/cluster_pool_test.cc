@@ -32,7 +32,7 @@ ServerSettings pooled(const std::string& name,
   ServerSettings settings = member(name, release);
   settings.cluster_name = "X";
   settings.routes = std::move(routes);
-  settings.conf = config_with(cluster);
+  settings.config = config_with(cluster);
   return settings;
 }
 
@@ -42,8 +42,8 @@ void reload(const ServerProcess& server, const std::string& cluster) {
   for (std::size_t at = 0; (at = server.log().find(done, at)) != std::string::npos; ++at)
     ++times;
   // At a reload, nats-server ignores the server name given on the command line.
-  server.folder().file(server.name() + ".conf",
-                       "server_name: " + server.name() + "\n" + config_with(cluster));
+  server.dir().file(server.name() + ".conf",
+                    "server_name: " + server.name() + "\n" + config_with(cluster));
   server.signal(SIGHUP);
   server.wait_for_log(done, times);
 }
@@ -57,10 +57,10 @@ std::map<std::string, int> routes(const ServerProcess& server) {
   return found;
 }
 
-void wait_for_routes(const ServerProcess& server, const std::map<std::string, int>& wanted) {
+void wait_for_routes(const ServerProcess& server, const std::map<std::string, int>& expected) {
   support::eventually(
       server.name() + " has all of its routes",
-      [&] { return routes(server) == wanted; },
+      [&] { return routes(server) == expected; },
       std::chrono::seconds(20));
 }
 
@@ -107,11 +107,11 @@ void check_all_orders(const ServerProcess& a, const ServerProcess& b) {
   }
 }
 
-void check_pair(const Release& seed, const Release& dialler) {
+void check_pair(const Release& seed, const Release& dialer) {
   CAPTURE(seed.version);
-  CAPTURE(dialler.version);
+  CAPTURE(dialer.version);
   const ServerProcess a(pooled("A", seed, "accounts: [ BIG ]"));
-  const ServerProcess b(pooled("B", dialler, "accounts: [ BIG ]", {a.cluster_port()}));
+  const ServerProcess b(pooled("B", dialer, "accounts: [ BIG ]", {a.cluster_port()}));
   const std::map<std::string, int> all = {{"", 3}, {"$SYS", 1}, {"BIG", 1}};
   wait_for_routes(a, all);
   wait_for_routes(b, all);
@@ -122,23 +122,23 @@ void check_pair(const Release& seed, const Release& dialler) {
 }  // namespace
 
 TEST_SUITE("broker: route pools") {
-  TEST_CASE("two of ours hold a pool, and a connection for each account that has its own") {
+  TEST_CASE("two brokers have a route pool and a route for each pinned account") {
     check_pair(Release::broker(), Release::broker());
   }
-  TEST_CASE("a pool with 2.10, which dials") {
+  TEST_CASE("a route pool forms when 2.10 dials") {
     check_pair(Release::broker(), Release::real("2.10"));
   }
-  TEST_CASE("a pool with 2.10, which is dialled") {
+  TEST_CASE("a route pool forms when 2.10 is dialed") {
     check_pair(Release::real("2.10"), Release::broker());
   }
-  TEST_CASE("a pool with the newest, which dials") {
+  TEST_CASE("a route pool forms when the newest release dials") {
     check_pair(Release::broker(), Release::real("newest"));
   }
-  TEST_CASE("a pool with the newest, which is dialled") {
+  TEST_CASE("a route pool forms when the newest release is dialed") {
     check_pair(Release::real("newest"), Release::broker());
   }
 
-  TEST_CASE("one connection is all there is with a server that has no pool") {
+  TEST_CASE("a server without pooling gets a single route") {
     const ServerProcess a(pooled("A", Release::broker()));
     const ServerProcess b(pooled("B", Release::real("2.9"), {}, {a.cluster_port()}));
     const ServerProcess c(pooled("C", Release::broker(), "pool_size: -1", {a.cluster_port()}));
@@ -149,14 +149,14 @@ TEST_SUITE("broker: route pools") {
     check_all_orders(b, c);
   }
 
-  TEST_CASE("pools of two sizes do not get together") {
+  TEST_CASE("different pool sizes are rejected") {
     const ServerProcess a(pooled("A", Release::broker()));
     const ServerProcess b(pooled("B", Release::broker(), "pool_size: 5", {a.cluster_port()}));
     b.wait_for_log("Mismatch route pool size: 5 vs 3");
     CHECK(support::remotes(a) == 0);
   }
 
-  TEST_CASE("everybody who lists everybody has each connection once") {
+  TEST_CASE("servers that all list each other have no duplicate routes") {
     ServerSettings first = pooled("A", Release::broker());
     ServerSettings second = pooled("B", Release::broker());
     ServerSettings third = pooled("C", Release::real("2.10"));
@@ -171,7 +171,7 @@ TEST_SUITE("broker: route pools") {
       wait_for_routes(*server, {{"", 9}, {"$SYS", 3}});
   }
 
-  TEST_CASE("a reload gives an account its own connection, and takes it back") {
+  TEST_CASE("a reload pins and unpins an account") {
     const ServerProcess a(pooled("A", Release::broker()));
     const ServerProcess b(pooled("B", Release::broker(), {}, {a.cluster_port()}));
     wait_for_routes(a, {{"", 3}, {"$SYS", 1}});
@@ -197,7 +197,7 @@ TEST_SUITE("broker: route pools") {
     check_all_orders(a, b);
   }
 
-  TEST_CASE("a real server that is reloaded gives an account its own connection to us") {
+  TEST_CASE("a reload of a real server pins an account on its routes to a broker") {
     const ServerProcess a(pooled("A", Release::broker()));
     const ServerProcess b(pooled("B", Release::real("2.10"), {}, {a.cluster_port()}));
     wait_for_routes(a, {{"", 3}, {"$SYS", 1}});
@@ -206,7 +206,7 @@ TEST_SUITE("broker: route pools") {
     check_all_orders(a, b);
   }
 
-  TEST_CASE("a reload changes what may cross a route that stays") {
+  TEST_CASE("a reload changes the permissions of an established route") {
     for (const Release& other : {Release::broker(), Release::real("2.10")}) {
       CAPTURE(other.version);
       const ServerProcess a(pooled("A", Release::broker()));
@@ -221,11 +221,11 @@ TEST_SUITE("broker: route pools") {
         publisher.send_raw("PUB secret 1\r\nx\r\nPUB open 1\r\nx\r\n");
         return subscriber.line_with("MSG ").substr(0, 8);
       };
-      const auto passes = [&](bool wanted) {
-        return [&comes_first, &subscriber, wanted] {
+      const auto passes = [&](bool expected) {
+        return [&comes_first, &subscriber, expected] {
           const bool passed = comes_first() == "MSG secr";
           if (passed) subscriber.line_with("MSG open");
-          return passed == wanted;
+          return passed == expected;
         };
       };
       check_order(b, a, "red");  // waits until interest is propagated

@@ -61,7 +61,7 @@ std::set<std::string> urls(const base::Json& info) {
 }  // namespace
 
 TEST_SUITE("broker: cluster") {
-  TEST_CASE("three brokers started as the tutorial says become one mesh") {
+  TEST_CASE("three brokers started as in the tutorial form a full mesh") {
     const Tutorial tutorial;
     ServerProcess a(tutorial.a());
     a.wait_for_log("Error trying to connect to route (attempt 1): dial tcp 127.0.0.1:" +
@@ -116,7 +116,7 @@ TEST_SUITE("broker: cluster") {
     });
   }
 
-  TEST_CASE("a member that is killed comes back into the mesh") {
+  TEST_CASE("a killed server rejoins the mesh") {
     const Tutorial tutorial;
     ServerProcess a(tutorial.a());
     ServerProcess b(tutorial.b());
@@ -128,11 +128,11 @@ TEST_SUITE("broker: cluster") {
     check_full_mesh({&a, &b, &c});
   }
 
-  TEST_CASE("a configured server is dialled as soon as another one tells of it") {
+  TEST_CASE("a configured route is dialed as soon as it is gossiped") {
     ServerProcess a(member("A"));
     ServerSettings patient = with_seed("C", a, Release::broker());
     patient.routes.push_back(support::free_port());
-    patient.conf = "connect_error_reports: 1\ncluster { connect_backoff: true }\n";
+    patient.config = "connect_error_reports: 1\ncluster { connect_backoff: true }\n";
     ServerProcess c(patient);
     c.wait_for_log("(attempt 4)");  // the next attempt follows after eight seconds
     ServerSettings back = with_seed("B", a, Release::broker());
@@ -143,7 +143,7 @@ TEST_SUITE("broker: cluster") {
     check_full_mesh({&a, &b, &c});
   }
 
-  TEST_CASE("clusters of different chosen names stay apart") {
+  TEST_CASE("clusters with different configured names do not merge") {
     ServerSettings first = member("A");
     first.cluster_name = "X";
     ServerProcess a(first);
@@ -155,7 +155,7 @@ TEST_SUITE("broker: cluster") {
     CHECK(support::remotes(b) == 0);
   }
 
-  TEST_CASE("a route with a password carries on after a wrong one was refused") {
+  TEST_CASE("a route with a password works after a wrong password was rejected") {
     ServerSettings first = member("A");
     first.cluster_name = "X";
     first.cluster_port = support::free_port();
@@ -185,10 +185,10 @@ TEST_SUITE("broker: cluster") {
     Wire service = Wire::client(b.port());
     service.send("SUB service 1");
     service.sync();
-    Wire scout = Wire::client(a.port());
+    Wire observer = Wire::client(a.port());
     support::eventually("A knows the service", [&] {
-      scout.send_raw("PUB service 2\r\nhi\r\n");
-      scout.sync();
+      observer.send_raw("PUB service 2\r\nhi\r\n");
+      observer.sync();
       return service.count_messages() > 0;
     });
     // Connects clients on every worker. Each sends a new inbox subscription and its request in one
@@ -209,20 +209,20 @@ TEST_SUITE("broker: cluster") {
     ServerProcess a(first);
     const std::string listen = "cluster { name: X";
     ServerSettings second = member("B");
-    second.conf = listen + " }\n";
+    second.config = listen + " }\n";
     ServerProcess b(second);
-    b.folder().file(
+    b.dir().file(
         "B.conf",
         listen + ", routes: [ \"nats://127.0.0.1:" + std::to_string(a.cluster_port()) + "\" ] }\n");
     b.signal(SIGHUP);
     check_full_mesh({&a, &b});
-    b.folder().file("B.conf", listen + " }\n");
+    b.dir().file("B.conf", listen + " }\n");
     b.signal(SIGHUP);
     support::wait_for_remotes(a, 0);
     b.wait_for_log("Router connection closed: Route Removed");
   }
 
-  TEST_CASE("a route's URL says who it is, which a reload asks again") {
+  TEST_CASE("a route authenticates with the credentials of its URL, and again on reload") {
     for (const Release& release : {Release::broker(), Release::real("2.10")}) {
       CAPTURE(release.binary.string());
       // Set in the config file only: with --cluster, nats-server ignores the authorization in it.
@@ -231,33 +231,33 @@ TEST_SUITE("broker: cluster") {
         return "server_name: A\ncluster { name: X, listen: \"127.0.0.1:" + port +
                "\", authorization { user: r, password: " + password + " } }\n";
       };
-      const auto knowing = [&](const std::string& password) {
+      const auto with_password = [&](const std::string& password) {
         return "server_name: B\ncluster { name: X, listen: \"127.0.0.1:-1\", routes: [ "
                "\"nats://r:" +
                password + "@127.0.0.1:" + port + "\" ] }\n";
       };
       ServerSettings first = member("A", release);
       first.clustered = false;
-      first.conf = asking("one");
+      first.config = asking("one");
       ServerProcess a(first);
       ServerSettings second = member("B", release);
       second.clustered = false;
-      second.conf = knowing("one");
+      second.config = with_password("one");
       ServerProcess b(second);
       support::wait_for_remotes(a, 1);
-      a.folder().file("A.conf", asking("two"));
+      a.dir().file("A.conf", asking("two"));
       a.signal(SIGHUP);
       support::wait_for_remotes(a, 0);
-      b.folder().file("B.conf", knowing("two"));
+      b.dir().file("B.conf", with_password("two"));
       b.signal(SIGHUP);
       support::wait_for_remotes(a, 1);
     }
   }
 
-  TEST_CASE("a lame duck's peers send its clients' address to nobody any more") {
+  TEST_CASE("peers stop advertising the client URL of a server in lame duck mode") {
     const Tutorial tutorial;
     ServerSettings first = tutorial.a();
-    first.conf = "lame_duck_duration: \"30s\"\nlame_duck_grace_period: \"1s\"\n";
+    first.config = "lame_duck_duration: \"30s\"\nlame_duck_grace_period: \"1s\"\n";
     ServerProcess a(first);
     ServerProcess b(tutorial.b());
     support::wait_for_remotes(b, 1);

@@ -37,19 +37,19 @@ TEST_SUITE("broker: the subject of a certificate names a user") {
         user_for(kAnn, {"DC=foo2,DC=foo1,CN=Ann,OU=NATS,O=NATS,L=Los Angeles,ST=CA,C=US"}).empty());
   }
 
-  TEST_CASE("the same order comes first, then any order") {
+  TEST_CASE("a match in the same order takes precedence over one in any order") {
     const std::string other = kPlain + ",DC=foo1,DC=foo2";
     CHECK(user_for(kAnn, {other}) == other);
     CHECK(user_for(kAnn, {other, kAnn, kPlain}) == kAnn);
   }
 
-  TEST_CASE("without its domain components it is a user's only if nobody has them") {
+  TEST_CASE("domain components are ignored only if no user matches with them") {
     CHECK(user_for(kAnn, {kPlain}) == kPlain);
     CHECK(user_for(kAnn, {kPlain + ",DC=foo3,DC=foo4"}).empty());
     CHECK(user_for(kPlain, {kAnn}).empty());
   }
 
-  TEST_CASE("attributes that belong together match as a whole") {
+  TEST_CASE("multi-valued attributes match as a whole") {
     const std::string joined = "CN=John Doe,DC=DEV+O=users,DC=OpenSSL,DC=org";
     const std::string turned = "CN=John Doe,O=users+DC=DEV,DC=OpenSSL,DC=org";
     CHECK(user_for(joined, {turned}) == turned);
@@ -57,7 +57,7 @@ TEST_SUITE("broker: the subject of a certificate names a user") {
     CHECK(user_for(joined, {"CN=John Doe,O=users"}) == "CN=John Doe,O=users");
   }
 
-  TEST_CASE("a name that someone gives beside it does not matter, a password does") {
+  TEST_CASE("a user name sent with the certificate is ignored, a password is not") {
     AuthRules rules;
     rules.map_certificates = true;
     rules.users = {{.name = "CN=ann"}, {.name = "ben", .password = "b"}};
@@ -75,7 +75,7 @@ TEST_SUITE("broker: the subject of a certificate names a user") {
           R"(CN=ann, O=Doe\2C Sons)");
   }
 
-  TEST_CASE("what is none") {
+  TEST_CASE("invalid distinguished names are rejected") {
     for (const char* text : {"", "ann", "ann@example.com", "CN=ann,OU", "CN=ann+", "UID=ann"})
       CHECK_MESSAGE(!DistinguishedName::read(text), text);
   }

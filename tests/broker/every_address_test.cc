@@ -88,7 +88,7 @@ void check_every_address(const Release& release, const std::string& host) {
 }  // namespace
 
 TEST_SUITE("broker: every address") {
-  TEST_CASE("0.0.0.0 and :: mean those of IPv4 and of IPv6, as with a real server") {
+  TEST_CASE("0.0.0.0 and :: listen on IPv4 and IPv6, as in nats-server") {
     const bool ran = support::in_own_network([] {
       for (const auto& release : {Release::broker(), Release::real("newest")})
         for (const char* host : {"0.0.0.0", "::"})
@@ -97,10 +97,9 @@ TEST_SUITE("broker: every address") {
     if (!ran) MESSAGE("not run: this machine gives no network namespaces");
   }
 
-  TEST_CASE("a name means its IPv4 address wherever a server listens, as with a real server") {
-    const support::TempDir folder;
-    const auto hosts =
-        folder.file("hosts", "::1 localhost both\n127.0.0.1 localhost both\n::1 six\n");
+  TEST_CASE("every listener resolves a host name to its IPv4 address, as in nats-server") {
+    const support::TempDir dir;
+    const auto hosts = dir.file("hosts", "::1 localhost both\n127.0.0.1 localhost both\n::1 six\n");
     bool ran = false;
     support::in_own_network([&] {
       ran = replace_hosts_file(hosts);
@@ -114,11 +113,12 @@ TEST_SUITE("broker: every address") {
           settings.port = 4222;
           settings.may_fail = true;  // may not listen on 127.0.0.1
           settings.arguments = {"-a", host};
-          settings.conf = "accounts { SYS {} }\nsystem_account: SYS\nhttp: \"" + host +
-                          ":8222\"\ncluster { name: X, listen: \"" + host +
-                          ":6222\" }\ngateway { name: X, listen: \"" + host +
-                          ":7222\" }\nleafnodes { listen: \"" + host +
-                          ":7422\" }\nwebsocket { listen: \"" + host + ":8080\", no_tls: true }\n";
+          settings.config = "accounts { SYS {} }\nsystem_account: SYS\nhttp: \"" + host +
+                            ":8222\"\ncluster { name: X, listen: \"" + host +
+                            ":6222\" }\ngateway { name: X, listen: \"" + host +
+                            ":7222\" }\nleafnodes { listen: \"" + host +
+                            ":7422\" }\nwebsocket { listen: \"" + host +
+                            ":8080\", no_tls: true }\n";
           const ServerProcess server(settings);
           server.wait_for_log("Server is ready");
           for (const int port : {4222, 6222, 7222, 7422, 8080, 8222}) {
@@ -132,7 +132,7 @@ TEST_SUITE("broker: every address") {
     if (!ran) MESSAGE("not run: this machine gives no namespaces");
   }
 
-  TEST_CASE("a certificate for 127.0.0.1 is one for ::ffff:127.0.0.1") {
+  TEST_CASE("a certificate for 127.0.0.1 is valid for ::ffff:127.0.0.1") {
     const support::Authority authority;
     const auto certificate = authority.issue("server", "route");
     for (const auto& release : {Release::broker(), Release::real("2.10")}) {
@@ -140,7 +140,7 @@ TEST_SUITE("broker: every address") {
       const auto server = [&](const std::string& name, const std::string& routes) {
         ServerSettings settings = support::member(name, release);
         settings.cluster_name = "X";
-        settings.conf =
+        settings.config =
             "cluster { " + authority.tls_block(certificate) + "routes: [" + routes + "] }\n";
         return settings;
       };
@@ -156,7 +156,7 @@ TEST_SUITE("broker: every address") {
     }
   }
 
-  TEST_CASE("a port that is taken for one of them is taken") {
+  TEST_CASE("a port in use for one address family counts as in use") {
     const bool ran = support::in_own_network([] {
       const ServerProcess here(ServerSettings{});
       ServerSettings every;

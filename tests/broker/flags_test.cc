@@ -14,7 +14,7 @@ CommandLine line(const std::vector<std::string>& arguments) {
   return *read;
 }
 
-std::string mistake(const std::vector<std::string>& arguments) {
+std::string error(const std::vector<std::string>& arguments) {
   const auto read = read_command_line(arguments);
   return read ? "no mistake" : read.error().what;
 }
@@ -34,7 +34,7 @@ std::string refusal(const std::vector<std::string>& arguments) {
 }  // namespace
 
 TEST_SUITE("broker: flags") {
-  TEST_CASE("one dash is as good as two, and a value may follow or be attached") {
+  TEST_CASE("flags take one or two dashes, and a separate or attached value") {
     for (const std::vector<std::string>& form : {std::vector<std::string>{"-p", "4333"},
                                                  {"--p", "4333"},
                                                  {"-port=4333"},
@@ -68,20 +68,20 @@ TEST_SUITE("broker: flags") {
     CHECK(options({"-D=1"}).log.debug);
     CHECK(options({"-DV=TRUE"}).log.trace);
     CHECK_FALSE(options({"-T=false"}).log.time);
-    CHECK(mistake({"-D", "false"}) == "unrecognized command: \"false\"");
-    CHECK(mistake({"-js=maybe"}) == "invalid boolean value \"maybe\" for -js: parse error");
+    CHECK(error({"-D", "false"}) == "unrecognized command: \"false\"");
+    CHECK(error({"-js=maybe"}) == "invalid boolean value \"maybe\" for -js: parse error");
   }
 
-  TEST_CASE("-DV and its like are flags of their own") {
+  TEST_CASE("combined flags like -DV are recognized") {
     CHECK(options({"-DV"}).log.debug);
     CHECK(options({"-DV"}).log.trace);
     CHECK(options({"-VV"}).trace_verbose);
     CHECK_FALSE(options({"-VV"}).log.debug);
     CHECK(options({"-DVV"}).log.debug);
-    CHECK(mistake({"-VD"}) == "flag provided but not defined: -VD");
+    CHECK(error({"-VD"}) == "flag provided but not defined: -VD");
   }
 
-  TEST_CASE("flags win over what the file said") {
+  TEST_CASE("flags override the config file") {
     Options file;
     file.port = 4222;
     file.log.debug = true;
@@ -93,7 +93,7 @@ TEST_SUITE("broker: flags") {
     CHECK_FALSE(options({"--cluster", ""}, file).cluster.enabled());
   }
 
-  TEST_CASE("a cluster's url may hold the password of its routes, and any free port") {
+  TEST_CASE("the cluster URL may contain route credentials and a random port") {
     const Options with = options({"--cluster", "nats://u:p@127.0.0.1:-1", "--cluster_name", "C"});
     CHECK(with.cluster.user == "u");
     CHECK(with.cluster.password == "p");
@@ -111,7 +111,7 @@ TEST_SUITE("broker: flags") {
           "parse \"127.0.0.1:14888\": first path segment in URL cannot contain colon");
   }
 
-  TEST_CASE("questions about the program are no options") {
+  TEST_CASE("help and version flags select an action") {
     CHECK(line({"-v"}).action == Action::show_version);
     CHECK(line({"--version"}).action == Action::show_version);
     CHECK(line({"version"}).action == Action::show_version);
@@ -126,21 +126,21 @@ TEST_SUITE("broker: flags") {
 
   // Observed with nats-server 2.10.27. The first three print the usage and exit with 0, the last
   // exits with 1.
-  TEST_CASE("what cannot be read is told in nats-server's words") {
-    CHECK(mistake({"-nosuchflag"}) == "flag provided but not defined: -nosuchflag");
-    CHECK(mistake({"-p", "abc"}) == "invalid value \"abc\" for flag -p: parse error");
-    CHECK(mistake({"-p"}) == "flag needs an argument: -p");
-    CHECK(mistake({"---x"}) == "bad flag syntax: ---x");
-    CHECK(mistake({"-=3"}) == "bad flag syntax: -=3");
+  TEST_CASE("flag errors match nats-server's") {
+    CHECK(error({"-nosuchflag"}) == "flag provided but not defined: -nosuchflag");
+    CHECK(error({"-p", "abc"}) == "invalid value \"abc\" for flag -p: parse error");
+    CHECK(error({"-p"}) == "flag needs an argument: -p");
+    CHECK(error({"---x"}) == "bad flag syntax: ---x");
+    CHECK(error({"-=3"}) == "bad flag syntax: -=3");
     CHECK(read_command_line({"-p"}).error().code == base::ErrorCode::invalid);
     for (const std::vector<std::string>& words :
          {std::vector<std::string>{"bogus"}, {"--", "bogus"}, {"-p", "1", "bogus"}}) {
-      CHECK(mistake(words) == "unrecognized command: \"bogus\"");
+      CHECK(error(words) == "unrecognized command: \"bogus\"");
       CHECK(read_command_line(words).error().code == base::ErrorCode::refused);
     }
   }
 
-  TEST_CASE("TLS is never silently left out") {
+  TEST_CASE("TLS flags are never silently ignored") {
     CHECK(refusal({"--tls"}) == "TLS Server certificate must be present and valid");
     CHECK(refusal({"--tlsverify", "--tlscert", "a"}) ==
           "TLS Server private key must be present and valid");
@@ -157,7 +157,7 @@ TEST_SUITE("broker: flags") {
     CHECK(options({}, file).tls);
   }
 
-  TEST_CASE("flags that mean nothing here are told") {
+  TEST_CASE("unsupported flags are reported") {
     CHECK(unsupported_flags(line({"-js", "-sd", "x", "-p", "1"})) ==
           std::vector<std::string>{"-js", "-sd"});
     CHECK(unsupported_flags(line({"-js=false", "-D"})).empty());

@@ -14,10 +14,10 @@ struct Read {
 
 Read read(const std::string& text) {
   Read out;
-  const auto conf = nats::parse_config(text, "x.conf");
+  const auto config = nats::parse_config(text, "x.conf");
   CAPTURE(text);
-  REQUIRE(conf);
-  apply_config(*conf, out.options, out.report);
+  REQUIRE(config);
+  apply_config(*config, out.options, out.report);
   return out;
 }
 
@@ -29,7 +29,7 @@ GatewaySettings good(const std::string& text) {
   return out.options.gateway;
 }
 
-std::string mistakes(const std::string& text) {
+std::string errors(const std::string& text) {
   const ConfigReport report = read(text).report;
   std::string out;
   for (const auto& line : report.errors)
@@ -39,7 +39,7 @@ std::string mistakes(const std::string& text) {
   return out;
 }
 
-std::string why_not(const std::string& text) {
+std::string unreachable_reason(const std::string& text) {
   const auto valid = validate(read(text).options);
   return valid ? "valid" : valid.error().what;
 }
@@ -47,7 +47,7 @@ std::string why_not(const std::string& text) {
 }  // namespace
 
 TEST_SUITE("broker: the gateway block") {
-  TEST_CASE("it says where we listen, and which other clusters there are") {
+  TEST_CASE("the gateway block has the listener and the remote clusters") {
     const GatewaySettings gateway = good(
         "gateway { name: EAST, listen: \"127.0.0.1:7222\", advertise: \"e1:7000\"\n"
         "  authorization { user: gw, password: secret, timeout: 3 }\n"
@@ -76,7 +76,7 @@ TEST_SUITE("broker: the gateway block") {
     CHECK(good("gateway { name: A, port: 7222, reject_unknown: yes }").reject_unknown);
   }
 
-  TEST_CASE("what it does not say is as for clients, but PINGs come every 15 seconds at least") {
+  TEST_CASE("gateways default to the client settings, with a ping interval of at most 15 seconds") {
     const Options options =
         read("gateway { name: A, port: 7222 }\nwrite_deadline: \"3s\"\nping_max: 5\n").options;
     CHECK(gateway_settings(options).write_deadline == std::chrono::seconds(3));
@@ -86,35 +86,37 @@ TEST_SUITE("broker: the gateway block") {
   }
 
   // Texts and positions of 2.9.10, 2.10.27 and 2.15.1, which are identical.
-  TEST_CASE("mistakes are told in nats-server's words") {
-    CHECK(mistakes("gateway: 5\n") == "x.conf:1:0: Expected gateway to be a map, got int64\n");
-    CHECK(mistakes("gateway { name: A, port: x }\n") ==
+  TEST_CASE("errors in the gateway block match nats-server's") {
+    CHECK(errors("gateway: 5\n") == "x.conf:1:0: Expected gateway to be a map, got int64\n");
+    CHECK(errors("gateway { name: A, port: x }\n") ==
           "x.conf:1:19: interface conversion: interface {} is string, not int64\n");
-    CHECK(mistakes("gateway { name: A, listen: \"foo\" }\n") ==
+    CHECK(errors("gateway { name: A, listen: \"foo\" }\n") ==
           "x.conf:1:19: could not parse address string \"foo\"\n");
-    CHECK(mistakes("gateway { name: A, port: 7222, authorization { token: x } }\n") ==
+    CHECK(errors("gateway { name: A, port: 7222, authorization { token: x } }\n") ==
           "x.conf:1:31: Gateway authorization does not support tokens\n");
-    CHECK(mistakes("gateway { name: A, port: 7222, authorization { users: "
-                   "[ {user: a, password: b} ] } }\n") ==
+    CHECK(errors("gateway { name: A, port: 7222, authorization { users: "
+                 "[ {user: a, password: b} ] } }\n") ==
           "x.conf:1:31: Gateway authorization does not allow multiple users\n");
-    CHECK(mistakes(
+    CHECK(errors(
               "gateway { name: A, port: 7222, gateways: [ {name: B, url: \"nats://[a:1\"} ] }\n") ==
           "x.conf:1:53: error parsing gateway url [\"nats://[a:1\"]\n");
-    CHECK(mistakes("gateway { name: A, port: 7222, foo: 1 }\n") ==
+    CHECK(errors("gateway { name: A, port: 7222, foo: 1 }\n") ==
           "x.conf:1:31: unknown field \"foo\"\n");
   }
 
-  TEST_CASE("what does not go together is refused at the start") {
-    CHECK(why_not("gateway { name: A }") ==
+  TEST_CASE("conflicting gateway options are rejected at startup") {
+    CHECK(unreachable_reason("gateway { name: A }") ==
           "gateway \"A\" has no port specified (select -1 for random port)");
-    CHECK(why_not("gateway { port: 7222 }") == "gateway has no name");
-    CHECK(why_not("gateway { name: A, port: 7222, gateways: [ {url: \"nats://a:1\"} ] }") ==
+    CHECK(unreachable_reason("gateway { port: 7222 }") == "gateway has no name");
+    CHECK(unreachable_reason(
+              "gateway { name: A, port: 7222, gateways: [ {url: \"nats://a:1\"} ] }") ==
           "gateway in the list 0 has no name");
-    CHECK(why_not("gateway { name: A, port: 7222, gateways: [ {name: B} ] }") ==
+    CHECK(unreachable_reason("gateway { name: A, port: 7222, gateways: [ {name: B} ] }") ==
           "gateway \"B\" has no URL");
-    CHECK(why_not("gateway { name: A, port: 7222 }\ncluster { name: B }") ==
+    CHECK(unreachable_reason("gateway { name: A, port: 7222 }\ncluster { name: B }") ==
           "cluster name conflicts between cluster and gateway definitions");
-    CHECK(why_not("gateway { name: A, port: 7222 }\ncluster { name: A, port: 6222 }") == "valid");
-    CHECK(why_not("gateway { name: A, port: -1 }") == "valid");
+    CHECK(unreachable_reason("gateway { name: A, port: 7222 }\ncluster { name: A, port: 6222 }") ==
+          "valid");
+    CHECK(unreachable_reason("gateway { name: A, port: -1 }") == "valid");
   }
 }

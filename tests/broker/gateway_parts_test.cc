@@ -22,7 +22,7 @@ GatewaySettings settings() {
   return settings;
 }
 
-std::shared_ptr<Subscription> wanted(const std::string& subject) {
+std::shared_ptr<Subscription> expected(const std::string& subject) {
   auto subscription = std::make_shared<Subscription>();
   subscription->subject = subject;
   return subscription;
@@ -35,7 +35,7 @@ std::shared_ptr<ConnectionHandle> connection() {
 }  // namespace
 
 TEST_SUITE("broker: parts of gateways") {
-  TEST_CASE("our own cluster among the configured ones is none to dial") {
+  TEST_CASE("the local cluster is not dialed even if it is configured") {
     const KnownClusters known(settings());
     REQUIRE(known.all().size() == 1);
     CHECK(known.all().front().name == "WEST");
@@ -43,7 +43,7 @@ TEST_SUITE("broker: parts of gateways") {
     CHECK_FALSE(known.find("EAST"));
   }
 
-  TEST_CASE("a cluster that others speak of is new once, and its addresses add up") {
+  TEST_CASE("a gossiped cluster is added once, and its URLs are merged") {
     KnownClusters known(settings());
     CHECK(known.on_gossip("NORTH", {"n1:7222"}));
     CHECK_FALSE(known.on_gossip("NORTH", {"n2:7222", "n1:7222"}));
@@ -55,7 +55,7 @@ TEST_SUITE("broker: parts of gateways") {
     CHECK_FALSE(known.find("SOUTH"));
   }
 
-  TEST_CASE("what a cluster says of itself replaces what others said, but not the configuration") {
+  TEST_CASE("a cluster's own URLs replace gossiped ones, but not configured ones") {
     KnownClusters known(settings());
     known.on_gossip("WEST", {"old:7222"});
     known.update("WEST", {"w2:7222", "w1:7222"});
@@ -63,7 +63,7 @@ TEST_SUITE("broker: parts of gateways") {
     CHECK(known.find("WEST")->urls.front().password == "p");
   }
 
-  TEST_CASE("learned clusters may be forgotten, configured ones not") {
+  TEST_CASE("discovered clusters can be removed, configured ones cannot") {
     KnownClusters known(settings());
     known.on_gossip("NORTH", {"n1:7222"});
     known.remove("NORTH");
@@ -73,7 +73,7 @@ TEST_SUITE("broker: parts of gateways") {
     CHECK(known.on_gossip("NORTH", {"n1:7222"}));
   }
 
-  TEST_CASE("a routed reply names a cluster, a server and what was asked for") {
+  TEST_CASE("a routed reply contains the cluster, the server and the original subject") {
     const auto reply = parse_routed_reply("_GR_.abcdef.ghijkl._INBOX.7.x");
     REQUIRE(reply);
     CHECK(reply->cluster == "abcdef");
@@ -83,27 +83,27 @@ TEST_SUITE("broker: parts of gateways") {
       CHECK_FALSE(parse_routed_reply(none));
   }
 
-  TEST_CASE("the ways of routed replies are found by the hashes of names") {
-    RoutedReplyTable far;
-    CHECK_FALSE(far.enabled());
-    far.set_up("EAST", "NME");
-    CHECK(far.enabled());
-    CHECK(far.prefix() == "_GR_." + name_hash("EAST", 6) + "." + name_hash("NME", 6) + ".");
-    const std::string subject = far.prefix() + "inbox";
+  TEST_CASE("routed replies are resolved by name hashes") {
+    RoutedReplyTable remote;
+    CHECK_FALSE(remote.enabled());
+    remote.set_up("EAST", "NME");
+    CHECK(remote.enabled());
+    CHECK(remote.prefix() == "_GR_." + name_hash("EAST", 6) + "." + name_hash("NME", 6) + ".");
+    const std::string subject = remote.prefix() + "inbox";
     const auto mine = parse_routed_reply(subject);
     REQUIRE(mine);
-    CHECK(far.is_our_cluster(*mine));
-    CHECK(far.is_this_server(*mine));
+    CHECK(remote.is_our_cluster(*mine));
+    CHECK(remote.is_this_server(*mine));
     const auto west = connection();
     const auto peer = connection();
-    far.add_cluster("WEST", west);
-    far.add_server("NPEER", peer);
-    CHECK(far.cluster(name_hash("WEST", 6)) == west);
-    CHECK(far.server(name_hash("NPEER", 6)) == peer);
-    CHECK(far.cluster(name_hash("NPEER", 6)) == nullptr);
-    far.remove(*west);
-    CHECK(far.cluster(name_hash("WEST", 6)) == nullptr);
-    CHECK(far.server(name_hash("NPEER", 6)) == peer);
+    remote.add_cluster("WEST", west);
+    remote.add_server("NPEER", peer);
+    CHECK(remote.cluster(name_hash("WEST", 6)) == west);
+    CHECK(remote.server(name_hash("NPEER", 6)) == peer);
+    CHECK(remote.cluster(name_hash("NPEER", 6)) == nullptr);
+    remote.remove(*west);
+    CHECK(remote.cluster(name_hash("WEST", 6)) == nullptr);
+    CHECK(remote.server(name_hash("NPEER", 6)) == peer);
   }
 
   // Observed with real servers: "$SYS.LATENCY.M2.TPEvOT1J" belongs to the server named B1.
@@ -112,7 +112,7 @@ TEST_SUITE("broker: parts of gateways") {
     CHECK(name_hash("WEST", 6) == "KOMZkc");
   }
 
-  TEST_CASE("a routed reply is remembered for two seconds, longer when it is asked for again") {
+  TEST_CASE("a routed reply is cached for two seconds, and renewed on use") {
     ReplyRouteCache routes;
     const base::Time begin{};
     const auto at = [&](int milliseconds) {
@@ -136,8 +136,8 @@ TEST_SUITE("broker: parts of gateways") {
       return begin + std::chrono::milliseconds(milliseconds);
     };
     CHECK_FALSE(recent.has("inbox.1", at(0)));
-    recent.add(wanted("inbox.*"), at(0));
-    const auto short_lived = wanted("other");
+    recent.add(expected("inbox.*"), at(0));
+    const auto short_lived = expected("other");
     recent.add(short_lived, at(1000));
     CHECK(recent.has("inbox.1", at(1999)));
     CHECK_FALSE(recent.has("inbox.1.2", at(1999)));

@@ -8,7 +8,7 @@
 
 #include <doctest/doctest.h>
 
-using support::check_far;
+using support::check_remote;
 using support::first_of;
 using support::next_of;
 using support::Region;
@@ -22,15 +22,15 @@ using support::Wire;
 namespace {
 
 // Checks two clusters of one server each. The first dials the second, which connects back.
-void check_pair(const Release& dialler, const Release& acceptor) {
+void check_pair(const Release& dialer, const Release& acceptor) {
   const Region east("EAST");
   const Region west("WEST");
   ServerProcess b(first_of(west, "B", {}, acceptor));
-  ServerProcess a(first_of(east, "A", {&west}, dialler));
+  ServerProcess a(first_of(east, "A", {&west}, dialer));
   wait_for_gateways(a, {"WEST"});
   wait_for_gateways(b, {"EAST"});
-  check_far(a, b);
-  check_far(b, a);
+  check_remote(a, b);
+  check_remote(b, a);
 }
 
 constexpr char kAccounts[] =
@@ -49,15 +49,15 @@ Wire as(const ServerProcess& server, const std::string& user, const std::string&
 
 // Two clusters of one server each, with accounts.
 struct Pair {
-  Pair(const Release& dialler, const Release& acceptor)
+  Pair(const Release& dialer, const Release& acceptor)
       : b(with_accounts(first_of(west, "B", {}, acceptor))),
-        a(with_accounts(first_of(east, "A", {&west}, dialler))) {
+        a(with_accounts(first_of(east, "A", {&west}, dialer))) {
     wait_for_gateways(a, {"WEST"});
     wait_for_gateways(b, {"EAST"});
   }
 
   static support::ServerSettings with_accounts(support::ServerSettings settings) {
-    settings.conf += kAccounts;
+    settings.config += kAccounts;
     return settings;
   }
 
@@ -69,18 +69,18 @@ struct Pair {
 
 // Checks that servers of both clusters respond to a request to all servers.
 void check_system_requests(const ServerProcess& here) {
-  Wire asker = as(here, "sys", "s");
-  asker.send("SUB inbox 1");
-  asker.sync();
+  Wire requester = as(here, "sys", "s");
+  requester.send("SUB inbox 1");
+  requester.sync();
   std::set<std::string> names;
   // Interest may not be propagated yet: then only the local server responds, and the request is
   // repeated.
   support::eventually("servers of both clusters answer", [&] {
-    asker.send_raw("PUB $SYS.REQ.SERVER.PING.VARZ inbox 0\r\n\r\n");
+    requester.send_raw("PUB $SYS.REQ.SERVER.PING.VARZ inbox 0\r\n\r\n");
     try {
       while (names.size() < 2) {
         const auto answer =
-            base::Json::parse(asker.next(std::chrono::milliseconds(500)).value_or(""));
+            base::Json::parse(requester.next(std::chrono::milliseconds(500)).value_or(""));
         if (answer) names.insert((*answer)["server"]["name"].text());
       }
     } catch (const support::WireError&) {
@@ -130,8 +130,8 @@ void check_two_and_two(const std::array<Release, 2>& of_east,
     wait_for_gateways(*server, {"EAST"});
   for (const auto* here : {&a1, &a2}) {
     for (const auto* there : {&b1, &b2}) {
-      check_far(*here, *there, between);
-      check_far(*there, *here, between);
+      check_remote(*here, *there, between);
+      check_remote(*there, *here, between);
     }
   }
 }
@@ -147,7 +147,7 @@ TEST_SUITE("broker: gateways") {
     check_service(pair.b, pair.a);
   }
 
-  TEST_CASE("/gatewayz and /varz have the fields and kinds of nats-server 2.10") {
+  TEST_CASE("/gatewayz and /varz have the fields and types of nats-server 2.10") {
     const Pair ours(Release::broker(), Release::broker());
     const Pair theirs(Release::real("2.10"), Release::real("2.10"));
     for (const auto* pair : {&ours, &theirs}) {
@@ -197,13 +197,13 @@ TEST_SUITE("broker: gateways") {
     CHECK(wrong.body == support::http_get(theirs.a.monitor_port(), "/gatewayz?accs=maybe").body);
   }
 
-  TEST_CASE("certificates are shown on both sides, and without a good one there is no gateway") {
+  TEST_CASE("gateways require valid certificates on both sides") {
     const support::Authority authority;
     const support::Authority stranger;
     const Region east("EAST");
     const Region west("WEST");
     const auto secured = [](support::ServerSettings settings, const std::string& tls) {
-      settings.conf.insert(settings.conf.find('{') + 1, " " + tls);
+      settings.config.insert(settings.config.find('{') + 1, " " + tls);
       return settings;
     };
     const auto good = authority.tls_block(authority.issue("good", "good"));
@@ -215,14 +215,14 @@ TEST_SUITE("broker: gateways") {
       ServerProcess c(secured(first_of(Region("NORTH"), "C", {&west}), bad));
       wait_for_gateways(a, {"WEST"});
       wait_for_gateways(b, {"EAST"});
-      check_far(a, b);
-      check_far(b, a);
+      check_remote(a, b);
+      check_remote(b, a);
       c.wait_for_log("TLS gateway handshake error");
       wait_for_gateways(c, {});
     }
   }
 
-  TEST_CASE("two clusters of ours exchange messages, requests and queue groups") {
+  TEST_CASE("two broker clusters exchange messages, requests and queue messages") {
     check_pair(Release::broker(), Release::broker());
   }
 
@@ -241,31 +241,31 @@ TEST_SUITE("broker: gateways") {
     wait_for_gateways(a, {"NORTH", "WEST"});
     wait_for_gateways(b, {"NORTH", "EAST"});
     wait_for_gateways(n, {"EAST", "WEST"});
-    check_far(a, b);
-    check_far(b, n);
-    check_far(n, a);
+    check_remote(a, b);
+    check_remote(b, n);
+    check_remote(n, a);
   }
 
-  TEST_CASE("leaf nodes hear what another cluster wants, and it hears them") {
+  TEST_CASE("interest and messages pass between leaf nodes and another cluster") {
     const Region east("EAST");
     const Region west("WEST");
     ServerProcess b(first_of(west, "B", {}));
-    const std::string door = "127.0.0.1:" + std::to_string(support::free_port());
+    const std::string listener = "127.0.0.1:" + std::to_string(support::free_port());
     support::ServerSettings hub = first_of(east, "A", {&west});
-    hub.conf +=
-        "accounts { SYS {} }, system_account: SYS\nleafnodes { listen: \"" + door + "\" }\n";
+    hub.config +=
+        "accounts { SYS {} }, system_account: SYS\nleafnodes { listen: \"" + listener + "\" }\n";
     ServerProcess a(hub);
     wait_for_gateways(a, {"WEST"});
     wait_for_gateways(b, {"EAST"});
     support::ServerSettings edge;
     edge.name = "L";
-    edge.conf = "leafnodes { remotes: [ { url: \"nats-leaf://" + door + "\" } ] }\n";
+    edge.config = "leafnodes { remotes: [ { url: \"nats-leaf://" + listener + "\" } ] }\n";
     ServerProcess leaf(edge);
-    support::check_crossing(leaf, b);
-    support::check_crossing(b, leaf);
+    support::check_delivery(leaf, b);
+    support::check_delivery(b, leaf);
   }
 
-  TEST_CASE("a cluster that comes back is dialled again") {
+  TEST_CASE("a restarted cluster is dialed again") {
     const Region east("EAST");
     const Region west("WEST");
     ServerProcess b(first_of(west, "B", {}));
@@ -277,8 +277,8 @@ TEST_SUITE("broker: gateways") {
     b.start();
     wait_for_gateways(a, {"WEST"});
     wait_for_gateways(b, {"EAST"});
-    check_far(a, b);
-    check_far(b, a);
+    check_remote(a, b);
+    check_remote(b, a);
   }
 
   TEST_CASE("a request that no cluster serves has no responders") {
@@ -295,7 +295,7 @@ TEST_SUITE("broker: gateways") {
     CHECK(client.line_with("503") == "NATS/1.0 503");
   }
 
-  TEST_CASE("interest that ends is not sent to any more") {
+  TEST_CASE("messages stop crossing a gateway when the interest ends") {
     const Region east("EAST");
     const Region west("WEST");
     ServerProcess b(first_of(west, "B", {}));
@@ -311,7 +311,7 @@ TEST_SUITE("broker: gateways") {
     support::wait_for_interest(a, "WEST", "short.lived", false);
   }
 
-  TEST_CASE("many subjects that nobody wants do not leave the cluster") {
+  TEST_CASE("many subjects without remote interest stay in the cluster") {
     constexpr int kSubjects = 1500;
     const Region east("EAST");
     const Region west("WEST");
@@ -338,22 +338,22 @@ TEST_SUITE("broker: gateways") {
 }
 
 TEST_SUITE("broker: gateways with real servers") {
-  TEST_CASE("we dial 2.9") {
+  TEST_CASE("gateway: nats-broker dials 2.9") {
     check_pair(Release::broker(), Release::real("2.9"));
   }
-  TEST_CASE("we dial 2.10") {
+  TEST_CASE("gateway: nats-broker dials 2.10") {
     check_pair(Release::broker(), Release::real("2.10"));
   }
-  TEST_CASE("we dial the newest") {
+  TEST_CASE("gateway: nats-broker dials the newest release") {
     check_pair(Release::broker(), Release::real("newest"));
   }
-  TEST_CASE("2.9 dials us") {
+  TEST_CASE("gateway: 2.9 dials nats-broker") {
     check_pair(Release::real("2.9"), Release::broker());
   }
-  TEST_CASE("2.10 dials us") {
+  TEST_CASE("gateway: 2.10 dials nats-broker") {
     check_pair(Release::real("2.10"), Release::broker());
   }
-  TEST_CASE("the newest dials us") {
+  TEST_CASE("gateway: the newest release dials nats-broker") {
     check_pair(Release::real("newest"), Release::broker());
   }
 
@@ -368,13 +368,13 @@ TEST_SUITE("broker: gateways with real servers") {
     }
   }
 
-  TEST_CASE("clusters of us and real servers, both mixed") {
+  TEST_CASE("gateways connect two mixed clusters of brokers and real servers") {
     check_two_and_two({Release::broker(), Release::real("newest")},
                       {Release::real("2.10"), Release::broker()},
                       support::Between::a_real_server);
   }
 
-  TEST_CASE("three clusters of us and real servers, one unknown to another") {
+  TEST_CASE("three clusters of brokers and real servers discover each other") {
     const Region east("EAST");
     const Region west("WEST");
     const Region north("NORTH");
@@ -383,7 +383,7 @@ TEST_SUITE("broker: gateways with real servers") {
     ServerProcess b(first_of(west, "B", {&north}, Release::real("newest")));
     wait_for_gateways(a, {"NORTH", "WEST"});
     wait_for_gateways(b, {"NORTH", "EAST"});
-    check_far(a, b);
-    check_far(b, a);
+    check_remote(a, b);
+    check_remote(b, a);
   }
 }

@@ -22,13 +22,13 @@ nats::Url route(const std::string& text) {
 }  // namespace
 
 TEST_SUITE("broker: gossip") {
-  TEST_CASE("a server is dialled where the one that tells of it has seen it") {
+  TEST_CASE("a gossiped server is dialed at its observed address") {
     const auto url = broker::dial_address(info("0.0.0.0", 6222, "nats-route://10.1.2.3:6222/"));
     CHECK(url.host == "10.1.2.3");
     CHECK(url.port == 6222);
   }
 
-  TEST_CASE("a server is dialled where it listens when nobody has seen it") {
+  TEST_CASE("a gossiped server without an observed address is dialed at its listen address") {
     const auto url = broker::dial_address(info("example.net", 6333, ""));
     CHECK(url.host == "example.net");
     CHECK(url.port == 6333);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/accounts/jwt_authentication.h"
-#include "tests/support/mint.h"
+#include "tests/support/jwt_issuer.h"
 
 #include <doctest/doctest.h>
 
@@ -35,9 +35,9 @@ class Remote final : public AccountResolver {
 };
 
 // An operator, an account, a user and a clock.
-class World {
+class JwtLoginFixture {
  public:
-  World() {
+  JwtLoginFixture() {
     accounts_at_ = std::make_shared<MemoryResolver>();
     trust(accounts_at_);
   }
@@ -98,14 +98,14 @@ class World {
 }  // namespace
 
 TEST_SUITE("broker: logins by JWT") {
-  TEST_CASE("a user is who its key is, in its account, within its limits") {
-    World world;
-    world.keep(world.account_jwt());
-    const auto login = world.enter(world.user_jwt(R"(,"pub":{"allow":["a"]})", 2000));
+  TEST_CASE("a user JWT determines identity, account and limits") {
+    JwtLoginFixture fixture;
+    fixture.keep(fixture.account_jwt());
+    const auto login = fixture.enter(fixture.user_jwt(R"(,"pub":{"allow":["a"]})", 2000));
     REQUIRE(login.identity);
     const Identity& ann = *login.identity;
-    CHECK(ann.user == world.ann.public_key());
-    CHECK(ann.account->name() == world.acme.public_key());
+    CHECK(ann.user == fixture.ann.public_key());
+    CHECK(ann.account->name() == fixture.acme.public_key());
     CHECK(ann.permissions->may_publish("a"));
     CHECK_FALSE(ann.permissions->may_publish("b"));
     CHECK(ann.grant->max_subscriptions == 5);
@@ -113,78 +113,79 @@ TEST_SUITE("broker: logins by JWT") {
     CHECK(ann.grant->until == base::WallTime(std::chrono::seconds(2000)));
   }
 
-  TEST_CASE("a user's time ends with its JWT or with its hours, whichever is first") {
-    World world;
-    world.keep(world.account_jwt());
+  TEST_CASE("a login expires with its JWT or its time range, whichever is first") {
+    JwtLoginFixture fixture;
+    fixture.keep(fixture.account_jwt());
     const std::string hours =
         R"(,"times":[{"start":"00:00:00","end":"00:20:00"}],"times_location":"UTC")";
-    CHECK(world.enter(world.user_jwt(hours, 5000)).identity->grant->until ==
+    CHECK(fixture.enter(fixture.user_jwt(hours, 5000)).identity->grant->until ==
           base::WallTime(std::chrono::seconds(1200)));
-    CHECK(world.enter(world.user_jwt(hours, 1100)).identity->grant->until ==
+    CHECK(fixture.enter(fixture.user_jwt(hours, 1100)).identity->grant->until ==
           base::WallTime(std::chrono::seconds(1100)));
-    world.now = base::WallTime(std::chrono::seconds(1300));
-    const auto late = world.enter(world.user_jwt(hours, 5000));
+    fixture.now = base::WallTime(std::chrono::seconds(1300));
+    const auto late = fixture.enter(fixture.user_jwt(hours, 5000));
     CHECK_FALSE(late.identity);
     CHECK(late.logs_as_error);
   }
 
-  TEST_CASE("an account that expired is asked for again, but not all the time") {
-    World world;
-    world.keep(world.account_jwt("", 1100));
-    CHECK(world.enter(world.user_jwt()).identity);
-    world.now = base::WallTime(std::chrono::seconds(1200));
-    CHECK_FALSE(world.enter(world.user_jwt()).identity);
-    world.keep(world.account_jwt("", 1300));
-    CHECK(world.enter(world.user_jwt()).identity);
+  TEST_CASE("an expired account is fetched again at a limited rate") {
+    JwtLoginFixture fixture;
+    fixture.keep(fixture.account_jwt("", 1100));
+    CHECK(fixture.enter(fixture.user_jwt()).identity);
+    fixture.now = base::WallTime(std::chrono::seconds(1200));
+    CHECK_FALSE(fixture.enter(fixture.user_jwt()).identity);
+    fixture.keep(fixture.account_jwt("", 1300));
+    CHECK(fixture.enter(fixture.user_jwt()).identity);
   }
 
-  TEST_CASE("an account that is elsewhere is fetched when there is time for it, once") {
-    World world;
+  TEST_CASE("a remote account is fetched once, and only where blocking is allowed") {
+    JwtLoginFixture fixture;
     const auto remote = std::make_shared<Remote>();
-    remote->token = world.account_jwt();
-    world.trust(remote);
-    const auto hurried = world.enter(world.user_jwt());
+    remote->token = fixture.account_jwt();
+    fixture.trust(remote);
+    const auto hurried = fixture.enter(fixture.user_jwt());
     CHECK_FALSE(hurried.identity);
     CHECK(hurried.needs_fetch);
     CHECK(remote->fetch_thread == 0);
-    CHECK(world.enter(world.user_jwt(), Fetch::allow_blocking).identity);
-    CHECK(world.enter(world.user_jwt()).identity);
+    CHECK(fixture.enter(fixture.user_jwt(), Fetch::allow_blocking).identity);
+    CHECK(fixture.enter(fixture.user_jwt()).identity);
     CHECK(remote->fetch_thread == 1);
   }
 
-  TEST_CASE("an account that cannot be had makes no account here") {
-    World world;
+  TEST_CASE("a failed fetch creates no account") {
+    JwtLoginFixture fixture;
     const auto remote = std::make_shared<Remote>();
-    world.trust(remote);
-    const auto login = world.enter(world.user_jwt(), Fetch::allow_blocking);
+    fixture.trust(remote);
+    const auto login = fixture.enter(fixture.user_jwt(), Fetch::allow_blocking);
     CHECK_FALSE(login.identity);
     CHECK_FALSE(login.needs_fetch);
-    CHECK(world.table.find(world.acme.public_key()) == nullptr);
-    remote->token = support::make_jwt(base::Json::object({{"sub", world.acme.public_key()}}),
+    CHECK(fixture.table.find(fixture.acme.public_key()) == nullptr);
+    remote->token = support::make_jwt(base::Json::object({{"sub", fixture.acme.public_key()}}),
                                       KeyPair::named(NkeyKind::root, "stranger"));
-    CHECK_FALSE(world.enter(world.user_jwt(), Fetch::allow_blocking).identity);
-    CHECK(world.table.find(world.acme.public_key()) == nullptr);
+    CHECK_FALSE(fixture.enter(fixture.user_jwt(), Fetch::allow_blocking).identity);
+    CHECK(fixture.table.find(fixture.acme.public_key()) == nullptr);
   }
 
-  TEST_CASE("a reload goes on counting who was turned away for an account that is not pinned") {
-    World world;
-    world.trusted->count_pinned_account_failure();
-    const auto before = std::move(world.trusted);
-    world.trust(std::make_shared<MemoryResolver>());
-    world.trusted->inherit_counters(*before);
-    CHECK(world.trusted->pinned_account_failures() == 1);
+  TEST_CASE("the count of rejections for unpinned accounts survives a reload") {
+    JwtLoginFixture fixture;
+    fixture.trusted->count_pinned_account_failure();
+    const auto before = std::move(fixture.trusted);
+    fixture.trust(std::make_shared<MemoryResolver>());
+    fixture.trusted->inherit_counters(*before);
+    CHECK(fixture.trusted->pinned_account_failures() == 1);
   }
 
-  TEST_CASE("an account may have a service that decides about all but its own users") {
+  TEST_CASE("an account's auth callout applies to all but its auth users") {
     const auto enter = [](const std::string& service) {
-      World world;
-      world.keep(world.account_jwt(R"(,"authorization":{"auth_users":[")" + service + R"("]})"));
-      return world.enter(world.user_jwt());
+      JwtLoginFixture fixture;
+      fixture.keep(
+          fixture.account_jwt(R"(,"authorization":{"auth_users":[")" + service + R"("]})"));
+      return fixture.enter(fixture.user_jwt());
     };
-    const auto asked_about = enter(KeyPair::named(NkeyKind::user, "service").public_key());
-    REQUIRE(asked_about.identity);
-    CHECK(needs_auth_callout(*asked_about.identity));
-    const auto itself = enter(World().ann.public_key());
+    const auto looked_up = enter(KeyPair::named(NkeyKind::user, "service").public_key());
+    REQUIRE(looked_up.identity);
+    CHECK(needs_auth_callout(*looked_up.identity));
+    const auto itself = enter(JwtLoginFixture().ann.public_key());
     REQUIRE(itself.identity);
     CHECK_FALSE(needs_auth_callout(*itself.identity));
     // Reserved for servers.
@@ -192,23 +193,23 @@ TEST_SUITE("broker: logins by JWT") {
     CHECK(itself.identity->permissions->may_publish("orders"));
   }
 
-  TEST_CASE("new claims of an account are told once, and change what its users may") {
-    World world;
-    world.keep(world.account_jwt());
-    int told = 0;
-    world.trusted->set_change_listener([&](Account&) { ++told; });
-    const auto login = world.enter(world.user_jwt());
+  TEST_CASE("updated account claims are reported once and change user permissions") {
+    JwtLoginFixture fixture;
+    fixture.keep(fixture.account_jwt());
+    int reported = 0;
+    fixture.trusted->set_change_listener([&](Account&) { ++reported; });
+    const auto login = fixture.enter(fixture.user_jwt());
     REQUIRE(login.identity);
-    CHECK(told == 1);
+    CHECK(reported == 1);
     Account& account = *login.identity->account;
-    REQUIRE(world.trusted->update(account, world.account_jwt()));
-    CHECK(told == 1);
-    const std::string revoked = R"(,"revocations":{")" + world.ann.public_key() + R"(":950})";
-    REQUIRE(world.trusted->update(account, world.account_jwt(revoked)));
-    CHECK(told == 2);
+    REQUIRE(fixture.trusted->update(account, fixture.account_jwt()));
+    CHECK(reported == 1);
+    const std::string revoked = R"(,"revocations":{")" + fixture.ann.public_key() + R"(":950})";
+    REQUIRE(fixture.trusted->update(account, fixture.account_jwt(revoked)));
+    CHECK(reported == 2);
     CHECK(claim_status(*login.identity, *account.claims()) == ClaimStatus::revoked);
-    CHECK_FALSE(world.trusted->update(account, "x.y.z"));
-    world.trusted->retire(account);
-    CHECK_FALSE(world.enter(world.user_jwt()).identity);
+    CHECK_FALSE(fixture.trusted->update(account, "x.y.z"));
+    fixture.trusted->retire(account);
+    CHECK_FALSE(fixture.enter(fixture.user_jwt()).identity);
   }
 }

@@ -13,7 +13,7 @@ TEST_SUITE("broker: lame duck") {
     CHECK(lame_duck_pace(110s, 1) == LameDuckPace{1s, 1});
   }
 
-  TEST_CASE("more clients than nanoseconds go in batches") {
+  TEST_CASE("clients are closed in batches if there are more of them than nanoseconds") {
     CHECK(lame_duck_pace(10ns, 100) == LameDuckPace{1ns, 10});
     CHECK(lame_duck_pace(0ns, 100) == LameDuckPace{1ns, 100});
   }

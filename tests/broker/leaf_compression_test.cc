@@ -77,28 +77,28 @@ void check_all(const Release& above, const Release& below) {
 }  // namespace
 
 TEST_SUITE("broker: compressed leaf connections") {
-  TEST_CASE("real ones among themselves") {
+  TEST_CASE("leaf node compression between real servers") {
     check_all(Release::real("2.10"), Release::real("2.10"));
   }
-  TEST_CASE("ours among themselves") {
+  TEST_CASE("leaf node compression between brokers") {
     check_all(Release::broker(), Release::broker());
   }
-  TEST_CASE("ours below 2.10") {
+  TEST_CASE("leaf node compression with 2.10 as the hub") {
     check_all(Release::real("2.10"), Release::broker());
   }
-  TEST_CASE("2.10 below ours") {
+  TEST_CASE("leaf node compression with 2.10 as the leaf node") {
     check_all(Release::broker(), Release::real("2.10"));
   }
-  TEST_CASE("ours and the newest") {
+  TEST_CASE("leaf node compression with the newest release") {
     check_all(Release::real("newest"), Release::broker());
     check_all(Release::broker(), Release::real("newest"));
   }
-  TEST_CASE("2.9 knows of no compression, and is no worse for it") {
+  TEST_CASE("a leaf node connection to 2.9 works without compression") {
     check_modes(Release::real("2.9"), Release::broker(), {"", "s2_fast", "", "not supported"});
     check_modes(Release::broker(), Release::real("2.9"), {"s2_fast", "", "not supported", ""});
   }
 
-  TEST_CASE("a reload of the hub makes both ends agree again") {
+  TEST_CASE("a reload of the hub renegotiates compression") {
     for (const Release& release : {Release::broker(), Release::real("2.10")}) {
       CAPTURE(release.binary.string());
       const int port = support::free_port();
@@ -108,7 +108,7 @@ TEST_SUITE("broker: compressed leaf connections") {
       const ServerProcess hub(settings("off"));
       const ServerProcess spoke(support::spoke_settings("SPOKE", Release::broker(), {port}));
       support::eventually("nothing is compressed", [&] { return mode_of(spoke) == "off"; });
-      hub.folder().file("HUB.conf", settings("s2_fast").conf);
+      hub.dir().file("HUB.conf", settings("s2_fast").config);
       hub.signal(SIGHUP);
       hub.wait_for_log("Reloaded: LeafNode compression settings");
       support::eventually("the hub compresses", [&] { return mode_of(hub) == "s2_fast"; });

@@ -30,8 +30,8 @@ void check_queue_across(const ServerProcess& from, const ServerProcess& to) {
     publisher.send_raw("PUB " + subject + " 1\r\nx\r\n");
   // Duplicates would arrive before this message.
   publisher.send("PUB known." + subject + " 1\r\nx");
-  int came = 0;
-  const auto count = [&] { return came += one.count_messages() + two.count_messages(); };
+  int arrived = 0;
+  const auto count = [&] { return arrived += one.count_messages() + two.count_messages(); };
   support::eventually("every message has come", [&] { return count() >= kMessages + 1; });
   CHECK(count() == kMessages + 1);
 }
@@ -52,9 +52,9 @@ void check_local_member_first(const ServerProcess& here, const ServerProcess& th
   for (int i = 0; i < 50; ++i)
     publisher.send_raw("PUB " + subject + " 1\r\nx\r\n");
   publisher.sync();
-  int came = 0;
+  int arrived = 0;
   support::eventually("the local member has all",
-                      [&] { return (came += mine.count_messages()) == 50; });
+                      [&] { return (arrived += mine.count_messages()) == 50; });
   CHECK(theirs.count_messages() == 0);
 }
 
@@ -76,25 +76,25 @@ void check_both_ways(const Release& hub_release, const Release& spoke_release) {
 }  // namespace
 
 TEST_SUITE("broker: leaf nodes with real servers") {
-  TEST_CASE("two brokers") {
+  TEST_CASE("nats-broker is a leaf node of nats-broker") {
     check_both_ways(Release::broker(), Release::broker());
   }
-  TEST_CASE("we are a leaf node of 2.9") {
+  TEST_CASE("nats-broker is a leaf node of 2.9") {
     check_both_ways(Release::real("2.9"), Release::broker());
   }
-  TEST_CASE("we are a leaf node of 2.10") {
+  TEST_CASE("nats-broker is a leaf node of 2.10") {
     check_both_ways(Release::real("2.10"), Release::broker());
   }
-  TEST_CASE("we are a leaf node of the newest") {
+  TEST_CASE("nats-broker is a leaf node of the newest release") {
     check_both_ways(Release::real("newest"), Release::broker());
   }
-  TEST_CASE("2.9 is our leaf node") {
+  TEST_CASE("2.9 is a leaf node of nats-broker") {
     check_both_ways(Release::broker(), Release::real("2.9"));
   }
-  TEST_CASE("2.10 is our leaf node") {
+  TEST_CASE("2.10 is a leaf node of nats-broker") {
     check_both_ways(Release::broker(), Release::real("2.10"));
   }
-  TEST_CASE("the newest is our leaf node") {
+  TEST_CASE("the newest release is a leaf node of nats-broker") {
     check_both_ways(Release::broker(), Release::real("newest"));
   }
 }

@@ -12,10 +12,10 @@ constexpr const char* kKey = "UAB2CB576PHBBPQ5ODORRZ2LYCMWPZGWGCN2KDK7DXOIMZASKU
 
 ConfigReport read(const std::string& text, Options& options) {
   ConfigReport report;
-  const auto conf = nats::parse_config(text, "t.conf");
+  const auto config = nats::parse_config(text, "t.conf");
   INFO(text);
-  if (!conf) FAIL_CHECK(conf.error().what);
-  if (conf) apply_config(*conf, options, report);
+  if (!config) FAIL_CHECK(config.error().what);
+  if (config) apply_config(*config, options, report);
   return report;
 }
 
@@ -30,14 +30,14 @@ LeafSettings good(const std::string& text) {
   return options.leaf;
 }
 
-std::string mistake(const std::string& text) {
+std::string error(const std::string& text) {
   Options options;
   const ConfigReport report = read(text, options);
   return report.errors.empty() ? report.warnings.empty() ? "none" : report.warnings.front()
                                : report.errors.front();
 }
 
-std::string why_not(const std::string& text) {
+std::string unreachable_reason(const std::string& text) {
   Options options;
   const ConfigReport report = read(text, options);
   for (const auto& line : report.errors)
@@ -49,7 +49,7 @@ std::string why_not(const std::string& text) {
 }  // namespace
 
 TEST_SUITE("broker: leafnodes block") {
-  TEST_CASE("a door, its users and its certificates") {
+  TEST_CASE("the leafnodes block has a listener, users and certificates") {
     const LeafSettings leaf = good(R"(leafnodes {
       listen: "127.0.0.1:7422"
       advertise: "hub.example.net:443"
@@ -81,7 +81,7 @@ TEST_SUITE("broker: leafnodes block") {
         good(std::string("leaf { port: 1, authorization { nkey: ") + kKey + " } }").users[0].nkey);
   }
 
-  TEST_CASE("remotes") {
+  TEST_CASE("the leafnodes block has remotes") {
     const LeafSettings leaf = good(R"(leafnodes { remotes: [
       { url: "nats-leaf://ann:pw@hub", account: ACME, hub: true, deny_imports: a.>, deny_exports: [b, "c.*"] }
       { urls: ["nats://one:1", "two:2"], creds: "/etc/user.creds", no_randomize: true
@@ -116,9 +116,9 @@ TEST_SUITE("broker: leafnodes block") {
               .seed == kSeed);
   }
 
-  TEST_CASE("what is wrong is said in nats-server's words, with its place") {
+  TEST_CASE("errors in the leafnodes block match nats-server's and have a location") {
     struct Row {
-      std::string block, said;
+      std::string block, received;
     };
 
     for (const Row& row : std::vector<Row>{
@@ -137,10 +137,10 @@ TEST_SUITE("broker: leafnodes block") {
              {"leafnodes { authorization { user: a, users: [ {user: b} ] } }",
               "t.conf:1:12: can not have a single user/pass and a users array"}}) {
       CAPTURE(row.block);
-      CHECK(mistake(row.block) == row.said);
+      CHECK(error(row.block) == row.received);
     }
     const auto remote = [](const std::string& text) {
-      return mistake("leafnodes { remotes: [ { " + text + " } ] }");
+      return error("leafnodes { remotes: [ { " + text + " } ] }");
     };
     CHECK(remote("nkey: SUX").find("Remote leafnode nkey is not a valid seed") !=
           std::string::npos);
@@ -150,28 +150,29 @@ TEST_SUITE("broker: leafnodes block") {
     CHECK(remote("deny_imports: \"a..b\"").find("subject \"a..b\" is not a valid subject") !=
           std::string::npos);
     CHECK(remote("url: \"nats://hub:-1\"").find("error parsing leafnode url") != std::string::npos);
-    CHECK(mistake("leafnodes { authorization { users: [ {user: a}, {user: a} ] } }")
+    CHECK(error("leafnodes { authorization { users: [ {user: a}, {user: a} ] } }")
               .find("duplicate user \"a\" detected in leafnode authorization") !=
           std::string::npos);
     CHECK(remote("url: 1").find("Expected remote leafnode url to be an array or string, got 1") !=
           std::string::npos);
   }
 
-  TEST_CASE("what one key cannot say") {
-    CHECK(why_not("leafnodes { port: 1, authorization { user: a, password: b, account: X } }") ==
+  TEST_CASE("conflicting leaf node options are rejected") {
+    CHECK(unreachable_reason(
+              "leafnodes { port: 1, authorization { user: a, password: b, account: X } }") ==
           "cannot find local account \"X\" specified in leafnode authorization");
-    CHECK(why_not("leafnodes { remotes: [ {url: hub, account: X} ] }") ==
+    CHECK(unreachable_reason("leafnodes { remotes: [ {url: hub, account: X} ] }") ==
           "cannot find local account \"X\" specified in leafnode remote");
-    CHECK(why_not("leafnodes { remotes: [ {urls: [\"ws://a:1\", \"nats://b:1\"]} ] }") ==
+    CHECK(unreachable_reason("leafnodes { remotes: [ {urls: [\"ws://a:1\", \"nats://b:1\"]} ] }") ==
           "remote leaf node configuration cannot have a mix of websocket and non-websocket urls: "
           "[\"ws://a:1\" \"nats://b:1\"]");
-    CHECK(
-        why_not("leafnodes { port: 1, remotes: [ {url: hub, account: \"$SYS\"}, {url: hub} ] }") ==
-        "valid");
+    CHECK(unreachable_reason(
+              "leafnodes { port: 1, remotes: [ {url: hub, account: \"$SYS\"}, {url: hub} ] }") ==
+          "valid");
     const std::string both = "leafnodes { port: 1 }, gateway { name: E, port: 2 }";
-    CHECK(why_not(both) ==
+    CHECK(unreachable_reason(both) ==
           "leaf nodes and gateways (both being defined) require a system account to also be "
           "configured");
-    CHECK(why_not(both + ", accounts { SYS {} }, system_account: SYS") == "valid");
+    CHECK(unreachable_reason(both + ", accounts { SYS {} }, system_account: SYS") == "valid");
   }
 }

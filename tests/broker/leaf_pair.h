@@ -15,19 +15,19 @@
 // Helpers for tests of leaf nodes.
 namespace support {
 
-// A server that accepts leaf nodes. `more`: additional lines of its leafnodes block; `conf`:
+// A server that accepts leaf nodes. `more`: additional lines of its leafnodes block; `config`:
 // additional lines of its config file.
 inline ServerSettings hub_settings(const std::string& name,
                                    const Release& release,
                                    int leaf_port,
                                    const std::string& more = {},
-                                   const std::string& conf = {}) {
+                                   const std::string& config = {}) {
   ServerSettings settings;
   settings.name = name;
   settings.release = release;
   settings.monitored = true;
-  settings.conf =
-      fmt::format("leafnodes {{ listen: \"127.0.0.1:{}\"\n{} }}\n{}\n", leaf_port, more, conf);
+  settings.config =
+      fmt::format("leafnodes {{ listen: \"127.0.0.1:{}\"\n{} }}\n{}\n", leaf_port, more, config);
   return settings;
 }
 
@@ -36,7 +36,7 @@ inline ServerSettings spoke_settings(const std::string& name,
                                      const Release& release,
                                      const std::vector<int>& leaf_ports,
                                      const std::string& more = {},
-                                     const std::string& conf = {}) {
+                                     const std::string& config = {}) {
   std::string urls;
   for (const int port : leaf_ports)
     urls += (urls.empty() ? "\"" : ", \"") + fmt::format("nats-leaf://127.0.0.1:{}\"", port);
@@ -44,8 +44,8 @@ inline ServerSettings spoke_settings(const std::string& name,
   settings.name = name;
   settings.release = release;
   settings.monitored = true;
-  settings.conf = fmt::format(
-      "leafnodes {{ reconnect: 1, remotes: [ {{ urls: [{}]\n{} }} ] }}\n{}\n", urls, more, conf);
+  settings.config = fmt::format(
+      "leafnodes {{ reconnect: 1, remotes: [ {{ urls: [{}]\n{} }} ] }}\n{}\n", urls, more, config);
   return settings;
 }
 
@@ -84,11 +84,11 @@ inline void check_message(const ServerProcess& from, const ServerProcess& to) {
   wait_for_interest(publisher, subscriber, subject);
   publisher.send_raw("PUB " + subject + " 5\r\nhello\r\nPUB done." + subject + " 1\r\nx\r\n");
   publisher.sync();
-  int came = 0;
+  int arrived = 0;
   for (std::string line = subscriber.line_with("MSG"); line.find("done.") == std::string::npos;
        line = subscriber.line_with("MSG"))
-    came += line == "MSG " + subject + " 1 5" ? 1 : 0;
-  CHECK(came == 1);
+    arrived += line == "MSG " + subject + " 1 5" ? 1 : 0;
+  CHECK(arrived == 1);
 }
 
 }  // namespace support

@@ -4,7 +4,7 @@
 #include "tests/broker/leaf_pair.h"
 #include "tests/broker/mesh.h"
 #include "tests/support/certificates.h"
-#include "tests/support/mint.h"
+#include "tests/support/jwt_issuer.h"
 
 #include <csignal>
 #include <utility>
@@ -12,7 +12,7 @@
 using support::Authority;
 using support::free_port;
 using support::hub_settings;
-using support::Mint;
+using support::JwtIssuer;
 using support::Release;
 using support::ServerProcess;
 using support::ServerSettings;
@@ -40,7 +40,7 @@ void check_pair(const ServerProcess& hub, const ServerProcess& spoke) {
 }
 
 void reload_as(const ServerProcess& server, const ServerSettings& changed) {
-  server.folder().file(server.name() + ".conf", changed.conf);
+  server.dir().file(server.name() + ".conf", changed.config);
   server.signal(SIGHUP);
   server.wait_for_log("Reloaded server configuration");
 }
@@ -64,12 +64,12 @@ struct Signed {
             std::string(
                 R"(jwt| ann_jwt by acme {"sub":"@ann@","nats":{"type":"user","version":2,"subs":-1,"data":-1,"payload":-1}})"),
         }) {
-      REQUIRE(mint.define(line));
+      REQUIRE(jwt_issuer.define(line));
     }
-    folder.file("ann.creds",
-                mint.filled("-----BEGIN NATS USER JWT-----\n@ann_jwt@\n------END NATS USER "
-                            "JWT------\n\n-----BEGIN USER NKEY SEED-----\n@ann.seed@\n------END "
-                            "USER NKEY SEED------\n"));
+    dir.file("ann.creds",
+             jwt_issuer.filled("-----BEGIN NATS USER JWT-----\n@ann_jwt@\n------END NATS USER "
+                               "JWT------\n\n-----BEGIN USER NKEY SEED-----\n@ann.seed@\n------END "
+                               "USER NKEY SEED------\n"));
   }
 
   static std::string account(const std::string& name, const std::string& key) {
@@ -77,8 +77,8 @@ struct Signed {
            "\",\"nats\":{\"type\":\"account\",\"version\":2," + kLimits + "}}";
   }
 
-  std::string conf() const {
-    return mint.filled(
+  std::string config() const {
+    return jwt_issuer.filled(
         "operator: @op_jwt@\nresolver: MEMORY\n"
         "resolver_preload { @sys@: '@sys_jwt@', @acme@: '@acme_jwt@' }\n");
   }
@@ -86,20 +86,20 @@ struct Signed {
   Wire client(const ServerProcess& server) const {
     Wire wire(server.port());
     const std::string nonce = wire.info()["nonce"].text();
-    wire.send(
-        mint.filled(R"(CONNECT {"verbose":false,"jwt":"@ann_jwt@","sig":"@sign ann@"})", nonce));
+    wire.send(jwt_issuer.filled(R"(CONNECT {"verbose":false,"jwt":"@ann_jwt@","sig":"@sign ann@"})",
+                                nonce));
     wire.sync();
     return wire;
   }
 
-  Mint mint;
-  TempDir folder;
+  JwtIssuer jwt_issuer;
+  TempDir dir;
 };
 
 }  // namespace
 
 TEST_SUITE("broker: leaf nodes, secured") {
-  TEST_CASE("over TLS, after INFO or before it") {
+  TEST_CASE("leaf nodes use TLS after or before INFO") {
     const Authority authority;
     const auto certificate = authority.issue("server", "leaf");
     for (const auto& [hub_release, spoke_release] : pairs()) {
@@ -120,7 +120,7 @@ TEST_SUITE("broker: leaf nodes, secured") {
     }
   }
 
-  TEST_CASE("a reload changes whom either end trusts, and when the handshake comes") {
+  TEST_CASE("a reload changes the trusted certificates and the handshake order on both ends") {
     const Authority authority;
     const Authority other;
     const auto certificate = authority.issue("server", "leaf");
@@ -141,7 +141,7 @@ TEST_SUITE("broker: leaf nodes, secured") {
     }
   }
 
-  TEST_CASE("a hub that nobody vouches for is not trusted") {
+  TEST_CASE("a hub with an untrusted certificate is rejected") {
     const Authority authority;
     const Authority other;
     const auto certificate = other.issue("server", "stranger");
@@ -164,19 +164,20 @@ TEST_SUITE("broker: leaf nodes, secured") {
     }
   }
 
-  TEST_CASE("a leaf node shows a credentials file, and is of the account that it is for") {
+  TEST_CASE("a leaf node with a credentials file is bound to its account") {
     const Signed world;
     for (const auto& [hub_release, spoke_release] : pairs()) {
       CAPTURE(hub_release.version);
       CAPTURE(spoke_release.version);
       const int port = free_port();
-      const ServerProcess hub(hub_settings("HUB", hub_release, port, {}, world.conf()));
-      const ServerProcess spoke(spoke_settings("SPOKE",
-                                               spoke_release,
-                                               {port},
-                                               world.mint.filled("account: @acme@\ncreds: \"") +
-                                                   (world.folder / "ann.creds").string() + "\"",
-                                               world.conf()));
+      const ServerProcess hub(hub_settings("HUB", hub_release, port, {}, world.config()));
+      const ServerProcess spoke(
+          spoke_settings("SPOKE",
+                         spoke_release,
+                         {port},
+                         world.jwt_issuer.filled("account: @acme@\ncreds: \"") +
+                             (world.dir / "ann.creds").string() + "\"",
+                         world.config()));
       support::wait_for_leafs(hub, 1);
       support::wait_for_leafs(spoke, 1);
       Wire subscriber = world.client(spoke);
@@ -185,21 +186,21 @@ TEST_SUITE("broker: leaf nodes, secured") {
       Wire publisher = world.client(hub);
       support::wait_for_interest(publisher, subscriber, "news");
       const auto leafz = support::http_get(hub.monitor_port(), "/leafz").json();
-      CHECK(leafz["leafs"].items().at(0)["account"].text() == world.mint.filled("@acme@"));
+      CHECK(leafz["leafs"].items().at(0)["account"].text() == world.jwt_issuer.filled("@acme@"));
     }
   }
 
-  TEST_CASE("a key alone opens the door, too") {
-    Mint mint;
-    REQUIRE(mint.define("key| edge user"));
+  TEST_CASE("a leaf node authenticates with an nkey") {
+    JwtIssuer jwt_issuer;
+    REQUIRE(jwt_issuer.define("key| edge user"));
     for (const auto& [hub_release, spoke_release] : pairs()) {
       CAPTURE(hub_release.version);
       CAPTURE(spoke_release.version);
       const int port = free_port();
-      const ServerProcess hub(
-          hub_settings("HUB", hub_release, port, mint.filled("authorization { nkey: @edge@ }")));
+      const ServerProcess hub(hub_settings(
+          "HUB", hub_release, port, jwt_issuer.filled("authorization { nkey: @edge@ }")));
       const ServerProcess spoke(
-          spoke_settings("SPOKE", spoke_release, {port}, mint.filled("nkey: @edge.seed@")));
+          spoke_settings("SPOKE", spoke_release, {port}, jwt_issuer.filled("nkey: @edge.seed@")));
       check_pair(hub, spoke);
     }
   }

@@ -39,8 +39,8 @@ accounts {
          exports: [ { service: "here", response: singleton } ],
          imports: [ { service: { account: OWN, subject: "foo" }, to: there } ] }
 })");
-  const auto door = settings.conf.find("nats-leaf://");
-  settings.conf.insert(door + std::string_view("nats-leaf://").size(), "l:l@");
+  const auto listener = settings.config.find("nats-leaf://");
+  settings.config.insert(listener + std::string_view("nats-leaf://").size(), "l:l@");
   return settings;
 }
 
@@ -78,7 +78,7 @@ void check_after_restart(const Release& above, const Release& below) {
 }  // namespace
 
 TEST_SUITE("broker: services behind leaf nodes") {
-  TEST_CASE("are there again when their server is") {
+  TEST_CASE("services behind a leaf node are available again after its restart") {
     const Release ours = Release::broker();
     const Release real = Release::real("2.10");
     check_after_restart(real, real);
@@ -87,7 +87,7 @@ TEST_SUITE("broker: services behind leaf nodes") {
     check_after_restart(real, ours);
   }
 
-  TEST_CASE("leaf nodes hear of mappings that a reload brings") {
+  TEST_CASE("leaf nodes receive interest for mappings added by a reload") {
     for (const Release& release : {Release::broker(), Release::real("2.10")}) {
       CAPTURE(release.version);
       const int port = support::free_port();
@@ -100,9 +100,9 @@ TEST_SUITE("broker: services behind leaf nodes") {
       subscriber.sync();
       Wire publisher = Wire::client(spoke.port());
       support::wait_for_interest(publisher, subscriber, "before");
-      std::string conf = settings.conf;
-      conf.replace(conf.find("before"), 6, "after");
-      std::ofstream(hub.config_file()) << conf;
+      std::string config = settings.config;
+      config.replace(config.find("before"), 6, "after");
+      std::ofstream(hub.config_file()) << config;
       hub.signal(SIGHUP);
       hub.wait_for_log("Reloaded server configuration");
       support::wait_for_interest(publisher, subscriber, "after");

@@ -21,7 +21,7 @@ std::vector<Release> releases() {
 }  // namespace
 
 TEST_SUITE("broker: leaf nodes") {
-  TEST_CASE("two leaf nodes of one hub hear of each other") {
+  TEST_CASE("two leaf nodes of one hub receive each other's interest") {
     const int port = free_port();
     ServerProcess hub(hub_settings("HUB", Release::broker(), port));
     ServerProcess east(spoke_settings("EAST", Release::broker(), {port}));
@@ -33,7 +33,7 @@ TEST_SUITE("broker: leaf nodes") {
     support::check_request(west, east);
   }
 
-  TEST_CASE("isolated ones do not, but the hub hears of both") {
+  TEST_CASE("isolated leaf nodes share interest only with the hub") {
     const int port = free_port();
     ServerProcess hub(
         hub_settings("HUB", Release::broker(), port, "isolate_leafnode_interest: true"));
@@ -53,7 +53,7 @@ TEST_SUITE("broker: leaf nodes") {
     publisher.line_with("503");
   }
 
-  TEST_CASE("a hub of two servers: what hangs on the one reaches clients of the other") {
+  TEST_CASE("a leaf node of one hub server reaches clients of another") {
     for (const Release& other : releases()) {
       CAPTURE(other.version);
       const int port = free_port();
@@ -75,7 +75,7 @@ TEST_SUITE("broker: leaf nodes") {
     }
   }
 
-  TEST_CASE("a cluster of leaf nodes hears each message once") {
+  TEST_CASE("a cluster of leaf nodes receives each message once") {
     const int port = free_port();
     ServerProcess hub(hub_settings("HUB", Release::broker(), port));
     auto first = spoke_settings("S1", Release::broker(), {port});
@@ -100,19 +100,19 @@ TEST_SUITE("broker: leaf nodes") {
   TEST_CASE("a loop is refused") {
     const int one = free_port();
     const int two = free_port();
-    const auto both = [](int door, int other) {
+    const auto both = [](int listener, int other) {
       return fmt::format(
           "leafnodes {{ listen: \"127.0.0.1:{}\", reconnect: \"200ms\", remotes: [ {{ url: "
           "\"nats-leaf://127.0.0.1:{}\" }} ] }}\n",
-          door,
+          listener,
           other);
     };
     support::ServerSettings settings;
     settings.name = "ONE";
-    settings.conf = both(one, two);
+    settings.config = both(one, two);
     ServerProcess a(settings);
     settings.name = "TWO";
-    settings.conf = both(two, one);
+    settings.config = both(two, one);
     ServerProcess b(settings);
     support::eventually("one of them sees the loop", [&] {
       const std::string text = "Loop detected for leafnode account=\"$G\"";
@@ -120,7 +120,7 @@ TEST_SUITE("broker: leaf nodes") {
     });
   }
 
-  TEST_CASE("a hub that comes back is found again") {
+  TEST_CASE("a leaf node reconnects to a restarted hub") {
     for (const Release& release : releases()) {
       CAPTURE(release.version);
       const int port = free_port();
@@ -135,7 +135,7 @@ TEST_SUITE("broker: leaf nodes") {
     }
   }
 
-  TEST_CASE("a leaf node goes to another server of its hub that it was told of") {
+  TEST_CASE("a leaf node fails over to a discovered server of its hub") {
     const int one = free_port();
     const int two = free_port();
     auto first = hub_settings("HUB1", Release::broker(), one);
@@ -159,7 +159,7 @@ TEST_SUITE("broker: leaf nodes") {
     }
   }
 
-  TEST_CASE("what a remote denies stays on its side") {
+  TEST_CASE("subjects that a remote denies do not cross the connection") {
     for (const Release& release : releases()) {
       CAPTURE(release.version);
       const int port = free_port();
@@ -209,9 +209,9 @@ TEST_SUITE("broker: leaf nodes") {
                      hub_accounts));
     auto settings = spoke_settings("SPOKE", Release::broker(), {}, "account: S", spoke_accounts);
     const std::string urls = "urls: []";
-    settings.conf.replace(settings.conf.find(urls),
-                          urls.size(),
-                          fmt::format("urls: [\"nats-leaf://leaf:pw@127.0.0.1:{}\"]", port));
+    settings.config.replace(settings.config.find(urls),
+                            urls.size(),
+                            fmt::format("urls: [\"nats-leaf://leaf:pw@127.0.0.1:{}\"]", port));
     ServerProcess spoke(settings);
     support::wait_for_leafs(hub, 1);
     Wire subscriber = Wire::client(spoke.port(), as("s"));
@@ -228,7 +228,7 @@ TEST_SUITE("broker: leaf nodes") {
     CHECK(leafz["leafs"].items().at(0)["name"].text() == "SPOKE");
   }
 
-  TEST_CASE("an account takes as many leaf nodes as it may") {
+  TEST_CASE("an account's leaf node limit is enforced") {
     const int port = free_port();
     ServerProcess hub(hub_settings(
         "HUB",
@@ -249,7 +249,7 @@ TEST_SUITE("broker: leaf nodes") {
     CHECK(second.closed());
   }
 
-  TEST_CASE("who comes in again takes the place of its old connection") {
+  TEST_CASE("a duplicate leaf node connection replaces the first one") {
     const int port = free_port();
     ServerProcess hub(hub_settings("HUB", Release::broker(), port));
     const std::string connect =
@@ -267,7 +267,7 @@ TEST_SUITE("broker: leaf nodes") {
     CHECK(support::leafs(hub) == 1);
   }
 
-  TEST_CASE("who is of our own cluster is no leaf node") {
+  TEST_CASE("a server of the same cluster is rejected as a leaf node") {
     const int port = free_port();
     auto settings = hub_settings("HUB", Release::broker(), port);
     settings.clustered = true;

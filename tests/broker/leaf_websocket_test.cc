@@ -24,9 +24,9 @@ std::vector<std::pair<Release, Release>> pairs() {
           {Release::real("newest"), broker}};
 }
 
-// `door`: additional lines of the hub's websocket block; `scheme` and `remote`: URL scheme and
+// `listener`: additional lines of the hub's websocket block; `scheme` and `remote`: URL scheme and
 // additional lines of the leaf node's remote.
-void check_all(const std::string& door, const std::string& scheme, const std::string& remote) {
+void check_all(const std::string& listener, const std::string& scheme, const std::string& remote) {
   for (const auto& [hub_release, spoke_release] : pairs()) {
     CAPTURE(hub_release.binary.string());
     CAPTURE(spoke_release.binary.string());
@@ -36,12 +36,12 @@ void check_all(const std::string& door, const std::string& scheme, const std::st
         hub_release,
         free_port(),
         "",
-        fmt::format("websocket {{ listen: \"127.0.0.1:{}\"\n{} }}", port, door)));
+        fmt::format("websocket {{ listen: \"127.0.0.1:{}\"\n{} }}", port, listener)));
     ServerSettings settings;
     settings.name = "SPOKE";
     settings.release = spoke_release;
     settings.monitored = true;
-    settings.conf = fmt::format(
+    settings.config = fmt::format(
         "leafnodes {{ reconnect: 1, remotes: [ {{ url: \"{}://127.0.0.1:{}\"\n{} }} ] }}\n",
         scheme,
         port,
@@ -59,14 +59,14 @@ void check_all(const std::string& door, const std::string& scheme, const std::st
 }  // namespace
 
 TEST_SUITE("broker: leaf nodes over websockets") {
-  TEST_CASE("messages go both ways, masked or not") {
+  TEST_CASE("WebSocket leaf nodes exchange messages with and without masking") {
     check_all("no_tls: true", "ws", "");
     check_all("no_tls: true", "ws", "ws_no_masking: true");
   }
-  TEST_CASE("what goes through may be compressed") {
+  TEST_CASE("WebSocket leaf nodes support compression") {
     check_all("no_tls: true, compression: true", "ws", "ws_compression: true");
   }
-  TEST_CASE("TLS comes first where the address says so") {
+  TEST_CASE("a wss URL starts with the TLS handshake") {
     const Authority authority;
     check_all(authority.tls_block(authority.issue("server", "hub")),
               "wss",

@@ -37,7 +37,7 @@ std::string pub(const std::string& subject, std::size_t bytes) {
 }
 
 // Checks that memory is released after a burst. A few blocks are kept for the next one.
-void check_comes_back(const ServerProcess& server, long before) {
+void check_memory_is_freed(const ServerProcess& server, long before) {
   if (kFreedIsKept) return;
   support::eventually("memory back at what it was",
                       [&] { return own_memory(server.pid()) < before + 24 * kMiB; });
@@ -46,14 +46,14 @@ void check_comes_back(const ServerProcess& server, long before) {
 }  // namespace
 
 TEST_SUITE("broker: memory") {
-  TEST_CASE("what waited for a reader that was slow is given back once it has read") {
+  TEST_CASE("the buffers of a slow reader are freed after it has caught up") {
     // The deadline must not close the reader on a slow host.
     ServerSettings settings;
-    settings.conf = "write_deadline: \"2m\"\n";
+    settings.config = "write_deadline: \"2m\"\n";
     ServerProcess server(std::move(settings));
     Wire publisher = Wire::client(server.port());
     Wire reader = Wire::client(server.port());
-    reader.keep_little();
+    reader.shrink_receive_buffer();
     const long before = own_memory(server.pid());
     for (const std::size_t bytes : {std::size_t{200}, std::size_t{4000}, std::size_t{500'000}}) {
       CAPTURE(bytes);
@@ -68,11 +68,11 @@ TEST_SUITE("broker: memory") {
       CHECK(own_memory(server.pid()) > before + 24 * kMiB);
       reader.send("UNSUB 1");
       CHECK(reader.count_messages() == static_cast<int>(count));
-      check_comes_back(server, before);
+      check_memory_is_freed(server, before);
     }
   }
 
-  TEST_CASE("responses that nobody reads do not pile up at the monitoring port") {
+  TEST_CASE("unread monitoring responses do not accumulate") {
     ServerSettings settings;
     settings.monitored = true;
     const ServerProcess server(std::move(settings));
@@ -81,7 +81,7 @@ TEST_SUITE("broker: memory") {
       client.send("SUB a." + std::to_string(i) + " " + std::to_string(i));
     client.sync();
     Wire stranger(server.monitor_port());
-    stranger.keep_little();
+    stranger.shrink_receive_buffer();
     const long before = own_memory(server.pid());
     std::string requests;
     for (int i = 0; i < 200; ++i)
@@ -92,10 +92,10 @@ TEST_SUITE("broker: memory") {
     if (!kFreedIsKept) CHECK(own_memory(server.pid()) < before + 64 * kMiB);
   }
 
-  TEST_CASE("connections and subscriptions that have gone leave nothing behind") {
+  TEST_CASE("closed connections and subscriptions free their memory") {
     // Except the data of the last ones, with their subscriptions, for /connz?state=closed.
     ServerSettings settings;
-    settings.conf = "max_closed_clients: 10\n";
+    settings.config = "max_closed_clients: 10\n";
     ServerProcess server(std::move(settings));
     const long before = own_memory(server.pid());
     for (int round = 0; round < 5; ++round) {
@@ -111,6 +111,6 @@ TEST_SUITE("broker: memory") {
       }
       wires.clear();
     }
-    check_comes_back(server, before);
+    check_memory_is_freed(server, before);
   }
 }

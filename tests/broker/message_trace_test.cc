@@ -23,19 +23,19 @@ std::shared_ptr<ConnectionHandle> connection(ConnectionHandle::Kind kind, bool t
 }  // namespace
 
 TEST_SUITE("broker: message traces") {
-  TEST_CASE("a message says where its story is to be told, and whether it is for that alone") {
-    const auto wish =
+  TEST_CASE("headers select the trace destination and trace-only delivery") {
+    const auto options =
         parse_trace_options(headers("Nats-Trace-Dest: story\r\nNats-Trace-Only: ON\r\n"), {}, 0);
-    REQUIRE(wish);
-    CHECK(wish->to == "story");
-    CHECK(wish->only);
+    REQUIRE(options);
+    CHECK(options->to == "story");
+    CHECK(options->only);
     CHECK_FALSE(parse_trace_options(headers("Nats-Trace-Dest: story\r\n"), {}, 0)->only);
     CHECK_FALSE(parse_trace_options(headers("Nats-Trace-Dest: trace disabled\r\n"), {}, 0));
     CHECK_FALSE(parse_trace_options(headers("Nats-Trace-Only: true\r\n"), {}, 0));
     CHECK_FALSE(parse_trace_options(headers("A: b\r\n"), {}, 0));
   }
 
-  TEST_CASE("whatever line asks for a story is seen, and most messages are passed by at once") {
+  TEST_CASE("every trace header is detected, and most other messages are skipped early") {
     CHECK(may_have_trace_header(headers("A: b\r\nNats-Trace-Dest: story\r\n")));
     CHECK(may_have_trace_header("NATS/1.0 503\r\nNats-Trace-Dest: story\r\n\r\n"));
     CHECK(may_have_trace_header(kSampled));
@@ -46,7 +46,7 @@ TEST_SUITE("broker: message traces") {
     CHECK_FALSE(may_have_trace_header(""));
   }
 
-  TEST_CASE("what an outer trace samples is told where the account has a place for it") {
+  TEST_CASE("a sampled traceparent is traced if the account has a destination") {
     const TraceRules a_third{"parents", 33};
     CHECK_FALSE(parse_trace_options(kSampled, {}, 0));
     CHECK(parse_trace_options(kSampled, a_third, 32)->to == "parents");
@@ -55,21 +55,21 @@ TEST_SUITE("broker: message traces") {
     CHECK_FALSE(parse_trace_options(headers("traceparent: nonsense\r\n"), a_third, 0));
   }
 
-  TEST_CASE("each server it goes to is numbered after ours, and stories end at older ones") {
+  TEST_CASE("each next hop is numbered, and traces end at older servers") {
     const std::string body = headers("Nats-Trace-Dest: s\r\nNats-Trace-Hop: 2\r\n");
-    const OutgoingMessage came{.subject = "a", .body = body, .header_bytes = body.size()};
+    const OutgoingMessage arrived{.subject = "a", .body = body, .header_bytes = body.size()};
     const auto route = connection(ConnectionHandle::Kind::route);
-    MessageTrace trace({"s"}, *route, "$G", came);
-    OutgoingMessage sent = came;
-    MessageBody told;
-    CHECK(trace.forwarded(*route, sent, told));
+    MessageTrace trace({"s"}, *route, "$G", arrived);
+    OutgoingMessage sent = arrived;
+    MessageBody reported;
+    CHECK(trace.forwarded(*route, sent, reported));
     CHECK(find_header(sent.body, kTraceHopHeader) == "2.1");
-    CHECK(trace.forwarded(*connection(ConnectionHandle::Kind::leaf, false), sent, told));
+    CHECK(trace.forwarded(*connection(ConnectionHandle::Kind::leaf, false), sent, reported));
     const auto report = trace.report();
     CHECK(report["hops"].integer() == 2);
     CHECK(report["events"].items()[1]["hop"].text() == "2.1");
     CHECK(report["events"].items()[2]["error"].text().starts_with("Message delivered but"));
-    MessageTrace only({"s", true}, *route, "$G", came);
-    CHECK_FALSE(only.forwarded(*connection(ConnectionHandle::Kind::leaf, false), sent, told));
+    MessageTrace only({"s", true}, *route, "$G", arrived);
+    CHECK_FALSE(only.forwarded(*connection(ConnectionHandle::Kind::leaf, false), sent, reported));
   }
 }

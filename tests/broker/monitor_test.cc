@@ -21,9 +21,9 @@ namespace {
 
 // The same setup for each server: two members, and several clients: one has subscriptions, one has
 // published, one has disconnected.
-class World {
+class MonitorFixture {
  public:
-  explicit World(const Release& release)
+  explicit MonitorFixture(const Release& release)
       : server_(settings("A", release)), peer_(with_route("B", release, server_)) {
     support::wait_for_remotes(server_, 1);
     const std::string about =
@@ -57,7 +57,7 @@ class World {
   static support::ServerSettings settings(const std::string& name, const Release& release) {
     support::ServerSettings settings = support::member(name, release);
     settings.cluster_name = "X";
-    settings.conf = "authorization { users: [ { user: ann, password: a } ] }\n";
+    settings.config = "authorization { users: [ { user: ann, password: a } ] }\n";
     return settings;
   }
 
@@ -88,9 +88,9 @@ Json without_system(const Json& subsz) {
 }
 
 // The round-trip time of a route is first measured about a second after it is established.
-void wait_for_rtt(const World& world) {
+void wait_for_rtt(const MonitorFixture& fixture) {
   support::eventually("the route's round trip is measured", [&] {
-    const Json routez = world.get("/routez").json();
+    const Json routez = fixture.get("/routez").json();
     return !routez["routes"].items().front()["rtt"].text().empty();
   });
 }
@@ -115,9 +115,9 @@ std::vector<std::string> names(const Json& connz) {
 }  // namespace
 
 TEST_SUITE("broker: monitor") {
-  TEST_CASE("every page has the fields and kinds of nats-server 2.10") {
-    const World ours(Release::broker());
-    const World theirs(Release::real("2.10"));
+  TEST_CASE("every page has the fields and types of nats-server 2.10") {
+    const MonitorFixture ours(Release::broker());
+    const MonitorFixture theirs(Release::real("2.10"));
     for (const std::string path : {"/varz",
                                    "/connz",
                                    "/connz?auth=1",
@@ -145,7 +145,7 @@ TEST_SUITE("broker: monitor") {
                      without_system(theirs.get("/subsz?subs=1").json())) == "");
   }
 
-  TEST_CASE("/leafz and what else tells of leaf nodes have the shape of nats-server 2.10") {
+  TEST_CASE("/leafz and other leaf node fields match nats-server 2.10") {
     struct Pair {
       explicit Pair(const Release& release)
           : hub(support::hub_settings("HUB", release, port)),
@@ -191,7 +191,7 @@ TEST_SUITE("broker: monitor") {
   TEST_CASE("/accountz shows what an account shares and maps, as nats-server 2.10 does") {
     support::ServerSettings settings = support::member("A");
     settings.clustered = false;
-    settings.conf = R"(
+    settings.config = R"(
       mappings: { foo: [ {destination: bar, weight: 20}, {destination: baz, weight: 30, cluster: X} ] }
       accounts {
         A: { users: [ { user: ann, password: a } ]
@@ -219,17 +219,17 @@ TEST_SUITE("broker: monitor") {
     }
   }
 
-  TEST_CASE("/routez has the fields and kinds of nats-server 2.10") {
-    const World ours(Release::broker());
-    const World theirs(Release::real("2.10"));
+  TEST_CASE("/routez has the fields and types of nats-server 2.10") {
+    const MonitorFixture ours(Release::broker());
+    const MonitorFixture theirs(Release::real("2.10"));
     wait_for_rtt(ours);
     wait_for_rtt(theirs);
     CHECK(difference(ours.get("/routez").json(), theirs.get("/routez").json()) == "");
   }
 
-  TEST_CASE("what cannot be read is refused in nats-server's words") {
-    const World ours(Release::broker());
-    const World theirs(Release::real("2.10"));
+  TEST_CASE("errors for invalid queries match nats-server's") {
+    const MonitorFixture ours(Release::broker());
+    const MonitorFixture theirs(Release::real("2.10"));
     for (const std::string path : {"/connz?subs=zz",
                                    "/connz?limit=abc",
                                    "/connz?offset=x",
@@ -256,8 +256,8 @@ TEST_SUITE("broker: monitor") {
   }
 
   TEST_CASE("clients are sorted as nats-server sorts them") {
-    const World ours(Release::broker());
-    const World theirs(Release::real("2.10"));
+    const MonitorFixture ours(Release::broker());
+    const MonitorFixture theirs(Release::real("2.10"));
     for (const std::string sort :
          {"cid", "start", "subs", "msgs_to", "msgs_from", "bytes_to", "bytes_from", "uptime"}) {
       CAPTURE(sort);
@@ -271,29 +271,29 @@ TEST_SUITE("broker: monitor") {
           names(theirs.get("/connz?user=ann&auth=1&state=any").json()));
   }
 
-  TEST_CASE("the numbers are those of what happened") {
-    const World world(Release::broker());
-    const Json varz = world.get("/varz").json();
+  TEST_CASE("counters match the actual traffic") {
+    const MonitorFixture fixture(Release::broker());
+    const Json varz = fixture.get("/varz").json();
     CHECK(varz["version"].text() == Release::broker().version);
     CHECK(varz["connections"].integer() == 2);
     CHECK(varz["remotes"].integer() == 1);
     CHECK(varz["auth_required"].boolean());
     CHECK(varz["subscriptions"].integer() >= 2);  // includes those of the server itself
     CHECK(varz["mem"].integer() > 1'000'000);
-    const Json subsz = world.get("/subsz?subs=1&limit=1").json();
+    const Json subsz = fixture.get("/subsz?subs=1&limit=1").json();
     CHECK(subsz["total"].integer() == 1);  // number of listed ones, as in nats-server
-    const Json connz = world.get("/connz?subs=detail&auth=1").json();
+    const Json connz = fixture.get("/connz?subs=detail&auth=1").json();
     CHECK(connz["total"].integer() == 2);
     const Json& listener = connz["connections"].items()[0];
     CHECK(listener["authorized_user"].text() == "ann");
     CHECK(listener["out_msgs"].integer() == 1);
     CHECK(listener["out_bytes"].integer() == 2);
     CHECK(listener["subscriptions"].integer() == 2);
-    CHECK(world.get("/connz?state=closed").json()["connections"].items()[0]["reason"].text() ==
+    CHECK(fixture.get("/connz?state=closed").json()["connections"].items()[0]["reason"].text() ==
           "Client Closed");
   }
 
-  TEST_CASE("what the server itself is asked came in, and only its answer went out") {
+  TEST_CASE("a request to the server counts as inbound, and only its response as outbound") {
     for (const Release& release : {Release::broker(), Release::real("2.10")}) {
       CAPTURE(release.binary.string());
       const ServerProcess server({.release = release, .monitored = true});
@@ -308,8 +308,7 @@ TEST_SUITE("broker: monitor") {
     }
   }
 
-  TEST_CASE(
-      "requests are counted under the first name of a page, those of a few pages not at all") {
+  TEST_CASE("HTTP requests are counted under the endpoint's primary name, some not at all") {
     for (const Release& release : {Release::broker(), Release::real("2.10")}) {
       CAPTURE(release.binary.string());
       const ServerProcess server({.release = release, .monitored = true});
@@ -322,7 +321,7 @@ TEST_SUITE("broker: monitor") {
     }
   }
 
-  TEST_CASE("/subsz counts subscriptions and the questions who has them") {
+  TEST_CASE("/subsz counts subscriptions and match lookups") {
     for (const Release& release : {Release::broker(), Release::real("2.10")}) {
       CAPTURE(release.binary.string());
       const ServerProcess server({.release = release, .monitored = true});
@@ -342,7 +341,7 @@ TEST_SUITE("broker: monitor") {
     }
   }
 
-  TEST_CASE("/subsz lists what clients here want, when it is asked to, and not what others want") {
+  TEST_CASE("/subsz lists local subscriptions on request, and no remote ones") {
     for (const Release& release : {Release::broker(), Release::real("2.10")}) {
       CAPTURE(release.binary.string());
       const ServerProcess server(support::member("A", release));
@@ -366,10 +365,10 @@ TEST_SUITE("broker: monitor") {
     }
   }
 
-  TEST_CASE("monitoring answers while the server sends its clients away") {
+  TEST_CASE("monitoring responds in lame duck mode") {
     support::ServerSettings settings;
     settings.monitored = true;
-    settings.conf = "lame_duck_duration: \"30s\"\nlame_duck_grace_period: \"2s\"\n";
+    settings.config = "lame_duck_duration: \"30s\"\nlame_duck_grace_period: \"2s\"\n";
     ServerProcess server(settings);
     Wire client = Wire::client(server.port());
     CHECK(http_get(server.monitor_port(), "/healthz").status == 200);
@@ -381,7 +380,7 @@ TEST_SUITE("broker: monitor") {
     CHECK(server.wait_for_exit() == 0);
   }
 
-  TEST_CASE("a monitoring port that is taken is said, and the server does not start") {
+  TEST_CASE("a monitoring port in use fails the start with an error") {
     ServerProcess first({.monitored = true});
     support::ServerSettings second;
     second.name = "B";

@@ -56,7 +56,7 @@ TEST_SUITE("broker: monitoring port") {
 
     Peers ours(Release::broker());
     Peers theirs(Release::real("2.10"));
-    const auto begun = std::chrono::steady_clock::now();
+    const auto started = std::chrono::steady_clock::now();
     for (Peers* peers : {&ours, &theirs}) {
       check_served(peers->idle);
       check_served(peers->second);
@@ -67,7 +67,7 @@ TEST_SUITE("broker: monitoring port") {
       CAPTURE(peers == &ours);
       for (Wire* wire : {&peers->silent, &peers->partial, &peers->second})
         CHECK(wire->closed());
-      CHECK(std::chrono::steady_clock::now() - begun > std::chrono::seconds(4));
+      CHECK(std::chrono::steady_clock::now() - started > std::chrono::seconds(4));
       check_served(peers->idle);
     }
   }
@@ -89,7 +89,7 @@ TEST_SUITE("broker: monitoring port") {
     }
   }
 
-  TEST_CASE("strangers who fill the monitoring port lock nobody out") {
+  TEST_CASE("connections that flood the monitoring port do not lock out others") {
     const ServerProcess server(monitored(Release::broker()));
     const rlimit few{400, 400};
     REQUIRE(::prlimit(server.pid(), RLIMIT_NOFILE, &few, nullptr) == 0);

@@ -62,11 +62,11 @@ struct Echo : ConnectionHandler {
 };
 
 // Collects all received data.
-struct Gather : ConnectionHandler {
+struct Collector : ConnectionHandler {
   std::size_t on_bytes(std::string_view bytes) override {
     text += bytes;
-    if (text.size() >= wanted) enough.set_value();
-    if (text.size() >= wanted) wanted = std::string::npos;
+    if (text.size() >= requested) enough.set_value();
+    if (text.size() >= requested) requested = std::string::npos;
     return bytes.size();
   }
 
@@ -76,7 +76,7 @@ struct Gather : ConnectionHandler {
 
   std::unique_ptr<Connection> connection;
   std::string text;
-  std::size_t wanted = 1;
+  std::size_t requested = 1;
   std::promise<void> enough;
 };
 
@@ -154,7 +154,7 @@ std::vector<std::string> events_of(std::vector<nats::Url> urls) {
 }  // namespace
 
 TEST_SUITE("broker: event loop") {
-  TEST_CASE("posted tasks run in order, on the loop's thread, turn work after them and once") {
+  TEST_CASE("posted tasks run in order on the loop thread, deferred tasks once after them") {
     struct Work : DeferredTask {
       void on_iteration_end() override { ++runs; }
 
@@ -179,7 +179,7 @@ TEST_SUITE("broker: event loop") {
     CHECK(work.runs == 1);
   }
 
-  TEST_CASE("a timer calls once, and stopped or destroyed it never does") {
+  TEST_CASE("a timer fires once, and never after it is stopped or destroyed") {
     RunningLoop running;
     std::promise<void> called;
     std::unique_ptr<Timer> due;
@@ -237,11 +237,11 @@ TEST_SUITE("broker: event loop") {
 }
 
 TEST_SUITE("broker: connections") {
-  TEST_CASE("what one side writes the other reads, and the end of one is the end of the other") {
+  TEST_CASE("a connection delivers written bytes and propagates its close") {
     RunningLoop running;
     Echo echo;
-    Gather gather;
-    gather.wanted = 6 * 20000;
+    Collector gather;
+    gather.requested = 6 * 20000;
     std::unique_ptr<Listener> listener;
     std::unique_ptr<Dialer> dialer;
     running.on([&] {
@@ -282,9 +282,9 @@ TEST_SUITE("broker: connections") {
   TEST_CASE("what was written before close_when_written still arrives") {
     RunningLoop running;
     Echo server;
-    Gather gather;
+    Collector gather;
     const std::string text(8 * 1024 * 1024, 'x');
-    gather.wanted = text.size();
+    gather.requested = text.size();
     std::promise<void> drained;
     std::unique_ptr<Listener> listener;
     std::unique_ptr<Dialer> dialer;
@@ -344,14 +344,14 @@ TEST_SUITE("broker: connections") {
 
 TEST_SUITE("broker: buffers") {
   // Does what a connection does for one read.
-  void arrive(ReadBuffer & buffer, std::string_view text, std::size_t wanted = 0) {
-    const auto room = buffer.room(wanted);
+  void arrive(ReadBuffer & buffer, std::string_view text, std::size_t requested = 0) {
+    const auto room = buffer.room(requested);
     REQUIRE(room.size() >= text.size());
     std::memcpy(room.data(), text.data(), text.size());
     buffer.filled(text.size());
   }
 
-  TEST_CASE("a read buffer keeps what is left over, whoever reads in between") {
+  TEST_CASE("a read buffer keeps unconsumed bytes while other connections read") {
     ReadBuffer one;
     ReadBuffer other;
     arrive(one, "PUB a 2\r\nhi\r\nPUB b");
@@ -368,25 +368,25 @@ TEST_SUITE("broker: buffers") {
     CHECK(one.unconsumed() == " b 0\r\n");
   }
 
-  TEST_CASE("a read buffer gathers what is wanted in one piece, and nothing behind it") {
+  TEST_CASE("a read buffer collects exactly the expected bytes contiguously") {
     ReadBuffer buffer;
-    const std::size_t wanted = 5 * ReadBuffer::kSharedBytes;
+    const std::size_t requested = 5 * ReadBuffer::kSharedBytes;
     std::string all = "PUB a 1000000\r\n";
     arrive(buffer, all);
-    buffer.consume(0, wanted);
-    while (all.size() < wanted) {
-      const std::string some(std::min<std::size_t>(buffer.room(wanted).size(), 100'000), 'x');
-      arrive(buffer, some, wanted);
-      buffer.consume(0, wanted);
+    buffer.consume(0, requested);
+    while (all.size() < requested) {
+      const std::string some(std::min<std::size_t>(buffer.room(requested).size(), 100'000), 'x');
+      arrive(buffer, some, requested);
+      buffer.consume(0, requested);
       all += some;
     }
-    CHECK(all.size() == wanted);
+    CHECK(all.size() == requested);
     CHECK(buffer.unconsumed() == all);
-    buffer.consume(wanted);
+    buffer.consume(requested);
     CHECK(buffer.room(0).size() == ReadBuffer::kSharedBytes);
   }
 
-  TEST_CASE("a read buffer grows for a line whose length nobody knows") {
+  TEST_CASE("a read buffer grows for a line of unknown length") {
     ReadBuffer buffer;
     std::string all;
     while (all.size() < 3 * ReadBuffer::kSharedBytes) {
@@ -398,7 +398,7 @@ TEST_SUITE("broker: buffers") {
     CHECK(buffer.unconsumed() == all);
   }
 
-  TEST_CASE("a write queue gives out its bytes in order, however they are taken") {
+  TEST_CASE("a write queue keeps its byte order for any write size") {
     std::minstd_rand random(3);
     WriteQueue queue;
     std::string expected;
@@ -436,10 +436,10 @@ TEST_SUITE("broker: buffers") {
 
 TEST_SUITE("broker: reconnector") {
   TEST_CASE("addresses are dialed in turn until one accepts") {
-    const support::WireDoor door;
+    const support::WireListener acceptor;
     const auto closed = local_url(support::free_port());
-    CHECK(events_of({closed, local_url(door.port()), closed}) ==
-          std::vector<std::string>{"attempt", "connected to " + std::to_string(door.port())});
+    CHECK(events_of({closed, local_url(acceptor.port()), closed}) ==
+          std::vector<std::string>{"attempt", "connected to " + std::to_string(acceptor.port())});
   }
 
   TEST_CASE("if none accepts, all are dialed again after the delay, until there is none") {

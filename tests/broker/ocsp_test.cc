@@ -21,28 +21,28 @@ using support::Wire;
 
 namespace {
 
-void clients_are_asked_about(const Release& release) {
+void client_certificates_are_checked(const Release& release) {
   const Authority authority;
   OcspResponder responder(authority);
-  const auto server_paper = authority.issue("server", "server");
+  const auto server_certificate = authority.issue("server", "server");
   const auto ann = authority.issue("ann", "ann", {}, "localhost", responder.url());
   ServerProcess server(
       {.release = release,
-       .conf = authority.tls_block(server_paper, "verify: true, ocsp_peer: true")});
-  const auto come_in = [&](const support::Certificate& paper) {
+       .config = authority.tls_block(server_certificate, "verify: true, ocsp_peer: true")});
+  const auto connect_client = [&](const support::Certificate& x509) {
     Wire wire(server.port());
     wire.info();
-    wire.secure(authority.file(), paper.cert, paper.key);
+    wire.secure(authority.file(), x509.cert, x509.key);
     wire.send(R"(CONNECT {"verbose":false})");
     wire.sync();
   };
-  CHECK_NOTHROW(come_in(ann));
+  CHECK_NOTHROW(connect_client(ann));
   CHECK(responder.asked() == 1);
-  CHECK_NOTHROW(come_in(ann));  // the OCSP response is valid
+  CHECK_NOTHROW(connect_client(ann));  // the OCSP response is valid
   CHECK(responder.asked() == 1);
   responder.revoke();
   const auto bob = authority.issue("bob", "bob", {}, "localhost", responder.url());
-  CHECK_THROWS(come_in(bob));
+  CHECK_THROWS(connect_client(bob));
   server.wait_for_log("client not OCSP valid");
   if (release.bundled) CHECK(responder.all_url_encoded());
 }
@@ -50,9 +50,9 @@ void clients_are_asked_about(const Release& release) {
 void own_certificates_show_their_status(const Release& release) {
   const Authority authority;
   OcspResponder responder(authority);
-  const std::string conf = authority.tls_block(authority.issue("server", "server")) +
-                           "ocsp { mode: always, url: \"" + responder.url() + "\" }\n";
-  ServerProcess server({.release = release, .conf = conf});
+  const std::string config = authority.tls_block(authority.issue("server", "server")) +
+                             "ocsp { mode: always, url: \"" + responder.url() + "\" }\n";
+  ServerProcess server({.release = release, .config = config});
   server.wait_for_log("OCSP Stapling enabled for Client connections");
   Wire wire(server.port());
   wire.info();
@@ -61,23 +61,23 @@ void own_certificates_show_their_status(const Release& release) {
   if (release.bundled) CHECK(responder.all_url_encoded());
   // A server does not start with a revoked certificate.
   responder.revoke();
-  ServerProcess revoked({.release = release, .conf = conf, .may_fail = true});
+  ServerProcess revoked({.release = release, .config = config, .may_fail = true});
   CHECK(revoked.wait_for_exit() == 1);
 }
 
 // A real server accepts no clients meanwhile.
-void a_reload_keeps_nobody_waiting() {
+void reload_does_not_block() {
   const Authority authority;
   OcspResponder responder(authority);
   const auto before = authority.tls_block(authority.issue("old", "server"));
   const auto after = authority.tls_block(authority.issue("new", "server"));
   // As with 2.10, a reload ignores the flag for the name.
-  ServerProcess server({.conf = "server_name: A\n" + before + "ocsp { mode: always, url: \"" +
-                                responder.url() + "\" }\n"});
+  ServerProcess server({.config = "server_name: A\n" + before + "ocsp { mode: always, url: \"" +
+                                  responder.url() + "\" }\n"});
   responder.be_silent(true);
-  auto conf = *base::read_file(server.config_file());
-  conf.replace(conf.find(before), before.size(), after);
-  REQUIRE(base::write_file(server.config_file(), conf));
+  auto config = *base::read_file(server.config_file());
+  config.replace(config.find(before), before.size(), after);
+  REQUIRE(base::write_file(server.config_file(), config));
   server.signal(SIGHUP);
   support::eventually("the responder is asked", [&] { return responder.asked() == 2; });
   Wire wire(server.port());
@@ -89,15 +89,15 @@ void a_reload_keeps_nobody_waiting() {
 }  // namespace
 
 TEST_SUITE("broker: certificates that were revoked") {
-  TEST_CASE("clients' certificates are asked about at their authority") {
-    clients_are_asked_about(Release::real("2.10"));
-    clients_are_asked_about(Release::broker());
+  TEST_CASE("client certificates are checked with the OCSP responder") {
+    client_certificates_are_checked(Release::real("2.10"));
+    client_certificates_are_checked(Release::broker());
   }
-  TEST_CASE("a server's certificate shows that it is still good") {
+  TEST_CASE("the server staples the OCSP status of its certificate") {
     own_certificates_show_their_status(Release::real("2.10"));
     own_certificates_show_their_status(Release::broker());
   }
   TEST_CASE("a reload that waits for an OCSP responder keeps no client waiting") {
-    a_reload_keeps_nobody_waiting();
+    reload_does_not_block();
   }
 }

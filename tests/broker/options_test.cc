@@ -16,10 +16,10 @@ struct Read {
 
 Read read(const std::string& text) {
   Read out;
-  const auto conf = nats::parse_config(text, "t.conf");
+  const auto config = nats::parse_config(text, "t.conf");
   INFO(text);
-  if (!conf) FAIL_CHECK(conf.error().what);
-  if (conf) apply_config(*conf, out.options, out.report);
+  if (!config) FAIL_CHECK(config.error().what);
+  if (config) apply_config(*config, out.options, out.report);
   return out;
 }
 
@@ -34,7 +34,7 @@ Options good(const std::string& text) {
   return out.options;
 }
 
-std::string mistakes(const std::string& text) {
+std::string errors(const std::string& text) {
   const ConfigReport report = read(text).report;
   std::string out;
   for (const auto& line : report.errors)
@@ -44,7 +44,7 @@ std::string mistakes(const std::string& text) {
   return out;
 }
 
-std::string why_not(const std::string& text) {
+std::string unreachable_reason(const std::string& text) {
   const auto valid = validate(good(text));
   return valid ? "valid" : valid.error().what;
 }
@@ -62,10 +62,10 @@ TEST_SUITE("broker: options") {
     CHECK(options.lame_duck_grace_period == std::chrono::seconds(10));
     CHECK_FALSE(options.cluster.enabled());
     CHECK(options.http_port == 0);
-    CHECK(why_not("") == "valid");
+    CHECK(unreachable_reason("") == "valid");
   }
 
-  TEST_CASE("where a server listens is a port, an address, or both apart") {
+  TEST_CASE("the listen address is a port, an address, or separate host and port") {
     CHECK(good("listen: 4333").port == 4333);
     CHECK(good("listen: 4333").host == "0.0.0.0");
     CHECK(good("listen: 127.0.0.1:4333").host == "127.0.0.1");
@@ -73,8 +73,8 @@ TEST_SUITE("broker: options") {
     CHECK(good("net: localhost, port: -1").port == -1);
     CHECK(good("http: localhost:8222").http_host == "localhost");
     CHECK(good("monitor_port: 8222").http_port == 8222);
-    CHECK(mistakes("listen: abc\n") == "t.conf:1:0: could not parse address string \"abc\"\n");
-    CHECK(mistakes("http: 'a:b'\n") == "t.conf:1:0: could not parse port \"b\"\n");
+    CHECK(errors("listen: abc\n") == "t.conf:1:0: could not parse address string \"abc\"\n");
+    CHECK(errors("http: 'a:b'\n") == "t.conf:1:0: could not parse port \"b\"\n");
   }
 
   TEST_CASE("limits and times are read with their units, whatever the key's case") {
@@ -94,7 +94,7 @@ TEST_SUITE("broker: options") {
     CHECK(options.lame_duck_duration == std::chrono::seconds(45));
   }
 
-  TEST_CASE("a number where a duration is meant is seconds, and warned of") {
+  TEST_CASE("a bare number is a duration in seconds and causes a warning") {
     const Read out = read("ping_interval: 5\n");
     CHECK(out.options.limits.ping_interval == std::chrono::seconds(5));
     CHECK(out.report.errors.empty());
@@ -103,7 +103,7 @@ TEST_SUITE("broker: options") {
                                    "ping_interval should be converted to a duration"});
   }
 
-  TEST_CASE("a cluster block says who is in it and how to reach them") {
+  TEST_CASE("the cluster block has the listener and the routes") {
     const ClusterSettings cluster = good(R"(cluster {
       name: orders, listen: 127.0.0.1:6222, no_advertise: true, connect_retries: 3
       authorization { user: r, password: s, timeout: 1.5 }
@@ -163,7 +163,7 @@ TEST_SUITE("broker: options") {
     CHECK(good("accounts: [A, B]").accounts.size() == 2);
   }
 
-  TEST_CASE("users are kept to the doors that their connection types name") {
+  TEST_CASE("connection types restrict the listeners of a user") {
     const Read out = read(
         "authorization { users: [{user: a, pass: p},"
         " {user: w, pass: p, allowed_connection_types: [websocket]}] }");
@@ -190,7 +190,7 @@ TEST_SUITE("broker: options") {
     CHECK(out.options.auth.users[0].permissions);
   }
 
-  TEST_CASE("what means nothing to a core server is accepted with a notice") {
+  TEST_CASE("options that a core server does not support are accepted with a notice") {
     for (const char* text : {"jetstream: enabled",
                              "jetstream { store_dir: x }",
                              "mqtt { port: 1 }",
@@ -209,7 +209,7 @@ TEST_SUITE("broker: options") {
           "t.conf:1:0: \"store_dir\" has no effect in this broker");
   }
 
-  TEST_CASE("how certificates are known to be still good") {
+  TEST_CASE("OCSP options are read") {
     const Options options = good(
         "ocsp { mode: always, url: \"http://a\" }\n"
         "tls { verify: true, ocsp_peer { verify: true, ca_timeout: 5, warn_only: true } }");
@@ -221,7 +221,7 @@ TEST_SUITE("broker: options") {
     CHECK(good("ocsp: false").ocsp->mode == OcspMode::never);
   }
 
-  TEST_CASE("how routes are compressed is a word, yes or no, or a block") {
+  TEST_CASE("route compression is a mode name, a boolean or a block") {
     const auto mode = [](const std::string& text) {
       return route_settings(good("cluster { compression: " + text + " }")).compression.mode;
     };
@@ -239,7 +239,7 @@ TEST_SUITE("broker: options") {
           "unsupported compression mode \"zip\"");
   }
 
-  TEST_CASE("a tls block") {
+  TEST_CASE("a tls block is read") {
     const Options options =
         read(
             "tls { cert_file: a, key_file: b, ca_file: c, verify_and_map: true,\n"
@@ -278,7 +278,7 @@ TEST_SUITE("broker: options") {
   }
 
   // Observed with nats-server 2.10.27 -t.
-  TEST_CASE("mistakes are told in nats-server's words") {
+  TEST_CASE("config errors match nats-server's") {
     const std::pair<const char*, const char*> rows[] = {
         {"foo: 1", "1:0: unknown field \"foo\""},
         {"proxies: 1", "1:0: expected proxies to be a map/struct, got int64"},
@@ -352,29 +352,29 @@ TEST_SUITE("broker: options") {
         {"accounts { '$G' {} }", "1:12: \"$G\" is a Reserved Account"},
         {"accounts { A: 1 }", "1:11: Expected map entries for accounts"},
     };
-    for (const auto& [text, says] : rows) {
+    for (const auto& [text, message] : rows) {
       CAPTURE(text);
-      CHECK(mistakes(std::string(text) + "\n") == "t.conf:" + std::string(says) + "\n");
+      CHECK(errors(std::string(text) + "\n") == "t.conf:" + std::string(message) + "\n");
     }
-    CHECK(mistakes("authorization { users: [{user: b, permissions: {publish: 'a..b'}}] }") ==
+    CHECK(errors("authorization { users: [{user: b, permissions: {publish: 'a..b'}}] }") ==
           "subject \"a..b\" is not a valid subject\n");
   }
 
-  TEST_CASE("every mistake of a file is told, and variables are no unknown keys") {
-    CHECK(mistakes("foo: 1\nbar: 2\nport: abc\n") ==
+  TEST_CASE("all errors of a file are reported, and variables are not unknown keys") {
+    CHECK(errors("foo: 1\nbar: 2\nport: abc\n") ==
           "t.conf:1:0: unknown field \"foo\"\nt.conf:2:1: unknown field \"bar\"\n"
           "t.conf:3:1: interface conversion: interface {} is string, not int64\n");
     CHECK(good("THE_PORT: 4333\nport: $THE_PORT\n").port == 4333);
   }
 
-  TEST_CASE("options that do not go together are refused at the start") {
-    CHECK(why_not("cluster { routes: [nats://a:1] }") ==
+  TEST_CASE("conflicting options are rejected at startup") {
+    CHECK(unreachable_reason("cluster { routes: [nats://a:1] }") ==
           "solicited routes require cluster capabilities, e.g. --cluster");
-    CHECK(why_not("lame_duck_grace_period: '3m'") ==
+    CHECK(unreachable_reason("lame_duck_grace_period: '3m'") ==
           "lame duck grace period (3m0s) should be strictly lower than lame duck duration (2m0s)");
-    CHECK(why_not("max_payload: 104857600") ==
+    CHECK(unreachable_reason("max_payload: 104857600") ==
           "max_payload (104857600) cannot be higher than max_pending (67108864)");
-    CHECK(why_not("no_auth_user: zz, authorization { users: [{user: a, pass: b}] }") ==
+    CHECK(unreachable_reason("no_auth_user: zz, authorization { users: [{user: a, pass: b}] }") ==
           "no_auth_user: \"zz\" not present as user or nkey in authorization block or account "
           "configuration");
   }

@@ -22,29 +22,29 @@ using broker::Parser;
 using broker::Verb;
 
 // An operation that owns its strings, so that it can be compared after the buffer is released.
-struct Said {
+struct ParsedOperation {
   Verb verb = Verb::ping;
   std::string subject, reply, queue, sid, account, origin, queues, text, body;
   std::int64_t number = 0;
   std::size_t header_bytes = 0;
 
-  bool operator==(const Said&) const = default;
+  bool operator==(const ParsedOperation&) const = default;
 };
 
-inline Said copy(const Operation& op) {
-  Said said{op.verb,
-            std::string(op.subject),
-            std::string(op.reply),
-            std::string(op.queue),
-            std::string(op.sid),
-            std::string(op.account),
-            std::string(op.origin),
-            std::string(op.queues),
-            std::string(op.text),
-            std::string(op.body),
-            op.number,
-            op.header_bytes};
-  return said;
+inline ParsedOperation copy(const Operation& op) {
+  ParsedOperation received{op.verb,
+                           std::string(op.subject),
+                           std::string(op.reply),
+                           std::string(op.queue),
+                           std::string(op.sid),
+                           std::string(op.account),
+                           std::string(op.origin),
+                           std::string(op.queues),
+                           std::string(op.text),
+                           std::string(op.body),
+                           op.number,
+                           op.header_bytes};
+  return received;
 }
 
 // A heap block of exactly the required size: a sanitizer detects every read beyond it.
@@ -73,7 +73,7 @@ struct Feed {
       Operation op;
       const Parsed parsed = parser.next(input, op);
       if (parsed == Parsed::operation) {
-        said.push_back(copy(op));
+        received.push_back(copy(op));
         continue;
       }
       if (parsed == Parsed::error) error = parser.error();
@@ -84,16 +84,16 @@ struct Feed {
 
   Parser parser;
   std::string unread;
-  std::vector<Said> said;
+  std::vector<ParsedOperation> received;
   ParseError error = ParseError::none;
 };
 
-inline Said only(Dialect dialect, std::string_view bytes) {
+inline ParsedOperation only(Dialect dialect, std::string_view bytes) {
   Feed feed(dialect);
   feed.feed(bytes);
   REQUIRE(feed.error == ParseError::none);
-  REQUIRE(feed.said.size() == 1);
-  return feed.said.front();
+  REQUIRE(feed.received.size() == 1);
+  return feed.received.front();
 }
 
 inline ParseError error_of(Dialect dialect, std::string_view bytes) {

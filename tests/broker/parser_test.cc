@@ -5,20 +5,20 @@
 
 using namespace parser_feed;
 
-TEST_SUITE("broker: parser, what clients say") {
+TEST_SUITE("broker: parser, clients") {
   TEST_CASE("a PUB has a subject, perhaps a reply, and a payload") {
-    const Said plain = only(Dialect::client, "PUB orders.eu 5\r\nhello\r\n");
+    const ParsedOperation plain = only(Dialect::client, "PUB orders.eu 5\r\nhello\r\n");
     CHECK(plain.verb == Verb::pub);
     CHECK(plain.subject == "orders.eu");
     CHECK(plain.reply == "");
     CHECK(plain.body == "hello");
-    const Said asking = only(Dialect::client, "pub\torders.eu   inbox.1 0 \r\n\r\n");
+    const ParsedOperation asking = only(Dialect::client, "pub\torders.eu   inbox.1 0 \r\n\r\n");
     CHECK(asking.reply == "inbox.1");
     CHECK(asking.body == "");
   }
 
-  TEST_CASE("however a PUB is spelled, it is the same PUB") {
-    const Said plain = only(Dialect::client, "PUB orders.eu inbox 2\r\nhi\r\n");
+  TEST_CASE("all spellings of a PUB parse identically") {
+    const ParsedOperation plain = only(Dialect::client, "PUB orders.eu inbox 2\r\nhi\r\n");
     for (const char* spelled : {"pub orders.eu inbox 2\r\nhi\r\n",
                                 "PUB\torders.eu inbox 2\r\nhi\r\n",
                                 "PUB  orders.eu inbox 2\r\nhi\r\n",
@@ -40,15 +40,16 @@ TEST_SUITE("broker: parser, what clients say") {
     }
   }
 
-  TEST_CASE("an HPUB says how much of it is headers") {
-    const Said said = only(Dialect::client, "HPUB a r 12 14\r\nNATS/1.0\r\n\r\nhi\r\n");
-    CHECK(said.verb == Verb::hpub);
-    CHECK(said.header_bytes == 12);
-    CHECK(said.body == "NATS/1.0\r\n\r\nhi");
-    CHECK(said.reply == "r");
+  TEST_CASE("an HPUB has a header size") {
+    const ParsedOperation received =
+        only(Dialect::client, "HPUB a r 12 14\r\nNATS/1.0\r\n\r\nhi\r\n");
+    CHECK(received.verb == Verb::hpub);
+    CHECK(received.header_bytes == 12);
+    CHECK(received.body == "NATS/1.0\r\n\r\nhi");
+    CHECK(received.reply == "r");
   }
 
-  TEST_CASE("SUB, UNSUB, CONNECT and the short ones") {
+  TEST_CASE("SUB, UNSUB, CONNECT and operations without arguments are parsed") {
     CHECK(only(Dialect::client, "SUB a.> crew 7\r\n").queue == "crew");
     CHECK(only(Dialect::client, "SUB a.> 7\n").sid == "7");
     CHECK(only(Dialect::client, "UNSUB 7 12\r\n").number == 12);
@@ -67,7 +68,7 @@ TEST_SUITE("broker: parser, what clients say") {
     CHECK(only(Dialect::client, "PUB a 18\r\n" + payload + "\r\n").body == payload);
   }
 
-  TEST_CASE("what is no operation is an error as soon as that shows") {
+  TEST_CASE("an unknown operation is rejected as early as possible") {
     for (const std::string bytes : {"FOO a\r\n",
                                     "\r\n",
                                     "G",
@@ -104,7 +105,7 @@ TEST_SUITE("broker: parser, what clients say") {
     }
   }
 
-  TEST_CASE("limits hold before the bytes have come") {
+  TEST_CASE("limits are enforced before the payload arrives") {
     const broker::ParserLimits limits{32, 10};
     for (const auto& [bytes, error] : std::vector<std::pair<std::string, ParseError>>{
              {"PUB a 10\r\n0123456789\r\n", ParseError::none},
@@ -123,29 +124,29 @@ TEST_SUITE("broker: parser, what clients say") {
     Feed feed(Dialect::client);
     feed.parser.require_connect(true);
     feed.feed("CONNECT {}\r\n");
-    CHECK(feed.said.size() == 1);
+    CHECK(feed.received.size() == 1);
     feed.feed("P");
     CHECK(feed.error == ParseError::connect_expected);
   }
 
-  TEST_CASE("an incomplete payload says how much is wanted") {
+  TEST_CASE("an incomplete payload reports the expected size") {
     Feed feed(Dialect::client);
     feed.feed("PUB a 100\r\nabc");
     CHECK(feed.parser.expected_bytes() == 11 + 100 + 2);
     feed.feed(std::string(97, 'x') + "\r");
     CHECK(feed.parser.expected_bytes() == 11 + 100 + 2);
     feed.feed("\nPUB");
-    CHECK(feed.said.size() == 1);
+    CHECK(feed.received.size() == 1);
     CHECK(feed.parser.expected_bytes() == 0);
   }
 }
 
-TEST_SUITE("broker: parser, what routes say") {
-  TEST_CASE("interest, with and without a queue") {
-    const Said plain = only(Dialect::route, "RS+ $G a.*\r\n");
+TEST_SUITE("broker: parser, routes") {
+  TEST_CASE("route interest is parsed with and without a queue") {
+    const ParsedOperation plain = only(Dialect::route, "RS+ $G a.*\r\n");
     CHECK(plain.account == "$G");
     CHECK(plain.subject == "a.*");
-    const Said queue = only(Dialect::route, "RS+ ACC a crew 3\r\n");
+    const ParsedOperation queue = only(Dialect::route, "RS+ ACC a crew 3\r\n");
     CHECK(queue.queue == "crew");
     CHECK(queue.number == 3);
     CHECK(only(Dialect::route, "RS- $G a crew\r\n").queue == "crew");
@@ -154,7 +155,7 @@ TEST_SUITE("broker: parser, what routes say") {
     CHECK(only(Dialect::route, "LS- LEAF $G a crew\r\n").origin == "LEAF");
   }
 
-  TEST_CASE("interest on a route of one account") {
+  TEST_CASE("interest on a pinned route is parsed") {
     CHECK(only(Dialect::account_route, "RS+ a.*\r\n").subject == "a.*");
     CHECK(only(Dialect::account_route, "RS+ a crew 3\r\n").number == 3);
     CHECK(only(Dialect::account_route, "RS- a crew\r\n").queue == "crew");
@@ -163,7 +164,7 @@ TEST_SUITE("broker: parser, what routes say") {
     CHECK(error_of(Dialect::account_route, "RS+ $G a crew 1\r\n") == ParseError::bad_arguments);
   }
 
-  TEST_CASE("messages, in all their shapes") {
+  TEST_CASE("all forms of route messages are parsed") {
     struct Row {
       std::string line, reply, queues;
       std::size_t header_bytes;
@@ -182,20 +183,21 @@ TEST_SUITE("broker: parser, what routes say") {
       CAPTURE(row.line);
       std::string unnamed = row.line;
       unnamed.erase(unnamed.find("$G "), 3);
-      const Said named = only(Dialect::route, row.line + "\r\nhi\r\n");
+      const ParsedOperation named = only(Dialect::route, row.line + "\r\nhi\r\n");
       CHECK(named.account == "$G");
       // On a dedicated route, the same line without the account name.
-      for (const Said& said : {named, only(Dialect::account_route, unnamed + "\r\nhi\r\n")}) {
-        CHECK(said.subject == "s");
-        CHECK(said.reply == row.reply);
-        CHECK(said.queues == row.queues);
-        CHECK(said.header_bytes == row.header_bytes);
-        CHECK(said.body == "hi");
+      for (const ParsedOperation& received :
+           {named, only(Dialect::account_route, unnamed + "\r\nhi\r\n")}) {
+        CHECK(received.subject == "s");
+        CHECK(received.reply == row.reply);
+        CHECK(received.queues == row.queues);
+        CHECK(received.header_bytes == row.header_bytes);
+        CHECK(received.body == "hi");
       }
     }
   }
 
-  TEST_CASE("what is wrong") {
+  TEST_CASE("invalid route operations are rejected") {
     for (const std::string bytes : {"RS+ $G\r\n",
                                     "RS+ $G a crew\r\n",
                                     "RS+ $G a crew x\r\n",
@@ -211,10 +213,10 @@ TEST_SUITE("broker: parser, what routes say") {
   }
 }
 
-TEST_SUITE("broker: parser, what leaf nodes say") {
-  TEST_CASE("interest, with and without a queue") {
+TEST_SUITE("broker: parser, leaf nodes") {
+  TEST_CASE("leaf node interest is parsed with and without a queue") {
     CHECK(only(Dialect::leaf, "LS+ a.*\r\n").subject == "a.*");
-    const Said queue = only(Dialect::leaf, "LS+ a crew 3\r\n");
+    const ParsedOperation queue = only(Dialect::leaf, "LS+ a crew 3\r\n");
     CHECK(queue.queue == "crew");
     CHECK(queue.number == 3);
     CHECK(only(Dialect::leaf, "LS- a crew\r\n").queue == "crew");
@@ -222,7 +224,7 @@ TEST_SUITE("broker: parser, what leaf nodes say") {
     CHECK(error_of(Dialect::leaf, "RS+ $G a\r\n") == ParseError::unknown_operation);
   }
 
-  TEST_CASE("messages, in all their shapes") {
+  TEST_CASE("all forms of leaf node messages are parsed") {
     struct Row {
       std::string line, reply, queues;
       std::size_t header_bytes;
@@ -236,16 +238,16 @@ TEST_SUITE("broker: parser, what leaf nodes say") {
                                            {"HMSG s r 1 2", "r", "", 1},
                                            {"HMSG s + r q1 1 2", "r", "q1", 1}}) {
       CAPTURE(row.line);
-      const Said said = only(Dialect::leaf, row.line + "\r\nhi\r\n");
-      CHECK(said.subject == "s");
-      CHECK(said.reply == row.reply);
-      CHECK(said.queues == row.queues);
-      CHECK(said.header_bytes == row.header_bytes);
-      CHECK(said.body == "hi");
+      const ParsedOperation received = only(Dialect::leaf, row.line + "\r\nhi\r\n");
+      CHECK(received.subject == "s");
+      CHECK(received.reply == row.reply);
+      CHECK(received.queues == row.queues);
+      CHECK(received.header_bytes == row.header_bytes);
+      CHECK(received.body == "hi");
     }
   }
 
-  TEST_CASE("three words of a route that names origins are not a queue") {
+  TEST_CASE("three arguments on a route with origins are not parsed as a queue") {
     Feed feed(Dialect::route);
     std::string_view input = "LS- LEAF $G a\r\n";
     Operation op;
@@ -266,7 +268,7 @@ TEST_SUITE("broker: parser, any split") {
       "INFO {\"a\":1} \r\nRS+ $G a\r\nRS+ $G b q 2\r\nRMSG $G s + r q1 q2 2\r\nhi\r\n"
       "HMSG $G s 12 14\r\nNATS/1.0\r\n\r\nhi\r\nRS- $G a\r\nPING\r\n";
 
-  TEST_CASE("a PUB split at any byte is the same PUB, and so is everything else") {
+  TEST_CASE("operations split at any byte parse identically") {
     for (const auto& [dialect, stream] :
          {std::pair(Dialect::client, kClient), std::pair(Dialect::route, kRoute)}) {
       Feed whole(dialect);
@@ -279,22 +281,22 @@ TEST_SUITE("broker: parser, any split") {
           split.feed(stream.substr(0, first));
           split.feed(stream.substr(first, second - first));
           split.feed(stream.substr(second));
-          if (split.said != whole.said || split.error != ParseError::none) {
+          if (split.received != whole.received || split.error != ParseError::none) {
             CAPTURE(first);
             CAPTURE(second);
-            REQUIRE(split.said == whole.said);
+            REQUIRE(split.received == whole.received);
           }
         }
       }
     }
   }
 
-  TEST_CASE("byte by byte, too") {
+  TEST_CASE("operations fed byte by byte parse identically") {
     Feed whole(Dialect::client);
     whole.feed(kClient);
     Feed slow(Dialect::client);
     for (const char byte : kClient)
       slow.feed({&byte, 1});
-    CHECK(slow.said == whole.said);
+    CHECK(slow.received == whole.received);
   }
 }

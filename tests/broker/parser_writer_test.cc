@@ -35,7 +35,7 @@ TEST_SUITE("broker: writer") {
   const OutgoingMessage asking{"a.b", "inbox", "", 0};
   const OutgoingMessage headed{"a.b", "", "NATS/1.0\r\n\r\nhi", 12};
 
-  TEST_CASE("messages for clients") {
+  TEST_CASE("messages for clients are serialized") {
     CHECK(msg(plain, "9") == "MSG a.b 9 5\r\nhello\r\n");
     CHECK(msg(asking, "sid-1") == "MSG a.b sid-1 inbox 0\r\n\r\n");
     CHECK(msg(headed, "9") == "HMSG a.b 9 12 14\r\nNATS/1.0\r\n\r\nhi\r\n");
@@ -44,7 +44,7 @@ TEST_SUITE("broker: writer") {
           }) == "MSG a.b 9 2\r\nhi\r\n");
   }
 
-  TEST_CASE("messages for routes") {
+  TEST_CASE("messages for routes are serialized") {
     CHECK(rmsg(plain, "$G", "") == "RMSG $G a.b 5\r\nhello\r\n");
     CHECK(rmsg(asking, "$G", "") == "RMSG $G a.b inbox 0\r\n\r\n");
     CHECK(rmsg(plain, "$G", "q1 q2") == "RMSG $G a.b | q1 q2 5\r\nhello\r\n");
@@ -52,7 +52,7 @@ TEST_SUITE("broker: writer") {
     CHECK(rmsg(headed, "$G", "") == "HMSG $G a.b 12 14\r\nNATS/1.0\r\n\r\nhi\r\n");
   }
 
-  TEST_CASE("messages for leaf nodes, and for routes when they began at leaf nodes") {
+  TEST_CASE("messages for leaf nodes and routed messages with an origin are serialized") {
     const auto lmsg = [](const OutgoingMessage& message, std::string_view queues) {
       return written(message, queues.size(), [&](char* to) {
         return broker::write_lmsg(to, message, queues);
@@ -70,7 +70,7 @@ TEST_SUITE("broker: writer") {
     CHECK(origin(headed, "") == "LMSG EDGE $G a.b 12 14\r\nNATS/1.0\r\n\r\nhi\r\n");
   }
 
-  TEST_CASE("lines") {
+  TEST_CASE("control lines are serialized") {
     CHECK(broker::err_line("Stale Connection") == "-ERR 'Stale Connection'\r\n");
     CHECK(broker::info_line("{}") == "INFO {} \r\n");
     CHECK(broker::rs_plus_line("$G", "a", "", 1) == "RS+ $G a\r\n");

@@ -21,7 +21,7 @@ Permissions with(const std::function<void(PermissionRules&)>& set) {
 }  // namespace
 
 TEST_SUITE("broker: permissions") {
-  TEST_CASE("no rules allow everything") {
+  TEST_CASE("everything is allowed without rules") {
     const Permissions all{PermissionRules{}};
     CHECK(all.may_publish("a.b"));
     CHECK(all.may_subscribe(">", "") == SubscribeAccess::allowed);
@@ -50,7 +50,7 @@ TEST_SUITE("broker: permissions") {
     CHECK(permissions.may_subscribe(">", "") == SubscribeAccess::denied);
   }
 
-  TEST_CASE("a wildcard over something denied is filtered, within it denied") {
+  TEST_CASE("a wildcard that overlaps a denied subject is filtered, one within it is denied") {
     const auto permissions = with([](PermissionRules& rules) { rules.subscribe.deny = {"d.*"}; });
     CHECK(permissions.may_subscribe("d.x", "") == SubscribeAccess::denied);
     CHECK(permissions.may_subscribe("d.*", "") == SubscribeAccess::denied);
@@ -83,7 +83,7 @@ TEST_SUITE("broker: permissions") {
     CHECK(both.may_publish("a"));
   }
 
-  TEST_CASE("permits to answer end with their count or their time") {
+  TEST_CASE("response permissions expire by count or time") {
     const base::Time start{};
     ResponsePermissions two(ResponseRules{2, std::chrono::minutes(1)});
     two.grant("inbox", start);
@@ -106,7 +106,7 @@ TEST_SUITE("broker: permissions") {
 }
 
 TEST_SUITE("broker: passwords and users") {
-  TEST_CASE("plain and bcrypt") {
+  TEST_CASE("plaintext and bcrypt passwords are verified") {
     CHECK(password_matches("wonder", "wonder"));
     CHECK_FALSE(password_matches("wonder", "Wonder"));
     CHECK_FALSE(password_matches("wonder", ""));
@@ -133,7 +133,7 @@ TEST_SUITE("broker: passwords and users") {
     CHECK_FALSE(Authenticator(rules, accounts).revalidate({"alice", "one", ""}, before));
   }
 
-  TEST_CASE("a missing no_auth_user opens no door") {
+  TEST_CASE("an unknown no_auth_user admits no client") {
     AccountTable accounts;
     AuthRules rules;
     rules.token = "t";

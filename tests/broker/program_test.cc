@@ -13,13 +13,13 @@ using support::Release;
 
 namespace {
 
-struct Ended {
+struct ExitResult {
   int code = -1;
   std::string out = {};  // stdout and stderr
 };
 
-Ended shell(const std::string& command) {
-  Ended ended;
+ExitResult shell(const std::string& command) {
+  ExitResult ended;
   FILE* pipe = popen(command.c_str(), "r");
   REQUIRE(pipe != nullptr);
   char part[4096];
@@ -31,23 +31,23 @@ Ended shell(const std::string& command) {
 }
 
 // Runs the broker in a directory until it exits.
-Ended run(const support::TempDir& folder, const std::string& arguments) {
-  return shell("cd " + folder.path().string() + " && ( timeout 20 " +
+ExitResult run(const support::TempDir& dir, const std::string& arguments) {
+  return shell("cd " + dir.path().string() + " && ( timeout 20 " +
                Release::broker().binary.string() + " " + arguments + " ) 2>&1");
 }
 
 struct Row {
   const char* arguments;
   int code;
-  std::string says;  // expected start of the output
+  std::string message;  // expected start of the output
 };
 
-void check(const support::TempDir& folder, const std::vector<Row>& rows) {
+void check(const support::TempDir& dir, const std::vector<Row>& rows) {
   for (const Row& row : rows) {
     CAPTURE(row.arguments);
-    const Ended ended = run(folder, row.arguments);
+    const ExitResult ended = run(dir, row.arguments);
     CHECK(ended.code == row.code);
-    CHECK(ended.out.substr(0, row.says.size()) == row.says);
+    CHECK(ended.out.substr(0, row.message.size()) == row.message);
   }
 }
 
@@ -55,10 +55,10 @@ void check(const support::TempDir& folder, const std::vector<Row>& rows) {
 
 // Exit codes and texts observed with nats-server 2.10.27.
 TEST_SUITE("broker: program") {
-  TEST_CASE("questions are answered with 0, mistakes end as nats-server's do") {
-    const support::TempDir folder;
+  TEST_CASE("help and version exit with 0, errors with nats-server's codes") {
+    const support::TempDir dir;
     const std::string version = "nats-server: v" + Release::broker().version + "\n";
-    check(folder,
+    check(dir,
           {{"-v", 0, version},
            {"version", 0, version},
            {"-h", 0, "\nUsage: nats-server [options]"},
@@ -83,15 +83,15 @@ TEST_SUITE("broker: program") {
            {"--signal=reload=x=y", 1, "nats-server: invalid signal parameters: [y]\n"}});
   }
 
-  TEST_CASE("-t tells every mistake of a file") {
-    const support::TempDir folder;
-    folder.file("ok.conf", "port: 4222\n");
-    folder.file("bad.conf", "port: 4222\nfoo: 1\n  bar: 2\n");
-    folder.file("map.conf", "cluster {\n");
-    folder.file("empty.conf", "# nothing\n");
-    folder.file("warned.conf", "ping_interval: 2\n");
-    folder.file("tls.conf", "tls { cert_file: a, key_file: b }\n");
-    check(folder,
+  TEST_CASE("-t reports all errors of a file") {
+    const support::TempDir dir;
+    dir.file("ok.conf", "port: 4222\n");
+    dir.file("bad.conf", "port: 4222\nfoo: 1\n  bar: 2\n");
+    dir.file("map.conf", "cluster {\n");
+    dir.file("empty.conf", "# nothing\n");
+    dir.file("warned.conf", "ping_interval: 2\n");
+    dir.file("tls.conf", "tls { cert_file: a, key_file: b }\n");
+    check(dir,
           {{"-t -c ok.conf", 0, "nats-server: configuration file ok.conf is valid\n"},
            {"-t -c bad.conf",
             1,
@@ -114,18 +114,19 @@ TEST_SUITE("broker: program") {
 
   TEST_CASE("a signal reaches a server by pid and by pid file") {
     support::ServerSettings settings;
-    const support::TempDir folder;
-    settings.arguments = {"-P", (folder / "a.pid").string()};
+    const support::TempDir dir;
+    settings.arguments = {"-P", (dir / "a.pid").string()};
     support::ServerProcess server(std::move(settings));
-    CHECK(run(folder, "--signal reopen=" + std::to_string(server.pid())).code == 0);
+    CHECK(run(dir, "--signal reopen=" + std::to_string(server.pid())).code == 0);
     server.wait_for_log("File log re-open ignored, not a file logger");
-    CHECK(run(folder, "--signal quit=a.pid").code == 0);
+    CHECK(run(dir, "--signal quit=a.pid").code == 0);
     CHECK(server.wait_for_exit() == 0);
   }
 
 #ifndef SANITIZED  // sanitizer runtimes are additional libraries
-  TEST_CASE("a host needs nothing but a C library to run it") {
-    const Ended ended = shell("LD_TRACE_LOADED_OBJECTS=1 " + Release::broker().binary.string());
+  TEST_CASE("the binary depends only on the C library") {
+    const ExitResult ended =
+        shell("LD_TRACE_LOADED_OBJECTS=1 " + Release::broker().binary.string());
     const std::regex of_glibc(R"(\s*(linux-vdso|libc|libm|\S*/ld-linux)[-.].*)");
     std::istringstream lines(ended.out);
     int count = 0;

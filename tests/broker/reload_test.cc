@@ -29,13 +29,13 @@ using Lines = std::vector<std::string>;
 }  // namespace
 
 TEST_SUITE("broker: reload") {
-  TEST_CASE("a reload that changes nothing still says users and accounts") {
+  TEST_CASE("a reload without changes still logs users and accounts") {
     CHECK(lines("port: 1", "port: 1") ==
           Lines{"Reloaded: authorization users", "Reloaded: accounts"});
   }
 
   // Order and texts observed with nats-server 2.10.27.
-  TEST_CASE("what may change is told, in nats-server's order") {
+  TEST_CASE("reloaded options are logged in nats-server's order") {
     CHECK(lines("",
                 "max_payload: 2048\nmax_connections: 10\nmax_control_line: 2048\n"
                 "ping_interval: '20s'\nping_max: 3\nwrite_deadline: '3s'\nclient_advertise: 'a:1'\n"
@@ -62,7 +62,7 @@ TEST_SUITE("broker: reload") {
           Lines{"Reloaded: debug = true", "Reloaded: authorization users", "Reloaded: accounts"});
   }
 
-  TEST_CASE("what a running server cannot change refuses the whole reload") {
+  TEST_CASE("an option that is not reloadable fails the whole reload") {
     const std::tuple<const char*, const char*, const char*> rows[] = {
         {"port: 14100", "port: 14999", "Port: old=14100, new=14999"},
         {"server_name: S", "server_name: T", "ServerName: old=S, new=T"},
@@ -88,7 +88,7 @@ TEST_SUITE("broker: reload") {
           Lines{"Reloaded: authorization users", "Reloaded: accounts"});
   }
 
-  TEST_CASE("of leaf nodes the certificates may change, and when the handshake comes") {
+  TEST_CASE("leaf node certificates and the handshake order are reloadable") {
     const auto remote = [](const std::string& tls) {
       return "leafnodes { remotes: [ { url: \"tls://a:1\", tls { " + tls + " } } ] }";
     };
@@ -103,7 +103,7 @@ TEST_SUITE("broker: reload") {
           Lines{"config reload not supported for LeafNode"});
   }
 
-  TEST_CASE("routes of a cluster may come and go") {
+  TEST_CASE("routes can be added and removed by a reload") {
     const auto plan = plan_reload(options("cluster { port: 1 }"),
                                   options("cluster { port: 1, routes: [nats://a:2] }"));
     REQUIRE(plan);

@@ -9,7 +9,7 @@ using broker::RoutePool;
 
 TEST_SUITE("broker: route pool") {
   // The hashes are the published test vectors of FNV-1a.
-  TEST_CASE("an account's place is the hash of its name") {
+  TEST_CASE("an account's pool slot is the hash of its name") {
     CHECK(pool_index("a", 1000) == 0xe40c292c % 1000);
     CHECK(pool_index("foobar", 1000) == 0xbf9cf968 % 1000);
     CHECK(pool_index("foobar", 1) == 0);

@@ -48,7 +48,7 @@ nats::Url url(int port) {
 }  // namespace
 
 TEST_SUITE("broker: route table") {
-  TEST_CASE("a server is held by one connection: the first") {
+  TEST_CASE("the first connection to a server is kept") {
     RouteTable table;
     const auto first = connection(1);
     const auto second = connection(2);
@@ -59,7 +59,7 @@ TEST_SUITE("broker: route table") {
     CHECK_FALSE(table.find(*second));
   }
 
-  TEST_CASE("the connection that stays inherits the configured routes of the one that goes") {
+  TEST_CASE("the kept connection inherits the configured routes of its duplicate") {
     RouteTable table;
     const auto first = connection(1);
     add(table, "N1", first);
@@ -69,7 +69,7 @@ TEST_SUITE("broker: route table") {
     CHECK(gone->peer.configured == std::vector{url(6222)});
   }
 
-  TEST_CASE("a duplicate that closes takes nothing with it") {
+  TEST_CASE("closing a duplicate does not affect the kept route") {
     RouteTable table;
     const auto second = connection(2);
     add(table, "N1", connection(1));
@@ -78,7 +78,7 @@ TEST_SUITE("broker: route table") {
     CHECK(table.has("N1"));
   }
 
-  TEST_CASE("a server that has gone may come again") {
+  TEST_CASE("a removed server can reconnect") {
     RouteTable table;
     const auto first = connection(1);
     add(table, "N1", first);
@@ -97,7 +97,7 @@ TEST_SUITE("broker: route table") {
     CHECK(table.all().front().lame_duck);
   }
 
-  TEST_CASE("of a pool each place is held once, and a server has gone when none is") {
+  TEST_CASE("each pool slot has one connection, and a server is removed with its last one") {
     RouteTable table("N5");
     const auto first = connection(1);
     const auto second = connection(2);
@@ -124,7 +124,7 @@ TEST_SUITE("broker: route table") {
     CHECK(add_to_pool(upper, "N1", connection(4), {})->index == 1);
   }
 
-  TEST_CASE("what a pool lacks is known") {
+  TEST_CASE("missing pool slots are reported") {
     RouteTable table;
     const RoutePool pool{.size = 2, .accounts = {"BIG"}};
     CHECK(table.missing("N1", pool).empty());

@@ -90,7 +90,7 @@ TEST_SUITE("broker: S2") {
           "ababababababababababab");
   }
 
-  TEST_CASE("what is no block is refused") {
+  TEST_CASE("an invalid block is rejected") {
     using namespace std::string_literals;
     for (const std::string& block :
          {""s,
@@ -107,7 +107,7 @@ TEST_SUITE("broker: S2") {
     }
   }
 
-  TEST_CASE("what is compressed comes back, and text becomes small") {
+  TEST_CASE("compression round-trips and shrinks text") {
     for (const std::size_t size :
          {0U, 1U, 15U, 16U, 17U, 59U, 60U, 61U, 255U, 256U, 257U, 4096U, 65535U, 65536U}) {
       CAPTURE(size);
@@ -122,7 +122,7 @@ TEST_SUITE("broker: S2") {
     CHECK((decompressed(compressed(zeros)) == zeros));
   }
 
-  TEST_CASE("a stream is the same in any pieces") {
+  TEST_CASE("a stream decodes identically for any split") {
     const std::vector<std::string> texts = {
         "INFO {}\r\n", some_text(200'000, false), some_text(70'000, true), "x"};
     std::string all;
@@ -138,7 +138,7 @@ TEST_SUITE("broker: S2") {
     CHECK(streamed(texts, S2Level::compressed).size() < all.size() / 2);
   }
 
-  TEST_CASE("a stream that is damaged ends") {
+  TEST_CASE("a corrupt stream is an error") {
     using namespace std::string_literals;
     const std::string good = streamed({"hello"}, S2Level::uncompressed);
     std::string damaged = good;
@@ -157,19 +157,19 @@ TEST_SUITE("broker: S2") {
 
 TEST_SUITE("broker: route compression") {
   TEST_CASE("modes have several names") {
-    const auto meant = [](const std::string& mode) {
+    const auto parsed_mode = [](const std::string& mode) {
       const auto compression = broker::normalize_compression({.mode = mode});
       return compression ? compression->mode : compression.error().what;
     };
-    CHECK(meant("on") == "s2_fast");
-    CHECK(meant("Fast") == "s2_fast");
-    CHECK(meant("auto") == "s2_auto");
-    CHECK(meant("false") == "off");
-    CHECK(meant("accept") == "accept");
-    CHECK(meant("zip") == "unsupported compression mode \"zip\"");
+    CHECK(parsed_mode("on") == "s2_fast");
+    CHECK(parsed_mode("Fast") == "s2_fast");
+    CHECK(parsed_mode("auto") == "s2_auto");
+    CHECK(parsed_mode("false") == "off");
+    CHECK(parsed_mode("accept") == "accept");
+    CHECK(parsed_mode("zip") == "unsupported compression mode \"zip\"");
   }
 
-  TEST_CASE("two servers choose as nats-server does") {
+  TEST_CASE("compression is negotiated as in nats-server") {
     const auto chosen = [](std::string_view own, std::string_view theirs) {
       const auto mode = broker::choose_mode(own, theirs);
       return mode ? *mode : mode.error().what;
@@ -184,7 +184,7 @@ TEST_SUITE("broker: route compression") {
     CHECK(chosen("s2_fast", "zip") == "unsupported route compression mode \"zip\"");
   }
 
-  TEST_CASE("the round trip decides what s2_auto is") {
+  TEST_CASE("s2_auto selects the level by round-trip time") {
     using std::chrono::milliseconds;
     const auto mode = [](const std::vector<base::nanoseconds>& thresholds, int round_trip) {
       const auto compression =

@@ -29,7 +29,7 @@ TEST_SUITE("broker: secrets in the trace") {
     }
   }
 
-  TEST_CASE("everything else is shown as it came") {
+  TEST_CASE("other fields are traced unchanged") {
     CHECK(without_secrets(R"(CONNECT { "user": "a", "pass": "b", "n": 1 })") ==
           R"(CONNECT { "user": "a", "pass": "[REDACTED]", "n": 1 })");
     CHECK(without_secrets(R"(CONNECT {"name":"pass","lang":"go"})") ==

@@ -17,9 +17,9 @@ using support::Wire;
 
 namespace {
 
-ServerSettings with_config(const std::string& conf, std::vector<std::string> arguments = {}) {
+ServerSettings with_config(const std::string& config, std::vector<std::string> arguments = {}) {
   ServerSettings settings;
-  settings.conf = conf;
+  settings.config = config;
   settings.arguments = std::move(arguments);
   return settings;
 }
@@ -45,7 +45,7 @@ std::string facts(const std::string& log) {
 }  // namespace
 
 TEST_SUITE("broker: server") {
-  TEST_CASE("a server says who it is, serves, and ends with 0 on an interrupt") {
+  TEST_CASE("a server logs its identity, serves, and exits with 0 on SIGINT") {
     ServerProcess server(ServerSettings{});
     Wire client = Wire::client(server.port());
     client.sync();
@@ -80,17 +80,17 @@ TEST_SUITE("broker: server") {
     }
   }
 
-  TEST_CASE("SIGTERM ends a server with 1, as 2.10 does") {
+  TEST_CASE("SIGTERM exits with 1, as in 2.10") {
     ServerProcess server(ServerSettings{});
     server.signal(SIGTERM);
     CHECK(server.wait_for_exit() == 1);
   }
 
-  TEST_CASE("the pid file stays, the ports file goes") {
-    const support::TempDir folder;
-    const std::string pid_file = (folder / "a.pid").string();
+  TEST_CASE("shutdown keeps the pid file and removes the ports file") {
+    const support::TempDir dir;
+    const std::string pid_file = (dir / "a.pid").string();
     ServerProcess server(
-        with_config("", {"-P", pid_file, "--ports_file_dir", folder.path().string()}));
+        with_config("", {"-P", pid_file, "--ports_file_dir", dir.path().string()}));
     std::ifstream in(pid_file);
     std::string text((std::istreambuf_iterator<char>(in)), {});
     CHECK(text == std::to_string(server.pid()));
@@ -100,7 +100,7 @@ TEST_SUITE("broker: server") {
     REQUIRE(stat(pid_file.c_str(), &mode) == 0);
     CHECK((mode.st_mode & 0777) == 0600);
 
-    const auto ports = folder / ("nats-broker_" + std::to_string(server.pid()) + ".ports");
+    const auto ports = dir / ("nats-broker_" + std::to_string(server.pid()) + ".ports");
     support::eventually("a ports file", [&] { return std::filesystem::exists(ports); });
     std::ifstream ports_in(ports);
     std::string json((std::istreambuf_iterator<char>(ports_in)), {});
@@ -110,7 +110,7 @@ TEST_SUITE("broker: server") {
     CHECK_FALSE(std::filesystem::exists(ports));
   }
 
-  TEST_CASE("who keeps a connection to the monitoring port does not keep a server from ending") {
+  TEST_CASE("an open monitoring connection does not block shutdown") {
     for (const Release& release : {Release::broker(), Release::real("2.10")}) {
       CAPTURE(release.binary.string());
       ServerSettings settings;
@@ -122,17 +122,17 @@ TEST_SUITE("broker: server") {
       Wire poller(server.monitor_port());
       poller.send_raw("GET /healthz HTTP/1.1\r\nHost: a\r\n\r\n");
       poller.line_with("200 OK");
-      const auto began = std::chrono::steady_clock::now();
+      const auto started_at = std::chrono::steady_clock::now();
       server.signal(SIGINT);
       CHECK(client.closed());
       CHECK(server.wait_for_exit() == 0);
       // Waiting for the poller's connection would take two seconds and delay the clients'
       // reconnects.
-      CHECK(std::chrono::steady_clock::now() - began < std::chrono::milliseconds(1500));
+      CHECK(std::chrono::steady_clock::now() - started_at < std::chrono::milliseconds(1500));
     }
   }
 
-  TEST_CASE("a server may be told to end before it has quite begun") {
+  TEST_CASE("a server can be stopped during startup") {
     for (int i = 0; i < 20; ++i) {
       ServerSettings settings;
       settings.monitored = true;
@@ -144,22 +144,22 @@ TEST_SUITE("broker: server") {
     }
   }
 
-  TEST_CASE("the ports file is named as the program was called") {
+  TEST_CASE("the ports file is named after the binary") {
     for (Release release : {Release::broker(), Release::real("2.10")}) {
-      const support::TempDir folder;
-      const auto link = folder / "nats-link";
+      const support::TempDir dir;
+      const auto link = dir / "nats-link";
       std::filesystem::create_symlink(release.binary, link);
       release.binary = link;
       ServerSettings settings;
       settings.release = release;
-      settings.arguments = {"--ports_file_dir", folder.path().string()};
+      settings.arguments = {"--ports_file_dir", dir.path().string()};
       ServerProcess server(std::move(settings));
-      const auto ports = folder / ("nats-link_" + std::to_string(server.pid()) + ".ports");
+      const auto ports = dir / ("nats-link_" + std::to_string(server.pid()) + ".ports");
       support::eventually("a ports file", [&] { return std::filesystem::exists(ports); });
     }
   }
 
-  TEST_CASE("a port that is taken ends the start with 1 and nats-server's words") {
+  TEST_CASE("a port in use exits with 1 and nats-server's error") {
     ServerProcess first(ServerSettings{});
     ServerSettings settings;
     settings.port = first.port();
@@ -180,16 +180,16 @@ TEST_SUITE("broker: server") {
     CHECK(log.find("Initiating Shutdown") == std::string::npos);
   }
 
-  TEST_CASE("SIGUSR1 opens the log file anew after it was moved") {
-    const support::TempDir folder;
-    const auto log = folder / "server.log";
+  TEST_CASE("SIGUSR1 reopens a rotated log file") {
+    const support::TempDir dir;
+    const auto log = dir / "server.log";
     ServerProcess server(with_config("", {"-l", log.string()}));
-    std::filesystem::rename(log, folder / "old.log");
+    std::filesystem::rename(log, dir / "old.log");
     server.signal(SIGUSR1);
     support::eventually("a new log file", [&] { return std::filesystem::exists(log); });
   }
 
-  TEST_CASE("a lame duck refuses newcomers, tells its clients, and sends them away") {
+  TEST_CASE("lame duck mode refuses new clients, then notifies and closes existing ones") {
     ServerProcess server(with_config("lame_duck_duration: '30s'\nlame_duck_grace_period: '1s'\n"));
     Wire one = Wire::client(server.port(), R"({"verbose":false,"protocol":1})");
     Wire two = Wire::client(server.port(), R"({"verbose":false,"protocol":1})");
@@ -212,13 +212,13 @@ TEST_SUITE("broker: server") {
     CHECK(log.find("[INF] Closing existing clients") != std::string::npos);
   }
 
-  TEST_CASE("a lame duck without clients ends at once") {
+  TEST_CASE("lame duck mode without clients exits immediately") {
     ServerProcess server(ServerSettings{});
     server.signal(SIGUSR2);
     CHECK(server.wait_for_exit(std::chrono::seconds(5)) == 0);
   }
 
-  TEST_CASE("an interrupt ends a lame duck at once") {
+  TEST_CASE("SIGINT in lame duck mode exits immediately") {
     ServerProcess server(ServerSettings{});
     Wire client = Wire::client(server.port());
     client.sync();
@@ -230,7 +230,7 @@ TEST_SUITE("broker: server") {
 }
 
 TEST_SUITE("broker: reload of a running server") {
-  TEST_CASE("new users are let in, old ones are sent away, the others stay") {
+  TEST_CASE("a reload admits new users, disconnects removed ones and keeps the others") {
     const std::string before =
         "authorization { users: [{user: a, password: 1a}, {user: b, password: 2b}] }\n";
     ServerProcess server(with_config(before));
@@ -249,7 +249,7 @@ TEST_SUITE("broker: reload of a running server") {
     c.sync();
   }
 
-  TEST_CASE("a wrong file changes nothing") {
+  TEST_CASE("a reload of an invalid file changes nothing") {
     ServerProcess server(with_config("max_payload: 2048\n"));
     write_text(server.config_file(), "max_payload: 10\nfoo: 1\n");
     server.signal(SIGHUP);
@@ -259,7 +259,7 @@ TEST_SUITE("broker: reload of a running server") {
     CHECK(client.info()["max_payload"].integer() == 2048);
   }
 
-  TEST_CASE("a smaller max_payload holds at once for those who are here") {
+  TEST_CASE("a smaller max_payload applies to connected clients") {
     ServerProcess server(with_config("max_payload: 2048\n"));
     Wire client = Wire::client(server.port(), R"({"verbose":false,"protocol":1})");
     client.sync();
@@ -271,7 +271,7 @@ TEST_SUITE("broker: reload of a running server") {
     CHECK(client.closed());
   }
 
-  TEST_CASE("fewer connections: some have to go") {
+  TEST_CASE("a smaller max_connections closes surplus clients") {
     ServerProcess server(with_config("max_connections: 10\n"));
     std::vector<Wire> clients;
     for (int i = 0; i < 4; ++i) {

@@ -38,7 +38,7 @@ constexpr char kClient[] = R"({"verbose":false,"user":"ben","pass":"b","name":"a
 ServerSettings settings(const Release& release) {
   ServerSettings result;
   result.release = release;
-  result.conf = kAccounts;
+  result.config = kAccounts;
   return result;
 }
 
@@ -67,7 +67,7 @@ struct Pair {
     client.sync();
   }
 
-  void ask(const std::string& subject) {
+  void send_request(const std::string& subject) {
     client.send_raw("PUB " + subject + " inbox.1 2\r\nhi\r\n");
   }
 
@@ -84,7 +84,7 @@ struct Pair {
 
 void check_single(const ServerProcess& server) {
   Pair pair(server);
-  pair.ask("one");
+  pair.send_request("one");
   const std::string reply = next_reply(pair.service, "one");
   answer(pair.service, reply, "1");
   answer(pair.service, reply, "2");
@@ -96,7 +96,7 @@ void check_single(const ServerProcess& server) {
 
 void check_stream(const ServerProcess& server) {
   Pair pair(server);
-  pair.ask("many");
+  pair.send_request("many");
   const std::string reply = next_reply(pair.service, "many");
   for (const char* payload : {"1", "2", "", "3"})
     answer(pair.service, reply, payload);
@@ -107,7 +107,7 @@ void check_stream(const ServerProcess& server) {
 void check_reply_to_reply(const ServerProcess& server) {
   Pair pair(server);
   pair.service.send("SUB more.* 2");
-  pair.ask("one");
+  pair.send_request("one");
   const std::string reply = next_reply(pair.service, "one");
   pair.service.send_raw("PUB " + reply + " more.1 1\r\n?\r\n");
   const std::string line = pair.client.line_with("MSG inbox.1 9 ");
@@ -120,7 +120,7 @@ void check_reply_to_reply(const ServerProcess& server) {
 
 void check_threshold(const ServerProcess& server) {
   Pair pair(server);
-  pair.ask("short");
+  pair.send_request("short");
   const std::string reply = next_reply(pair.service, "short");
   const auto asked = std::chrono::steady_clock::now();
   support::eventually("more than twice the threshold has passed", [&] {
@@ -136,7 +136,7 @@ Json measured_once(const ServerProcess& serves, const ServerProcess& asks) {
   // Until interest is propagated, requests have no responder.
   std::string reply;
   support::eventually("a request arrives", [&] {
-    pair.ask("one");
+    pair.send_request("one");
     pair.client.sync();
     pair.service.send("PING");
     const std::string line = pair.service.line_with_any({"MSG one", "PONG"});
@@ -165,7 +165,7 @@ ServerSettings in_mesh(const std::string& name, const Release& release, std::vec
   ServerSettings result = support::member(name, release);
   result.cluster_name = "X";
   result.routes = std::move(routes);
-  result.conf = kAccounts;
+  result.config = kAccounts;
   return result;
 }
 
@@ -193,26 +193,26 @@ void check_across(const ServerProcess& serves, const ServerProcess& asks) {
 }  // namespace
 
 TEST_SUITE("broker: service imports") {
-  TEST_CASE("a single answer is one") {
+  TEST_CASE("a singleton service delivers one response") {
     on_both(check_single);
   }
-  TEST_CASE("a stream of answers ends with an empty one, on every server") {
+  TEST_CASE("a streamed response ends with an empty message on every server") {
     on_both(check_stream);
   }
-  TEST_CASE("an answer may ask back") {
+  TEST_CASE("a response can have a reply subject") {
     on_both(check_reply_to_reply);
   }
-  TEST_CASE("an answer that comes after the threshold goes nowhere") {
+  TEST_CASE("a response after the threshold is dropped") {
     on_both(check_threshold);
   }
 
-  TEST_CASE("a measurement has the fields and kinds of nats-server 2.10") {
+  TEST_CASE("a latency sample has the fields and types of nats-server 2.10") {
     const ServerProcess ours(settings(Release::broker()));
     const ServerProcess theirs(settings(Release::real("2.10")));
     CHECK(support::difference(measured_once(ours, ours), measured_once(theirs, theirs)) == "");
   }
 
-  TEST_CASE("who serves another cluster is measured, too") {
+  TEST_CASE("latency is measured for a responder in another cluster") {
     const std::vector<Release> releases = {Release::broker(), Release::real("2.10")};
     for (const Release& serving : releases) {
       for (const Release& asking : releases) {
@@ -222,8 +222,8 @@ TEST_SUITE("broker: service imports") {
         const support::Region west("WEST");
         ServerSettings there = support::first_of(west, "B", {}, serving);
         ServerSettings here = support::first_of(east, "A", {&west}, asking);
-        there.conf += kAccounts;
-        here.conf += kAccounts;
+        there.config += kAccounts;
+        here.config += kAccounts;
         const ServerProcess serves(there);
         const ServerProcess asks(here);
         support::wait_for_gateways(serves, {"EAST"});
@@ -235,7 +235,7 @@ TEST_SUITE("broker: service imports") {
     }
   }
 
-  TEST_CASE("accounts share across a mesh of us and each release, both ways") {
+  TEST_CASE("imports work in both directions between nats-broker and each release") {
     for (const char* line : {"2.9", "2.10", "newest"}) {
       CAPTURE(line);
       const ServerProcess ours(in_mesh("A", Release::broker(), {}));

@@ -44,8 +44,8 @@ std::string login(std::string_view user, std::string_view password) {
 
 }  // namespace
 
-TEST_SUITE("broker: who may come in") {
-  TEST_CASE("INFO says that credentials are needed, and the right ones open the door") {
+TEST_SUITE("broker: session authentication") {
+  TEST_CASE("INFO requires credentials, and valid ones are accepted") {
     SessionHost host({}, 2, two_users());
     Wire alice(host.port());
     CHECK(alice.info()["auth_required"].boolean());
@@ -54,7 +54,7 @@ TEST_SUITE("broker: who may come in") {
     CHECK(host.sessions().at(0).user == "alice");
   }
 
-  TEST_CASE("wrong credentials, or none, or another operation first: refused") {
+  TEST_CASE("wrong or missing credentials and operations before CONNECT are rejected") {
     SessionHost host({}, 2, two_users());
     std::size_t ended = 0;
     for (const std::string& first : {"CONNECT " + login("alice", "x"),
@@ -71,7 +71,7 @@ TEST_SUITE("broker: who may come in") {
     }
   }
 
-  TEST_CASE("who says nothing is asked to leave") {
+  TEST_CASE("a silent client is closed after the auth timeout") {
     SessionHost host(
         [](broker::ClientRules& rules) {
           rules.limits.auth_timeout = std::chrono::milliseconds(20);
@@ -85,7 +85,7 @@ TEST_SUITE("broker: who may come in") {
     CHECK(host.close_reason() == CloseReason::authentication_timeout);
   }
 
-  TEST_CASE("a token, a single user, a bcrypt password") {
+  TEST_CASE("clients authenticate with a token, a single user or a bcrypt password") {
     AuthRules token;
     token.token = "s3cr3t";
     SessionHost with_token({}, 1, token);
@@ -113,7 +113,7 @@ TEST_SUITE("broker: who may come in") {
 
   // Each comparison takes a while; without fair scheduling, valid clients would wait for all of
   // them.
-  TEST_CASE("who was let in before does not wait for those who try wrong passwords") {
+  TEST_CASE("a known login is not delayed by clients with wrong passwords") {
     AuthRules single;
     single.user = "carol";
     single.password = kSlowBcrypt;
@@ -130,7 +130,7 @@ TEST_SUITE("broker: who may come in") {
     CHECK_THROWS_AS(guessers.back().next(std::chrono::milliseconds(1)), support::WireError);
   }
 
-  TEST_CASE("a login that was begun under old rules is decided by the new ones") {
+  TEST_CASE("a login in progress during a reload is checked against the new rules") {
     AuthRules rules;
     rules.users = {{"carol", kSlowBcrypt, "", std::nullopt}, {"bob", "b", "", std::nullopt}};
     SessionHost host({}, 1, rules);
@@ -148,7 +148,7 @@ TEST_SUITE("broker: who may come in") {
     CHECK(carol.rest() == "-ERR 'Authorization Violation'\r\n");
   }
 
-  TEST_CASE("no_auth_user is who comes without a name") {
+  TEST_CASE("a client without credentials becomes the no_auth_user") {
     AuthRules rules = two_users();
     rules.no_auth_user = "bob";
     SessionHost host({}, 1, rules);
@@ -177,7 +177,7 @@ TEST_SUITE("broker: who may come in") {
     CHECK(host.sessions().at(0).user == rules.users[0].name);
   }
 
-  TEST_CASE("accounts are islands") {
+  TEST_CASE("accounts are isolated") {
     SessionHost host({}, 2, two_users());
     Wire alice = host.connect(login("alice", "wonder"));
     Wire bob = host.connect(login("bob", "builder"));
@@ -190,8 +190,8 @@ TEST_SUITE("broker: who may come in") {
   }
 }
 
-TEST_SUITE("broker: what they may do") {
-  TEST_CASE("what is not allowed is refused and the session goes on") {
+TEST_SUITE("broker: session permissions") {
+  TEST_CASE("a permission violation keeps the session open") {
     SessionHost host({}, 2, two_users());
     Wire alice = host.connect(login("alice", "wonder"));
     alice.send_raw("PUB other 0\r\n\r\n");
@@ -206,7 +206,7 @@ TEST_SUITE("broker: what they may do") {
     alice.sync();
   }
 
-  TEST_CASE("a wildcard does not show what is denied below it") {
+  TEST_CASE("a wildcard subscription does not receive denied subjects") {
     AuthRules rules = two_users();
     rules.users.push_back({"root", "r", "", std::nullopt});
     SessionHost host({}, 2, rules);
@@ -225,25 +225,25 @@ TEST_SUITE("broker: what they may do") {
     rules.users = {{"service", "s", "", service}, {"root", "r", "", std::nullopt}};
     SessionHost host({}, 2, rules);
     Wire root = host.connect(login("root", "r"));
-    Wire answerer = host.connect(login("service", "s"));
+    Wire responder = host.connect(login("service", "s"));
     root.send("SUB inbox 1");
     root.sync();
-    answerer.send("SUB help 1");
-    answerer.sync();
-    answerer.send_raw("PUB inbox 0\r\n\r\n");
-    CHECK(answerer.line() == "-ERR 'Permissions Violation for Publish to \"inbox\"'");
+    responder.send("SUB help 1");
+    responder.sync();
+    responder.send_raw("PUB inbox 0\r\n\r\n");
+    CHECK(responder.line() == "-ERR 'Permissions Violation for Publish to \"inbox\"'");
     root.send_raw("PUB help inbox 0\r\n\r\n");
-    CHECK(answerer.line() == "MSG help 1 inbox 0");
-    CHECK(answerer.line() == "");
-    answerer.send_raw("PUB inbox 2\r\nhi\r\nPUB inbox 2\r\nho\r\n");
-    CHECK(answerer.line() == "-ERR 'Permissions Violation for Publish to \"inbox\"'");
+    CHECK(responder.line() == "MSG help 1 inbox 0");
+    CHECK(responder.line() == "");
+    responder.send_raw("PUB inbox 2\r\nhi\r\nPUB inbox 2\r\nho\r\n");
+    CHECK(responder.line() == "-ERR 'Permissions Violation for Publish to \"inbox\"'");
     CHECK(root.line() == "MSG inbox 1 2");
     CHECK(root.line() == "hi");
   }
 }
 
-TEST_SUITE("broker: new rules for sessions that are there") {
-  TEST_CASE("who is no longer known is closed, others stay") {
+TEST_SUITE("broker: authorization reload") {
+  TEST_CASE("clients of removed users are closed, others stay") {
     SessionHost host({}, 2, two_users());
     Wire alice = host.connect(login("alice", "wonder"));
     Wire bob = host.connect(login("bob", "builder"));

@@ -55,25 +55,25 @@ TEST_SUITE("broker: sessions across workers") {
           }
         });
       }
-      std::vector<std::string> mistakes(kSubscribers);
+      std::vector<std::string> errors(kSubscribers);
       for (int i = 0; i < kSubscribers; ++i) {
         threads.emplace_back([&, i] {
           const auto at = static_cast<std::size_t>(i);
           try {
-            mistakes[at] = read_in_order(subscribers[at], kPublishers * kMessages);
+            errors[at] = read_in_order(subscribers[at], kPublishers * kMessages);
           } catch (const std::exception& error) {
-            mistakes[at] = error.what();
+            errors[at] = error.what();
           }
         });
       }
       for (auto& thread : threads)
         thread.join();
-      for (const auto& mistake : mistakes)
-        CHECK(mistake == "");
+      for (const auto& error_text : errors)
+        CHECK(error_text == "");
     }
   }
 
-  TEST_CASE("subscribing, unsubscribing and leaving under traffic disturbs nobody") {
+  TEST_CASE("subscription and connection churn does not disturb other clients") {
     SessionHost host({}, 3);
     std::atomic<bool> done{false};
     std::thread publisher([&] {
@@ -83,9 +83,9 @@ TEST_SUITE("broker: sessions across workers") {
         wire.sync();
       }
     });
-    std::vector<std::thread> comers;
+    std::vector<std::thread> new_clients;
     for (int i = 0; i < 3; ++i) {
-      comers.emplace_back([&, i] {
+      new_clients.emplace_back([&, i] {
         for (int round = 0; round < 30; ++round) {
           Wire wire = host.connect();
           wire.send_raw(i == 0 ? "SUB a.* crew 1\r\nUNSUB 1 5\r\n"
@@ -96,8 +96,8 @@ TEST_SUITE("broker: sessions across workers") {
         }
       });
     }
-    for (auto& comer : comers)
-      comer.join();
+    for (auto& new_client : new_clients)
+      new_client.join();
     done = true;
     publisher.join();
     support::eventually("no subscriptions",

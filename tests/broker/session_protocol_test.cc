@@ -7,7 +7,7 @@ using broker::CloseReason;
 using support::Wire;
 
 TEST_SUITE("broker: client sessions") {
-  TEST_CASE("the first thing a client hears is INFO") {
+  TEST_CASE("a client receives INFO first") {
     SessionHost host;
     Wire alice(host.port());
     const auto info = alice.info();
@@ -51,7 +51,7 @@ TEST_SUITE("broker: client sessions") {
     CHECK(bob.line() == "MSG a 1 2");
   }
 
-  TEST_CASE("headers are stripped for who does not take them") {
+  TEST_CASE("headers are stripped for clients without header support") {
     SessionHost host;
     Wire modern = host.connect(R"({"verbose":false,"headers":true})");
     Wire plain = host.connect();
@@ -85,7 +85,7 @@ TEST_SUITE("broker: client sessions") {
     CHECK(host.dispatcher().interest().all().empty());
   }
 
-  TEST_CASE("a request that nobody takes is answered with 503") {
+  TEST_CASE("a request without subscribers is answered with 503") {
     SessionHost host;
     Wire alice = host.connect(R"({"verbose":false,"headers":true,"no_responders":true})");
     alice.send("SUB inbox.* 9");
@@ -159,7 +159,7 @@ TEST_SUITE("broker: client sessions") {
     }
   }
 
-  TEST_CASE("what a session is can be read") {
+  TEST_CASE("the state of a session can be queried") {
     SessionHost host;
     Wire alice = host.connect(R"({"verbose":false,"name":"alice","lang":"c","version":"3"})");
     alice.send_raw("SUB a q 4\r\nPUB a 3\r\nabc\r\n");
@@ -182,7 +182,7 @@ TEST_SUITE("broker: how client sessions end") {
     CloseReason reason;
   };
 
-  TEST_CASE("what is not understood or not allowed ends the session") {
+  TEST_CASE("protocol violations close the session") {
     const std::vector<Row> rows = {
         {"FOO\r\n", "Unknown Protocol Operation", CloseReason::protocol_violation},
         {"\r\n", "Unknown Protocol Operation", CloseReason::protocol_violation},
@@ -233,7 +233,7 @@ TEST_SUITE("broker: how client sessions end") {
     }
   }
 
-  TEST_CASE("what only fails leaves the session open") {
+  TEST_CASE("recoverable errors keep the session open") {
     SessionHost host([](broker::ClientRules& rules) { rules.limits.max_subscriptions = 1; });
     Wire alice = host.connect(R"({"verbose":false,"pedantic":true})");
     alice.send("SUB a..b 1");
@@ -252,7 +252,7 @@ TEST_SUITE("broker: how client sessions end") {
     alice.sync();
   }
 
-  TEST_CASE("one connection too many is told so after its INFO") {
+  TEST_CASE("a connection above the limit receives an error after INFO") {
     SessionHost host([](broker::ClientRules& rules) { rules.limits.max_connections = 1; });
     Wire alice = host.connect();
     alice.sync();
@@ -264,7 +264,7 @@ TEST_SUITE("broker: how client sessions end") {
     alice.sync();
   }
 
-  TEST_CASE("who does not answer PING is stale") {
+  TEST_CASE("a client that does not answer PING is stale") {
     SessionHost host([](broker::ClientRules& rules) {
       rules.limits.first_ping = std::chrono::milliseconds(10);
       rules.limits.ping_interval = std::chrono::milliseconds(20);
@@ -292,7 +292,7 @@ TEST_SUITE("broker: how client sessions end") {
     CHECK(host.sessions().at(0).rtt != assumed);
   }
 
-  TEST_CASE("who reads nothing is a slow consumer, and nobody else suffers") {
+  TEST_CASE("a client that does not read is a slow consumer and does not affect others") {
     for (const unsigned workers : {1U, 2U}) {
       CAPTURE(workers);
       SessionHost host(
@@ -316,7 +316,7 @@ TEST_SUITE("broker: how client sessions end") {
     }
   }
 
-  TEST_CASE("a write that does not get on within the deadline ends the session") {
+  TEST_CASE("a write that exceeds the deadline closes the session") {
     SessionHost host([](broker::ClientRules& rules) {
       rules.limits.write_deadline = std::chrono::milliseconds(50);
       rules.limits.max_payload = 32 * 1024 * 1024;

@@ -17,16 +17,17 @@ using support::Wire;
 
 namespace {
 
-std::string conf(const std::string& of_a, const std::string& of_b) {
+std::string config(const std::string& of_a, const std::string& of_b) {
   // At a reload, a real server ignores its -n.
   return "server_name: A\naccounts {\n  A: { users: [ { user: ann, password: a } ]\n" + of_a +
          " }\n  B: { users: [ { user: ben, password: b } ]\n" + of_b + " }\n}\n";
 }
 
 // A server whose exports and imports change at run time.
-class Changing {
+class ReloadableServer {
  public:
-  Changing(const Release& release, const std::string& text) : server_(settings(release, text)) {}
+  ReloadableServer(const Release& release, const std::string& text)
+      : server_(settings(release, text)) {}
 
   Wire client(const std::string& user, const std::string& password) const {
     return Wire::client(
@@ -47,7 +48,7 @@ class Changing {
   static ServerSettings settings(const Release& release, const std::string& text) {
     ServerSettings result;
     result.release = release;
-    result.conf = text;
+    result.config = text;
     return result;
   }
 
@@ -61,31 +62,31 @@ void publish(Wire& client, const std::string& subject, const std::string& payloa
 }
 
 void check_streams(const Release& release) {
-  Changing server(release, conf("", ""));
+  ReloadableServer server(release, config("", ""));
   Wire ann = server.client("ann", "a");
   Wire ben = server.client("ben", "b");
   ben.send("SUB > 1");
   ben.sync();
   publish(ann, "st.x", "0");
   ann.sync();
-  server.change(conf("exports: [ { stream: \"st.>\" } ]",
-                     "imports: [ { stream: { account: A, subject: \"st.>\" }, prefix: p } ]"));
+  server.change(config("exports: [ { stream: \"st.>\" } ]",
+                       "imports: [ { stream: { account: A, subject: \"st.>\" }, prefix: p } ]"));
   publish(ann, "st.x", "1");
   CHECK(ben.line_with("MSG ") == "MSG p.st.x 1 1");
   CHECK(ben.line() == "1");
-  server.change(conf("exports: [ { stream: \"st.>\" } ]",
-                     "imports: [ { stream: { account: A, subject: st.x }, to: other } ]"));
+  server.change(config("exports: [ { stream: \"st.>\" } ]",
+                       "imports: [ { stream: { account: A, subject: st.x }, to: other } ]"));
   publish(ann, "st.x", "2");
   CHECK(ben.line_with("MSG ") == "MSG other 1 1");
   CHECK(ben.line() == "2");
-  server.change(conf("", ""));
+  server.change(config("", ""));
   publish(ann, "st.x", "3");
   ann.sync();
   CHECK(ben.count_messages() == 0);
 }
 
 void check_services(const Release& release) {
-  Changing server(release, conf("", ""));
+  ReloadableServer server(release, config("", ""));
   Wire ann = server.client("ann", "a");
   ann.send("SUB svc 1");
   ann.sync();
@@ -93,30 +94,30 @@ void check_services(const Release& release) {
   publish(ben, "svc", "0");
   ben.sync();
   CHECK(ann.count_messages() == 0);
-  server.change(conf("exports: [ { service: svc } ]",
-                     "imports: [ { service: { account: A, subject: svc }, to: mine } ]"));
+  server.change(config("exports: [ { service: svc } ]",
+                       "imports: [ { service: { account: A, subject: svc }, to: mine } ]"));
   publish(ben, "mine", "1");
   CHECK(ann.line_with("MSG ") == "MSG svc 1 1");
   CHECK(ann.line() == "1");
-  server.change(conf("", ""));
+  server.change(config("", ""));
   publish(ben, "mine", "2");
   ben.sync();
   CHECK(ann.count_messages() == 0);
 }
 
 void check_mappings(const Release& release) {
-  Changing server(release, conf("", ""));
+  ReloadableServer server(release, config("", ""));
   Wire ann = server.client("ann", "a");
   ann.send("SUB > 1");
   ann.sync();
-  server.change(conf("mappings: { \"old.*\": \"new.$1\" }", ""));
+  server.change(config("mappings: { \"old.*\": \"new.$1\" }", ""));
   // A real server looks up mappings when it starts to process a read; they apply from the next read
   // on.
   ann.sync();
   publish(ann, "old.x", "1");
   CHECK(ann.line_with("MSG ") == "MSG new.x 1 1");
   CHECK(ann.line() == "1");
-  server.change(conf("", ""));
+  server.change(config("", ""));
   ann.sync();
   publish(ann, "old.x", "2");
   CHECK(ann.line_with("MSG ") == "MSG old.x 1 1");
@@ -132,13 +133,13 @@ void on_both(void (*check)(const Release&)) {
 }  // namespace
 
 TEST_SUITE("broker: sharing reloaded") {
-  TEST_CASE("who is subscribed follows the streams that come and go") {
+  TEST_CASE("existing subscriptions follow added and removed stream imports") {
     on_both(check_streams);
   }
-  TEST_CASE("services come and go") {
+  TEST_CASE("a reload adds and removes service imports") {
     on_both(check_services);
   }
-  TEST_CASE("subjects of connected clients are mapped from then on") {
+  TEST_CASE("reloaded mappings apply to connected clients") {
     on_both(check_mappings);
   }
 }

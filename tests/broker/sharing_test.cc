@@ -18,10 +18,10 @@ ImportedStream planned(const StreamImport& import) {
 }
 
 // Returns the only error, or "none".
-std::string mistake(std::vector<AccountRules> accounts) {
-  const auto mistakes = check_sharing(accounts, true);
-  CHECK(mistakes.size() <= 1);
-  return mistakes.empty() ? "none" : mistakes.front();
+std::string error(std::vector<AccountRules> accounts) {
+  const auto errors = check_sharing(accounts, true);
+  CHECK(errors.size() <= 1);
+  return errors.empty() ? "none" : errors.front();
 }
 
 std::vector<AccountRules> a_and_b(AccountRules a, AccountRules b) {
@@ -45,7 +45,7 @@ support::Wire connect(SessionHost& host, const std::string& user, const std::str
 }  // namespace
 
 TEST_SUITE("broker: sharing") {
-  TEST_CASE("a stream's subjects are called as the import says") {
+  TEST_CASE("a stream import renames its subjects") {
     CHECK(planned({.account = "A", .subject = "a.>"}).translate("a.b") == "a.b");
     CHECK(planned({.account = "A", .subject = "a.>", .prefix = "p"}).translate("a.b") == "p.a.b");
     CHECK(planned({.account = "A", .subject = "a.*.*", .to = "x.$2.$1"}).translate("a.b.c") ==
@@ -53,7 +53,7 @@ TEST_SUITE("broker: sharing") {
     CHECK(planned({.account = "A", .subject = "a", .to = "x"}).translate("a") == "x");
   }
 
-  TEST_CASE("a subscription wants of a stream what both have in common") {
+  TEST_CASE("a shadow subscription is the intersection of subscription and import") {
     const auto stream = planned({.account = "A", .subject = "a.*.*", .to = "x.$2.$1"});
     CHECK(exporter_interest(stream, "x.*.*") == "a.*.*");
     CHECK(exporter_interest(stream, ">") == "a.*.*");
@@ -73,39 +73,39 @@ TEST_SUITE("broker: sharing") {
   TEST_CASE("an import needs an export that is for its account") {
     const StreamImport import{.account = "A", .subject = "a.b"};
     const std::string refused = "Error adding stream import \"a.b\": stream import not authorized";
-    CHECK(mistake(a_and_b({}, {.stream_imports = {import}})) == refused);
-    CHECK(mistake(a_and_b({.stream_exports = {{"a.>"}}}, {.stream_imports = {import}})) == "none");
-    CHECK(mistake(a_and_b({.stream_exports = {{"a.>", {.accounts = {"A"}}}}},
-                          {.stream_imports = {import}})) == refused);
-    CHECK(mistake(a_and_b({.stream_exports = {{"a.>", {.accounts = {"B"}}}}},
-                          {.stream_imports = {import}})) == "none");
-    CHECK(mistake(a_and_b({.stream_exports = {{"a.*", {.account_position = 2}}}},
-                          {.stream_imports = {import}})) == refused);
-    CHECK(mistake(a_and_b({.stream_exports = {{"a.*", {.account_position = 2}}}},
-                          {.stream_imports = {{.account = "A", .subject = "a.B"}}})) == "none");
-    CHECK(mistake(a_and_b({.service_exports = {{.subject = "a.b"}}},
-                          {.stream_imports = {import}})) == refused);
-    CHECK(mistake(a_and_b({.stream_exports = {{"a.>", {.token_required = true}}}},
-                          {.stream_imports = {import}})) == refused);
-    CHECK(mistake(a_and_b({.stream_exports = {{"a.>", {.token_required = true}}}},
-                          {.stream_imports = {
-                               {.account = "A", .subject = "a.b", .permitted = true}}})) == "none");
+    CHECK(error(a_and_b({}, {.stream_imports = {import}})) == refused);
+    CHECK(error(a_and_b({.stream_exports = {{"a.>"}}}, {.stream_imports = {import}})) == "none");
+    CHECK(error(a_and_b({.stream_exports = {{"a.>", {.accounts = {"A"}}}}},
+                        {.stream_imports = {import}})) == refused);
+    CHECK(error(a_and_b({.stream_exports = {{"a.>", {.accounts = {"B"}}}}},
+                        {.stream_imports = {import}})) == "none");
+    CHECK(error(a_and_b({.stream_exports = {{"a.*", {.account_position = 2}}}},
+                        {.stream_imports = {import}})) == refused);
+    CHECK(error(a_and_b({.stream_exports = {{"a.*", {.account_position = 2}}}},
+                        {.stream_imports = {{.account = "A", .subject = "a.B"}}})) == "none");
+    CHECK(error(a_and_b({.service_exports = {{.subject = "a.b"}}}, {.stream_imports = {import}})) ==
+          refused);
+    CHECK(error(a_and_b({.stream_exports = {{"a.>", {.token_required = true}}}},
+                        {.stream_imports = {import}})) == refused);
+    CHECK(error(a_and_b({.stream_exports = {{"a.>", {.token_required = true}}}},
+                        {.stream_imports = {
+                             {.account = "A", .subject = "a.b", .permitted = true}}})) == "none");
   }
 
-  TEST_CASE("what leads back to itself is refused") {
+  TEST_CASE("import cycles are rejected") {
     AccountRules a{.name = "A", .stream_exports = {{"a.>"}}};
     AccountRules b{.name = "B", .stream_exports = {{"b.>"}}};
     a.stream_imports = {{.account = "B", .subject = "b.>", .to = "a.>"}};
     b.stream_imports = {{.account = "A", .subject = "a.>", .to = "b.>"}};
-    CHECK(mistake({a, b}) == "Error adding stream import \"a.>\": import forms a cycle");
+    CHECK(error({a, b}) == "Error adding stream import \"a.>\": import forms a cycle");
     AccountRules c{.name = "A", .service_exports = {{.subject = "s"}}};
     AccountRules d{.name = "B", .service_exports = {{.subject = "s"}}};
     c.service_imports = {{.account = "B", .subject = "s"}};
     d.service_imports = {{.account = "A", .subject = "s"}};
-    CHECK(mistake({c, d}) == "Error adding service import \"s\": import forms a cycle");
+    CHECK(error({c, d}) == "Error adding service import \"s\": import forms a cycle");
   }
 
-  TEST_CASE("who is connected follows its account's imports as they change") {
+  TEST_CASE("connected clients follow changes of their account's imports") {
     SessionHost host({}, 2, two_users());
     const auto share = [&](std::vector<AccountRules> rules) {
       apply_rules(host.dispatcher(), host.accounts(), rules);

@@ -17,16 +17,16 @@ namespace {
 constexpr const char* kLate = "WriteDeadline of 1s exceeded";
 constexpr int kMessages = 16;
 
-ServerSettings hasty(const Release& release, const std::string& conf) {
+ServerSettings hasty(const Release& release, const std::string& config) {
   ServerSettings settings = member("A", release);
   settings.cluster_name = "X";
-  settings.conf = "write_deadline: 1s\n" + conf;
+  settings.config = "write_deadline: 1s\n" + config;
   return settings;
 }
 
 Wire route(const ServerProcess& server) {
   Wire peer(server.cluster_port());
-  peer.keep_little();
+  peer.shrink_receive_buffer();
   peer.send(R"(CONNECT {"verbose":false,"pedantic":false,"headers":true,"name":"NSLOW",)"
             R"("cluster":"X","lnoc":true})");
   peer.send(R"(INFO {"server_id":"NSLOW","server_name":"SLOW","version":"2.10.27","proto":1,)"
@@ -39,7 +39,7 @@ Wire route(const ServerProcess& server) {
 
 Wire subscriber(const ServerProcess& server) {
   Wire client = Wire::client(server.port());
-  client.keep_little();
+  client.shrink_receive_buffer();
   client.send("SUB a 1");
   client.sync();
   return client;

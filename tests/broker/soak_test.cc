@@ -19,8 +19,8 @@ namespace {
 
 // Returns the value of SOAK_SECONDS in the environment; 3 seconds by default.
 std::chrono::seconds soak_time() {
-  const char* wanted = std::getenv("SOAK_SECONDS");  // NOLINT(concurrency-mt-unsafe)
-  return std::chrono::seconds(wanted != nullptr ? std::atoi(wanted) : 3);
+  const char* expected = std::getenv("SOAK_SECONDS");  // NOLINT(concurrency-mt-unsafe)
+  return std::chrono::seconds(expected != nullptr ? std::atoi(expected) : 3);
 }
 
 class Disturbance {
@@ -88,7 +88,7 @@ base::Json varz(const ServerProcess& server) {
 }
 
 // Sends numbered messages in windows and checks each one. Returns the number received.
-int talk_in_order(Wire& publisher, Wire& subscriber, std::chrono::steady_clock::time_point end) {
+int publish_in_order(Wire& publisher, Wire& subscriber, std::chrono::steady_clock::time_point end) {
   constexpr int kWindow = 200;
   int number = 0;
   while (std::chrono::steady_clock::now() < end) {
@@ -109,9 +109,9 @@ int talk_in_order(Wire& publisher, Wire& subscriber, std::chrono::steady_clock::
 }  // namespace
 
 TEST_SUITE("broker: soak") {
-  TEST_CASE("slow consumers, reconnect storms and churn do not disturb two who talk") {
+  TEST_CASE("slow consumers, reconnect storms and churn do not disturb other traffic") {
     ServerSettings settings;
-    settings.conf = "max_pending: 1MB\nmax_payload: 64KB\nwrite_deadline: '1s'\n";
+    settings.config = "max_pending: 1MB\nmax_payload: 64KB\nwrite_deadline: '1s'\n";
     settings.monitored = true;
     ServerProcess server(std::move(settings));
     Wire publisher = Wire::client(server.port());
@@ -125,7 +125,7 @@ TEST_SUITE("broker: soak") {
       const Disturbance storms([port] { storm(port); });
       const Disturbance churning([port] { churn(port); });
       const auto end = std::chrono::steady_clock::now() + soak_time();
-      CHECK(talk_in_order(publisher, subscriber, end) > 0);
+      CHECK(publish_in_order(publisher, subscriber, end) > 0);
       support::eventually("each disturbance has come to an end once", [&] {
         return slow.rounds() > 0 && storms.rounds() > 0 && churning.rounds() > 0;
       });

@@ -9,7 +9,7 @@
 using namespace broker;
 
 TEST_SUITE("broker: subjects") {
-  TEST_CASE("which are valid") {
+  TEST_CASE("subjects are validated") {
     for (const char* good : {"a",
                              "a.b",
                              "*",
@@ -33,7 +33,7 @@ TEST_SUITE("broker: subjects") {
     }
   }
 
-  TEST_CASE("which may be published to") {
+  TEST_CASE("publish subjects are validated") {
     CHECK(is_literal_subject("a.b"));
     CHECK(is_literal_subject("a*.b"));
     CHECK_FALSE(is_literal_subject("a.*"));

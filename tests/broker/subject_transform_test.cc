@@ -19,7 +19,7 @@ std::string transformed(const char* source, const char* destination, const char*
   return made ? made->apply(subject) : made.error().what;
 }
 
-std::string why_not(const char* source, const char* destination, Kind kind = Kind::any) {
+std::string unreachable_reason(const char* source, const char* destination, Kind kind = Kind::any) {
   const auto made = SubjectTransform::make(source, destination, kind);
   return made ? "made" : made.error().what;
 }
@@ -30,7 +30,7 @@ std::string mapped(const SubjectMappings& mappings, const char* subject, const c
   return to ? *to : "(as it is)";
 }
 
-std::string mistake(const Mapping& mapping) {
+std::string error(const Mapping& mapping) {
   SubjectMappings mappings;
   const auto added = mappings.add(mapping);
   return added ? "added" : added.error().what;
@@ -39,7 +39,7 @@ std::string mistake(const Mapping& mapping) {
 }  // namespace
 
 TEST_SUITE("broker: subject transforms") {
-  TEST_CASE("tokens of the source take their places in the destination") {
+  TEST_CASE("source tokens are substituted into the destination") {
     CHECK(transformed("a", "b", "a") == "b");
     CHECK(transformed("a.*", "b.$1", "a.x") == "b.x");
     CHECK(transformed("a.*.*", "b.{{wildcard(2)}}.c.$1", "a.x.y") == "b.y.c.x");
@@ -49,7 +49,7 @@ TEST_SUITE("broker: subject transforms") {
     CHECK(transformed("a.*", "$JS.$1", "a.x") == "$JS.x");
   }
 
-  TEST_CASE("functions take a token apart") {
+  TEST_CASE("mapping functions split a token") {
     CHECK(transformed("*", "{{splitfromleft(1,2)}}", "abcde") == "ab.cde");
     CHECK(transformed("*", "{{SplitFromRight(1,2)}}", "abcde") == "abc.de");
     CHECK(transformed("*", "{{slicefromleft(1,2)}}", "abcde") == "ab.cd.e");
@@ -61,7 +61,7 @@ TEST_SUITE("broker: subject transforms") {
     CHECK(transformed("*", "{{slicefromleft(1,9)}}", "abcde") == "abcde");
   }
 
-  TEST_CASE("a partition is the same for the same tokens, and one of as many as asked for") {
+  TEST_CASE("partition is deterministic and within its range") {
     std::set<std::string> seen;
     for (int i = 0; i < 200; ++i) {
       const std::string subject = "a.key-" + std::to_string(i);
@@ -74,7 +74,7 @@ TEST_SUITE("broker: subject transforms") {
     CHECK(transformed("p.*", "{{partition(10,1)}}", "p.foo") == "3");
   }
 
-  TEST_CASE("an import goes there and back") {
+  TEST_CASE("an import transform is reversible") {
     for (const auto& [source, destination, subject] :
          {std::tuple("a.*.*", "b.$2.$1", "a.x.y"),
           std::tuple("a.*.*.*", "b.$2.$3.$1", "a.x.y.z"),
@@ -85,29 +85,30 @@ TEST_SUITE("broker: subject transforms") {
     }
   }
 
-  TEST_CASE("what cannot be is told in nats-server's words") {
-    CHECK(why_not("a.*", "b.*") == "invalid subject");
-    CHECK(why_not("a.*", "b.>") == "invalid subject");
-    CHECK(why_not("a.*", "b.$2") ==
+  TEST_CASE("errors for invalid transforms match nats-server's") {
+    CHECK(unreachable_reason("a.*", "b.*") == "invalid subject");
+    CHECK(unreachable_reason("a.*", "b.>") == "invalid subject");
+    CHECK(unreachable_reason("a.*", "b.$2") ==
           "invalid mapping destination: wildcard index out of range in $2: [2]");
-    CHECK(why_not("a", "b.$1") == "invalid mapping destination: wildcard index out of range in $1");
-    CHECK(why_not("a.*", "{{foo(1)}}") ==
+    CHECK(unreachable_reason("a", "b.$1") ==
+          "invalid mapping destination: wildcard index out of range in $1");
+    CHECK(unreachable_reason("a.*", "{{foo(1)}}") ==
           "invalid mapping destination: unknown function in {{foo(1)}}");
-    CHECK(why_not("a.*", "{{wildcard()}}") ==
+    CHECK(unreachable_reason("a.*", "{{wildcard()}}") ==
           "invalid mapping destination: not enough arguments passed to the function in "
           "{{wildcard()}}");
-    CHECK(why_not("a.*", "{{wildcard(1,2)}}") ==
+    CHECK(unreachable_reason("a.*", "{{wildcard(1,2)}}") ==
           "invalid mapping destination: too many arguments passed to the function in "
           "{{wildcard(1,2)}}");
-    CHECK(why_not("a.*", "{{left(1)}}") ==
+    CHECK(unreachable_reason("a.*", "{{left(1)}}") ==
           "invalid mapping destination: not enough arguments passed to the function in "
           "{{left(1)}}");
-    CHECK(why_not("a.*", "{{split(x,-)}}") ==
+    CHECK(unreachable_reason("a.*", "{{split(x,-)}}") ==
           "invalid mapping destination: function argument is invalid or in the wrong format in "
           "{{split(x,-)}}");
-    CHECK(why_not("a.*.*", "b.$1", Kind::reversible) ==
+    CHECK(unreachable_reason("a.*.*", "b.$1", Kind::reversible) ==
           "invalid mapping destination: not using all of the token wildcard(s) in b.$1");
-    CHECK(why_not("a.*", "b.{{split(1,-)}}", Kind::reversible) ==
+    CHECK(unreachable_reason("a.*", "b.{{split(1,-)}}", Kind::reversible) ==
           "invalid mapping destination: the only mapping function allowed for import transforms is "
           "{{Wildcard()}} in {{split(1,-)}}");
   }
@@ -144,7 +145,7 @@ TEST_SUITE("broker: subject mappings") {
     CHECK(mapped(mappings, "a").empty());
   }
 
-  TEST_CASE("destinations of a cluster hold there only") {
+  TEST_CASE("cluster-scoped destinations apply only in that cluster") {
     SubjectMappings mappings;
     REQUIRE(mappings.add({"a", {{"west", 100, "WEST"}, {"other", 100}}}));
     CHECK(mapped(mappings, "a", "WEST") == "west");
@@ -152,12 +153,12 @@ TEST_SUITE("broker: subject mappings") {
     CHECK(mapped(mappings, "a") == "other");
   }
 
-  TEST_CASE("mistakes are told in nats-server's words") {
-    CHECK(mistake({"a", {{"b", 60}, {"c", 50}}}) == "total weight needs to be <= 100");
-    CHECK(mistake({"a", {{"b", 10}, {"b", 10}}}) == "duplicate entry for \"b\"");
-    CHECK(mistake({"a", {{"b..c", 100}}}) == "invalid mapping destination: invalid subject in ");
-    CHECK(mistake({"a.*", {{"{{nope(1)}}", 100}}}) ==
+  TEST_CASE("errors for invalid mappings match nats-server's") {
+    CHECK(error({"a", {{"b", 60}, {"c", 50}}}) == "total weight needs to be <= 100");
+    CHECK(error({"a", {{"b", 10}, {"b", 10}}}) == "duplicate entry for \"b\"");
+    CHECK(error({"a", {{"b..c", 100}}}) == "invalid mapping destination: invalid subject in ");
+    CHECK(error({"a.*", {{"{{nope(1)}}", 100}}}) ==
           "invalid mapping destination: unknown function in {{nope(1)}}");
-    CHECK(mistake({"a", {{"b", 60, "X"}, {"c", 60, "Y"}}}) == "added");
+    CHECK(error({"a", {{"b", 60, "X"}, {"c", 60, "Y"}}}) == "added");
   }
 }

@@ -32,15 +32,16 @@ Wire with_subscription(Wire client, const std::string& subscription) {
   return client;
 }
 
-std::string ask_count(Wire& asker, const std::string& what) {
-  asker.send_raw("PUB count inbox " + std::to_string(what.size()) + "\r\n" + what + "\r\n");
-  asker.line_with("MSG inbox 1 ");
-  return asker.line();
+std::string request_count(Wire& requester, const std::string& what) {
+  requester.send_raw("PUB count inbox " + std::to_string(what.size()) + "\r\n" + what + "\r\n");
+  requester.line_with("MSG inbox 1 ");
+  return requester.line();
 }
 
 // Servers publish their client counts per account periodically.
-void wait_for_count(Wire& asker, const std::string& what, const std::string& expected) {
-  support::eventually(what + " is counted", [&] { return ask_count(asker, what) == expected; });
+void wait_for_count(Wire& requester, const std::string& what, const std::string& expected) {
+  support::eventually(what + " is counted",
+                      [&] { return request_count(requester, what) == expected; });
 }
 
 void on_each_kind(const std::function<void(const Release&)>& check) {
@@ -53,27 +54,27 @@ void on_each_kind(const std::function<void(const Release&)>& check) {
 }  // namespace
 
 TEST_SUITE("broker: subscribers") {
-  TEST_CASE("those of other clusters are counted") {
+  TEST_CASE("subscribers in other clusters are counted") {
     on_each_kind([](const Release& release) {
       const support::Region east("EAST");
       const support::Region west("WEST");
-      auto far = support::first_of(west, "B", {}, release);
+      auto remote = support::first_of(west, "B", {}, release);
       auto near = support::first_of(east, "A", {&west}, release);
-      far.conf += kCountedAccounts;
-      near.conf += kCountedAccounts;
-      const ServerProcess b(far);
+      remote.config += kCountedAccounts;
+      near.config += kCountedAccounts;
+      const ServerProcess b(remote);
       const ServerProcess a(near);
       support::wait_for_gateways(a, {"WEST"});
       support::wait_for_gateways(b, {"EAST"});
       const Wire plain = with_subscription(ann_at(b), "news.eu 1");
       const Wire member = with_subscription(ann_at(b), "news.* workers 1");
-      Wire asker = with_subscription(ann_at(a), "inbox 1");
-      wait_for_count(asker, "news.eu", "2");
-      CHECK(ask_count(asker, "news.eu workers") == "1");
+      Wire requester = with_subscription(ann_at(a), "inbox 1");
+      wait_for_count(requester, "news.eu", "2");
+      CHECK(request_count(requester, "news.eu workers") == "1");
     });
   }
 
-  TEST_CASE("those of leaf nodes are counted") {
+  TEST_CASE("subscribers behind leaf nodes are counted") {
     on_each_kind([](const Release& release) {
       const int port = support::free_port();
       const std::string account = "authorization { account: A }";
@@ -83,25 +84,25 @@ TEST_SUITE("broker: subscribers") {
       support::wait_for_leafs(hub, 1);
       const Wire there = with_subscription(Wire::client(spoke.port()), "news 1");
       const Wire here = with_subscription(ann_at(hub), "news 1");
-      Wire asker = with_subscription(ann_at(hub), "inbox 1");
-      wait_for_count(asker, "news", "2");
+      Wire requester = with_subscription(ann_at(hub), "inbox 1");
+      wait_for_count(requester, "news", "2");
     });
   }
 
   TEST_CASE("servers without clients of the account are not waited for") {
     on_each_kind([](const Release& release) {
       auto first = support::member("A", release);
-      first.conf = kCountedAccounts;
+      first.config = kCountedAccounts;
       const ServerProcess a(first);
       auto second = support::member("B", release);
-      second.conf = kCountedAccounts;
+      second.config = kCountedAccounts;
       second.routes = {a.cluster_port()};
       const ServerProcess b(second);
       support::wait_for_remotes(a, 1);
-      Wire asker = with_subscription(ann_at(a), "inbox 1");
+      Wire requester = with_subscription(ann_at(a), "inbox 1");
       support::eventually("an answer in less than the half second that others have", [&] {
         const auto asked = std::chrono::steady_clock::now();
-        CHECK(ask_count(asker, "news") == "0");
+        CHECK(request_count(requester, "news") == "0");
         return std::chrono::steady_clock::now() - asked < std::chrono::milliseconds(400);
       });
     });

@@ -38,7 +38,7 @@ inline ServerSettings first_of(const Region& region,
                                const Release& release = Release::broker()) {
   ServerSettings settings = member(name, release);
   settings.cluster_name = region.name;
-  settings.conf = gateway_block(region, region.port, others);
+  settings.config = gateway_block(region, region.port, others);
   return settings;
 }
 
@@ -50,7 +50,7 @@ inline ServerSettings next_of(const Region& region,
   ServerSettings settings = member(name, release);
   settings.cluster_name = region.name;
   settings.routes = {first.cluster_port()};
-  settings.conf = gateway_block(region, free_port(), {});
+  settings.config = gateway_block(region, free_port(), {});
   return settings;
 }
 
@@ -72,26 +72,26 @@ inline void wait_for_gateways(const ServerProcess& server, const std::vector<std
       std::chrono::seconds(40));
 }
 
-// Waits until `here` knows, or with `wanted` false no longer knows, the interest of `cluster` in
+// Waits until `here` knows, or with `expected` false no longer knows, the interest of `cluster` in
 // `subject`.
 inline void wait_for_interest(const ServerProcess& here,
                               const std::string& cluster,
                               const std::string& subject,
-                              bool wanted = true) {
-  eventually(here.name() + (wanted ? " knows of " : " does not know of ") + subject, [&] {
+                              bool expected = true) {
+  eventually(here.name() + (expected ? " knows of " : " does not know of ") + subject, [&] {
     const base::Json page = gatewayz(here, "?acc_name=$G&subs=1");
     for (const base::Json& account : page["outbound_gateways"][cluster]["accounts"].items()) {
       for (const base::Json& each : account["subscriptions_list"].items()) {
-        if (each.text() == subject) return wanted;
+        if (each.text() == subject) return expected;
       }
     }
-    return !wanted;
+    return !expected;
   });
 }
 
 // Waits until messages on `subject` reach the subscriber in another cluster; on return, it has read
 // all messages used for that. (2.9 does not report the interest of remote clusters.)
-inline void wait_for_way(Wire& publisher, Wire& subscriber, const std::string& subject) {
+inline void wait_for_delivery(Wire& publisher, Wire& subscriber, const std::string& subject) {
   eventually("the way of " + subject + " is known", [&] {
     publisher.send_raw("PUB " + subject + " 4\r\nway?\r\n");
     publisher.sync();
@@ -102,13 +102,13 @@ inline void wait_for_way(Wire& publisher, Wire& subscriber, const std::string& s
 }
 
 // Checks that a message published here reaches a subscriber there exactly once.
-inline void check_crossing(const ServerProcess& here, const ServerProcess& there) {
+inline void check_delivery(const ServerProcess& here, const ServerProcess& there) {
   const std::string subject = "news." + here.name() + "." + there.name();
   Wire subscriber = Wire::client(there.port());
   subscriber.send("SUB " + subject + " 1");
   subscriber.sync();
   Wire publisher = Wire::client(here.port());
-  wait_for_way(publisher, subscriber, subject);
+  wait_for_delivery(publisher, subscriber, subject);
   publisher.send_raw("PUB " + subject + " 2\r\nhi\r\n");
   subscriber.line_with("MSG " + subject + " 1 2");
   CHECK(subscriber.line() == "hi");
@@ -120,11 +120,11 @@ inline void check_crossing(const ServerProcess& here, const ServerProcess& there
 inline void check_nearest_member(const ServerProcess& here, const ServerProcess& there) {
   constexpr int kMessages = 20;
   const std::string subject = "work." + here.name() + "." + there.name();
-  Wire far = Wire::client(there.port());
-  far.send("SUB " + subject + " workers 1");
-  far.sync();
+  Wire remote = Wire::client(there.port());
+  remote.send("SUB " + subject + " workers 1");
+  remote.sync();
   Wire publisher = Wire::client(here.port());
-  wait_for_way(publisher, far, subject);
+  wait_for_delivery(publisher, remote, subject);
   Wire near = Wire::client(here.port());
   near.send("SUB " + subject + " workers 1");
   near.sync();
@@ -142,13 +142,13 @@ inline void check_nearest_member(const ServerProcess& here, const ServerProcess&
   near.send("UNSUB 1");
   near.sync();
   publish();
-  int of_far = 0;
+  int from_remote = 0;
   eventually("the far member has the rest", [&] {
-    of_far += far.count_messages();
-    return of_far >= kMessages;
+    from_remote += remote.count_messages();
+    return from_remote >= kMessages;
   });
   CHECK(of_near == kMessages);
-  CHECK(of_far == kMessages);
+  CHECK(from_remote == kMessages);
 }
 
 // The response passes through a real server, which drops it if it has not yet read the requester's
@@ -161,8 +161,8 @@ inline void check_slow_request(const ServerProcess& here, const ServerProcess& t
   Wire client = Wire::client(here.port());
   client.send("SUB inbox.* 1");
   client.sync();
-  wait_for_way(service, client, "inbox.way");
-  wait_for_way(client, service, "slow." + there.name());
+  wait_for_delivery(service, client, "inbox.way");
+  wait_for_delivery(client, service, "slow." + there.name());
   client.send_raw("PUB slow." + there.name() + " inbox.1 2\r\nhi\r\n");
   service.line_with("MSG slow." + there.name() + " 1 inbox.1 2");
   service.send_raw("PUB inbox.1 2\r\nho\r\n");
@@ -172,12 +172,12 @@ inline void check_slow_request(const ServerProcess& here, const ServerProcess& t
 enum class Between { nobody, a_real_server };
 
 // Checks all kinds of traffic between servers of two clusters.
-inline void check_far(const ServerProcess& here,
-                      const ServerProcess& there,
-                      Between between = Between::nobody) {
+inline void check_remote(const ServerProcess& here,
+                         const ServerProcess& there,
+                         Between between = Between::nobody) {
   CAPTURE(here.name());
   CAPTURE(there.name());
-  check_crossing(here, there);
+  check_delivery(here, there);
   if (between == Between::nobody) {
     check_request(here, there);
   } else {

@@ -25,8 +25,8 @@ class Daemon {
     REQUIRE(::bind(socket_, reinterpret_cast<sockaddr*>(&address), size) == 0);
     REQUIRE(::getsockname(socket_, reinterpret_cast<sockaddr*>(&address), &size) == 0);
     port_ = ntohs(address.sin_port);
-    const timeval patience = {.tv_sec = 10, .tv_usec = 0};
-    ::setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+    const timeval timeout = {.tv_sec = 10, .tv_usec = 0};
+    ::setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
   }
 
   Daemon(const Daemon&) = delete;
@@ -52,7 +52,7 @@ class Daemon {
   int port_ = 0;
 };
 
-bool is_said(const Daemon& daemon, int severity, const std::string& text) {
+bool is_logged(const Daemon& daemon, int severity, const std::string& text) {
   const auto line = daemon.line_with(text);
   CAPTURE(line);
   const bool right = std::regex_match(
@@ -69,24 +69,23 @@ void check_lines(const Release& release) {
   const Daemon daemon;
   const support::ServerProcess server(
       {.release = release, .arguments = {"-DV", "-r", daemon.target()}});
-  CHECK(is_said(daemon, 5, "Starting nats-server"));
-  CHECK(is_said(daemon, 7, "Created system account: \"$SYS\""));
+  CHECK(is_logged(daemon, 5, "Starting nats-server"));
+  CHECK(is_logged(daemon, 7, "Created system account: \"$SYS\""));
   auto client = support::Wire::client(server.port(), "{}");
   client.sync();
-  CHECK(is_said(daemon, 5, " - <<- [CONNECT {}]"));
-  CHECK(is_said(daemon, 5, " - ->> [OK]"));
+  CHECK(is_logged(daemon, 5, " - <<- [CONNECT {}]"));
+  CHECK(is_logged(daemon, 5, " - ->> [OK]"));
 }
 
 }  // namespace
 
 TEST_SUITE("broker: syslog") {
-  TEST_CASE(
-      "another machine's daemon is told what the log would say, each line with its severity") {
+  TEST_CASE("a remote syslog daemon receives each log line with its severity") {
     check_lines(Release::real("2.10"));
     check_lines(Release::broker());
   }
 
-  TEST_CASE("a daemon that nobody can speak to ends the start, and is named") {
+  TEST_CASE("an unusable syslog address fails the start and is named") {
     for (const auto& release : {Release::real("2.10"), Release::broker()}) {
       CAPTURE(release.version);
       support::ServerProcess server(

@@ -40,7 +40,7 @@ class Operator {
     wire_.sync();
   }
 
-  void ask(const std::string& subject, const std::string& payload = "") {
+  void send_request(const std::string& subject, const std::string& payload = "") {
     wire_.send_raw("PUB " + subject + " inbox.1 " + std::to_string(payload.size()) + "\r\n" +
                    payload + "\r\n");
   }
@@ -54,7 +54,7 @@ class Operator {
   }
 
   Json answer(const std::string& subject, const std::string& payload = "") {
-    ask(subject, payload);
+    send_request(subject, payload);
     return next();
   }
 
@@ -67,7 +67,7 @@ class Operator {
 ServerSettings with_accounts(const std::string& name, const Release& release) {
   ServerSettings settings = support::member(name, release);
   settings.cluster_name = "X";
-  settings.conf = kAccounts;
+  settings.config = kAccounts;
   return settings;
 }
 
@@ -93,7 +93,7 @@ std::uint64_t cid_of(Operator& who, const std::string& name) {
 }  // namespace
 
 TEST_SUITE("broker: system account") {
-  TEST_CASE("answers have the fields and kinds of nats-server 2.10") {
+  TEST_CASE("answers have the fields and types of nats-server 2.10") {
     const ServerProcess ours(with_accounts("A", Release::broker()));
     const ServerProcess theirs(with_accounts("A", Release::real("2.10")));
     Operator mine(ours);
@@ -134,7 +134,7 @@ TEST_SUITE("broker: system account") {
     }
   }
 
-  TEST_CASE("events have the fields and kinds of nats-server 2.10") {
+  TEST_CASE("events have the fields and types of nats-server 2.10") {
     const ServerProcess ours(with_accounts("A", Release::broker()));
     const ServerProcess theirs(with_accounts("A", Release::real("2.10")));
     for (const std::string subject : {"$SYS.ACCOUNT.RED.CONNECT",
@@ -162,7 +162,7 @@ TEST_SUITE("broker: system account") {
     }
   }
 
-  TEST_CASE("a client can be closed, and told to look for another server") {
+  TEST_CASE("system requests kick a client or send it a lame duck notification") {
     for (const Release& release : {Release::broker(), Release::real("2.10")}) {
       CAPTURE(release.binary.string());
       const ServerProcess server(with_accounts("A", release));
@@ -185,11 +185,11 @@ TEST_SUITE("broker: system account") {
     }
   }
 
-  TEST_CASE("a server reloads its configuration when asked to, and says what is wrong with it") {
+  TEST_CASE("a reload request reloads the config or returns its errors") {
     for (const Release& release : {Release::broker(), Release::real("2.10")}) {
       CAPTURE(release.binary.string());
       ServerSettings settings = with_accounts("A", release);
-      settings.conf += "server_name: A\n";  // 2.10 ignores the flag at a reload
+      settings.config += "server_name: A\n";  // 2.10 ignores the flag at a reload
       const ServerProcess server(settings);
       Operator who(server);
       const std::string subject = "$SYS.REQ.SERVER." + who.id() + ".RELOAD";
@@ -201,12 +201,12 @@ TEST_SUITE("broker: system account") {
     }
   }
 
-  TEST_CASE("one request is answered by every server of a mixed cluster, whoever is asked") {
+  TEST_CASE("every server of a mixed cluster answers a request sent through any of them") {
     std::vector<std::unique_ptr<ServerProcess>> servers;
     const auto add = [&](const std::string& name, const Release& release) {
       ServerSettings settings = support::member(name, release);
       settings.cluster_name = "X";
-      settings.conf = kAccounts;
+      settings.config = kAccounts;
       for (const auto& server : servers)
         settings.routes.push_back(server->cluster_port());
       servers.push_back(std::make_unique<ServerProcess>(settings));
@@ -225,7 +225,7 @@ TEST_SUITE("broker: system account") {
       // Interest in the reply subject propagates asynchronously.
       support::eventually("all answer", [&] {
         std::set<std::string> names;
-        who.ask("$SYS.REQ.SERVER.PING.VARZ");
+        who.send_request("$SYS.REQ.SERVER.PING.VARZ");
         try {
           while (names != all)
             names.insert(who.next()["data"]["server_name"].text());
@@ -240,9 +240,9 @@ TEST_SUITE("broker: system account") {
     CHECK(routez["server"]["name"].text() == "C");
   }
 
-  TEST_CASE("a server without a system account serves none") {
+  TEST_CASE("a server without a system account offers no system services") {
     ServerSettings settings;
-    settings.conf =
+    settings.config =
         "no_system_account: true\nauthorization { users: [ { user: ann, password: a } ] }\n";
     const ServerProcess server(settings);
     Wire client = Wire::client(

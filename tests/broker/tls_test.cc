@@ -26,11 +26,11 @@ std::vector<Release> both() {
   return {Release::broker(), Release::real("2.10")};
 }
 
-ServerSettings with_config(const Release& release, const std::string& conf) {
+ServerSettings with_config(const Release& release, const std::string& config) {
   ServerSettings settings;
   settings.release = release;
   settings.monitored = true;
-  settings.conf = conf;
+  settings.config = config;
   return settings;
 }
 
@@ -87,7 +87,7 @@ TEST_SUITE("broker: TLS") {
     }
   }
 
-  TEST_CASE("who speaks in clear where TLS is required is closed without a word") {
+  TEST_CASE("a plaintext client is closed silently if TLS is required") {
     const Authority authority;
     const Certificate certificate = authority.issue("server", "first");
     for (const Release& release : both()) {
@@ -114,7 +114,7 @@ TEST_SUITE("broker: TLS") {
     }
   }
 
-  TEST_CASE("with allow_non_tls a client may speak either") {
+  TEST_CASE("allow_non_tls accepts TLS and plaintext clients") {
     const Authority authority;
     const Certificate certificate = authority.issue("server", "first");
     for (const Release& release : both()) {
@@ -134,7 +134,7 @@ TEST_SUITE("broker: TLS") {
     }
   }
 
-  TEST_CASE("a handshake may come before anything is said") {
+  TEST_CASE("handshake_first starts TLS before INFO") {
     const Authority authority;
     const Certificate certificate = authority.issue("server", "first");
     for (const Release& release : both()) {
@@ -152,7 +152,7 @@ TEST_SUITE("broker: TLS") {
     }
   }
 
-  TEST_CASE("with a delay, who waits for INFO gets it, and who does not need not") {
+  TEST_CASE("handshake_first with a fallback delay serves both kinds of clients") {
     const Authority authority;
     const Certificate certificate = authority.issue("server", "first");
     for (const Release& release : both()) {
@@ -169,7 +169,7 @@ TEST_SUITE("broker: TLS") {
     }
   }
 
-  TEST_CASE("where certificates are verified, clients show one of the authority's") {
+  TEST_CASE("verify requires a client certificate from the CA") {
     const Authority authority;
     const Authority other;
     const Certificate certificate = authority.issue("server", "first");
@@ -183,15 +183,15 @@ TEST_SUITE("broker: TLS") {
       CHECK(client(server, authority, good).named_authorities() == 1);
       CHECK_THROWS_AS(client(server, authority), support::WireError);
       CHECK_THROWS_AS(client(server, authority, bad), support::WireError);
-      Wire doubting(server.port());
-      doubting.info();
-      CHECK_THROWS_AS(doubting.secure(other.file(), good.cert, good.key, {.only_1_2 = true}),
+      Wire untrusting(server.port());
+      untrusting.info();
+      CHECK_THROWS_AS(untrusting.secure(other.file(), good.cert, good.key, {.only_1_2 = true}),
                       support::WireError);
       server.wait_for_log("remote error: tls: unknown certificate authority");
     }
   }
 
-  TEST_CASE("a certificate may say which user a client is") {
+  TEST_CASE("a client certificate can be mapped to a user") {
     const Authority authority;
     const Certificate certificate = authority.issue("server", "first");
     const Certificate by_email = authority.issue("ann", "someone", {"ann@example.net"});
@@ -206,13 +206,13 @@ TEST_SUITE("broker: TLS") {
       CAPTURE(release.binary.string());
       ServerProcess server(
           with_config(release, authority.tls_block(certificate, "verify_and_map: true") + users));
-      const auto may_not = [&](const Certificate& shown, const std::string& subject) {
+      const auto is_denied = [&](const Certificate& shown, const std::string& subject) {
         Wire wire = client(server, authority, shown);
         wire.send_raw("PUB " + subject + " 1\r\nx\r\n");
         wire.line_with("Permissions Violation for Publish to \"" + subject + "\"");
       };
-      may_not(by_email, "of.ben");
-      may_not(by_subject, "of.ann");
+      is_denied(by_email, "of.ben");
+      is_denied(by_subject, "of.ann");
       Wire refused = secured(server, authority, unknown);
       refused.send(kConnect);
       refused.line_with("-ERR 'Authorization Violation'");
@@ -223,7 +223,7 @@ TEST_SUITE("broker: TLS") {
     }
   }
 
-  TEST_CASE("certificates are renewed by a reload, and nobody is disconnected") {
+  TEST_CASE("a reload replaces certificates without disconnecting clients") {
     const Authority authority;
     const Certificate certificate = authority.issue("server", "first");
     for (const Release& release : both()) {
@@ -249,7 +249,7 @@ TEST_SUITE("broker: TLS") {
     const Certificate certificate = authority.issue("server", "first");
     const int port = support::free_port();
     ServerSettings settings;
-    settings.conf =
+    settings.config =
         authority.tls_block(certificate) + "https: \"127.0.0.1:" + std::to_string(port) + "\"\n";
     const ServerProcess server(settings);
     Wire wire(port);
@@ -263,16 +263,16 @@ TEST_SUITE("broker: TLS") {
     CHECK(Wire(port).secure(authority.file()) == "second");
   }
 
-  TEST_CASE("cipher suites are those of nats-server, or those that a conf names") {
+  TEST_CASE("cipher suites are those of nats-server, or those that a config names") {
     const Authority authority;
     const Certificate certificate = authority.issue("server", "first");
     for (const Release& release : both()) {
       CAPTURE(release.binary.string());
-      const std::string wanted = "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305";
+      const std::string expected = "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305";
       ServerProcess server(with_config(
           release,
-          authority.tls_block(certificate,
-                              "cipher_suites: [" + wanted + "], curve_preferences: [CurveP384]")));
+          authority.tls_block(
+              certificate, "cipher_suites: [" + expected + "], curve_preferences: [CurveP384]")));
       Wire old(server.port());
       old.info();
       old.secure(authority.file(), {}, {}, {.only_1_2 = true});
@@ -280,7 +280,7 @@ TEST_SUITE("broker: TLS") {
       old.sync();
       const Json connz = support::http_get(server.monitor_port(), "/connz").json();
       CHECK(connz["connections"].items().back()["tls_version"].text() == "1.2");
-      CHECK(connz["connections"].items().back()["tls_cipher_suite"].text() == wanted);
+      CHECK(connz["connections"].items().back()["tls_cipher_suite"].text() == expected);
       // Cipher suites of TLS 1.3 are always enabled.
       client(server, authority);
 
@@ -293,7 +293,7 @@ TEST_SUITE("broker: TLS") {
     }
   }
 
-  TEST_CASE("of several certificates a client is shown the one for the name it asks for") {
+  TEST_CASE("the server certificate is selected by SNI") {
     const Authority authority;
     const Certificate first = authority.issue("first", "first", {}, "a.example");
     const Certificate second = authority.issue("second", "second", {}, "*.b.example");
@@ -316,7 +316,7 @@ TEST_SUITE("broker: TLS") {
     }
   }
 
-  TEST_CASE("a server may be known by the name in its certificate") {
+  TEST_CASE("a server can be identified by the name in its certificate") {
     const Authority authority;
     const Certificate certificate = authority.issue("server", "route");
     for (const Release& release : both()) {
@@ -324,9 +324,9 @@ TEST_SUITE("broker: TLS") {
       const auto server = [&](const std::string& name, const std::string& routes) {
         ServerSettings settings = support::member(name, release);
         settings.cluster_name = "X";
-        settings.conf = "cluster { routes: [" + routes + "]\n" +
-                        authority.tls_block(certificate, "verify_cert_and_check_known_urls: true") +
-                        "}\n";
+        settings.config =
+            "cluster { routes: [" + routes + "]\n" +
+            authority.tls_block(certificate, "verify_cert_and_check_known_urls: true") + "}\n";
         return settings;
       };
       const ServerProcess knows(server("A", "nats://localhost:1"));
@@ -340,14 +340,14 @@ TEST_SUITE("broker: TLS") {
     }
   }
 
-  TEST_CASE("routes are secured, with real servers too, whoever dials") {
+  TEST_CASE("TLS routes work with real servers in both directions") {
     const Authority authority;
     const Certificate certificate = authority.issue("server", "route");
     std::vector<std::unique_ptr<ServerProcess>> servers;
     const auto add = [&](const std::string& name, const Release& release) {
       ServerSettings settings = support::member(name, release);
       settings.cluster_name = "X";
-      settings.conf = "cluster { " + authority.tls_block(certificate) + "}\n";
+      settings.config = "cluster { " + authority.tls_block(certificate) + "}\n";
       for (const auto& server : servers)
         settings.routes.push_back(server->cluster_port());
       servers.push_back(std::make_unique<ServerProcess>(settings));
@@ -360,18 +360,18 @@ TEST_SUITE("broker: TLS") {
         {servers[0].get(), servers[1].get(), servers[2].get(), servers[3].get()});
   }
 
-  TEST_CASE("a server without the authority's certificate does not get into the cluster") {
+  TEST_CASE("a server without a certificate from the CA cannot join the cluster") {
     const Authority authority;
     const Authority other;
     const Certificate certificate = authority.issue("server", "route");
     const Certificate foreign = other.issue("server", "stranger");
     ServerSettings first = support::member("A");
     first.cluster_name = "X";
-    first.conf = "cluster { " + authority.tls_block(certificate) + "}\n";
+    first.config = "cluster { " + authority.tls_block(certificate) + "}\n";
     const ServerProcess a(first);
     ServerSettings second = support::member("B");
     second.cluster_name = "X";
-    second.conf = "cluster { " + other.tls_block(foreign) + "}\n";
+    second.config = "cluster { " + other.tls_block(foreign) + "}\n";
     second.routes = {a.cluster_port()};
     const ServerProcess b(second);
     b.wait_for_log("TLS route handshake error");

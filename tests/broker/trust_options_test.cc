@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/server/options_reader.h"
-#include "tests/support/mint.h"
+#include "tests/support/jwt_issuer.h"
 #include "tests/support/temp_dir.h"
 
 #include <fstream>
@@ -26,7 +26,7 @@ class Config {
          R"(jwt| strict by op {"sub":"@op@","nats":{"type":"operator","version":2,"signing_keys":["@op@"],"strict_signing_key_usage":true}})",
          R"(jwt| newer by op {"sub":"@op@","nats":{"type":"operator","version":2,"assert_server_version":"2.99.0"}})",
          R"(jwt| acme_jwt by op {"sub":"@acme@","nats":{"type":"account","version":2}})"}) {
-      REQUIRE(mint.define(line));
+      REQUIRE(jwt_issuer.define(line));
     }
   }
 
@@ -34,13 +34,13 @@ class Config {
     report = {};
     Options options;
     options.version = "2.10.27";
-    const auto conf = nats::parse_config(mint.filled(text), "t.conf");
-    REQUIRE(conf);
-    apply_config(*conf, options, report);
+    const auto config = nats::parse_config(jwt_issuer.filled(text), "t.conf");
+    REQUIRE(config);
+    apply_config(*config, options, report);
     return options;
   }
 
-  std::string mistakes(const std::string& text) {
+  std::string errors(const std::string& text) {
     read(text);
     std::string out;
     for (const auto& line : report.errors)
@@ -48,7 +48,7 @@ class Config {
     return out;
   }
 
-  std::string why_not(const std::string& text) {
+  std::string unreachable_reason(const std::string& text) {
     const Options options = read(text);
     for (const auto& line : report.errors)
       FAIL_CHECK(line);
@@ -56,53 +56,55 @@ class Config {
     return valid ? "valid" : valid.error().what;
   }
 
-  support::Mint mint;
+  support::JwtIssuer jwt_issuer;
   ConfigReport report;
 };
 
 }  // namespace
 
-TEST_SUITE("broker: options of trust") {
+TEST_SUITE("broker: operator options") {
   TEST_CASE("an operator is a JWT in the file, or the path of one") {
-    Config conf;
-    const support::TempDir folder;
-    std::ofstream(folder / "op.jwt")
-        << "-----BEGIN NATS OPERATOR JWT-----\n"
-        << conf.mint.filled("@op_jwt@") << "\n------END NATS OPERATOR JWT------\n";
+    Config config;
+    const support::TempDir dir;
+    std::ofstream(dir / "op.jwt") << "-----BEGIN NATS OPERATOR JWT-----\n"
+                                  << config.jwt_issuer.filled("@op_jwt@")
+                                  << "\n------END NATS OPERATOR JWT------\n";
     for (const std::string& operators : {std::string("operator: '@op_jwt@'"),
                                          std::string("operators: [ '@op_jwt@' ]"),
-                                         "operator: '" + (folder / "op.jwt").string() + "'"}) {
+                                         "operator: '" + (dir / "op.jwt").string() + "'"}) {
       CAPTURE(operators);
-      const Options options = conf.read(operators + "\nresolver: MEMORY\n");
-      CHECK(conf.report.errors.empty());
-      CHECK(options.auth.trust.trusted_keys == std::vector<std::string>{conf.mint.filled("@op@")});
+      const Options options = config.read(operators + "\nresolver: MEMORY\n");
+      CHECK(config.report.errors.empty());
+      CHECK(options.auth.trust.trusted_keys ==
+            std::vector<std::string>{config.jwt_issuer.filled("@op@")});
     }
   }
 
   TEST_CASE("a strict operator signs with its signing keys only") {
-    Config conf;
-    const OperatorRules rules = conf.read("operator: '@strict@', resolver: MEMORY").auth.trust;
+    Config config;
+    const OperatorRules rules = config.read("operator: '@strict@', resolver: MEMORY").auth.trust;
     CHECK(rules.trusted_keys.size() == 1);
     CHECK(rules.strict_keys == rules.trusted_keys);
   }
 
   TEST_CASE("the operator's JWT names the system account and the resolver, unless the file does") {
-    Config conf;
-    const Options told = conf.read("operator: '@named@'");
-    CHECK(told.system_account == conf.mint.filled("@sys@"));
-    REQUIRE(told.trust.resolver);
-    CHECK(told.trust.resolver->url == "http://127.0.0.1:9/jwt/accounts/");
-    const Options said = conf.read("resolver: MEM, operator: '@named@', system_account: '@acme@'");
-    CHECK(said.system_account == conf.mint.filled("@acme@"));
-    CHECK(said.trust.resolver->kind == ResolverSettings::Kind::memory);
+    Config config;
+    const Options reported = config.read("operator: '@named@'");
+    CHECK(reported.system_account == config.jwt_issuer.filled("@sys@"));
+    REQUIRE(reported.trust.resolver);
+    CHECK(reported.trust.resolver->url == "http://127.0.0.1:9/jwt/accounts/");
+    const Options received =
+        config.read("resolver: MEM, operator: '@named@', system_account: '@acme@'");
+    CHECK(received.system_account == config.jwt_issuer.filled("@acme@"));
+    CHECK(received.trust.resolver->kind == ResolverSettings::Kind::memory);
   }
 
-  TEST_CASE("a resolver is memory, a URL, or a folder") {
-    Config conf;
-    const support::TempDir folder;
+  TEST_CASE("a resolver is memory, a URL, or a directory") {
+    Config config;
+    const support::TempDir dir;
     const auto resolver = [&](const std::string& text) {
-      const Options options = conf.read(text);
-      for (const auto& line : conf.report.errors)
+      const Options options = config.read(text);
+      for (const auto& line : config.report.errors)
         FAIL_CHECK(line);
       REQUIRE(options.trust.resolver);
       return *options.trust.resolver;
@@ -111,20 +113,21 @@ TEST_SUITE("broker: options of trust") {
     CHECK(resolver("resolver: { type: mem }").kind == ResolverSettings::Kind::memory);
     CHECK(resolver("resolver: URL(http://127.0.0.1:9090/jwt/v1/accounts)").url ==
           "http://127.0.0.1:9090/jwt/v1/accounts/");
-    const auto full = resolver("resolver: { type: full, dir: '" + folder.path().string() +
+    const auto full = resolver("resolver: { type: full, dir: '" + dir.path().string() +
                                "', allow_delete: true, interval: '2m', limit: 7, timeout: '1s' }");
     CHECK(full.kind == ResolverSettings::Kind::full);
-    CHECK(full.directory == folder.path().string());
+    CHECK(full.directory == dir.path().string());
     CHECK(full.allow_delete);
     CHECK(full.interval == std::chrono::minutes(2));
     CHECK(full.limit == 7);
     CHECK(full.timeout == std::chrono::seconds(1));
-    CHECK(resolver("resolver: { type: cache, dir: '" + folder.path().string() + "', ttl: '1h' }")
-              .ttl == std::chrono::hours(1));
+    CHECK(
+        resolver("resolver: { type: cache, dir: '" + dir.path().string() + "', ttl: '1h' }").ttl ==
+        std::chrono::hours(1));
   }
 
   // Observed with nats-server 2.10.27 -t.
-  TEST_CASE("mistakes are told in nats-server's words") {
+  TEST_CASE("errors in operator options match nats-server's") {
     const std::pair<const char*, const char*> rows[] = {
         {"operator: nowhere",
          "1:0: error parsing operator JWT: open nowhere: no such file or directory"},
@@ -158,41 +161,43 @@ TEST_SUITE("broker: options of trust") {
         {"trusted_keys: x", "1:0: trust key \"x\" required to be a valid public operator nkey"},
         {"trusted: [ 1 ]", "1:11: error parsing trusted: unsupported type in array int64"},
     };
-    Config conf;
-    const support::TempDir folder;
-    for (const auto& [row, says] : rows) {
+    Config config;
+    const support::TempDir dir;
+    for (const auto& [row, message] : rows) {
       const std::string text =
-          std::regex_replace(row, std::regex("DIR"), folder.path().string()) + "\n";
+          std::regex_replace(row, std::regex("DIR"), dir.path().string()) + "\n";
       CAPTURE(text);
-      CHECK(conf.mistakes(text) == "t.conf:" + std::string(says) + "\n");
+      CHECK(config.errors(text) == "t.conf:" + std::string(message) + "\n");
     }
   }
 
-  TEST_CASE("what does not go together is refused at the start") {
-    Config conf;
+  TEST_CASE("conflicting operator options are rejected at startup") {
+    Config config;
     const std::string one = "operator: '@op_jwt@'\n";
     const std::string memory = one + "resolver: MEMORY\n";
-    CHECK(conf.why_not(memory) == "valid");
-    CHECK(conf.why_not("operators: ['@op_jwt@', '@op_jwt@']") ==
+    CHECK(config.unreachable_reason(memory) == "valid");
+    CHECK(config.unreachable_reason("operators: ['@op_jwt@', '@op_jwt@']") ==
           "operators require an account resolver to be configured");
-    CHECK(conf.why_not(memory + "accounts { A {} }") ==
+    CHECK(config.unreachable_reason(memory + "accounts { A {} }") ==
           "operators do not allow Accounts to be configured directly");
-    CHECK(conf.why_not(memory + "authorization { users: [{user: a, password: b}] }") ==
+    CHECK(config.unreachable_reason(memory + "authorization { users: [{user: a, password: b}] }") ==
           "operators do not allow users to be configured directly");
-    CHECK(conf.why_not(memory + "trusted_keys: '@op@'") ==
+    CHECK(config.unreachable_reason(memory + "trusted_keys: '@op@'") ==
           "conflicting options for 'TrustedKeys' and 'TrustedOperators'");
-    CHECK(conf.why_not(memory + "no_auth_user: a") ==
+    CHECK(config.unreachable_reason(memory + "no_auth_user: a") ==
           "no_auth_user not compatible with Trusted Operator");
-    CHECK(conf.why_not("operator: '@named@'\nresolver: MEMORY\nsystem_account: '@acme@'") ==
+    CHECK(config.unreachable_reason(
+              "operator: '@named@'\nresolver: MEMORY\nsystem_account: '@acme@'") ==
           "system_account in config and operator JWT must be identical");
-    const support::TempDir folder;
-    CHECK(conf.why_not(one + "resolver: { type: full, dir: '" + folder.path().string() + "' }") ==
+    const support::TempDir dir;
+    CHECK(config.unreachable_reason(one + "resolver: { type: full, dir: '" + dir.path().string() +
+                                    "' }") ==
           "using nats based account resolver - the system account needs to be specified in "
           "configuration or the operator jwt");
-    CHECK(conf.why_not(memory + "resolver_pinned_accounts: x") ==
+    CHECK(config.unreachable_reason(memory + "resolver_pinned_accounts: x") ==
           "pinned account key \"x\" is not a valid public account nkey");
-    CHECK(conf.why_not("operator: '@newer@'\nresolver: MEMORY") ==
-          "operator " + conf.mint.filled("@op@") +
+    CHECK(config.unreachable_reason("operator: '@newer@'\nresolver: MEMORY") ==
+          "operator " + config.jwt_issuer.filled("@op@") +
               " expected minor version 99 > server minor version 10");
   }
 }

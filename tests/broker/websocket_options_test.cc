@@ -16,13 +16,13 @@ struct Read {
 
 Read read(const std::string& text) {
   Read out;
-  const auto conf = nats::parse_config(text, "t.conf");
-  REQUIRE(conf);
-  broker::apply_config(*conf, out.options, out.report);
+  const auto config = nats::parse_config(text, "t.conf");
+  REQUIRE(config);
+  broker::apply_config(*config, out.options, out.report);
   return out;
 }
 
-std::string mistake(const std::string& block) {
+std::string error(const std::string& block) {
   const Read out = read("websocket { " + block + " }");
   return out.report.errors.empty() ? "" : out.report.errors[0];
 }
@@ -37,7 +37,7 @@ std::string refusal(const std::string& text) {
 }  // namespace
 
 TEST_SUITE("broker: websocket options") {
-  TEST_CASE("every key of the block") {
+  TEST_CASE("every key of the websocket block is read") {
     const Read out = read(R"(
       ws {
         listen: "0.0.0.0:8080", advertise: "example.com:443", no_tls: true, same_origin: true
@@ -70,20 +70,20 @@ TEST_SUITE("broker: websocket options") {
     CHECK(broker::websocket_limits(out.options).ping_interval == std::chrono::seconds(20));
   }
 
-  TEST_CASE("mistakes have their place") {
-    CHECK(mistake("port: x") ==
+  TEST_CASE("errors in the websocket block have a location") {
+    CHECK(error("port: x") ==
           "t.conf:1:12: interface conversion: interface {} is string, not int64");
-    CHECK(mistake("listen: true") == "t.conf:1:12: expected port or host:port, got bool");
-    CHECK(mistake("nonsense: 1") == "t.conf:1:12: unknown field \"nonsense\"");
-    CHECK(mistake("handshake_timeout: true") ==
+    CHECK(error("listen: true") == "t.conf:1:12: expected port or host:port, got bool");
+    CHECK(error("nonsense: 1") == "t.conf:1:12: unknown field \"nonsense\"");
+    CHECK(error("handshake_timeout: true") ==
           "t.conf:1:12: error parsing handshake timeout: unsupported type bool");
-    CHECK(mistake("headers: 5") == "t.conf:1:12: error parsing headers: unsupported type int64");
-    CHECK(mistake("authorization { users: [] }").ends_with("unknown field \"users\""));
+    CHECK(error("headers: 5") == "t.conf:1:12: error parsing headers: unsupported type int64");
+    CHECK(error("authorization { users: [] }").ends_with("unknown field \"users\""));
     CHECK(read("websocket: 5").report.errors.at(0) ==
           "t.conf:1:0: Expected websocket to be a map, got int64");
   }
 
-  TEST_CASE("what only shows when all is read is refused at the start") {
+  TEST_CASE("conflicting WebSocket options are rejected at startup") {
     CHECK(refusal("websocket { port: 80 }") == "websocket requires TLS configuration");
     CHECK(refusal("websocket { allowed_origins: [x] }").empty());  // no listener configured
     CHECK(refusal("websocket { port: 80, no_tls: true, allowed_origins: [x] }") ==
@@ -107,7 +107,7 @@ TEST_SUITE("broker: websocket options") {
           "websocket: invalid header \"Sec-WebSocket-Key\", \"Sec-WebSocket-\" prefix not allowed");
   }
 
-  TEST_CASE("a reload changes certificates and nothing else, and says no password") {
+  TEST_CASE("a reload changes only certificates and logs no password") {
     const auto plan = [](const std::string& before, const std::string& after) {
       const auto made = broker::plan_reload(read("websocket { " + before + " }").options,
                                             read("websocket { " + after + " }").options);

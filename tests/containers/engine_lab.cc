@@ -3,7 +3,7 @@
 
 #include "exec/container_set.h"
 #include "exec/process.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 
 #include <cstdlib>
 #include <stdexcept>
@@ -28,9 +28,9 @@ T value(base::Result<T> result) {
 
 }  // namespace
 
-EngineLab::EngineLab(std::string type, Way way, const std::string& network)
+EngineLab::EngineLab(std::string type, EngineAccess access, const std::string& network)
     : type_(std::move(type)),
-      way_(way),
+      access_(access),
       id_(fmt::format("natsctl-engine-{}", ::getpid())),
       network_(network.empty() ? id_ : network),
       own_network_(::open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC)) {
@@ -46,7 +46,7 @@ EngineLab::EngineLab(std::string type, Way way, const std::string& network)
     throw std::runtime_error(entrance + " cannot be entered");
   ::close(descriptor);
   engine_ = exec::make_engine({.type = type_, .socket = socket()});
-  if (way_ == Way::ssh) script({"ssh"});
+  if (access_ == EngineAccess::ssh) script({"ssh"});
 }
 
 EngineLab::~EngineLab() {
@@ -77,7 +77,7 @@ std::filesystem::path EngineLab::socket() const {
 plan::ExecutorSpec EngineLab::container(const std::string& name,
                                         const std::filesystem::path& dir) const {
   plan::ExecutorSpec spec{.type = type_, .dir = dir, .container = name, .socket = socket()};
-  if (way_ == Way::ssh) {
+  if (access_ == EngineAccess::ssh) {
     spec.host = "dock";
     spec.ssh_config = "/tmp/" + id_ + "/ssh/config";
   }
@@ -86,10 +86,10 @@ plan::ExecutorSpec EngineLab::container(const std::string& name,
 
 std::filesystem::path EngineLab::archive_of(const support::Release& release,
                                             const std::string& name,
-                                            const std::vector<std::string>& folders) const {
-  auto file = folder_ / (name + ".tar");
+                                            const std::vector<std::string>& directories) const {
+  auto file = dir_ / (name + ".tar");
   std::vector<std::string> words = {"image", release.binary.string(), name, file.string()};
-  words.insert(words.end(), folders.begin(), folders.end());
+  words.insert(words.end(), directories.begin(), directories.end());
   script(words);
   return file;
 }
@@ -125,10 +125,10 @@ std::string image_of(const support::Release& release) {
   return "natsctl-lab:" + release.version;
 }
 
-ContainerMachine::ContainerMachine(EngineLab& lab) : engine(lab) {
+ContainerHost::ContainerHost(EngineLab& lab) : engine(lab) {
   node.name = "A";
   node.client = {"127.0.0.1", kClientPort};
-  node.executor = lab.container(kName, folder / "A");
+  node.executor = lab.container(kName, temp_dir / "A");
   // Made by somebody, and not started yet.
   lab.post(
       "/containers/create?name=" + kName,
@@ -142,28 +142,28 @@ ContainerMachine::ContainerMachine(EngineLab& lab) : engine(lab) {
   again();
 }
 
-ContainerMachine::~ContainerMachine() {
+ContainerHost::~ContainerHost() {
   for (const auto& name :
        {kName, exec::new_container_name(kName), exec::previous_container_name(kName)})
     engine.remove(name);
 }
 
-void ContainerMachine::start_foreign() {
+void ContainerHost::start_foreign() {
   engine.post("/containers/" + kName + "/start");
   until_listening();
 }
 
-void ContainerMachine::stop_foreign() {
+void ContainerHost::stop_foreign() {
   engine.post("/containers/" + kName + "/stop");
 }
 
-plan::Release ContainerMachine::to_stage(const support::Release& release) const {
-  plan::Release wanted{.version = release.version, .binary = {}, .sha256 = {}};
-  wanted.image = image_of(release);
-  return wanted;
+plan::Release ContainerHost::to_stage(const support::Release& release) const {
+  plan::Release expected{.version = release.version, .binary = {}, .sha256 = {}};
+  expected.image = image_of(release);
+  return expected;
 }
 
-plan::Release ContainerMachine::not_meant(plan::Release release) const {
+plan::Release ContainerHost::with_wrong_digest(plan::Release release) const {
   release.image_id.assign(64, '0');
   return release;
 }

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "exec/engine.h"
-#include "tests/support/executor_promises.h"
+#include "tests/support/executor_contract.h"
 #include "tests/support/temp_dir.h"
 
 #include <filesystem>
@@ -13,7 +13,7 @@
 namespace containers {
 
 // How natsctl gets to the engine: by its socket, as on its machine, or by ssh, as from another one.
-enum class Way { socket, ssh };
+enum class EngineAccess { socket, ssh };
 
 // A private Docker or Podman (the script tests/containers/engine), gone with this object and with
 // all of its containers. From its making on the test's own network is that where their ports are
@@ -21,7 +21,9 @@ enum class Way { socket, ssh };
 class EngineLab {
  public:
   // "docker", "podman"; in a network of its own, or as a guest in one of that name.
-  explicit EngineLab(std::string type, Way way = Way::socket, const std::string& network = "");
+  explicit EngineLab(std::string type,
+                     EngineAccess access = EngineAccess::socket,
+                     const std::string& network = "");
   ~EngineLab();
   EngineLab(const EngineLab&) = delete;
   EngineLab& operator=(const EngineLab&) = delete;
@@ -34,7 +36,7 @@ class EngineLab {
   // An image of a server, as a file of `docker save`; and at the engine. Folders are made in it.
   std::filesystem::path archive_of(const support::Release& release,
                                    const std::string& name,
-                                   const std::vector<std::string>& folders = {}) const;
+                                   const std::vector<std::string>& directories = {}) const;
   void load(const std::filesystem::path& archive);
 
   // The engine's own answers; they throw when it says no.
@@ -49,10 +51,10 @@ class EngineLab {
   std::string script(const std::vector<std::string>& words) const;
 
   std::string type_;
-  Way way_;
+  EngineAccess access_;
   std::string id_;
   std::string network_;
-  support::TempDir folder_;
+  support::TempDir dir_;
   std::unique_ptr<exec::Engine> engine_;
   int own_network_;  // the test's, to go back to
 };
@@ -60,17 +62,17 @@ class EngineLab {
 std::string image_of(const support::Release& release);  // "natsctl-lab:2.9.10"
 
 // A node whose server is a container in the engine's own network.
-struct ContainerMachine : support::Machine {
-  explicit ContainerMachine(EngineLab& lab);
-  ~ContainerMachine() override;
+struct ContainerHost : support::TestHost {
+  explicit ContainerHost(EngineLab& lab);
+  ~ContainerHost() override;
 
   void start_foreign() override;
   void stop_foreign() override;
   plan::Release to_stage(const support::Release& release) const override;
-  plan::Release not_meant(plan::Release release) const override;
+  plan::Release with_wrong_digest(plan::Release release) const override;
 
   EngineLab& engine;
-  support::TempDir folder;
+  support::TempDir temp_dir;
 };
 
 }  // namespace containers

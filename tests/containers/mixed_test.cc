@@ -37,13 +37,13 @@ std::string at(const std::string& member, int port) {
 // A on a host with systemd, B in a container, D a process beside natsctl.
 class MixedCluster {
  public:
-  MixedCluster() : engine_("docker", containers::Way::ssh, hosts_.network()) {
+  MixedCluster() : engine_("docker", containers::EngineAccess::ssh, hosts_.network()) {
     hosts_.on("h1",
-              "cat >/etc/nats-server.conf <<'END'\n" + conf("A") +
+              "cat >/etc/nats-server.conf <<'END'\n" + config("A") +
                   "END\nsystemctl enable --now nats-server");
     const auto image = containers::image_of(old_server());
     engine_.load(engine_.archive_of(old_server(), image));
-    const auto file = natsctl.folder().file("b.conf", conf("B"));
+    const auto file = natsctl.dir().file("b.conf", config("B"));
     const auto host = Json::object(
         {{"NetworkMode", "host"},
          {"Binds", Json(std::vector<std::string>{file.string() + ":/etc/nats.conf:ro"})},
@@ -53,7 +53,7 @@ class MixedCluster {
                                {"Cmd", Json(std::vector<std::string>{"-c", "/etc/nats.conf"})},
                                {"HostConfig", host}}));
     engine_.post("/containers/nats-b/start");
-    natsctl.folder().file("d.conf", conf("D"));
+    natsctl.dir().file("d.conf", config("D"));
     REQUIRE(exec::start_detached({.argv = {old_server().binary.string(), "-c", path("d.conf")},
                                   .log = path("d.log"),
                                   .directory = {},
@@ -62,7 +62,7 @@ class MixedCluster {
         "the mesh is full",
         [&] {
           return std::all_of(kMembers.begin(), kMembers.end(), [&](const auto& member) {
-            return monitor::route_peers(look(member.first)).size() + 1 >= kMembers.size();
+            return monitor::route_peers(fetch_sample(member.first)).size() + 1 >= kMembers.size();
           });
         },
         std::chrono::minutes(1));
@@ -91,7 +91,7 @@ class MixedCluster {
         node("A",
              fmt::format("config: /etc/nats-server.conf, executor: {{ type: ssh, host: h1, "
                          "ssh_config: {}/ssh_config, sudo: true, service: nats-server }}",
-                         hosts_.folder().string())) +
+                         hosts_.dir().string())) +
         node("B",
              fmt::format("config: /etc/nats.conf, executor: {{ type: docker, host: {}, ssh_config: "
                          "{}, socket: {}, dir: {}, container: nats-b }}",
@@ -107,10 +107,10 @@ class MixedCluster {
             "timeout: 90s }} }}\n"
             "probe: {{ rate: 50, subscribers: 3, max_lost: 0, max_gap: 30s }}\n",
             kHere);
-    return natsctl.folder().file("plan.yaml", text).string();
+    return natsctl.dir().file("plan.yaml", text).string();
   }
 
-  monitor::Sample look(const std::string& member) const {
+  monitor::Sample fetch_sample(const std::string& member) const {
     const auto clock = base::system_clock();
     monitor::HttpMonitoringClient server(*plan::parse_address(at(member, 822)));
     monitor::SampleHistory memory;
@@ -120,9 +120,9 @@ class MixedCluster {
   containers::Natsctl natsctl;
 
  private:
-  std::string path(const std::string& name) const { return (natsctl.folder() / name).string(); }
+  std::string path(const std::string& name) const { return (natsctl.dir() / name).string(); }
 
-  static std::string conf(const std::string& name) {
+  static std::string config(const std::string& name) {
     std::string routes;
     for (const auto& [other, address] : kMembers)
       routes += fmt::format("{}nats-route://{}", routes.empty() ? "" : ", ", at(other, 622));
@@ -152,7 +152,7 @@ TEST_SUITE("rehearsal: containers") {
     CHECK_MESSAGE(upgrade.exit_code == 0, upgrade.text);
     for (const auto& [member, address] : kMembers) {
       CAPTURE(member);
-      const auto sample = cluster.look(member);
+      const auto sample = cluster.fetch_sample(member);
       REQUIRE(sample.varz);
       CHECK(sample.varz->version == new_server().version);
       CHECK(monitor::route_peers(sample).size() == kMembers.size() - 1);

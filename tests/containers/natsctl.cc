@@ -3,7 +3,7 @@
 
 #include "base/files.h"
 #include "exec/process.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 
 #include <csignal>
 
@@ -17,9 +17,9 @@ Natsctl::~Natsctl() {
 
 void Natsctl::start(const std::vector<std::string>& words) {
   std::vector<std::string> argv = {
-      support::in_build("natsctl"), "--state-dir", (folder_ / "state").string()};
+      support::in_build("natsctl"), "--state-dir", (dir_ / "state").string()};
   argv.insert(argv.end(), words.begin(), words.end());
-  const auto log = folder_ / "natsctl.log";
+  const auto log = dir_ / "natsctl.log";
   std::filesystem::remove(log);
   pid_ = *exec::start_detached({.argv = argv, .log = log, .directory = {}, .environment = {}});
 }
@@ -30,15 +30,15 @@ void Natsctl::kill() {
   pid_ = 0;
 }
 
-Natsctl::Said Natsctl::wait() {
+Natsctl::CommandOutput Natsctl::wait() {
   int status = 0;
   ::waitpid(pid_, &status, 0);
   pid_ = 0;
-  const auto text = base::read_file(folder_ / "natsctl.log");
+  const auto text = base::read_file(dir_ / "natsctl.log");
   return {WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status), text ? *text : ""};
 }
 
-Natsctl::Said Natsctl::run(const std::vector<std::string>& words) {
+Natsctl::CommandOutput Natsctl::run(const std::vector<std::string>& words) {
   start(words);
   return wait();
 }

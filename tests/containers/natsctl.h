@@ -14,7 +14,7 @@ namespace containers {
 // ended with this object.
 class Natsctl {
  public:
-  struct Said {
+  struct CommandOutput {
     int exit_code = -1;  // 128 + the signal that ended it
     std::string text;    // stdout and stderr
 
@@ -26,16 +26,16 @@ class Natsctl {
   Natsctl(const Natsctl&) = delete;
   Natsctl& operator=(const Natsctl&) = delete;
 
-  Said run(const std::vector<std::string>& words);  // to its end
+  CommandOutput run(const std::vector<std::string>& words);  // to its end
 
   void start(const std::vector<std::string>& words);
   void kill();  // as kill -9 does
-  Said wait();
+  CommandOutput wait();
 
-  const support::TempDir& folder() const { return folder_; }
+  const support::TempDir& dir() const { return dir_; }
 
  private:
-  support::TempDir folder_;
+  support::TempDir dir_;
   pid_t pid_ = 0;
 };
 

@@ -2,7 +2,7 @@
 
 // Three containers of a Compose project, upgraded under traffic: natsctl as its users have it.
 #include "exec/container_set.h"
-#include "tests/containers/shop.h"
+#include "tests/containers/compose_cluster.h"
 #include "tests/support/eventually.h"
 #include "tests/support/wire.h"
 
@@ -16,15 +16,15 @@
 namespace {
 
 using base::Json;
-using containers::Shop;
+using containers::ComposeCluster;
 using support::new_server;
 using support::old_server;
-using Said = containers::Natsctl::Said;
+using CommandOutput = containers::Natsctl::CommandOutput;
 
 // Podman gives it in any order, and adds the container's own id.
-std::set<std::string> environment(const Json& told) {
+std::set<std::string> environment(const Json& reported) {
   std::set<std::string> result;
-  for (const auto& entry : told["Config"]["Env"].texts()) {
+  for (const auto& entry : reported["Config"]["Env"].texts()) {
     if (!entry.starts_with("HOSTNAME=")) result.insert(entry);
   }
   return result;
@@ -46,8 +46,8 @@ void check_is_like(const Json& now, const Json& before) {
         before["NetworkSettings"]["Networks"]["shop_default"]["IPAddress"].text());
   CHECK(now["Config"]["Labels"]["com.docker.compose.service"].text() ==
         before["Config"]["Labels"]["com.docker.compose.service"].text());
-  const auto data = [](const Json& told) {
-    for (const auto& mount : told["Mounts"].items()) {
+  const auto data = [](const Json& reported) {
+    for (const auto& mount : reported["Mounts"].items()) {
       if (mount["Destination"].text() == "/data") return mount["Name"].text();
     }
     return std::string("none");
@@ -56,7 +56,7 @@ void check_is_like(const Json& now, const Json& before) {
 }
 
 void upgrade_and_be_killed(const std::string& type) {
-  Shop cluster(type, "SIGUSR2");
+  ComposeCluster cluster(type, "SIGUSR2");
   cluster.write_plan(cluster.archive_of(new_server()));
   const auto check = cluster.natsctl.run({"check", cluster.plan()});
   CHECK_MESSAGE(check.exit_code == 0, check.text);
@@ -77,36 +77,38 @@ void upgrade_and_be_killed(const std::string& type) {
                             : "change the image of service a in " + cluster.compose_file() +
                                   " to " + image),
       report.text);
-  CHECK(cluster.compose() == Shop::compose_with(by_natsctl ? new_server() : old_server()));
-  for (const auto& name : Shop::kNames) {
+  CHECK(cluster.compose() ==
+        ComposeCluster::compose_with(by_natsctl ? new_server() : old_server()));
+  for (const auto& name : ComposeCluster::kNames) {
     CAPTURE(name);
     CHECK(cluster.version(name) == new_server().version);
     CHECK(cluster.restarted(name));
-    const auto now = cluster.engine().inspect(Shop::container_of(name));
+    const auto now = cluster.engine().inspect(ComposeCluster::container_of(name));
     check_is_like(now, cluster.before(name));
     const auto previous =
-        cluster.engine().inspect(exec::previous_container_name(Shop::container_of(name)));
+        cluster.engine().inspect(exec::previous_container_name(ComposeCluster::container_of(name)));
     CHECK(previous["Id"].text() == cluster.before(name)["Id"].text());
     CHECK_FALSE(previous["State"]["Running"].boolean());
   }
-  CHECK(cluster.engine().get("/containers/json?all=1").items().size() == 2 * Shop::kNames.size());
+  CHECK(cluster.engine().get("/containers/json?all=1").items().size() ==
+        2 * ComposeCluster::kNames.size());
   // The way back is the containers that there were.
   const auto back = cluster.natsctl.run({"rollback"});
   CHECK_MESSAGE(back.exit_code == 6, back.text);
-  CHECK(cluster.compose() == Shop::compose_with(old_server()));
-  for (const auto& name : Shop::kNames) {
+  CHECK(cluster.compose() == ComposeCluster::compose_with(old_server()));
+  for (const auto& name : ComposeCluster::kNames) {
     CAPTURE(name);
     CHECK(cluster.version(name) == old_server().version);
-    const auto now = cluster.engine().inspect(Shop::container_of(name));
+    const auto now = cluster.engine().inspect(ComposeCluster::container_of(name));
     CHECK(now["Id"].text() == cluster.before(name)["Id"].text());
     check_is_like(now, cluster.before(name));
   }
 }
 
-void refuse(const Shop& cluster, const Said& said, const std::string& why) {
-  CHECK_MESSAGE(said.exit_code == 3, said.text);
-  CHECK_MESSAGE(said.has(why), said.text);
-  for (const auto& name : Shop::kNames)
+void refuse(const ComposeCluster& cluster, const CommandOutput& output, const std::string& reason) {
+  CHECK_MESSAGE(output.exit_code == 3, output.text);
+  CHECK_MESSAGE(output.has(reason), output.text);
+  for (const auto& name : ComposeCluster::kNames)
     CHECK_FALSE(cluster.restarted(name));
 }
 
@@ -115,11 +117,13 @@ std::jthread old_clients() {
   return std::jthread([](const std::stop_token& stop) {
     for (std::size_t i = 0; !stop.stop_requested(); ++i) {
       try {
-        const auto port = Shop::address_of(Shop::kNames[i % Shop::kNames.size()], 4222).port;
+        const auto port = ComposeCluster::address_of(
+                              ComposeCluster::kNames[i % ComposeCluster::kNames.size()], 4222)
+                              .port;
         auto client = support::Wire::client(
             port,
             fmt::format(R"({{"verbose":false,"user":"old","pass":"old","name":"client-{}"}})",
-                        i / Shop::kNames.size() % 3));
+                        i / ComposeCluster::kNames.size() % 3));
         client.send("PING");
         client.next();
       } catch (const std::exception&) {  // it is down, or refuses
@@ -130,12 +134,12 @@ std::jthread old_clients() {
 }
 
 // The first member's old container serves again, and no other one was touched.
-void check_one_came_back(Shop& cluster) {
+void check_one_recovered(ComposeCluster& cluster) {
   int touched = 0;
-  for (const auto& name : Shop::kNames) {
+  for (const auto& name : ComposeCluster::kNames) {
     CAPTURE(name);
     CHECK(cluster.version(name) == old_server().version);
-    const auto now = cluster.engine().inspect(Shop::container_of(name));
+    const auto now = cluster.engine().inspect(ComposeCluster::container_of(name));
     CHECK(now["Id"].text() == cluster.before(name)["Id"].text());
     check_is_like(now, cluster.before(name));
     if (cluster.restarted(name)) ++touched;
@@ -143,29 +147,31 @@ void check_one_came_back(Shop& cluster) {
   CHECK(touched == 1);
 }
 
-void fail_and_come_back(const std::string& type) {
-  Shop cluster(type, "");
+void fail_and_recover(const std::string& type) {
+  ComposeCluster cluster(type, "");
   // It takes the conf, and cannot run with it: the folder of its log is not in this image.
   cluster.write_plan(cluster.engine().archive_of(new_server(), containers::image_of(new_server())));
   const auto failed = cluster.natsctl.run({"upgrade", cluster.plan(), "--yes"});
   CHECK_MESSAGE(failed.exit_code == 5, failed.text);
   CHECK_MESSAGE(failed.has("/logs/nats.log"), failed.text);
-  check_one_came_back(cluster);
+  check_one_recovered(cluster);
 }
 
 }  // namespace
 
 TEST_SUITE("rehearsal: containers") {
-  TEST_CASE("three containers of Docker go from 2.9 to 2.10 under traffic, and back") {
+  TEST_CASE(
+      "three Docker containers are upgraded from 2.9 to 2.10 under traffic, and rolled back") {
     upgrade_and_be_killed("docker");
   }
 
-  TEST_CASE("three containers of Podman go from 2.9 to 2.10 under traffic, and back") {
+  TEST_CASE(
+      "three Podman containers are upgraded from 2.9 to 2.10 under traffic, and rolled back") {
     upgrade_and_be_killed("podman");
   }
 
   TEST_CASE("an image that is missing, or of another architecture: no container is touched") {
-    Shop cluster("docker", "SIGUSR2");
+    ComposeCluster cluster("docker", "SIGUSR2");
     const auto image = containers::image_of(new_server());
     cluster.write_plan("");
     refuse(cluster, cluster.natsctl.run({"upgrade", cluster.plan(), "--yes"}), image);
@@ -176,22 +182,22 @@ TEST_SUITE("rehearsal: containers") {
     refuse(cluster, cluster.natsctl.run({"upgrade", cluster.plan(), "--yes"}), "linux/s390x");
   }
 
-  TEST_CASE("a new image of Docker that does not come up: the old container serves again") {
-    fail_and_come_back("docker");
+  TEST_CASE("Docker: the old container is restored if the new image does not start") {
+    fail_and_recover("docker");
   }
 
-  TEST_CASE("a new image of Podman that does not come up: the old container serves again") {
-    fail_and_come_back("podman");
+  TEST_CASE("Podman: the old container is restored if the new image does not start") {
+    fail_and_recover("podman");
   }
 
-  TEST_CASE("a new container refuses clients that the old one let in: that one serves again") {
-    Shop cluster("docker", "SIGUSR2");
+  TEST_CASE("the old container is restored if the new one rejects its clients") {
+    ComposeCluster cluster("docker", "SIGUSR2");
     cluster.write_plan(cluster.archive_of(new_server()));
     const auto clients = old_clients();
-    cluster.take_out_the_old_user();
+    cluster.remove_old_user();
     const auto failed = cluster.natsctl.run({"upgrade", cluster.plan(), "--yes"});
     CHECK_MESSAGE(failed.exit_code == 5, failed.text);
     CHECK_MESSAGE(failed.has("refuses 3 clients that nobody refused before"), failed.text);
-    check_one_came_back(cluster);
+    check_one_recovered(cluster);
   }
 }

@@ -22,7 +22,7 @@ Scenario two_upgraded() {
 
 base::Json lost_messages(std::int64_t count) {
   monitor::ProbeResult ledger;
-  ledger.careful.lost = count;
+  ledger.handover.lost = count;
   return base::Json::object({{"exit_code", 9}, {"traffic", ledger.to_json()}});
 }
 
@@ -120,7 +120,7 @@ TEST_CASE("natsctl waits for a gate, or ends, while a server is stopped: I7") {
   waits.event(EventKind::step_waiting,
               105,
               "A/wait",
-              base::Json(base::Json::Array{base::Json::object({{"green", false}})}));
+              base::Json(base::Json::Array{base::Json::object({{"met", false}})}));
   CHECK(waits.violated() == Numbers{7});
   stopped.event(EventKind::run_paused, 106);
   CHECK(stopped.violated() == Numbers{7});

@@ -4,7 +4,7 @@
 #include "broker/claims/operator_claims.h"
 #include "broker/claims/user_claims.h"
 #include "tests/fuzz/fuzz.h"
-#include "tests/support/mint.h"
+#include "tests/support/jwt_issuer.h"
 
 #include <doctest/doctest.h>
 
@@ -47,9 +47,7 @@ void read_all(std::string_view token) {
 }  // namespace
 
 TEST_SUITE("fuzz: claims") {
-  TEST_CASE(
-      "no text that is offered as a JWT does harm, and none is taken whose signature is "
-      "another's") {
+  TEST_CASE("arbitrary text is parsed safely as a JWT, and a wrong signature is never accepted") {
     std::vector<std::string> tokens;
     for (const auto& claims : good_claims())
       tokens.push_back(support::make_jwt(*base::Json::parse(claims), kOperator));
@@ -67,7 +65,7 @@ TEST_SUITE("fuzz: claims") {
     });
   }
 
-  TEST_CASE("no claims that somebody signed do harm") {
+  TEST_CASE("arbitrary signed claims are handled safely") {
     const fuzz::Target target = {"claims",
                                  good_claims(),
                                  {"{",

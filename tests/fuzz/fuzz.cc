@@ -2,7 +2,7 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "base/files.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 #include "tests/support/environment.h"
 
 #include <chrono>
@@ -72,23 +72,23 @@ class Mutator {
   std::mt19937 random_;
 };
 
-void try_for(std::chrono::milliseconds time, const Target& target, const Hold& hold) {
+void try_for(std::chrono::milliseconds time, const Target& target, const CheckInput& check_input) {
   const std::filesystem::path findings = support::in_project("tests/fuzz/findings/") + target.name;
   if (std::filesystem::exists(findings)) {
     for (const auto& finding : std::filesystem::directory_iterator(findings)) {
       CAPTURE(finding.path().string());
-      hold(*base::read_file(finding.path()));
+      check_input(*base::read_file(finding.path()));
     }
   }
   for (const auto& good : target.corpus)
-    hold(good);
+    check_input(good);
   const auto seed = support::number_from("FUZZ_SEED", std::random_device{}());
   std::fprintf(stderr, "%s: FUZZ_SEED=%u\n", target.name.c_str(), seed);
   const auto end = std::chrono::steady_clock::now() + time;
   Mutator mutator(target, seed);
   std::size_t tried = 0;
   for (; std::chrono::steady_clock::now() < end; ++tried)
-    hold(mutator.next());
+    check_input(mutator.next());
   CHECK(tried > 0);
   MESSAGE(target.name << ": " << tried << " inputs");
 }
@@ -99,12 +99,12 @@ std::chrono::milliseconds whole_time() {
 
 }  // namespace
 
-void try_in_depth(const Target& target, const Hold& hold) {
-  try_for(whole_time(), target, hold);
+void try_in_depth(const Target& target, const CheckInput& check_input) {
+  try_for(whole_time(), target, check_input);
 }
 
-void try_many(const Target& target, const Hold& hold) {
-  try_for(whole_time() / 6, target, hold);
+void try_many(const Target& target, const CheckInput& check_input) {
+  try_for(whole_time() / 6, target, check_input);
 }
 
 }  // namespace fuzz

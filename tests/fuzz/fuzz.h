@@ -19,14 +19,14 @@ struct Target {
   std::vector<std::string> words;   // what to put into them
 };
 
-// `hold` checks one input; its checks are doctest's.
-using Hold = std::function<void(std::string_view input)>;
+// `check_input` checks one input; its checks are doctest's.
+using CheckInput = std::function<void(std::string_view input)>;
 
 // For FUZZ_SECONDS (2): what every server reads from strangers (clients, routes, leaf nodes, JWTs)
 // and from operators (confs).
-void try_in_depth(const Target& target, const Hold& hold);
+void try_in_depth(const Target& target, const CheckInput& check_input);
 
 // For a sixth of it: what stands in front of those, or behind a signature.
-void try_many(const Target& target, const Hold& hold);
+void try_many(const Target& target, const CheckInput& check_input);
 
 }  // namespace fuzz

@@ -29,13 +29,13 @@ struct Block {
 };
 
 // What it says, an operation a line; how it ends.
-std::string said(Dialect dialect, std::string_view bytes, std::size_t most_at_once) {
+std::string received(Dialect dialect, std::string_view bytes, std::size_t max_concurrent) {
   std::minstd_rand random(7);
   Parser parser(dialect, kLimits);
   std::string text;
   std::string unread;
   while (!bytes.empty()) {
-    const auto size = std::min<std::size_t>(bytes.size(), random() % most_at_once + 1);
+    const auto size = std::min<std::size_t>(bytes.size(), random() % max_concurrent + 1);
     const Block block(unread + std::string(bytes.substr(0, size)));
     bytes.remove_prefix(size);
     std::string_view input = block.view;
@@ -66,10 +66,10 @@ std::string said(Dialect dialect, std::string_view bytes, std::size_t most_at_on
   return text;
 }
 
-void any_split_says_the_same(Dialect dialect, const fuzz::Target& target) {
+void check_every_split(Dialect dialect, const fuzz::Target& target) {
   fuzz::try_in_depth(target, [&](std::string_view input) {
-    const auto whole = said(dialect, input, input.size() + 1);
-    const auto pieces = said(dialect, input, 3);
+    const auto whole = received(dialect, input, input.size() + 1);
+    const auto pieces = received(dialect, input, 3);
     if (pieces != whole)
       FAIL("[" << std::string(input) << "]\nsays\n" << whole << "\nin pieces\n" << pieces);
   });
@@ -102,38 +102,38 @@ const std::vector<std::string> kWords = {"\r\n",
 }  // namespace
 
 TEST_SUITE("fuzz: parser") {
-  TEST_CASE("whatever a client says, it says the same in any pieces") {
-    any_split_says_the_same(Dialect::client,
-                            {"client",
-                             {"CONNECT {\"verbose\":false}\r\nPING\r\n",
-                              "PUB orders.eu 5\r\nhello\r\n",
-                              "PUB orders.eu inbox.1 0\r\n\r\nPONG\r\n",
-                              "HPUB a r 12 14\r\nNATS/1.0\r\n\r\nhi\r\n",
-                              "SUB orders.> workers 7\r\nUNSUB 7 10\r\nSUB a 1\r\nUNSUB 1\r\n"},
-                             kWords});
+  TEST_CASE("client input parses identically for any split") {
+    check_every_split(Dialect::client,
+                      {"client",
+                       {"CONNECT {\"verbose\":false}\r\nPING\r\n",
+                        "PUB orders.eu 5\r\nhello\r\n",
+                        "PUB orders.eu inbox.1 0\r\n\r\nPONG\r\n",
+                        "HPUB a r 12 14\r\nNATS/1.0\r\n\r\nhi\r\n",
+                        "SUB orders.> workers 7\r\nUNSUB 7 10\r\nSUB a 1\r\nUNSUB 1\r\n"},
+                       kWords});
   }
 
-  TEST_CASE("whatever a route says, it says the same in any pieces") {
-    any_split_says_the_same(Dialect::route,
-                            {"route",
-                             {"INFO {\"server_id\":\"X\"}\r\nCONNECT {}\r\nPING\r\n",
-                              "RS+ $G orders.eu\r\nRS- $G orders.eu\r\nRS+ $G a q 3\r\n",
-                              "RMSG $G orders.eu 5\r\nhello\r\n",
-                              "RMSG $G orders.eu + inbox q1 q2 5\r\nhello\r\n",
-                              "RMSG $G orders.eu | q1 0\r\n\r\n",
-                              "HMSG $G a | q1 12 14\r\nNATS/1.0\r\n\r\nhi\r\n"},
-                             kWords});
+  TEST_CASE("route input parses identically for any split") {
+    check_every_split(Dialect::route,
+                      {"route",
+                       {"INFO {\"server_id\":\"X\"}\r\nCONNECT {}\r\nPING\r\n",
+                        "RS+ $G orders.eu\r\nRS- $G orders.eu\r\nRS+ $G a q 3\r\n",
+                        "RMSG $G orders.eu 5\r\nhello\r\n",
+                        "RMSG $G orders.eu + inbox q1 q2 5\r\nhello\r\n",
+                        "RMSG $G orders.eu | q1 0\r\n\r\n",
+                        "HMSG $G a | q1 12 14\r\nNATS/1.0\r\n\r\nhi\r\n"},
+                       kWords});
   }
 
-  TEST_CASE("whatever a leaf node says, it says the same in any pieces") {
-    any_split_says_the_same(Dialect::leaf,
-                            {"leaf",
-                             {"INFO {\"server_id\":\"X\"}\r\nCONNECT {}\r\nPING\r\n",
-                              "LS+ orders.eu\r\nLS- orders.eu\r\nLS+ a q 3\r\nLS- a q\r\n",
-                              "LMSG orders.eu 5\r\nhello\r\n",
-                              "LMSG orders.eu + inbox q1 q2 5\r\nhello\r\n",
-                              "LMSG orders.eu | q1 0\r\n\r\n",
-                              "HMSG a | q1 12 14\r\nNATS/1.0\r\n\r\nhi\r\n"},
-                             kWords});
+  TEST_CASE("leaf node input parses identically for any split") {
+    check_every_split(Dialect::leaf,
+                      {"leaf",
+                       {"INFO {\"server_id\":\"X\"}\r\nCONNECT {}\r\nPING\r\n",
+                        "LS+ orders.eu\r\nLS- orders.eu\r\nLS+ a q 3\r\nLS- a q\r\n",
+                        "LMSG orders.eu 5\r\nhello\r\n",
+                        "LMSG orders.eu + inbox q1 q2 5\r\nhello\r\n",
+                        "LMSG orders.eu | q1 0\r\n\r\n",
+                        "HMSG a | q1 12 14\r\nNATS/1.0\r\n\r\nhi\r\n"},
+                       kWords});
   }
 }

@@ -28,7 +28,7 @@ std::string shown(const broker::ProxyHeader& header) {
 }  // namespace
 
 TEST_SUITE("fuzz: proxies") {
-  TEST_CASE("what a load balancer says is known as soon as it is whole, and stays so") {
+  TEST_CASE("a complete PROXY header parses identically with any further bytes") {
     const std::string begin("\r\n\r\n\0\r\nQUIT\n", 12);
     const std::string six(36, '\x01');
     const fuzz::Target target{

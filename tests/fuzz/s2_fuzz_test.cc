@@ -17,7 +17,7 @@ std::string streamed(const std::string& text, broker::S2Level level) {
 }
 
 // What it says, in pieces of at most so many bytes.
-std::string said(std::string_view bytes, std::size_t most, std::size_t room_size) {
+std::string received(std::string_view bytes, std::size_t most, std::size_t room_size) {
   broker::S2Reader reader;
   std::string text;
   const auto room = std::make_unique<char[]>(room_size);
@@ -41,7 +41,7 @@ std::string said(std::string_view bytes, std::size_t most, std::size_t room_size
 }  // namespace
 
 TEST_SUITE("fuzz: S2") {
-  TEST_CASE("a stream says the same in any pieces, or ends") {
+  TEST_CASE("an S2 stream decodes identically for any split, or fails") {
     const std::string text = "RMSG $G orders.eu 5\r\nhello\r\nRMSG $G orders.eu 5\r\nhello\r\n";
     const fuzz::Target target{"s2",
                               {streamed(text + text + text, broker::S2Level::compressed),
@@ -54,18 +54,18 @@ TEST_SUITE("fuzz: S2") {
                                "\x15",
                                "\xff\xff\xff"}};
     fuzz::try_many(target, [&](std::string_view input) {
-      const auto whole = said(input, input.size() + 1, 100'000);
-      const auto pieces = said(input, 3, 5);
+      const auto whole = received(input, input.size() + 1, 100'000);
+      const auto pieces = received(input, 3, 5);
       // What came before the damage is delivered as far as it was made plain.
-      const auto damaged = [](const std::string& reading) {
-        return reading.find("!s2: ") != std::string::npos;
+      const auto damaged = [](const std::string& result) {
+        return result.find("!s2: ") != std::string::npos;
       };
       if (pieces != whole && !(damaged(whole) && damaged(pieces)))
         FAIL("says\n" << whole << "\nin pieces\n" << pieces);
     });
   }
 
-  TEST_CASE("a block is plain bytes, or none") {
+  TEST_CASE("an S2 block decodes or is rejected") {
     std::vector<char> block;
     broker::compress_block("hello hello hello hello hello hello!", block);
     const fuzz::Target target{"s2-block",

@@ -19,13 +19,13 @@ using support::masked_frame;
 namespace {
 
 // What it says, in which pieces it comes left out.
-std::string said(std::string_view bytes, std::size_t most_at_once) {
+std::string received(std::string_view bytes, std::size_t max_concurrent) {
   std::minstd_rand random(7);
   FrameReader reader(true, true);
   std::string text;
-  bool begun = false;
+  bool started = false;
   while (!bytes.empty()) {
-    const auto size = std::min<std::size_t>(bytes.size(), random() % most_at_once + 1);
+    const auto size = std::min<std::size_t>(bytes.size(), random() % max_concurrent + 1);
     // A heap block of exactly its size: a sanitizer sees every look beyond it.
     const auto block = std::make_unique<char[]>(size);
     std::copy_n(bytes.begin(), size, block.get());
@@ -33,18 +33,18 @@ std::string said(std::string_view bytes, std::size_t most_at_once) {
     std::span<char> input(block.get(), size);
     for (;;) {
       const auto left = input.size();
-      const Frame frame = reader.next(input, random() % most_at_once + 1);
+      const Frame frame = reader.next(input, random() % max_concurrent + 1);
       if (frame.kind == Frame::Kind::nothing && input.empty()) break;
       const std::string payload(frame.payload.begin(), frame.payload.end());
       if (frame.kind == Frame::Kind::violation) return text + "error " + frame.why;
       if (frame.kind == Frame::Kind::data) {
-        if (!begun && (!payload.empty() || frame.ends_message)) {
+        if (!started && (!payload.empty() || frame.ends_message)) {
           text += frame.compressed ? "c[" : "[";
-          begun = true;
+          started = true;
         }
         text += payload;
         if (frame.ends_message) text += "]\n";
-        begun = begun && !frame.ends_message;
+        started = started && !frame.ends_message;
         REQUIRE((input.size() < left || payload.empty()));
       } else {
         text += fmt::format("<{} {}>", static_cast<int>(frame.kind), payload);
@@ -58,7 +58,7 @@ std::string said(std::string_view bytes, std::size_t most_at_once) {
 }  // namespace
 
 TEST_SUITE("fuzz: websockets") {
-  TEST_CASE("frames say the same in any pieces") {
+  TEST_CASE("WebSocket frames parse identically for any split") {
     const fuzz::Target target{
         "frames",
         {masked_frame(0x82, "PING\r\n") + masked_frame(0x89, "are you?"),
@@ -69,13 +69,13 @@ TEST_SUITE("fuzz: websockets") {
          masked_frame(0x81, "") + masked_frame(0x81, std::string(70'000, 'y'))},
         {std::string(1, '\0'), "\x7f", "\x7e", "\xff", "\xfe", "\x80", "\x88\x81", "\x82", "\xc2"}};
     fuzz::try_many(target, [&](std::string_view input) {
-      const auto whole = said(input, input.size() + 1);
-      const auto pieces = said(input, 3);
+      const auto whole = received(input, input.size() + 1);
+      const auto pieces = received(input, 3);
       if (pieces != whole) FAIL("says\n" << whole << "\nin pieces\n" << pieces);
     });
   }
 
-  TEST_CASE("a compressed message gives the same in any pieces, or is none") {
+  TEST_CASE("a compressed message inflates identically for any split, or fails") {
     const auto inflated = [](std::string_view input, std::size_t step, std::size_t most) {
       broker::Inflater inflater;
       std::string text;
@@ -108,7 +108,7 @@ TEST_SUITE("fuzz: websockets") {
     });
   }
 
-  TEST_CASE("whatever a stranger asks for is answered") {
+  TEST_CASE("any upgrade request gets a response") {
     broker::UpgradeSettings terms;
     terms.same_origin = true;
     terms.compression = true;

@@ -12,7 +12,7 @@
 #include "playbook/preview.h"
 #include "playbook/render.h"
 #include "playbook/runbook.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 
 #include <cstdlib>
 #include <filesystem>
@@ -34,7 +34,7 @@ plan::ClusterView view_of(const base::Json& json) {
   plan::ClusterView view;
   for (const auto& [name, node] : json.fields()) {
     view.nodes[name] = {.reachable = node["reachable"].boolean(true),
-                        .why_not = node["why_not"].text(),
+                        .unreachable_reason = node["why_not"].text(),
                         .server_id = node["server_id"].text(),
                         .version = node["version"].text(),
                         .server_name = name,
@@ -57,7 +57,7 @@ std::string format_table(const playbook::Steps& steps) {
       text += playbook::to_line(step) + "\n";
   }
   for (const auto& skipped : steps.skipped)
-    text += "skipped: " + skipped.why + "\n";
+    text += "skipped: " + skipped.reason + "\n";
   return steps.temp_node.empty() ? text : text + steps.temp_node + "\n";
 }
 
@@ -71,70 +71,70 @@ struct Case {
   playbook::Playbook playbook;
   plan::ClusterView view;
 
-  explicit Case(const fs::path& folder) {
+  explicit Case(const fs::path& dir) {
     base::Problems problems;
     const auto here = [](const std::string& name) -> std::optional<std::string> {
       return "/" + base::lower(name);
     };
     const auto read =
-        plan::parse_plan("/cluster/plan.yaml", text_of(folder / "plan.yaml"), problems, here);
+        plan::parse_plan("/cluster/plan.yaml", text_of(dir / "plan.yaml"), problems, here);
     REQUIRE_MESSAGE(read, base::to_text(problems));
     plan = *read;
     const auto book =
         playbook::load_playbook(plan.policy.playbook, gates::condition_words(), problems);
     REQUIRE_MESSAGE(book, base::to_text(problems));
     playbook = *book;
-    const auto json = base::Json::parse(text_of(folder / "view.json"));
+    const auto json = base::Json::parse(text_of(dir / "view.json"));
     REQUIRE(json);
     view = view_of(*json);
   }
 
   std::map<std::string, std::string> renderings() const {
-    const auto outlook = playbook::make_preview(plan, playbook, view);
+    const auto preview = playbook::make_preview(plan, playbook, view);
     return {
-        {"steps.txt", format_table(outlook.steps)},
-        {"plan.txt", playbook::to_text(plan, outlook)},
-        {"plan.md", playbook::to_markdown(plan, outlook)},
-        {"plan.json", playbook::to_json(plan, outlook).dump_pretty() + "\n"},
-        {"plan.dot", playbook::to_dot(plan, outlook)},
+        {"steps.txt", format_table(preview.steps)},
+        {"plan.txt", playbook::to_text(plan, preview)},
+        {"plan.md", playbook::to_markdown(plan, preview)},
+        {"plan.json", playbook::to_json(plan, preview).dump_pretty() + "\n"},
+        {"plan.dot", playbook::to_dot(plan, preview)},
         {"runbook.md",
-         playbook::to_runbook(plan, playbook, outlook, gates::condition_words(), manual_commands)}};
+         playbook::to_runbook(plan, playbook, preview, gates::condition_words(), manual_commands)}};
   }
 };
 
 std::vector<fs::path> cases() {
-  std::vector<fs::path> folders;
+  std::vector<fs::path> directories;
   for (const auto& entry : fs::directory_iterator(support::in_project("tests/golden"))) {
-    if (entry.is_directory()) folders.push_back(entry.path());
+    if (entry.is_directory()) directories.push_back(entry.path());
   }
-  std::sort(folders.begin(), folders.end());
-  return folders;
+  std::sort(directories.begin(), directories.end());
+  return directories;
 }
 
 }  // namespace
 
 TEST_SUITE("golden") {
-  TEST_CASE("a plan, a playbook and what the cluster showed give the steps that were agreed on") {
+  TEST_CASE("a plan, a playbook and a cluster view compile to the golden steps") {
     const bool update = std::getenv("GOLDEN_UPDATE") != nullptr;  // NOLINT(concurrency-mt-unsafe)
-    for (const auto& folder : cases()) {
-      CAPTURE(folder.filename());
-      for (const auto& [name, text] : Case(folder).renderings()) {
+    for (const auto& dir : cases()) {
+      CAPTURE(dir.filename());
+      for (const auto& [name, text] : Case(dir).renderings()) {
         CAPTURE(name);
-        if (!fs::exists(folder / name)) continue;
-        if (update) CHECK(base::write_file(folder / name, text));
-        CHECK(text_of(folder / name) == text);
+        if (!fs::exists(dir / name)) continue;
+        if (update) CHECK(base::write_file(dir / name, text));
+        CHECK(text_of(dir / name) == text);
       }
     }
   }
 
   TEST_CASE("compiled twice, the steps are the same byte by byte") {
-    for (const auto& folder : cases())
-      CHECK(Case(folder).renderings() == Case(folder).renderings());
+    for (const auto& dir : cases())
+      CHECK(Case(dir).renderings() == Case(dir).renderings());
   }
 
   TEST_CASE("steps survive the journal") {
-    for (const auto& folder : cases()) {
-      const Case at(folder);
+    for (const auto& dir : cases()) {
+      const Case at(dir);
       const auto steps = playbook::make_preview(at.plan, at.playbook, at.view).steps;
       const auto stored = base::Json::parse(playbook::to_json(steps).dump());
       REQUIRE(stored);

@@ -4,7 +4,7 @@
 #include "base/files.h"
 #include "base/text.h"
 #include "exec/process.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 
 #include <cstdio>
 #include <stdexcept>
@@ -19,7 +19,7 @@ namespace kubernetes {
 namespace {
 
 const std::string kScript = support::in_project("tests/kubernetes/cluster");
-constexpr auto kPatience = std::chrono::minutes(8);
+constexpr auto kWaitTimeout = std::chrono::minutes(8);
 
 }  // namespace
 
@@ -46,8 +46,8 @@ KubeLab::~KubeLab() {
   if (down.exit_code != 0) std::fprintf(stderr, "%s\n", down.text.c_str());
 }
 
-Said KubeLab::script(const std::vector<std::string>& words) const {
-  exec::Command command{{kScript}, kPatience};
+CommandOutput KubeLab::script(const std::vector<std::string>& words) const {
+  exec::Command command{{kScript}, kWaitTimeout};
   command.argv.insert(command.argv.end(), words.begin(), words.end());
   command.environment = {{"CLUSTER_ID", id_}, {"CLUSTER_DIR", "/tmp/" + id_}};
   const auto outcome = exec::run_command(command);
@@ -57,14 +57,14 @@ Said KubeLab::script(const std::vector<std::string>& words) const {
 
 void KubeLab::image(const std::filesystem::path& binary,
                     const std::string& name,
-                    const std::vector<std::string>& folders) const {
+                    const std::vector<std::string>& directories) const {
   std::vector<std::string> words = {"image", binary.string(), name};
-  words.insert(words.end(), folders.begin(), folders.end());
+  words.insert(words.end(), directories.begin(), directories.end());
   const auto made = script(words);
   if (made.exit_code != 0) throw std::runtime_error(made.text);
 }
 
-Said KubeLab::exec(const std::vector<std::string>& words) const {
+CommandOutput KubeLab::exec(const std::vector<std::string>& words) const {
   std::vector<std::string> all = {"exec"};
   all.insert(all.end(), words.begin(), words.end());
   return script(all);
@@ -73,9 +73,10 @@ Said KubeLab::exec(const std::vector<std::string>& words) const {
 std::string KubeLab::kubectl(const std::vector<std::string>& words) const {
   std::vector<std::string> all = {"kubectl", "--namespace", "shop"};
   all.insert(all.end(), words.begin(), words.end());
-  const auto said = exec(all);
-  if (said.exit_code != 0) throw std::runtime_error("kubectl " + words.front() + ": " + said.text);
-  return said.text;
+  const auto result = exec(all);
+  if (result.exit_code != 0)
+    throw std::runtime_error("kubectl " + words.front() + ": " + result.text);
+  return result.text;
 }
 
 base::Json KubeLab::get(const std::string& kind, const std::string& name) const {
@@ -84,7 +85,7 @@ base::Json KubeLab::get(const std::string& kind, const std::string& name) const 
 }
 
 void KubeLab::apply(const std::string& yaml) const {
-  kubectl({"apply", "-f", folder_.file("objects.yaml", yaml).string()});
+  kubectl({"apply", "-f", dir_.file("objects.yaml", yaml).string()});
 }
 
 std::string KubeLab::user() const {

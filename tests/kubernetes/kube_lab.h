@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/json.h"
-#include "tests/support/executor_promises.h"
+#include "tests/support/executor_contract.h"
 #include "tests/support/temp_dir.h"
 
 #include <filesystem>
@@ -12,7 +12,7 @@
 namespace kubernetes {
 
 // How a command ended, and what it wrote.
-struct Said {
+struct CommandOutput {
   int exit_code = -1;
   std::string text;
 
@@ -32,8 +32,8 @@ class KubeLab {
   // With folders that are made in it.
   void image(const std::filesystem::path& binary,
              const std::string& name,
-             const std::vector<std::string>& folders = {}) const;
-  Said exec(const std::vector<std::string>& words) const;            // to its end, there
+             const std::vector<std::string>& directories = {}) const;
+  CommandOutput exec(const std::vector<std::string>& words) const;   // to its end, there
   std::string kubectl(const std::vector<std::string>& words) const;  // throws when it says no
   base::Json get(const std::string& kind, const std::string& name) const;
   void apply(const std::string& yaml) const;
@@ -47,10 +47,10 @@ class KubeLab {
   std::string program() const;  // its kubectl
 
  private:
-  Said script(const std::vector<std::string>& words) const;
+  CommandOutput script(const std::vector<std::string>& words) const;
 
   std::string id_;
-  support::TempDir folder_;
+  support::TempDir dir_;
   int own_network_;
 };
 

@@ -4,7 +4,7 @@
 // have it, in the cluster's network.
 #include "base/files.h"
 #include "tests/kubernetes/kube_lab.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 #include "tests/support/environment.h"
 #include "tests/support/eventually.h"
 
@@ -19,8 +19,8 @@
 namespace {
 
 using base::Json;
+using kubernetes::CommandOutput;
 using kubernetes::image_of;
-using kubernetes::Said;
 using support::new_server;
 using support::old_server;
 
@@ -90,32 +90,31 @@ class Cluster {
     REQUIRE(base::write_file(plan(), text + rest));
   }
 
-  std::string plan() const { return (folder_ / "plan.yaml").string(); }
+  std::string plan() const { return (dir_ / "plan.yaml").string(); }
 
   std::vector<std::string> command(const std::vector<std::string>& words,
                                    const std::vector<std::string>& variables = {}) const {
     // With the rights of examples/statefulset/rbac.yml, and no others.
     std::vector<std::string> all = {"env", "KUBECONFIG=" + lab.user()};
     all.insert(all.end(), variables.begin(), variables.end());
-    all.insert(all.end(),
-               {support::in_build("natsctl"), "--state-dir", (folder_ / "state").string()});
+    all.insert(all.end(), {support::in_build("natsctl"), "--state-dir", (dir_ / "state").string()});
     all.insert(all.end(), words.begin(), words.end());
     return all;
   }
 
-  Said natsctl(const std::vector<std::string>& words,
-               const std::vector<std::string>& variables = {}) const {
+  CommandOutput natsctl(const std::vector<std::string>& words,
+                        const std::vector<std::string>& variables = {}) const {
     return lab.exec(command(words, variables));
   }
 
   void start(const std::vector<std::string>& words) {
-    pid_ = lab.start(command(words), folder_ / "natsctl.log");
+    pid_ = lab.start(command(words), dir_ / "natsctl.log");
   }
 
-  Said wait() {
+  CommandOutput wait() {
     int status = 0;
     ::waitpid(pid_, &status, 0);
-    const auto text = base::read_file(folder_ / "natsctl.log");
+    const auto text = base::read_file(dir_ / "natsctl.log");
     return {WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status), text ? *text : ""};
   }
 
@@ -124,7 +123,7 @@ class Cluster {
     support::eventually(
         "natsctl says " + words,
         [&] {
-          const auto text = base::read_file(folder_ / "natsctl.log");
+          const auto text = base::read_file(dir_ / "natsctl.log");
           return text && text->find(words, text->find(" run ")) != std::string::npos;
         },
         kLong);
@@ -183,7 +182,7 @@ class Cluster {
     lab.kubectl({"create", "rolebinding", role + "-test", "--role=" + role, "--user=natsctl"});
   }
 
-  support::TempDir folder_;
+  support::TempDir dir_;
   int pid_ = 0;
   Json strategy_;
   Json template_;
@@ -191,7 +190,7 @@ class Cluster {
 };
 
 // A place in the run, at one of these steps, drawn by a seed.
-std::string place_to_die(const std::vector<std::string>& steps) {
+std::string random_kill_point(const std::vector<std::string>& steps) {
   const auto seed = support::number_from("NATSCTL_TEST_SEED", std::random_device{}());
   MESSAGE("NATSCTL_TEST_SEED=" << seed);
   std::mt19937_64 render(seed);
@@ -232,13 +231,13 @@ void upgrade_killed_at(Cluster& cluster, const std::string& place) {
 }  // namespace
 
 TEST_SUITE("rehearsal: kubernetes") {
-  TEST_CASE("a StatefulSet goes from 2.9 to 2.10 under traffic, natsctl is killed on the way") {
+  TEST_CASE("a StatefulSet is upgraded from 2.9 to 2.10 under traffic although natsctl is killed") {
     Cluster cluster;
     cluster.write_plan(image_of(new_server()));
     const auto check = cluster.natsctl({"check", cluster.plan()});
     CHECK_MESSAGE(check.exit_code == 0, check.text);
     cluster.check_nothing_changed();
-    upgrade_killed_at(cluster, place_to_die(steps_of_members()));
+    upgrade_killed_at(cluster, random_kill_point(steps_of_members()));
     // 2.9 cannot read what 2.10 has written: there is no way back, and everything stays.
     const auto back = cluster.natsctl({"rollback"});
     CHECK_MESSAGE(back.exit_code == 7, back.text);
@@ -247,7 +246,7 @@ TEST_SUITE("rehearsal: kubernetes") {
     CHECK(cluster.ready() == 3);
   }
 
-  TEST_CASE("a StatefulSet without JetStream goes to 2.10 and, node by node, back to 2.9") {
+  TEST_CASE("a StatefulSet without JetStream is upgraded to 2.10 and rolled back to 2.9") {
     Cluster cluster({.with_jetstream = false});
     cluster.write_plan(image_of(new_server()));
     const auto there = cluster.natsctl({"upgrade", cluster.plan(), "--yes"});
@@ -258,7 +257,7 @@ TEST_SUITE("rehearsal: kubernetes") {
     cluster.check_all_old();
   }
 
-  TEST_CASE("C is a Pod beside the members, and gone at the end, also when natsctl was killed") {
+  TEST_CASE("the temporary Pod is removed at the end, also if natsctl was killed") {
     Cluster cluster({.with_temp_node = true});
     const std::string domain = ".shop.svc.cluster.local:";
     cluster.write_plan(image_of(new_server()),
@@ -269,14 +268,15 @@ TEST_SUITE("rehearsal: kubernetes") {
     const auto check = cluster.natsctl({"check", cluster.plan()});
     CHECK_MESSAGE(check.exit_code == 0, check.text);
     CHECK_FALSE(cluster.has("secrets", "natsctl-c"));
-    upgrade_killed_at(cluster, place_to_die({"C/add-temp-node", "C/remove-temp-node"}));
+    upgrade_killed_at(cluster, random_kill_point({"C/add-temp-node", "C/remove-temp-node"}));
     for (const auto* kind : {"pods", "services", "secrets"}) {
       CAPTURE(kind);
       CHECK_FALSE(cluster.has(kind, "natsctl-c"));
     }
   }
 
-  TEST_CASE("a Pod that somebody evicts meanwhile comes back with the release, and counts") {
+  TEST_CASE(
+      "a Pod that is evicted during the run restarts with the release and counts as upgraded") {
     Cluster cluster;
     cluster.write_plan(image_of(new_server()));
     cluster.start({"upgrade", cluster.plan(), "--yes"});
@@ -297,7 +297,7 @@ TEST_SUITE("rehearsal: kubernetes") {
     cluster.check_strategy();
   }
 
-  TEST_CASE("an API server that is away for a minute is waited for") {
+  TEST_CASE("the run waits for an API server that is unavailable for a minute") {
     Cluster cluster;
     cluster.write_plan(image_of(new_server()));
     cluster.start({"upgrade", cluster.plan(), "--yes"});
@@ -319,10 +319,10 @@ TEST_SUITE("rehearsal: kubernetes") {
     CHECK_MESSAGE(missing.exit_code == 3, missing.text);
     CHECK_MESSAGE(missing.has("localhost/nats:none"), missing.text);
     cluster.check_nothing_changed();
-    support::TempDir folder;
-    const auto foreign = folder.file("nats-server",
-                                     "\x7f"
-                                     "ELF of some other machine");
+    support::TempDir dir;
+    const auto foreign = dir.file("nats-server",
+                                  "\x7f"
+                                  "ELF of some other machine");
     std::filesystem::permissions(foreign, std::filesystem::perms::owner_all);
     cluster.lab.image(foreign, "localhost/nats:foreign");
     std::filesystem::remove(cluster.plan());
@@ -333,7 +333,7 @@ TEST_SUITE("rehearsal: kubernetes") {
     cluster.check_nothing_changed();
   }
 
-  TEST_CASE("an image that does not come up: the old Pod serves again") {
+  TEST_CASE("a Pod is recovered if the new image does not start") {
     Cluster cluster({.further_config = "log_file: \"/logs/nats.log\"\n    "});
     // It takes the conf, and cannot run with it: it has no folder for the log.
     cluster.lab.image(new_server().binary, "localhost/nats:no-log");
@@ -346,7 +346,7 @@ TEST_SUITE("rehearsal: kubernetes") {
 
   // The server before may not have the store back that the next one might have written to.
   TEST_CASE(
-      "a Pod that no machine takes: said with the scheduler's words, and the run goes on later") {
+      "an unschedulable Pod is reported with the scheduler's message, and the run can be resumed") {
     Cluster cluster;
     cluster.write_plan(image_of(new_server()));
     cluster.lab.kubectl({"cordon", "machine-1"});

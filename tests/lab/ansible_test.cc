@@ -4,7 +4,7 @@
 #include "base/files.h"
 #include "monitor/traffic_probe.h"
 #include "tests/lab/cluster.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 #include "tests/support/replace_part.h"
 
 #include <chrono>
@@ -25,18 +25,18 @@ struct Outcome {
                        way,
                        took.count(),
                        traffic.plain.lost,
-                       traffic.careful.lost,
+                       traffic.handover.lost,
                        traffic.confirmed,
                        traffic.plain_requests.failed,
-                       traffic.careful_requests.failed,
-                       traffic.plain_requests.sent + traffic.careful_requests.sent);
+                       traffic.handover_requests.failed,
+                       traffic.plain_requests.sent + traffic.handover_requests.sent);
   }
 };
 
 // Under the traffic of a probe of the test's own.
 Outcome under_traffic(const lab::Cluster& cluster,
                       const std::string& way,
-                      const std::function<lab::Said()>& upgrade) {
+                      const std::function<lab::CommandOutput()>& upgrade) {
   const auto clock = base::system_clock();
   monitor::ProbeSettings settings;
   for (std::size_t i = 0; i < cluster.size(); ++i)
@@ -45,29 +45,29 @@ Outcome under_traffic(const lab::Cluster& cluster,
   auto probe = monitor::TrafficProbe::start(settings, *clock);
   REQUIRE_MESSAGE(probe, (probe ? "" : probe.error().what));
   const auto begin = std::chrono::steady_clock::now();
-  const auto said = upgrade();
+  const auto result = upgrade();
   Outcome outcome{way, std::chrono::steady_clock::now() - begin, (*probe)->finish()};
-  REQUIRE_MESSAGE(said.exit_code == 0, said.text);
+  REQUIRE_MESSAGE(result.exit_code == 0, result.text);
   cluster.check_upgraded();
   return outcome;
 }
 
 Outcome by_ansible() {
   lab::Cluster cluster;
-  const auto folder = cluster.hosts().folder();
+  const auto dir = cluster.hosts().dir();
   std::string inventory;
   for (std::size_t i = 0; i < cluster.size(); ++i)
     inventory += fmt::format(
         "{} ansible_ssh_common_args='-F {}/ssh_config' ansible_user=deploy "
         "ansible_ssh_private_key_file={}/key\n",
         cluster.client(i).host,
-        folder.string(),
-        folder.string());
-  REQUIRE(base::write_file(folder / "inventory", inventory));
+        dir.string(),
+        dir.string());
+  REQUIRE(base::write_file(dir / "inventory", inventory));
   return under_traffic(cluster, "Ansible, `serial: 1` (tests/lab/ansible/upgrade.yml)", [&] {
     return cluster.run({"ansible-playbook",
                         "-i",
-                        (folder / "inventory").string(),
+                        (dir / "inventory").string(),
                         "-e",
                         "binary=" + support::new_server().binary.string(),
                         support::in_project("tests/lab/ansible/upgrade.yml")});
@@ -83,7 +83,7 @@ Outcome by_natsctl() {
 }
 
 // LAB_WRITE=1 puts the table into tests/README.md.
-void write_down(const std::string& table) {
+void write_table(const std::string& table) {
   if (std::getenv("LAB_WRITE") == nullptr) return;  // NOLINT(concurrency-mt-unsafe)
   support::replace_part(support::in_project("tests/README.md"), "ansible", table);
 }
@@ -93,7 +93,7 @@ void write_down(const std::string& table) {
 TEST_SUITE("rehearsal: hosts behind ssh") {
   // The times are written down, not checked: both spend most of theirs in the same lame ducks, and
   // what else the machine does meets one of them.
-  TEST_CASE("beside a playbook of Ansible natsctl loses no more") {
+  TEST_CASE("natsctl loses no more messages than an Ansible playbook") {
     const auto ansible = by_ansible();
     const auto natsctl = by_natsctl();
     const auto table =
@@ -101,10 +101,10 @@ TEST_SUITE("rehearsal: hosts behind ssh") {
         "careful ones | requests that failed, ordinary and careful |\n|---|--:|--:|--:|\n" +
         ansible.row() + natsctl.row();
     MESSAGE(table);
-    CHECK(natsctl.traffic.careful.lost == 0);
+    CHECK(natsctl.traffic.handover.lost == 0);
     CHECK(natsctl.traffic.unconfirmed() == 0);
-    CHECK(natsctl.traffic.careful.lost <= ansible.traffic.careful.lost);
-    CHECK(natsctl.traffic.careful_requests.failed <= ansible.traffic.careful_requests.failed);
-    write_down(table);
+    CHECK(natsctl.traffic.handover.lost <= ansible.traffic.handover.lost);
+    CHECK(natsctl.traffic.handover_requests.failed <= ansible.traffic.handover_requests.failed);
+    write_table(table);
   }
 }

@@ -8,7 +8,7 @@
 #include "monitor/snapshot_summary.h"
 #include "monitor/take_sample.h"
 #include "run/journal.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 #include "tests/support/eventually.h"
 
 #include <algorithm>
@@ -36,7 +36,7 @@ std::string address(std::size_t at) {
   return fmt::format("10.78.0.{}", at + 1);
 }
 
-std::string conf(std::size_t at) {
+std::string config(std::size_t at) {
   std::vector<std::string> routes;
   for (std::size_t i = 0; i < kHosts.size(); ++i)
     routes.push_back(fmt::format("nats-route://{}:6222", address(i)));
@@ -56,11 +56,11 @@ Cluster::Cluster() : hosts_(static_cast<int>(kHosts.size())) {
     on(i,
        fmt::format("cat >/etc/nats-server.conf <<'END'\n{}END\n"
                    "systemctl enable --now nats-server",
-                   conf(i)));
+                   config(i)));
   }
   support::eventually("the mesh is full", [&] {
     for (std::size_t i = 0; i < kHosts.size(); ++i) {
-      const auto sample = look(i);
+      const auto sample = poll_now(i);
       if (monitor::route_peers(sample).size() + 1 < kHosts.size()) return false;
       ids_[i] = sample.varz ? sample.varz->server_id : "";
     }
@@ -69,38 +69,39 @@ Cluster::Cluster() : hosts_(static_cast<int>(kHosts.size())) {
 }
 
 pid_t Cluster::start(const std::vector<std::string>& argv) const {
-  fs::remove(folder_ / "said.log");
+  fs::remove(dir_ / "said.log");
   return *exec::start_detached(
-      {.argv = argv, .log = folder_ / "said.log", .directory = {}, .environment = {}});
+      {.argv = argv, .log = dir_ / "said.log", .directory = {}, .environment = {}});
 }
 
-Said Cluster::run(const std::vector<std::string>& argv) const {
+CommandOutput Cluster::run(const std::vector<std::string>& argv) const {
   return end_of(start(argv));
 }
 
 pid_t Cluster::start_natsctl(const std::vector<std::string>& words) const {
   std::vector<std::string> argv = {
-      support::in_build("natsctl"), "--state-dir", (folder_ / "state").string()};
+      support::in_build("natsctl"), "--state-dir", (dir_ / "state").string()};
   argv.insert(argv.end(), words.begin(), words.end());
   return start(argv);
 }
 
-Said Cluster::natsctl(const std::vector<std::string>& words) const {
+CommandOutput Cluster::natsctl(const std::vector<std::string>& words) const {
   return end_of(start_natsctl(words));
 }
 
-Said Cluster::end_of(pid_t program) const {
+CommandOutput Cluster::end_of(pid_t program) const {
   int status = 0;
   ::waitpid(program, &status, 0);
-  const auto text = base::read_file(folder_ / "said.log");
+  const auto text = base::read_file(dir_ / "said.log");
   return {WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status), text ? *text : ""};
 }
 
-Said Cluster::discover(const std::vector<std::string>& where, const std::string& file) const {
+CommandOutput Cluster::discover(const std::vector<std::string>& where,
+                                const std::string& file) const {
   std::vector<std::string> words = {"discover"};
   words.insert(words.end(), where.begin(), where.end());
   for (const auto& word : {std::string("--ssh-config"),
-                           (hosts_.folder() / "ssh_config").string(),
+                           (hosts_.dir() / "ssh_config").string(),
                            std::string("--sudo"),
                            std::string("--release"),
                            new_server().version,
@@ -123,10 +124,10 @@ void Cluster::write_plan(Traffic traffic) {
       "\ntemp_node: {{ use: {}, name: temp, copy_from: A, client: '10.78.0.254:4222', route: "
       "'10.78.0.254:6222', executor: {{ type: process, dir: {}/temp }} }}\n{}{}",
       probed ? "always" : "auto",
-      folder_.path().string(),
+      dir_.path().string(),
       kPolicy,
       probed ? kProbe : "");
-  folder_.file("plan.yaml", text);
+  dir_.file("plan.yaml", text);
 }
 
 std::size_t Cluster::wait_for_step(const std::string& action,
@@ -137,21 +138,21 @@ std::size_t Cluster::wait_for_step(const std::string& action,
       action + " begins",
       [&] {
         if (::waitpid(natsctl, nullptr, WNOHANG) != 0) throw std::runtime_error("natsctl ended");
-        std::vector<std::size_t> begun;
+        std::vector<std::size_t> started;
         std::error_code none_yet;
-        for (const auto& run : fs::directory_iterator(folder_ / "state/runs", none_yet)) {
+        for (const auto& run : fs::directory_iterator(dir_ / "state/runs", none_yet)) {
           const auto events = run::load_journal(run.path() / "journal.jsonl");
           if (!events) continue;
           for (const auto& event : *events) {
             for (std::size_t i = 0; i < kNames.size(); ++i) {
               if (event.kind == run::EventKind::step_started &&
                   event.step == kNames[i] + "/" + action)
-                begun.push_back(i);
+                started.push_back(i);
             }
           }
         }
-        if (begun.size() <= after) return false;
-        place = begun[after];
+        if (started.size() <= after) return false;
+        place = started[after];
         return true;
       },
       std::chrono::minutes(3));
@@ -167,12 +168,12 @@ plan::Address Cluster::client(std::size_t at) const {
 }
 
 std::string Cluster::version(std::size_t at) const {
-  const auto sample = look(at);
+  const auto sample = poll_now(at);
   return sample.varz ? sample.varz->version : "";
 }
 
 bool Cluster::restarted(std::size_t at) const {
-  const auto sample = look(at);
+  const auto sample = poll_now(at);
   return sample.varz && sample.varz->server_id != ids_.at(at);
 }
 
@@ -205,7 +206,7 @@ void Cluster::check_upgraded() const {
   }
 }
 
-monitor::Sample Cluster::look(std::size_t at) const {
+monitor::Sample Cluster::poll_now(std::size_t at) const {
   const auto clock = base::system_clock();
   monitor::HttpMonitoringClient server({address(at), 8222});
   monitor::SampleHistory memory;

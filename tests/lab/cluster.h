@@ -20,22 +20,22 @@ class Cluster {
   Cluster();
 
   // A program beside the test, in the network of the hosts; its exit code and what it said.
-  Said run(const std::vector<std::string>& argv) const;
+  CommandOutput run(const std::vector<std::string>& argv) const;
   pid_t start(const std::vector<std::string>& argv) const;
-  Said natsctl(const std::vector<std::string>& words) const;
+  CommandOutput natsctl(const std::vector<std::string>& words) const;
   pid_t start_natsctl(const std::vector<std::string>& words) const;
-  Said end_of(pid_t program) const;
+  CommandOutput end_of(pid_t program) const;
 
   enum class Traffic { of_natsctl, of_the_test };
 
   // Writes a plan with `natsctl discover`; `where` names the servers.
-  Said discover(const std::vector<std::string>& where, const std::string& file) const;
+  CommandOutput discover(const std::vector<std::string>& where, const std::string& file) const;
 
   // Writes the plan: what discover finds, with what only the operator knows: haste, C's place, and
   // unless the test has traffic of its own, natsctl's, with C in any case.
   void write_plan(Traffic traffic = Traffic::of_natsctl);
 
-  std::string plan() const { return (folder_ / "plan.yaml").string(); }
+  std::string plan() const { return (dir_ / "plan.yaml").string(); }
 
   // Until the journal of the run says that a step of this action has begun at any member but the
   // first `after`; that member's place.
@@ -60,10 +60,10 @@ class Cluster {
   const Lab& hosts() const { return hosts_; }
 
  private:
-  monitor::Sample look(std::size_t at) const;
+  monitor::Sample poll_now(std::size_t at) const;
 
   Lab hosts_;
-  support::TempDir folder_;
+  support::TempDir dir_;
   std::map<std::size_t, std::string> ids_;
 };
 

@@ -2,7 +2,7 @@
 #include "tests/lab/lab.h"
 
 #include "exec/process.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 #include "tests/support/eventually.h"
 
 #include <cstdlib>
@@ -51,7 +51,7 @@ Lab::~Lab() {
 std::string Lab::script(const std::vector<std::string>& words) const {
   exec::Command command{{support::in_project("tests/lab/lab")}, std::chrono::minutes(4)};
   command.argv.insert(command.argv.end(), words.begin(), words.end());
-  command.environment = {{"LAB_ID", id_}, {"LAB_DIR", folder().string()}};
+  command.environment = {{"LAB_ID", id_}, {"LAB_DIR", dir().string()}};
   const auto outcome = exec::run_command(command);
   if (!outcome) throw std::runtime_error(outcome.error().what);
   if (!outcome->ok()) throw std::runtime_error("lab " + words.front() + ": " + outcome->output);
@@ -81,37 +81,35 @@ void Lab::load_image(const std::string& host,
 }
 
 void Lab::forget_connections() {
-  const auto folder = sockets_ / std::to_string(++connections_);
-  std::filesystem::create_directories(folder);
-  ::setenv("XDG_RUNTIME_DIR", folder.c_str(), 1);
+  const auto dir = sockets_ / std::to_string(++connections_);
+  std::filesystem::create_directories(dir);
+  ::setenv("XDG_RUNTIME_DIR", dir.c_str(), 1);
 }
 
-std::filesystem::path Lab::folder() const {
+std::filesystem::path Lab::dir() const {
   return "/tmp/" + id_;
 }
 
 plan::ExecutorSpec Lab::ssh(const std::string& host) const {
-  return {.type = "ssh",
-          .dir = "/var/lib/natsctl/A",
-          .host = host,
-          .ssh_config = folder() / "ssh_config"};
+  return {
+      .type = "ssh", .dir = "/var/lib/natsctl/A", .host = host, .ssh_config = dir() / "ssh_config"};
 }
 
-SshMachine::SshMachine(const Lab& all, std::string on_host) : hosts(all), host(std::move(on_host)) {
+SshHost::SshHost(const Lab& all, std::string on_host) : hosts(all), host(std::move(on_host)) {
   node.name = "A";
   node.client = {"127.0.0.1", kClientPort};
   node.executor = hosts.ssh(host);
   again();
 }
 
-SshMachine::~SshMachine() {
+SshHost::~SshHost() {
   hosts.on(host,
            "systemctl stop nats-server; pkill -9 nats-server; rm -rf /var/lib/natsctl/* "
            "/etc/systemd/system/nats-server.service* /run/systemd/system/nats-server.service.d; "
            "systemctl daemon-reload; systemctl reset-failed; true");
 }
 
-void SshMachine::start_foreign() {
+void SshHost::start_foreign() {
   hosts.on(host,
            fmt::format("cd /home/deploy && runuser -u deploy -- setsid /usr/sbin/nats-server -a "
                        "127.0.0.1 -p {} >/dev/null 2>&1 </dev/null &",
@@ -119,17 +117,17 @@ void SshMachine::start_foreign() {
   until_listening();
 }
 
-void SshMachine::stop_foreign() {
+void SshHost::stop_foreign() {
   hosts.on(host, "pkill -INT nats-server");
 }
 
-UnitMachine::UnitMachine(const Lab& all, const std::string& on_host) : SshMachine(all, on_host) {
+UnitHost::UnitHost(const Lab& all, const std::string& on_host) : SshHost(all, on_host) {
   node.executor.service = "nats-server.service";
   node.executor.sudo = true;
   again();
 }
 
-void UnitMachine::start_foreign() {
+void UnitHost::start_foreign() {
   hosts.on(host,
            "mkdir -p /etc/systemd/system/nats-server.service.d && cd "
            "/etc/systemd/system/nats-server.service.d && printf '[Service]\\nRestart=always\\n"
@@ -138,7 +136,7 @@ void UnitMachine::start_foreign() {
   until_listening();
 }
 
-void UnitMachine::stop_foreign() {
+void UnitHost::stop_foreign() {
   hosts.on(host, "systemctl stop nats-server");
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "tests/support/executor_promises.h"
+#include "tests/support/executor_contract.h"
 #include "tests/support/temp_dir.h"
 
 #include <filesystem>
@@ -10,7 +10,7 @@
 
 namespace lab {
 
-struct Said {
+struct CommandOutput {
   int exit_code = -1;
   std::string text;  // stdout and stderr
 
@@ -43,7 +43,7 @@ class Lab {
 
   std::string network() const { return id_ + "-ctl"; }  // where the test is now, by name
 
-  std::filesystem::path folder() const;
+  std::filesystem::path dir() const;
   plan::ExecutorSpec ssh(const std::string& host) const;
 
  private:
@@ -56,9 +56,9 @@ class Lab {
 };
 
 // A node on a host, its server a plain process of the user natsctl comes as.
-struct SshMachine : support::Machine {
-  SshMachine(const Lab& hosts, std::string on_host);
-  ~SshMachine() override;
+struct SshHost : support::TestHost {
+  SshHost(const Lab& hosts, std::string on_host);
+  ~SshHost() override;
 
   void start_foreign() override;
   void stop_foreign() override;
@@ -68,8 +68,8 @@ struct SshMachine : support::Machine {
 };
 
 // The same with Debian's own unit of nats-server, made to revive its server always.
-struct UnitMachine : SshMachine {
-  UnitMachine(const Lab& hosts, const std::string& on_host);
+struct UnitHost : SshHost {
+  UnitHost(const Lab& hosts, const std::string& on_host);
 
   void start_foreign() override;
   void stop_foreign() override;

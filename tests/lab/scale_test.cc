@@ -4,7 +4,7 @@
 // and both processors of a small machine for a minute.
 #include "base/files.h"
 #include "exec/process.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 #include "tests/support/environment.h"
 #include "tests/support/server_process.h"
 
@@ -26,13 +26,13 @@ struct Cost {
   double seconds = 0;
   double peak_mib = 0;
   int exit_code = -1;
-  std::string said;
+  std::string result;
 };
 
-// Hosts of the script tests/lab/crowd, gone with this object.
-class ClientCounts {
+// Hosts of the script tests/lab/fleet, gone with this object.
+class Fleet {
  public:
-  explicit ClientCounts(int count) : id_(fmt::format("natsctl-crowd-{}", ::getpid())) {
+  explicit Fleet(int count) : id_(fmt::format("natsctl-fleet-{}", ::getpid())) {
     try {
       script({"up",
               std::to_string(count),
@@ -44,7 +44,7 @@ class ClientCounts {
     }
   }
 
-  ~ClientCounts() {
+  ~Fleet() {
     try {
       script({"down"});
     } catch (const std::exception& failed) {
@@ -52,41 +52,41 @@ class ClientCounts {
     }
   }
 
-  ClientCounts(const ClientCounts&) = delete;
-  ClientCounts& operator=(const ClientCounts&) = delete;
+  Fleet(const Fleet&) = delete;
+  Fleet& operator=(const Fleet&) = delete;
 
   // The first `count` hosts are checked, in their network. `ip netns exec` and `env` become
   // natsctl: what the kernel counts is its memory, not that of ssh.
-  Cost of_a_check(int count) const {
-    const auto begun = std::chrono::steady_clock::now();
+  Cost measure_check(int count) const {
+    const auto started = std::chrono::steady_clock::now();
     const int pid = *exec::start_detached({.argv = {"ip",
                                                     "netns",
                                                     "exec",
                                                     id_,
                                                     "env",
-                                                    "XDG_RUNTIME_DIR=" + folder().string(),
+                                                    "XDG_RUNTIME_DIR=" + dir().string(),
                                                     support::in_build("natsctl"),
                                                     "check",
                                                     plan_of(count).string()},
-                                           .log = folder() / "said",
+                                           .log = dir() / "said",
                                            .directory = {},
                                            .environment = {}});
     int status = 0;
     rusage used{};
     ::wait4(pid, &status, 0, &used);
-    const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begun;
+    const std::chrono::duration<double> took = std::chrono::steady_clock::now() - started;
     return {took.count(),
             static_cast<double>(used.ru_maxrss) / 1024,
             WEXITSTATUS(status),
-            *base::read_file(folder() / "said")};
+            *base::read_file(dir() / "said")};
   }
 
  private:
-  std::filesystem::path folder() const { return "/tmp/" + id_; }
+  std::filesystem::path dir() const { return "/tmp/" + id_; }
 
   std::filesystem::path plan_of(int count) const {
     const auto release = support::Release::broker_next();
-    const auto nodes = *base::read_file(folder() / "nodes");
+    const auto nodes = *base::read_file(dir() / "nodes");
     std::size_t end = 0;
     for (int i = 0; i < count; ++i)
       end = nodes.find('\n', end) + 1;
@@ -97,20 +97,20 @@ class ClientCounts {
         "policy: {{ playbook: rolling }}\nnodes:\n{}",
         release.version,
         release.binary.string(),
-        folder().string(),
+        dir().string(),
         nodes.substr(0, end));
-    auto plan = folder() / fmt::format("plan-{}.yaml", count);
+    auto plan = dir() / fmt::format("plan-{}.yaml", count);
     if (!base::write_file(plan, text)) throw std::runtime_error(plan.string() + " is not written");
     return plan;
   }
 
   void script(const std::vector<std::string>& words) const {
-    exec::Command command{{support::in_project("tests/lab/crowd")}, std::chrono::minutes(2)};
+    exec::Command command{{support::in_project("tests/lab/fleet")}, std::chrono::minutes(2)};
     command.argv.insert(command.argv.end(), words.begin(), words.end());
-    command.environment = {{"CROWD_ID", id_}, {"CROWD_DIR", folder().string()}};
+    command.environment = {{"FLEET_ID", id_}, {"FLEET_DIR", dir().string()}};
     const auto outcome = exec::run_command(command);
     if (!outcome) throw std::runtime_error(outcome.error().what);
-    if (!outcome->ok()) throw std::runtime_error("crowd " + words.front() + ": " + outcome->output);
+    if (!outcome->ok()) throw std::runtime_error("fleet " + words.front() + ": " + outcome->output);
   }
 
   std::string id_;
@@ -121,9 +121,9 @@ class ClientCounts {
 TEST_SUITE("rehearsal: hosts behind ssh") {
   TEST_CASE("many hosts are checked in the time of the slowest, not of all, in 100 MiB") {
     const int most = static_cast<int>(support::number_from("NATSCTL_TEST_HOSTS", kMany));
-    const ClientCounts crowd(most);
-    const auto few = crowd.of_a_check(kFew);
-    const auto many = crowd.of_a_check(most);
+    const Fleet fleet(most);
+    const auto few = fleet.measure_check(kFew);
+    const auto many = fleet.measure_check(most);
     MESSAGE(fmt::format("{} hosts: {:.1f} s, {:.0f} MiB; {} hosts: {:.1f} s, {:.0f} MiB",
                         kFew,
                         few.seconds,
@@ -131,8 +131,8 @@ TEST_SUITE("rehearsal: hosts behind ssh") {
                         most,
                         many.seconds,
                         many.peak_mib));
-    CHECK_MESSAGE(few.exit_code == 0, few.said);
-    CHECK_MESSAGE(many.exit_code == 0, many.said.substr(0, 3000));
+    CHECK_MESSAGE(few.exit_code == 0, few.result);
+    CHECK_MESSAGE(many.exit_code == 0, many.result.substr(0, 3000));
     CHECK(many.peak_mib < 100);
     // A few side by side take as long as one; one after the other, all of them `most` times that.
     // The hosts are all this machine, whose processors do the work of both ends: hence a fifth of

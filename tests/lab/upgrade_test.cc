@@ -24,7 +24,9 @@ unsigned seed() {
 }  // namespace
 
 TEST_SUITE("rehearsal: hosts behind ssh") {
-  TEST_CASE("three systemd hosts go from 2.9 to 2.10 under traffic, natsctl killed on the way") {
+  TEST_CASE(
+      "three systemd hosts are upgraded from 2.9 to 2.10 under traffic although natsctl is "
+      "killed") {
     lab::Cluster cluster;
     cluster.write_plan();
     const auto check = cluster.natsctl({"check", cluster.plan()});
@@ -65,7 +67,7 @@ TEST_SUITE("rehearsal: hosts behind ssh") {
   }
 
   TEST_CASE(
-      "a host loses its power while its server is changed: the others serve, resume ends it") {
+      "a host loses power during its upgrade: the others serve, and resume completes the run") {
     const auto drawn = seed();
     CAPTURE(drawn);
     std::mt19937 random(drawn);

@@ -23,7 +23,7 @@ class HostileServer {
                     const std::stop_token& stop) {
           while (!stop.stop_requested()) {
             try {
-              auto client = door_.accept(100ms);
+              auto client = listener_.accept(100ms);
               bool stays = client.send_bytes(head);
               while (stays && !stop.stop_requested()) {
                 std::this_thread::sleep_for(pause);
@@ -35,12 +35,12 @@ class HostileServer {
           }
         }) {}
 
-  plan::Address address() const { return {"127.0.0.1", door_.port()}; }
+  plan::Address address() const { return {"127.0.0.1", listener_.port()}; }
 
   std::size_t sent() const { return sent_; }
 
  private:
-  support::WireDoor door_;
+  support::WireListener listener_;
   std::atomic<std::size_t> sent_ = 0;
   std::jthread thread_;
 };
@@ -49,8 +49,8 @@ constexpr char kHead[] = "HTTP/1.1 200 OK\r\n";
 
 }  // namespace
 
-TEST_SUITE("watch: hostile servers") {
-  TEST_CASE("a response without an end is given up before it takes much memory") {
+TEST_SUITE("monitor: hostile servers") {
+  TEST_CASE("an endless response is aborted with bounded memory") {
     const std::string piece(kMiB, 'x');
     for (const auto& head : {std::string(kHead) + "X: ",
                              std::string(kHead) + "Content-Length: 8589934592\r\n\r\n",
@@ -65,18 +65,18 @@ TEST_SUITE("watch: hostile servers") {
     }
   }
 
-  TEST_CASE("a response that comes byte by byte is given up in time") {
+  TEST_CASE("a response that arrives byte by byte times out") {
     const HostileServer server(std::string(kHead) + "Content-Length: 100000\r\n\r\n", " ", 20ms);
-    const auto begun = std::chrono::steady_clock::now();
+    const auto started = std::chrono::steady_clock::now();
     monitor::HttpMonitoringClient client(server.address());
     const auto answer = client.request(monitor::MonitoringEndpoint::varz, {}, 200ms);
     REQUIRE_FALSE(answer);
     CHECK(answer.error().code == base::ErrorCode::timeout);
-    CHECK(std::chrono::steady_clock::now() - begun < 5s);
+    CHECK(std::chrono::steady_clock::now() - started < 5s);
   }
 
-  TEST_CASE("an INFO without an end, or a handshake that never comes, keeps nobody") {
-    const auto begun = std::chrono::steady_clock::now();
+  TEST_CASE("an endless INFO or a missing handshake does not block") {
+    const auto started = std::chrono::steady_clock::now();
     const HostileServer endless("INFO {", std::string(kMiB, ' '), 0ms);
     CHECK_FALSE(monitor::served_certificate(endless.address(), 5s));
     CHECK(endless.sent() < 64 * kMiB);
@@ -84,6 +84,6 @@ TEST_SUITE("watch: hostile servers") {
     CHECK_FALSE(monitor::served_certificate(slow.address(), 300ms));
     const HostileServer mute("INFO {\"tls_required\":true}\r\n", "", 20ms);
     CHECK_FALSE(monitor::served_certificate(mute.address(), 300ms));
-    CHECK(std::chrono::steady_clock::now() - begun < 10s);
+    CHECK(std::chrono::steady_clock::now() - started < 10s);
   }
 }

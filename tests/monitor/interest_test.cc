@@ -28,8 +28,7 @@ TEST_CASE("a subscription that another server of the cluster does not know is mi
   CHECK(monitor::missing_interest(cluster).empty());
 }
 
-TEST_CASE(
-    "a server is not to know of accounts that it does not have, nor of what is kept from it") {
+TEST_CASE("interest is not expected for unknown accounts or denied subjects") {
   std::map<std::string, Interest> cluster = {{"A", server("1")}, {"B", server("2")}};
   cluster["A"].own[{"EDGE", "edge"}] = {kClient};
   CHECK(monitor::missing_interest(cluster).empty());

@@ -29,13 +29,13 @@ constexpr const char* kConfig = "lame_duck_duration: \"30s\"\nlame_duck_grace_pe
 struct Cluster {
   support::ServerProcess a{{.release = support::Release::real("2.10"),
                             .name = "A",
-                            .conf = kConfig,
+                            .config = kConfig,
                             .clustered = true,
                             .cluster_name = "demo",
                             .monitored = true}};
   support::ServerProcess b{{.release = support::Release::real("2.10"),
                             .name = "B",
-                            .conf = kConfig,
+                            .config = kConfig,
                             .clustered = true,
                             .cluster_name = "demo",
                             .routes = {a.cluster_port()},
@@ -62,19 +62,19 @@ std::multiset<std::string> client_count(const support::ServerProcess& server) {
 
 }  // namespace
 
-TEST_SUITE("watch: ledger") {
-  TEST_CASE("lost is what was confirmed and not received, once there was time enough") {
+TEST_SUITE("monitor: ledger") {
+  TEST_CASE("a confirmed message counts as lost if it is not received in time") {
     MessageLedger ledger;
-    const int sub = ledger.add_subscriber(MessageLedger::Kind::careful);
+    const int sub = ledger.add_subscriber(MessageLedger::Kind::handover);
     for (int i = 0; i < 3; ++i)
       ledger.next_number(at(1s));
     ledger.confirmed(0, at(1s));
     ledger.confirmed(1, at(1s));
     ledger.received(sub, 0, 0, at(1100ms));
-    CHECK(ledger.result(at(2s), false).careful.lost == 0);
-    CHECK(ledger.result(at(20s), false).careful.lost == 1);
+    CHECK(ledger.result(at(2s), false).handover.lost == 0);
+    CHECK(ledger.result(at(20s), false).handover.lost == 1);
     CHECK(ledger.result(at(2s), true).lost_numbers == std::vector<std::int64_t>{1});
-    CHECK(ledger.result(at(2s), true).careful.slowest == 100ms);
+    CHECK(ledger.result(at(2s), true).handover.slowest == 100ms);
     CHECK_FALSE(ledger.complete());
     ledger.received(sub, 0, 1, at(3s));
     CHECK(ledger.complete());
@@ -82,14 +82,14 @@ TEST_SUITE("watch: ledger") {
 
   TEST_CASE("a message over a second connection is no duplicate, over the same one it is") {
     MessageLedger ledger;
-    const int sub = ledger.add_subscriber(MessageLedger::Kind::careful);
+    const int sub = ledger.add_subscriber(MessageLedger::Kind::handover);
     ledger.next_number(at(1s));
     ledger.received(sub, 0, 0, at(1s));
     ledger.received(sub, 1, 0, at(1s));
-    CHECK(ledger.result(at(1s), true).careful.duplicated == 0);
+    CHECK(ledger.result(at(1s), true).handover.duplicated == 0);
     ledger.received(sub, 1, 0, at(1s));
-    CHECK(ledger.result(at(1s), true).careful.duplicated == 1);
-    CHECK(ledger.result(at(1s), true).careful.received == 1);
+    CHECK(ledger.result(at(1s), true).handover.duplicated == 1);
+    CHECK(ledger.result(at(1s), true).handover.received == 1);
   }
 
   TEST_CASE("the longest gap is between two arrivals, and a result survives JSON") {
@@ -103,18 +103,18 @@ TEST_SUITE("watch: ledger") {
     const auto result = ledger.result(at(6s), true);
     CHECK(result.plain.longest_gap == 4s);
     CHECK(result.plain.gap_subscriber == 1);
-    CHECK(result.plain.gap_began == 0s);
+    CHECK(result.plain.gap_start == 0s);
     CHECK(monitor::ProbeResult::from_json(result.to_json()) == result);
   }
 }
 
-TEST_SUITE("watch: requests") {
+TEST_SUITE("monitor: requests") {
   using monitor::RequestLedger;
 
-  TEST_CASE("a request that nobody answered has failed, and lengthens the time without an answer") {
+  TEST_CASE("an unanswered request counts as failed and extends the gap") {
     RequestLedger ledger;
-    const int one = ledger.add_requester(RequestLedger::Kind::careful);
-    const int two = ledger.add_requester(RequestLedger::Kind::careful);
+    const int one = ledger.add_requester(RequestLedger::Kind::handover);
+    const int two = ledger.add_requester(RequestLedger::Kind::handover);
     const int plain = ledger.add_requester(RequestLedger::Kind::plain);
     ledger.sent(one, at(1s));
     ledger.answered(one, at(1s), at(1010ms));
@@ -124,36 +124,36 @@ TEST_SUITE("watch: requests") {
     ledger.answered(two, at(4s), at(4020ms));
     ledger.sent(plain, at(5s));
     ledger.failed(plain);
-    const auto careful = ledger.result(RequestLedger::Kind::careful);
-    CHECK(careful.requesters == 2);
-    CHECK(careful.sent == 3);
-    CHECK(careful.failed == 1);
-    CHECK(careful.longest_gap == 2020ms);
-    CHECK(careful.gap_requester == 2);
-    CHECK(careful.gap_began == 1s);
-    CHECK(careful.slowest == 20ms);
+    const auto handover = ledger.result(RequestLedger::Kind::handover);
+    CHECK(handover.requesters == 2);
+    CHECK(handover.sent == 3);
+    CHECK(handover.failed == 1);
+    CHECK(handover.longest_gap == 2020ms);
+    CHECK(handover.gap_requester == 2);
+    CHECK(handover.gap_start == 1s);
+    CHECK(handover.slowest == 20ms);
     CHECK(ledger.result(RequestLedger::Kind::plain).failed == 1);
-    CHECK(monitor::RequestStats::from_json(careful.to_json()) == careful);
+    CHECK(monitor::RequestStats::from_json(handover.to_json()) == handover);
   }
 }
 
-TEST_SUITE("watch: what traffic proves") {
+TEST_SUITE("monitor: probe limits") {
   monitor::ProbeResult good() {
     monitor::ProbeResult result;
     result.sent = result.confirmed = 100;
-    result.careful.longest_gap = 200ms;
+    result.handover.longest_gap = 200ms;
     return result;
   }
 
-  std::string said(const monitor::ProbeResult& result, bool final = true) {
+  std::string output(const monitor::ProbeResult& result, bool final = true) {
     return monitor::find_probe_violation(result, plan::Probe{}, final).value_or("");
   }
 
-  TEST_CASE("traffic that arrived in time is no reason to object") {
-    CHECK(said(good()).empty());
+  TEST_CASE("traffic that arrived in time violates no limit") {
+    CHECK(output(good()).empty());
   }
 
-  TEST_CASE("nothing confirmed proves nothing, whatever may be lost") {
+  TEST_CASE("a probe without confirmed messages fails for any max_lost") {
     plan::Probe generous;
     generous.max_lost = 1'000'000;
     monitor::ProbeResult nothing;
@@ -164,33 +164,33 @@ TEST_SUITE("watch: what traffic proves") {
     CHECK_FALSE(monitor::find_probe_violation(nothing, generous, false));
   }
 
-  TEST_CASE("what was never confirmed counts at the end, against what may be lost") {
+  TEST_CASE("unconfirmed messages count against max_lost in the final result") {
     auto result = good();
     result.confirmed = 97;
-    CHECK(said(result, false).empty());
-    CHECK(said(result).find("3 of 100 messages were never confirmed") != std::string::npos);
+    CHECK(output(result, false).empty());
+    CHECK(output(result).find("3 of 100 messages were never confirmed") != std::string::npos);
     plan::Probe generous;
     generous.max_lost = 3;
     CHECK_FALSE(monitor::find_probe_violation(result, generous, true));
-    result.careful.lost = 1;
+    result.handover.lost = 1;
     CHECK(monitor::find_probe_violation(result, generous, true));
   }
 
-  TEST_CASE("a silence is told with the subscriber and the moment, and plain ones may be silent") {
+  TEST_CASE("a gap is reported with its subscriber and time, except for plain subscribers") {
     auto result = good();
     result.plain.longest_gap = 30s;
-    CHECK(said(result).empty());
-    result.careful.longest_gap = 700ms;
-    result.careful.gap_subscriber = 2;
-    result.careful.gap_began = 12s;
-    CHECK(said(result, false) ==
+    CHECK(output(result).empty());
+    result.handover.longest_gap = 700ms;
+    result.handover.gap_subscriber = 2;
+    result.handover.gap_start = 12s;
+    CHECK(output(result, false) ==
           "handover subscriber 2 received nothing for 700ms, starting 12s after the first message; "
           "the plan allows 500ms");
   }
 }
 
-TEST_SUITE("watch: confirmed publisher") {
-  TEST_CASE("while nobody confirms, a window of numbers is under way and no more") {
+TEST_SUITE("monitor: confirmed publisher") {
+  TEST_CASE("unconfirmed messages are limited to a window") {
     const auto clock = base::system_clock();
     support::ServerProcess server({.release = support::Release::real("2.10")});
     const monitor::ServerList servers{
@@ -213,7 +213,7 @@ TEST_SUITE("watch: confirmed publisher") {
     CHECK(result.resent <= 2 * result.sent);
   }
 
-  TEST_CASE("a connection that stays sends nothing twice") {
+  TEST_CASE("a stable connection sends nothing twice") {
     const auto clock = base::system_clock();
     support::ServerProcess server({.release = support::Release::real("2.10")});
     const monitor::ServerList servers{
@@ -228,12 +228,13 @@ TEST_SUITE("watch: confirmed publisher") {
   }
 }
 
-TEST_SUITE("watch: traffic probe") {
-  TEST_CASE("a user who may not publish there is told so, and no traffic is counted") {
+TEST_SUITE("monitor: traffic probe") {
+  TEST_CASE("a missing publish permission is reported, and no traffic is counted") {
     support::ServerProcess server(
         {.release = support::Release::real("2.10"),
-         .conf = "authorization { users = [ { user: app, permissions: { publish: \"orders.>\" } } "
-                 "] }\n"});
+         .config =
+             "authorization { users = [ { user: app, permissions: { publish: \"orders.>\" } } "
+             "] }\n"});
     const auto clock = base::system_clock();
     monitor::ProbeSettings settings;
     settings.servers = {{"127.0.0.1", server.port()}};
@@ -243,7 +244,7 @@ TEST_SUITE("watch: traffic probe") {
     MESSAGE(probe.error().what);
   }
 
-  TEST_CASE("traffic without servers ends unproven, in bounded time, and is not sent on and on") {
+  TEST_CASE("a probe that has lost all servers ends unconfirmed in bounded time") {
     support::ServerProcess server({.release = support::Release::real("2.10")});
     const auto clock = base::system_clock();
     monitor::ProbeSettings settings;
@@ -263,7 +264,7 @@ TEST_SUITE("watch: traffic probe") {
     CHECK(monitor::find_probe_violation(result, plan::Probe{}, true));
   }
 
-  TEST_CASE("careful subscribers lose nothing while one server after the other goes") {
+  TEST_CASE("handover subscribers lose nothing while the servers stop one by one") {
     Cluster cluster;
     auto probe = monitor::TrafficProbe::start(cluster.settings(), *cluster.clock);
     REQUIRE(probe);
@@ -277,27 +278,27 @@ TEST_SUITE("watch: traffic probe") {
       flows(50);
       server->start();
       support::eventually("the subscribers are on both again", [&] {
-        return client_count(*server).count("natsctl probe, careful") == 2;
+        return client_count(*server).count("natsctl probe, handover") == 2;
       });
       flows(200);
     }
     const auto result = (*probe)->finish();
     CAPTURE(result.to_json().dump());
     CHECK(result.confirmed > 500);
-    CHECK(result.careful.lost == 0);
-    CHECK(result.careful.received >= 2 * result.confirmed);
+    CHECK(result.handover.lost == 0);
+    CHECK(result.handover.received >= 2 * result.confirmed);
     CHECK(result.plain.subscribers == 2);
   }
 
   bool has_each_kind(const support::ServerProcess& server) {
     const auto names = client_count(server);
-    for (const auto* kind : {"publisher", "careful", "responder", "requester"}) {
+    for (const auto* kind : {"publisher", "handover", "responder", "requester"}) {
       if (!names.contains(std::string("natsctl probe, ") + kind)) return false;
     }
     return true;
   }
 
-  TEST_CASE("every server has a client of each kind, also after it was away") {
+  TEST_CASE("every server has a probe client of each kind, also after a restart") {
     Cluster cluster;
     auto settings = cluster.settings();
     settings.subscribers = 0;
@@ -313,17 +314,17 @@ TEST_SUITE("watch: traffic probe") {
     support::eventually("each kind is back", [&] { return has_each_kind(cluster.a); });
     const auto result = (*probe)->finish();
     CAPTURE(result.to_json().dump());
-    CHECK(result.careful.lost == 0);
+    CHECK(result.handover.lost == 0);
     CHECK(result.unconfirmed() == 0);
   }
 
-  TEST_CASE("in lame duck mode no careful request fails, and those who ask are told of") {
+  TEST_CASE("no handover request fails in lame duck mode, and requesters are reported") {
     Cluster cluster;
     auto settings = cluster.settings();
     settings.requests = 100;
     auto probe = monitor::TrafficProbe::start(settings, *cluster.clock);
     REQUIRE(probe);
-    const auto asked = [&] { return (*probe)->result().careful_requests.sent; };
+    const auto asked = [&] { return (*probe)->result().handover_requests.sent; };
     support::eventually("requests flow", [&] { return asked() > 50; });
     cluster.a.signal(SIGUSR2);
     cluster.a.wait_for_exit(60s);
@@ -331,19 +332,19 @@ TEST_SUITE("watch: traffic probe") {
     support::eventually("they flow on", [&] { return asked() > until; });
     const auto result = (*probe)->finish();
     CAPTURE(result.to_json().dump());
-    CHECK(result.careful.lost == 0);
-    CHECK(result.careful_requests.requesters == 2);
-    CHECK(result.careful_requests.failed == 0);
-    CHECK(result.careful_requests.longest_gap > 0s);
+    CHECK(result.handover.lost == 0);
+    CHECK(result.handover_requests.requesters == 2);
+    CHECK(result.handover_requests.failed == 0);
+    CHECK(result.handover_requests.longest_gap > 0s);
     CHECK(result.plain_requests.sent > 0);
   }
 
-  TEST_CASE(
-      "requests that may not be asked are no traffic, and none are made when none are wanted") {
+  TEST_CASE("the probe needs permission for requests, and sends none if they are disabled") {
     support::ServerProcess server(
         {.release = support::Release::real("2.10"),
-         .conf = "authorization { users = [ { user: app, permissions: { publish: [\"_natsctl.>\"], "
-                 "subscribe: [\"_natsctl.>\"] } } ] }\n"});
+         .config =
+             "authorization { users = [ { user: app, permissions: { publish: [\"_natsctl.>\"], "
+             "subscribe: [\"_natsctl.>\"] } } ] }\n"});
     const auto clock = base::system_clock();
     monitor::ProbeSettings settings;
     settings.servers = {{"127.0.0.1", server.port()}};
@@ -355,10 +356,10 @@ TEST_SUITE("watch: traffic probe") {
     auto probe = monitor::TrafficProbe::start(settings, *clock);
     REQUIRE(probe);
     support::eventually("traffic flows", [&] { return (*probe)->result().confirmed > 10; });
-    CHECK((*probe)->finish().careful_requests.sent == 0);
+    CHECK((*probe)->finish().handover_requests.sent == 0);
   }
 
-  TEST_CASE("a probe without any server to go to says so") {
+  TEST_CASE("a probe without a reachable server reports an error") {
     const auto clock = base::system_clock();
     monitor::ProbeSettings settings;
     settings.servers = {{"127.0.0.1", 1}};
@@ -368,16 +369,16 @@ TEST_SUITE("watch: traffic probe") {
   }
 }
 
-TEST_SUITE("watch: simple client") {
-  TEST_CASE("what is published is heard, and a subscriber ends after enough") {
+TEST_SUITE("monitor: simple client") {
+  TEST_CASE("a subscriber receives published messages and exits after its count") {
     support::ServerProcess server({.release = support::Release::real("2.10")});
     const monitor::ClientOptions client{{"nats://127.0.0.1:" + std::to_string(server.port())}, {}};
     std::atomic<bool> ready = false;
-    std::string heard;
+    std::string received;
     std::jthread listener([&](const std::stop_token& stop) {
       monitor::SubscribeOptions hearing;
       hearing.on_message = [&](const monitor::Message& message) {
-        heard += message.subject + " " + message.data;
+        received += message.subject + " " + message.data;
       };
       hearing.on_status = [&](const std::string&) { ready = true; };
       hearing.max_messages = 1;
@@ -387,7 +388,7 @@ TEST_SUITE("watch: simple client") {
     std::optional<std::string> once = "hello";
     REQUIRE(monitor::publish(client, "greet.joe", [&] { return std::exchange(once, {}); }, {}));
     listener.join();
-    CHECK(heard == "greet.joe hello");
+    CHECK(received == "greet.joe hello");
     const auto nobody = monitor::request(client, "nobody.there", "?");
     REQUIRE_FALSE(nobody);
     CHECK(nobody.error().code == base::ErrorCode::not_found);

@@ -3,8 +3,8 @@
 
 #include "monitor/nats_connection.h"
 #include "tests/support/eventually.h"
-#include "tests/support/mint.h"
-#include "tests/support/trio.h"
+#include "tests/support/jwt_issuer.h"
+#include "tests/support/three_servers.h"
 
 #include <csignal>
 #include <set>
@@ -14,7 +14,7 @@
 using namespace std::chrono_literals;
 using monitor::SystemAccount;
 using support::Release;
-using support::Trio;
+using support::ThreeServers;
 
 namespace {
 
@@ -34,12 +34,12 @@ std::set<std::string> names(SystemAccount& system, std::size_t most) {
 
 }  // namespace
 
-TEST_SUITE("watch: system account") {
+TEST_SUITE("monitor: system account") {
   TEST_CASE("every server answers for itself, by name and by id, on every release") {
     for (const auto& release : real_releases()) {
       CAPTURE(release.version);
-      const Trio trio(release, false);
-      SystemAccount system(trio.system());
+      const ThreeServers servers(release, false);
+      SystemAccount system(servers.system());
       support::eventually("three answer", [&] { return names(system, 3).size() == 3; });
       const auto b = system.find("B");
       REQUIRE_MESSAGE(b, b.error().what);
@@ -56,17 +56,17 @@ TEST_SUITE("watch: system account") {
     }
   }
 
-  TEST_CASE("answers that nobody waits for any more do no harm") {
-    const Trio trio(Release::real("2.10"), false);
-    SystemAccount system(trio.system());
+  TEST_CASE("late responses are ignored") {
+    const ThreeServers servers(Release::real("2.10"), false);
+    SystemAccount system(servers.system());
     support::eventually("three answer", [&] { return names(system, 3).size() == 3; });
     for (int i = 0; i < 4000; ++i)
       REQUIRE(system.request_all("VARZ", {}, 1));
     CHECK(names(system, 3) == std::set<std::string>{"A", "B", "C"});
   }
 
-  TEST_CASE("what a release does not know is not found, and what goes wrong comes with its words") {
-    const Trio old(Release::real("2.9"), false);
+  TEST_CASE("an unsupported request is not found, and other errors have the server's message") {
+    const ThreeServers old(Release::real("2.9"), false);
     SystemAccount system(old.system());
     const auto id = system.find("A");
     REQUIRE_MESSAGE(id, id.error().what);
@@ -74,7 +74,7 @@ TEST_SUITE("watch: system account") {
     REQUIRE_FALSE(kicked);
     CHECK(kicked.error().code == base::ErrorCode::not_found);
 
-    const Trio later(Release::real("2.10"), false);
+    const ThreeServers later(Release::real("2.10"), false);
     SystemAccount newer(later.system());
     const auto there = newer.find("A");
     REQUIRE_MESSAGE(there, there.error().what);
@@ -84,42 +84,44 @@ TEST_SUITE("watch: system account") {
     CHECK(answer.error().what.find("no such client") != std::string::npos);
   }
 
-  TEST_CASE("a wrong password and an ordinary user are told apart, without the password") {
-    const Trio trio(Release::real("2.10"), false);
-    SystemAccount wrong(trio.system("guess-me"));
+  TEST_CASE(
+      "a wrong password is distinguished from a non-system user, without showing the password") {
+    const ThreeServers servers(Release::real("2.10"), false);
+    SystemAccount wrong(servers.system("guess-me"));
     const auto refused = wrong.verify();
     REQUIRE_FALSE(refused);
     CHECK(refused.error().code == base::ErrorCode::refused);
     CHECK(refused.error().what.find("guess-me") == std::string::npos);
 
-    SystemAccount ordinary({trio.urls(), {}});
+    SystemAccount ordinary({servers.urls(), {}});
     const auto silent = ordinary.verify();
     REQUIRE_FALSE(silent);
     CHECK(silent.error().what.find("user of the servers' system account") != std::string::npos);
   }
 
-  TEST_CASE("it goes on when its server ends, asks its clients to go, or is to be avoided") {
-    Trio trio(Release::real("2.10"), false);
-    SystemAccount system(trio.system());
+  TEST_CASE(
+      "the connection moves when its server exits, enters lame duck mode or must be avoided") {
+    ThreeServers servers(Release::real("2.10"), false);
+    SystemAccount system(servers.system());
     support::eventually("three answer", [&] { return names(system, 3).size() == 3; });
-    trio.servers[0]->stop();
+    servers.servers[0]->stop();
     support::eventually("the other two answer", [&] {
       const auto answers = system.request_all("VARZ", {}, 2);
       return answers && answers->size() == 2;
     });
-    trio.servers[1]->signal(SIGUSR2);
-    CHECK(trio.servers[1]->wait_for_exit() == 0);
+    servers.servers[1]->signal(SIGUSR2);
+    CHECK(servers.servers[1]->wait_for_exit() == 0);
     support::eventually("C answers", [&] {
       const auto answers = system.request_all("VARZ", {}, 1);
       return answers && answers->front().server.name == "C";
     });
-    system.avoid(trio.urls()[2]);
+    system.avoid(servers.urls()[2]);
     // An avoided server is used if there is no other.
     CHECK(names(system, 1) == std::set<std::string>{"C"});
   }
 }
 
-TEST_SUITE("watch: logging in") {
+TEST_SUITE("monitor: logging in") {
   const char* const kSeed = "SUAAAAICAMCAKBQHBAEQUCYMBUHA6EARCIJRIFIWC4MBSGQ3DQOR4H776Y";
   const char* const kPublic = "UAB2CB576PHBBPQ5ODORRZ2LYCMWPZGWGCN2KDK7DXOIMZASKUY3RLKK";
 
@@ -129,8 +131,8 @@ TEST_SUITE("watch: logging in") {
     for (const auto& release : releases) {
       const support::ServerProcess server(
           {.release = release,
-           .conf = fmt::format("authorization {{ users = [ {{ nkey: {} }} ] }}\n", kPublic)});
-      const auto file = server.folder().file("app.nk", std::string(kSeed) + "\n");
+           .config = fmt::format("authorization {{ users = [ {{ nkey: {} }} ] }}\n", kPublic)});
+      const auto file = server.dir().file("app.nk", std::string(kSeed) + "\n");
       ::setenv("NATSCTL_TEST_SEED", kSeed, 1);
       const std::vector<plan::Secret> secrets = {
           {.file = file}, {.variable = "NATSCTL_TEST_SEED"}, {.command = "cat " + file.string()}};
@@ -147,7 +149,7 @@ TEST_SUITE("watch: logging in") {
   }
 
   TEST_CASE("credentials of an operator's user log in") {
-    support::Mint mint;
+    support::JwtIssuer jwt_issuer;
     const std::string limits =
         R"("limits":{"subs":-1,"data":-1,"payload":-1,"imports":-1,"exports":-1,"conn":-1})";
     for (const std::string& line :
@@ -159,20 +161,20 @@ TEST_SUITE("watch: logging in") {
               "}}",
           std::string(R"(jwt| app_jwt by acme {"sub":"@app@","nats":{"type":"user","version":2,)") +
               R"("subs":-1,"data":-1,"payload":-1}})"}) {
-      REQUIRE(mint.define(line));
+      REQUIRE(jwt_issuer.define(line));
     }
     const auto releases = {
         Release::broker(), Release::real("2.9"), Release::real("2.10"), Release::real("2.15")};
     for (const auto& release : releases) {
       const support::ServerProcess server(
           {.release = release,
-           .conf = mint.filled("operator: '@op_jwt@'\nresolver: MEMORY\n"
-                               "resolver_preload { @acme@: '@acme_jwt@' }\n")});
+           .config = jwt_issuer.filled("operator: '@op_jwt@'\nresolver: MEMORY\n"
+                                       "resolver_preload { @acme@: '@acme_jwt@' }\n")});
       monitor::ConnectSettings settings;
       settings.servers = {fmt::format("nats://127.0.0.1:{}", server.port())};
-      settings.auth.creds = server.folder().file(
+      settings.auth.creds = server.dir().file(
           "app.creds",
-          support::make_creds(mint.filled("@app_jwt@"),
+          support::make_creds(jwt_issuer.filled("@app_jwt@"),
                               support::KeyPair::named(nats::NkeyKind::user, "app")));
       const auto connection = monitor::NatsConnection::open(settings);
       REQUIRE_MESSAGE(connection, connection.error().what);
@@ -183,7 +185,7 @@ TEST_SUITE("watch: logging in") {
     }
   }
 
-  TEST_CASE("a failing command is told, what it wrote is not") {
+  TEST_CASE("a failed password command is reported without its output") {
     monitor::ConnectSettings settings;
     settings.servers = {"nats://127.0.0.1:4222"};
     settings.auth.user = "app";

@@ -2,7 +2,7 @@
 #include "nats/jetstream.h"
 
 #include "base/files.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 
 #include <algorithm>
 #include <limits>
@@ -39,7 +39,7 @@ const nats::StreamDetail* stream(const Jsz& jsz, const std::string& name) {
 
 }  // namespace
 
-TEST_SUITE("contract: jetstream") {
+TEST_SUITE("nats: jetstream") {
   TEST_CASE("all servers of a cluster name one meta leader, and it alone knows its peers") {
     for (const auto& version : kVersions) {
       CAPTURE(version);
@@ -57,7 +57,7 @@ TEST_SUITE("contract: jetstream") {
     }
   }
 
-  TEST_CASE("a stream of three copies is on every server, and its leader sees two current peers") {
+  TEST_CASE("an R3 stream is on every server, and its leader sees two current peers") {
     for (const auto& version : kVersions) {
       CAPTURE(version);
       const auto led_by = stream(answer(version, "A"), "ORDERS")->cluster.value().leader;
@@ -82,7 +82,7 @@ TEST_SUITE("contract: jetstream") {
     }
   }
 
-  TEST_CASE("a stream of one copy is on one server, which leads it and has no replicas") {
+  TEST_CASE("an R1 stream is on one server, which leads it and has no replicas") {
     for (const auto& version : kVersions) {
       CAPTURE(version);
       int copies = 0;
@@ -115,7 +115,7 @@ TEST_SUITE("contract: jetstream") {
     }
   }
 
-  TEST_CASE("what is read and written again says the same") {
+  TEST_CASE("/jsz round-trips") {
     for (const auto& version : kVersions) {
       const auto jsz = answer(version, "B");
       const auto again = Jsz::from_json(jsz.to_json());
@@ -125,7 +125,7 @@ TEST_SUITE("contract: jetstream") {
     CHECK_FALSE(Jsz::from_json(*base::Json::parse(R"({"hello":"world"})")));
   }
 
-  TEST_CASE("how many copies a consumer has when it does not say") {
+  TEST_CASE("a consumer without a replica count has the default") {
     nats::StreamSettings limits{.retention = "limits", .num_replicas = 3};
     nats::StreamSettings work{.retention = "workqueue", .num_replicas = 3};
     CHECK(nats::replicas_of({.durable_name = "D"}, limits) == 3);

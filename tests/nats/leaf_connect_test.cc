@@ -5,8 +5,8 @@
 
 #include <doctest/doctest.h>
 
-TEST_SUITE("contract: leaf nodes") {
-  TEST_CASE("a CONNECT says what it has to say, and is read as it was said") {
+TEST_SUITE("nats: leaf nodes") {
+  TEST_CASE("a leaf node CONNECT round-trips") {
     nats::LeafConnect connect;
     connect.version = "2.10.27";
     connect.server_id = "NEDGE";
@@ -23,7 +23,7 @@ TEST_SUITE("contract: leaf nodes") {
     CHECK(*read == connect);
   }
 
-  TEST_CASE("a client that came to the wrong port shows by its language") {
+  TEST_CASE("a client on the leaf node port is recognized by its lang field") {
     const auto read = nats::read_leaf_connect(R"({"lang":"go","verbose":true})");
     REQUIRE(read);
     CHECK(read->lang == "go");

@@ -3,7 +3,7 @@
 
 #include "base/files.h"
 #include "nats/links.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 
 #include <doctest/doctest.h>
 
@@ -30,7 +30,7 @@ std::vector<std::string> names(const Json& json) {
 
 }  // namespace
 
-TEST_SUITE("contract: monitoring") {
+TEST_SUITE("nats: monitoring") {
   TEST_CASE("/varz of every supported release is understood") {
     for (const std::string version : {"2.9.10", "2.10.27", "2.15.1"}) {
       CAPTURE(version);
@@ -48,7 +48,7 @@ TEST_SUITE("contract: monitoring") {
     }
   }
 
-  TEST_CASE("what a release does not tell is not taken for zero") {
+  TEST_CASE("a field that a release omits is not read as zero") {
     auto old = Varz::from_json(answer("varz-2.9.10"));
     auto current = Varz::from_json(answer("varz-2.10.27"));
     REQUIRE(old);
@@ -81,7 +81,7 @@ TEST_SUITE("contract: monitoring") {
     }
   }
 
-  TEST_CASE("the servers behind the routes are told apart by their id") {
+  TEST_CASE("route peers are distinguished by server ID") {
     auto routez = nats::Routez::from_json(answer("routez-2.10.27"));
     REQUIRE(routez);
     CHECK(routez->num_routes == 5);
@@ -135,7 +135,7 @@ TEST_SUITE("contract: monitoring") {
     CHECK_FALSE(again->connections[0].stop);
   }
 
-  TEST_CASE("/subsz has its page only when subscriptions were asked for") {
+  TEST_CASE("/subsz has paging fields only if subscriptions were requested") {
     nats::Subsz subsz{.num_subscriptions = 3};
     CHECK(names(subsz.to_json()).front() == "num_subscriptions");
     subsz.page = nats::SubszPage{.server_id = "N", .total = 1, .limit = 1024};
@@ -148,7 +148,7 @@ TEST_SUITE("contract: monitoring") {
     CHECK(again->page->subscriptions_list[0].subject == "a");
   }
 
-  TEST_CASE("/healthz is ok or says why not") {
+  TEST_CASE("/healthz is ok or has an error") {
     auto good = nats::Healthz::from_json(*Json::parse(R"({"status":"ok"})"));
     REQUIRE(good);
     CHECK(good->ok());

@@ -6,7 +6,7 @@
 #include <doctest/doctest.h>
 
 // Seeds and keys as the nkeys library of NATS pairs them.
-TEST_SUITE("contract: nkey") {
+TEST_SUITE("nats: nkey") {
   TEST_CASE("a seed has one public key, of the seed's kind") {
     CHECK(*nats::public_nkey("SUAAAAICAMCAKBQHBAEQUCYMBUHA6EARCIJRIFIWC4MBSGQ3DQOR4H776Y") ==
           "UAB2CB576PHBBPQ5ODORRZ2LYCMWPZGWGCN2KDK7DXOIMZASKUY3RLKK");
@@ -14,7 +14,7 @@ TEST_SUITE("contract: nkey") {
           "ACFIRY65OQE7DFP5KLNS2PF2LVZMUZYJX4OZIEQ36N2IQANUB5XVYYOU");
   }
 
-  TEST_CASE("what is no seed is refused, and never shown") {
+  TEST_CASE("an invalid seed is rejected and never shown") {
     for (const std::string wrong : {"",
                                     "SUAAA",
                                     "UAB2CB576PHBBPQ5ODORRZ2LYCMWPZGWGCN2KDK7DXOIMZASKUY3RLKK",
@@ -35,7 +35,7 @@ TEST_SUITE("contract: nkey") {
     CHECK_FALSE(nats::seed_in("a password\n"));
   }
 
-  TEST_CASE("a user's public key has the right kind, length and check sum") {
+  TEST_CASE("a user's public key has the right kind, length and checksum") {
     const auto is_user = [](const std::string& text) {
       return nats::is_nkey(text, nats::NkeyKind::user);
     };
@@ -75,7 +75,7 @@ TEST_SUITE("contract: nkey") {
   }
 
   // Signed with OpenSSL by the seed above.
-  TEST_CASE("what the owner of a key signed is told from what others did") {
+  TEST_CASE("a signature by another key is rejected") {
     const std::string key = "UAB2CB576PHBBPQ5ODORRZ2LYCMWPZGWGCN2KDK7DXOIMZASKUY3RLKK";
     const std::string nonce = "EIw2qTyijJ9g6BU";
     const std::string good =
@@ -91,7 +91,7 @@ TEST_SUITE("contract: nkey") {
     CHECK_FALSE(nats::nkey_verifies("", nonce, good));
   }
 
-  TEST_CASE("a new key is of its kind, fits its seed, and is nobody else's") {
+  TEST_CASE("a new key has its kind, matches its seed and is unique") {
     for (const auto kind : {nats::NkeyKind::server, nats::NkeyKind::curve}) {
       const nats::NkeyPair pair = nats::make_nkey(kind);
       CHECK(nats::is_nkey(pair.public_key, kind));
@@ -100,7 +100,7 @@ TEST_SUITE("contract: nkey") {
     }
   }
 
-  TEST_CASE("what is sealed for a key is opened by its owner only, and only whole") {
+  TEST_CASE("a sealed message opens only for its recipient and only unmodified") {
     const auto ann = nats::make_nkey(nats::NkeyKind::curve);
     const auto bob = nats::make_nkey(nats::NkeyKind::curve);
     const auto eve = nats::make_nkey(nats::NkeyKind::curve);

@@ -5,7 +5,7 @@
 
 using namespace nats;
 
-TEST_SUITE("contract: server info") {
+TEST_SUITE("nats: server info") {
   TEST_CASE("INFO is written in the order nats-server writes it, without what is not set") {
     ServerInfo info;
     info.server_id = "NABC";
@@ -55,7 +55,7 @@ TEST_SUITE("contract: server info") {
     CHECK(read_server_info(R"({"port":null,"new_in_3":{}})"));
   }
 
-  TEST_CASE("a client that says nothing is verbose, pedantic and hears its own echo") {
+  TEST_CASE("CONNECT defaults to verbose, pedantic and echo") {
     const auto connect = read_client_connect("{}");
     REQUIRE(connect);
     CHECK(connect->verbose);
@@ -75,7 +75,7 @@ TEST_SUITE("contract: server info") {
     CHECK_FALSE(read_client_connect(R"({"verbose":"no"})"));
   }
 
-  TEST_CASE("CONNECT of a dialling server reads as real servers write it") {
+  TEST_CASE("CONNECT of a dialing server reads as real servers write it") {
     RouteConnect connect;
     connect.user = "u";
     connect.pass = "p";

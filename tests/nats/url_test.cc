@@ -6,7 +6,7 @@
 using nats::HostPort;
 using nats::Url;
 
-TEST_SUITE("contract: url") {
+TEST_SUITE("nats: url") {
   TEST_CASE("an address names a host and a port") {
     CHECK(HostPort::parse("127.0.0.1:4222")->text() == "127.0.0.1:4222");
     CHECK(HostPort::parse("[::1]:4222")->host == "::1");
@@ -24,7 +24,7 @@ TEST_SUITE("contract: url") {
     }
   }
 
-  TEST_CASE("a server's url comes with or without scheme, user and port") {
+  TEST_CASE("a server's URL comes with or without scheme, user and port") {
     const Url full = *Url::parse("nats-route://bob:s3cret@b.example.net:6222/");
     CHECK(full.scheme == "nats-route");
     CHECK(full.user == "bob");
@@ -37,13 +37,13 @@ TEST_SUITE("contract: url") {
     CHECK_FALSE(Url::parse("nats://t0ken@h:1")->has_password);
   }
 
-  TEST_CASE("an url for people shows no password") {
+  TEST_CASE("a displayed URL has no password") {
     const Url url = *Url::parse("nats://bob:s3cret@h:6222");
     CHECK(url.redacted() == "nats://bob:xxxxx@h:6222");
     CHECK(url.text() == "nats://bob:s3cret@h:6222");
   }
 
-  TEST_CASE("signs that would break an url survive a round trip") {
+  TEST_CASE("reserved characters in a URL round-trip") {
     Url url = *Url::parse("nats://h:1");
     url.has_user = url.has_password = true;
     url.user = "a@b:c";
@@ -52,7 +52,7 @@ TEST_SUITE("contract: url") {
     CHECK(again == url);
   }
 
-  TEST_CASE("what is no url is refused") {
+  TEST_CASE("an invalid URL is rejected") {
     for (const char* text : {"", "nats://", "nats://u:%zz@h:1", "nats://h:abc", "nats://u%4@h"}) {
       CAPTURE(text);
       CHECK_FALSE(Url::parse(text));

@@ -13,7 +13,7 @@ Version v(const char* text) {
 
 }  // namespace
 
-TEST_SUITE("contract: version") {
+TEST_SUITE("nats: version") {
   TEST_CASE("a version is read as servers report it, with or without a leading v") {
     for (const char* text :
          {"2.10.27", "2.11.1-binary", "2.12.0-RC.1", "2.15.0-dev+abc", "0.0.1"}) {
@@ -45,7 +45,7 @@ TEST_SUITE("contract: version") {
     CHECK(v("2.10.27+a") == v("2.10.27+b"));
   }
 
-  TEST_CASE("what is no version is refused and quoted") {
+  TEST_CASE("an invalid version is rejected and quoted") {
     for (const char* text :
          {"", "v", "2", "2.10", "2.10.27.1", "2.x.1", "2.10.-1", "latest", "2.10.27-", " 2.1.1"}) {
       CAPTURE(text);

@@ -27,19 +27,19 @@ namespace {
 using actions::ActionStatus;
 
 // A local cluster of real 2.9 servers, A and B, and a plan for 2.10 with a temporary node C.
-struct Site {
-  support::TempDir folder;
+struct UpgradeFixture {
+  support::TempDir dir;
   plan::Plan plan;
   std::unique_ptr<base::Clock> clock = base::system_clock();
-  monitor::Poller watcher{*clock};
+  monitor::Poller poller{*clock};
   actions::Executors executors;
   monitor::Baseline before;
   std::stop_source stop;
   bool temp_expected = false;
-  std::vector<std::string> said;
+  std::vector<std::string> output;
   bool is_dispensable = true;  // whether the cluster can do without the step's server
 
-  explicit Site(const support::Release& running = support::Release::real("2.9")) {
+  explicit UpgradeFixture(const support::Release& running = support::Release::real("2.9")) {
     plan.cluster = "demo";
     plan.policy.drain.duration = 30s;
     release(running);
@@ -52,7 +52,7 @@ struct Site {
     for (const auto& member : plan.nodes)
       routes += "\"nats://" + member.route.text() + "\", ";
     for (auto& member : plan.nodes) {
-      member.config = folder.file(
+      member.config = dir.file(
           member.name + ".conf",
           fmt::format("server_name: {}\nlisten: \"{}\"\nhttp: \"{}\"\nlame_duck_duration: \"30s\"\n"
                       "lame_duck_grace_period: \"1s\"\ncluster {{ name: demo, listen: \"{}\", "
@@ -68,7 +68,7 @@ struct Site {
     watch_and_reach(plan.temp_node->node);
   }
 
-  ~Site() {
+  ~UpgradeFixture() {
     for (auto& [name, executor] : executors) {
       const auto facts = executor->facts();
       if (facts && facts->running) ::kill(facts->running->id.pid, SIGKILL);
@@ -81,22 +81,22 @@ struct Site {
     node.client = {"127.0.0.1", support::free_port()};
     node.route = {"127.0.0.1", support::free_port()};
     node.monitor = {"127.0.0.1", support::free_port()};
-    node.executor.dir = folder / ("state/" + name);
+    node.executor.dir = dir / ("state/" + name);
     return node;
   }
 
   void watch_and_reach(const plan::Node& node) {
-    watcher.add(node);
+    poller.add(node);
     executors[node.name] = exec::make_executor(node);
   }
 
-  void release(const support::Release& wanted) {
-    plan.release = {wanted.version, wanted.binary, ""};
+  void release(const support::Release& expected) {
+    plan.release = {expected.version, expected.binary, ""};
   }
 
   actions::LocalCluster local() {
-    return {plan, executors, watcher, *clock, stop.get_token(), [this](const std::string& s) {
-              said.push_back(s);
+    return {plan, executors, poller, *clock, stop.get_token(), [this](const std::string& s) {
+              output.push_back(s);
             }};
   }
 
@@ -105,20 +105,21 @@ struct Site {
                           ActionStatus first = ActionStatus::no) {
     const playbook::Step step{
         .id = name + "/" + action, .action = action, .node = name, .args = {}, .gate = {}};
-    actions::Context context{.plan = plan,
-                             .step = step,
-                             .before = before,
-                             .executors = executors,
-                             .watcher = watcher,
-                             .clock = *clock,
-                             .stop = stop.get_token(),
-                             .run_id = "run-1",
-                             .temp_node_expected = temp_expected,
-                             .report_progress = [this](const std::string& s) { said.push_back(s); },
-                             .wait_until_dispensable = [this]() -> base::Result<void> {
-                               if (is_dispensable) return {};
-                               return base::Error(base::ErrorCode::timeout, "B is down");
-                             }};
+    actions::Context context{
+        .plan = plan,
+        .step = step,
+        .before = before,
+        .executors = executors,
+        .poller = poller,
+        .clock = *clock,
+        .stop = stop.get_token(),
+        .run_id = "run-1",
+        .temp_node_expected = temp_expected,
+        .report_progress = [this](const std::string& s) { output.push_back(s); },
+        .wait_until_dispensable = [this]() -> base::Result<void> {
+          if (is_dispensable) return {};
+          return base::Error(base::ErrorCode::timeout, "B is down");
+        }};
     const auto* row = actions::find_action(action);
     const auto applied = TRY(row->probe(context));
     CAPTURE(step.id);
@@ -131,7 +132,7 @@ struct Site {
   bool gate(const std::vector<std::string>& conditions, const std::string& name) {
     playbook::Step step{.id = name, .action = {}, .node = name, .args = {}, .gate = {}};
     step.gate = playbook::Gate{"gate", conditions, 200ms, 20s};
-    gates::GateWaiter waiter(*clock, [this] { return watcher.look(); });
+    gates::GateWaiter waiter(*clock, [this] { return poller.poll_now(); });
     const auto waited = waiter.wait({plan, step, before, temp_expected});
     INFO(waited.sentence(*step.gate));
     CHECK(waited.end == gates::GateResult::End::passed);
@@ -139,48 +140,48 @@ struct Site {
   }
 };
 
-std::string why(const base::Result<void>& result) {
+std::string reason(const base::Result<void>& result) {
   return result ? "" : result.error().what;
 }
 
 // Executes the complete upgrade step by step, with traffic that must not lose messages.
 void upgrade(const support::Release& from, const support::Release& to) {
-  Site site(from);
+  UpgradeFixture site(from);
   auto local = site.local();
-  CHECK(why(actions::up(local)) == "");
+  CHECK(reason(actions::up(local)) == "");
   auto settings = monitor::probe_settings(site.plan, site.plan.clusters().front());
   settings.subscribers = 2;
   auto probe = monitor::TrafficProbe::start(settings, *site.clock);
   REQUIRE(probe);
   site.release(to);
-  site.before = monitor::make_baseline(site.plan, site.watcher.look());
-  CHECK(why(site.step("preflight", "")) == "");
-  CHECK(why(site.step("stage-release", "")) == "");
-  CHECK(why(site.step("add-temp-node", "C")) == "");
+  site.before = monitor::make_baseline(site.plan, site.poller.poll_now());
+  CHECK(reason(site.step("preflight", "")) == "");
+  CHECK(reason(site.step("stage-release", "")) == "");
+  CHECK(reason(site.step("add-temp-node", "C")) == "");
   site.temp_expected = true;
   site.gate(
       {"temp-node-joined", "temp-node-advertised", "same-auth-config", "full-mesh", "healthz-ok"},
       "C");
   for (const auto* name : {"A", "B"}) {
     site.gate({"other-nodes-healthy", "full-mesh"}, name);
-    site.before[name] = monitor::node_baseline(name, site.watcher.look());
-    CHECK(why(site.step("lame-duck", name)) == "");
+    site.before[name] = monitor::node_baseline(name, site.poller.poll_now());
+    CHECK(reason(site.step("lame-duck", name)) == "");
     site.gate({"clients-drained"}, name);
-    CHECK(why(site.step("stop-node", name, ActionStatus::yes)) == "");
-    CHECK(why(site.step("activate-release", name)) == "");
-    CHECK(why(site.step("start-node", name)) == "");
+    CHECK(reason(site.step("stop-node", name, ActionStatus::yes)) == "");
+    CHECK(reason(site.step("activate-release", name)) == "");
+    CHECK(reason(site.step("start-node", name)) == "");
     site.gate({"new-server-id", "on-target-version", "full-mesh", "healthz-ok"}, name);
   }
   site.temp_expected = false;
-  CHECK(why(site.step("remove-temp-node", "C")) == "");
+  CHECK(reason(site.step("remove-temp-node", "C")) == "");
   site.gate({"temp-node-removed", "on-target-version", "full-mesh", "healthz-ok"}, "C");
-  CHECK(why(site.step("verify", "")) == "");
+  CHECK(reason(site.step("verify", "")) == "");
   const auto result = (*probe)->finish();
   CAPTURE(result.to_json().dump());
-  CHECK(result.careful.lost == 0);
+  CHECK(result.handover.lost == 0);
   CHECK_FALSE(std::filesystem::exists(site.plan.temp_node->config_file()));
   probe->reset();
-  CHECK(why(actions::down(local)) == "");
+  CHECK(reason(actions::down(local)) == "");
   CHECK_FALSE(exec::listener_on(site.plan.nodes[0].client));
   CHECK_FALSE(std::filesystem::exists(site.plan.nodes[0].executor.dir));
 }
@@ -188,87 +189,83 @@ void upgrade(const support::Release& from, const support::Release& to) {
 }  // namespace
 
 TEST_SUITE("actions: an upgrade of servers") {
-  TEST_CASE("the procedure takes a real cluster from one release to the next under traffic") {
+  TEST_CASE("the actions upgrade a real cluster under traffic") {
     upgrade(support::Release::real("2.9"), support::Release::real("2.10"));
   }
 
-  TEST_CASE(
-      "the procedure takes a cluster of the bundled broker to its next release under traffic") {
+  TEST_CASE("the actions upgrade a cluster of bundled brokers under traffic") {
     upgrade(support::Release::broker(), support::Release::broker_next());
   }
 
-  TEST_CASE(
-      "a release that ends at once is told with its last lines, and the one before comes back") {
-    Site site;
+  TEST_CASE("a release that exits immediately is reported with its last output and reverted") {
+    UpgradeFixture site;
     auto local = site.local();
-    REQUIRE(why(actions::up(local)) == "");
-    site.before = monitor::make_baseline(site.plan, site.watcher.look());
+    REQUIRE(reason(actions::up(local)) == "");
+    site.before = monitor::make_baseline(site.plan, site.poller.poll_now());
     const auto broken =
-        site.folder.file("broken-server", "#!/bin/sh\necho cannot do this >&2\nexit 3\n");
+        site.dir.file("broken-server", "#!/bin/sh\necho cannot do this >&2\nexit 3\n");
     std::filesystem::permissions(broken, std::filesystem::perms::owner_all);
     site.plan.release = {"9.9.9", broken, ""};
-    CHECK(why(site.step("stage-release", "")) == "");
-    CHECK(why(site.step("stop-node", "A")) == "");
-    CHECK(why(site.step("activate-release", "A")) == "");
-    CHECK(why(site.step("start-node", "A")).find("cannot do this") != std::string::npos);
-    CHECK(why(site.step("stop-node", "A", ActionStatus::yes)) == "");
-    CHECK(why(site.step("revert-release", "A")) == "");
-    CHECK(why(site.step("start-node", "A")) == "");
+    CHECK(reason(site.step("stage-release", "")) == "");
+    CHECK(reason(site.step("stop-node", "A")) == "");
+    CHECK(reason(site.step("activate-release", "A")) == "");
+    CHECK(reason(site.step("start-node", "A")).find("cannot do this") != std::string::npos);
+    CHECK(reason(site.step("stop-node", "A", ActionStatus::yes)) == "");
+    CHECK(reason(site.step("revert-release", "A")) == "");
+    CHECK(reason(site.step("start-node", "A")) == "");
     site.gate({"new-server-id", "on-previous-version", "full-mesh", "healthz-ok"}, "A");
   }
 
-  TEST_CASE(
-      "a server that somebody else started is taken over, upgraded to a release that is downloaded "
-      "by version, and can go back") {
+  TEST_CASE("a manually started server is adopted, upgraded to a downloaded release and reverted") {
     const auto previous = support::Release::real("2.9");
     const auto next = support::Release::real("2.10");
-    Site site(previous);
+    UpgradeFixture site(previous);
     support::ReleaseServer downloads;
     const auto& a = site.plan.nodes[0];
     support::ServerProcess theirs({.release = previous,
                                    .name = "A",
-                                   .conf = *site.executors["A"]->read_file(a.config),
+                                   .config = *site.executors["A"]->read_file(a.config),
                                    .port = a.client.port});
     support::eventually("A answers",
-                        [&] { return site.watcher.look().nodes["A"].varz.has_value(); });
-    site.before = monitor::make_baseline(site.plan, site.watcher.look());
+                        [&] { return site.poller.poll_now().nodes["A"].varz.has_value(); });
+    site.before = monitor::make_baseline(site.plan, site.poller.poll_now());
     downloads.publish(next.version, exec::this_platform().text(), next.binary);
     site.plan.release = {.version = next.version, .binary = {}, .sha256 = {}};
     site.plan.release.mirror = downloads.url();
-    CHECK(actions::complete_releases(site.plan, site.watcher.look(), site.executors).empty());
-    CHECK(why(site.step("stage-release", "A")) == "");
+    CHECK(actions::complete_releases(site.plan, site.poller.poll_now(), site.executors).empty());
+    CHECK(reason(site.step("stage-release", "A")) == "");
     CHECK(site.executors["A"]->facts()->active_release == site.before["A"].version);
-    CHECK(why(site.step("lame-duck", "A")) == "");
-    CHECK(why(site.step("activate-release", "A")) == "");
-    CHECK(why(site.step("start-node", "A")) == "");
+    CHECK(reason(site.step("lame-duck", "A")) == "");
+    CHECK(reason(site.step("activate-release", "A")) == "");
+    CHECK(reason(site.step("start-node", "A")) == "");
     site.gate({"new-server-id", "on-target-version"}, "A");
-    CHECK(why(site.step("stop-node", "A")) == "");
-    CHECK(why(site.step("revert-release", "A")) == "");
-    CHECK(why(site.step("start-node", "A")) == "");
+    CHECK(reason(site.step("stop-node", "A")) == "");
+    CHECK(reason(site.step("revert-release", "A")) == "");
+    CHECK(reason(site.step("start-node", "A")) == "");
     site.gate({"on-previous-version"}, "A");
   }
 
-  TEST_CASE("no signal goes to a process that is not the node's server") {
-    Site site;
+  TEST_CASE("no signal is sent to a process that is not the node's server") {
+    UpgradeFixture site;
     auto local = site.local();
-    REQUIRE(why(actions::up(local)) == "");
-    site.before = monitor::make_baseline(site.plan, site.watcher.look());
+    REQUIRE(reason(actions::up(local)) == "");
+    site.before = monitor::make_baseline(site.plan, site.poller.poll_now());
     site.plan.nodes[0].name = "Z";  // the server still reports the name A
     site.watch_and_reach(site.plan.nodes[0]);
-    CHECK(why(site.step("lame-duck", "Z")).find("answers as server 'A'") != std::string::npos);
+    CHECK(reason(site.step("lame-duck", "Z")).find("answers as server 'A'") != std::string::npos);
     site.plan.nodes[0].name = "A";
     site.plan.cluster = "other";
-    CHECK(why(site.step("stop-node", "A")).find("cluster name is 'demo'") != std::string::npos);
-    CHECK(site.watcher.look().nodes["A"].varz);
+    CHECK(reason(site.step("stop-node", "A")).find("cluster name is 'demo'") != std::string::npos);
+    CHECK(site.poller.poll_now().nodes["A"].varz);
   }
 
   TEST_CASE("a server is not stopped if the cluster cannot do without it at that moment") {
-    Site site;
+    UpgradeFixture site;
     auto local = site.local();
-    REQUIRE(why(actions::up(local)) == "");
+    REQUIRE(reason(actions::up(local)) == "");
     site.is_dispensable = false;
-    CHECK(why(site.step("lame-duck", "A")) == "B is down");
-    CHECK(why(site.step("stop-node", "A")) == "B is down");
+    CHECK(reason(site.step("lame-duck", "A")) == "B is down");
+    CHECK(reason(site.step("stop-node", "A")) == "B is down");
     CHECK(site.executors["A"]->facts()->running->listens.size() == 3);
   }
 }

@@ -14,8 +14,8 @@ nats::ConnInfo client(const std::string& lang, const std::string& version) {
 
 }  // namespace
 
-TEST_SUITE("watch: client libraries") {
-  TEST_CASE("a library hears lame duck from the version on that can tell it") {
+TEST_SUITE("monitor: client libraries") {
+  TEST_CASE("a client library supports lame duck notifications from a minimum version") {
     using monitor::LameDuckSupport;
     CHECK(monitor::lame_duck_support("go", "1.31.0") == LameDuckSupport::supported);
     CHECK(monitor::lame_duck_support("go", "1.10.0") == LameDuckSupport::unsupported);
@@ -35,7 +35,7 @@ TEST_SUITE("watch: client libraries") {
     CHECK(libraries[0].name() == "go 1.31.0");
   }
 
-  TEST_CASE("natsctl's own connections that move by themselves are no clients") {
+  TEST_CASE("natsctl's handover connections are not counted as client libraries") {
     auto own = client("C", "3.4.1");
     own.name = "natsctl system";
     CHECK(monitor::count_libraries({own}).empty());

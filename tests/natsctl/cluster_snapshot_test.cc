@@ -15,7 +15,7 @@ using rehearsal::ClusterSnapshot;
 
 namespace {
 
-nats::ConfigValue config(const std::string& text) {
+nats::ConfigValue config_from(const std::string& text) {
   auto parsed = nats::parse_config(text, "test.conf");
   REQUIRE_MESSAGE(parsed, (parsed ? "" : parsed.error().what));
   return *std::move(parsed);
@@ -33,7 +33,7 @@ ClusterSnapshot snapshot() {
       .taken = base::WallTime(std::chrono::hours(500'000)),
       .nodes = {{.name = "A",
                  .config =
-                     config("server_name: A\nauthorization { user: app, password: s3cret }\n"),
+                     config_from("server_name: A\nauthorization { user: app, password: s3cret }\n"),
                  .certificates = {{"/etc/a.pem", "-----BEGIN CERTIFICATE-----\n"}},
                  .monitoring = {{"varz",
                                  json(R"({"server_id":"NA","server_name":"A","version":"2.10.27",)"
@@ -57,7 +57,7 @@ ClusterSnapshot snapshot() {
 TEST_SUITE_BEGIN("rehearsal: snapshots");
 
 TEST_CASE("a config without secrets has the same structure and none of its passwords") {
-  auto conf = config(
+  auto config = config_from(
       "WORD: s3cret-word\n"
       "authorization { users: [ { user: app, password: $WORD, permissions: { publish: \"a.>\" } }\n"
       "                         { nkey: UAB2CB576PHBBPQ5ODORRZ2LYCMWPZGWGCN2KDK7DXOIMZASKUY3RLKK } "
@@ -68,8 +68,8 @@ TEST_CASE("a config without secrets has the same structure and none of its passw
       "leafnodes { remotes: [ { url: \"nats-leaf://hub:7422\",\n"
       "  nkey: SUAAAAICAMCAKBQHBAEQUCYMBUHA6EARCIJRIFIWC4MBSGQ3DQOR4H776Y } ] }\n"
       "tls { cert_file: /etc/a.pem, key_file: /etc/a.key }\n");
-  rehearsal::remove_secrets(conf);
-  const auto text = nats::write_config(conf);
+  rehearsal::remove_secrets(config);
+  const auto text = nats::write_config(config);
   CAPTURE(text);
   for (const auto* secret : {"s3cret", "123456789", "SUAAAA"})
     CHECK(text.find(secret) == std::string::npos);
@@ -81,11 +81,11 @@ TEST_CASE("a config without secrets has the same structure and none of its passw
 TEST_CASE("a snapshot file follows its schema, contains no clients, and reads back as the same") {
   const auto text = rehearsal::to_text(snapshot());
   CAPTURE(text);
-  CHECK(support::mistakes(rehearsal::snapshot_schema(), support::json_of_yaml(text)) == "");
+  CHECK(support::errors(rehearsal::snapshot_schema(), support::json_of_yaml(text)) == "");
   for (const auto* absent : {"s3cret", "orders", "12:00:00", "1234", "1987"})
     CHECK(text.find(absent) == std::string::npos);
-  const support::TempDir folder;
-  const auto read = rehearsal::read_snapshot(folder.file("cluster.json", text));
+  const support::TempDir dir;
+  const auto read = rehearsal::read_snapshot(dir.file("cluster.json", text));
   REQUIRE_MESSAGE(read, (read ? "" : read.error().what));
   CHECK(rehearsal::to_text(*read) == text);
   CHECK(read->streams.front().config["storage"].text() == "file");
@@ -96,13 +96,13 @@ TEST_CASE("a snapshot file follows its schema, contains no clients, and reads ba
 }
 
 TEST_CASE("other files and snapshots of a newer natsctl are rejected with a remedy") {
-  const support::TempDir folder;
-  const auto newer = rehearsal::read_snapshot(folder.file(
+  const support::TempDir dir;
+  const auto newer = rehearsal::read_snapshot(dir.file(
       "newer.json", R"({"apiVersion":"natsctl/v2","kind":"ClusterSnapshot","natsctl":"3.0.0"})"));
   REQUIRE_FALSE(newer);
   CHECK(newer.error().what.find("natsctl 3.0.0") != std::string::npos);
   CHECK(newer.error().what.find("update natsctl") != std::string::npos);
-  const auto other = rehearsal::read_snapshot(folder.file("other.json", "{}"));
+  const auto other = rehearsal::read_snapshot(dir.file("other.json", "{}"));
   REQUIRE_FALSE(other);
   CHECK(other.error().what.find("natsctl discover --snapshot") != std::string::npos);
 }

@@ -52,7 +52,7 @@ TEST_SUITE("natsctl: forecast") {
     CHECK(without[2] == doctest::Approx(0.0));
   }
 
-  TEST_CASE("no client is lost and none is made") {
+  TEST_CASE("the forecast keeps the total number of clients") {
     for (const auto temp : {Temp::with, Temp::without}) {
       double sum = 0;
       for (const auto left : after_upgrade({17, 4, 90, 1}, temp))
@@ -72,7 +72,7 @@ TEST_SUITE("natsctl: forecast") {
     CHECK(playbook::drain_time(drain, 20000) < 30s);
   }
 
-  TEST_CASE("a server without clients is drained at once, but for those of natsctl's own traffic") {
+  TEST_CASE("a server without clients drains immediately, except for probe clients") {
     plan::Plan plan;
     plan.policy.drain = {.duration = 30s, .grace = 10s};
     plan.nodes = {{.name = "A"}, {.name = "B"}};
@@ -84,7 +84,7 @@ TEST_SUITE("natsctl: forecast") {
     CHECK(playbook::forecast(plan, steps, view).total > 10s);
   }
 
-  TEST_CASE("a drain in rounds is as long for many clients, and needs what it is done with") {
+  TEST_CASE("a batched drain takes the same time for many clients, and has prerequisites") {
     const plan::Policy::Drain drain{.duration = 30s, .grace = 10s};
     CHECK(playbook::batched_drain_time(drain, 0) == 0s);
     CHECK(playbook::batched_drain_time(drain, 20000) < playbook::drain_time(drain, 20));

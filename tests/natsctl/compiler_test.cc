@@ -55,7 +55,7 @@ using Names = std::vector<std::string>;
 }  // namespace
 
 TEST_SUITE("natsctl: compiler") {
-  TEST_CASE("a step that stands twice for a node has two ids") {
+  TEST_CASE("a step that occurs twice for a node has two IDs") {
     Cluster cluster({{"A", 1}});
     playbook::Playbook playbook;
     playbook.phases = {{{{"wait", {}, ""}, {"wait", {}, ""}}, true}};
@@ -63,7 +63,7 @@ TEST_SUITE("natsctl: compiler") {
           Names{"A/wait", "A/wait-2"});
   }
 
-  TEST_CASE("clients are evened out at the end where they can be, unless the plan says no") {
+  TEST_CASE("clients are rebalanced at the end if possible, unless the plan disables it") {
     Cluster cluster({{"A", 30}, {"B", 30}, {"D", 30}});
     const auto last = [&] { return ids(cluster.make_preview().steps).back(); };
     cluster.plan.temp_node->use = plan::TempNode::Use::never;
@@ -116,7 +116,7 @@ TEST_SUITE("natsctl: compiler") {
     CHECK_FALSE(gives_access());
   }
 
-  TEST_CASE("a gate that names no times takes the plan's") {
+  TEST_CASE("a gate without durations uses those of the plan") {
     Cluster cluster({{"A", 1}, {"B", 1}});
     cluster.plan.policy.gates = {.stable_for = 7s, .timeout = 70s};
     for (const auto& step : cluster.make_preview().steps.list) {
@@ -125,7 +125,7 @@ TEST_SUITE("natsctl: compiler") {
     }
   }
 
-  TEST_CASE("no shipped playbook waits for anything between a server's stop and its start") {
+  TEST_CASE("no built-in playbook waits for anything between a server's stop and its start") {
     Cluster cluster({{"A", 1}, {"B", 1}});
     cluster.plan.system_auth.emplace();
     for (auto& [name, node] : cluster.view.nodes)
@@ -157,7 +157,7 @@ TEST_SUITE("natsctl: compiler") {
     }
   }
 
-  TEST_CASE("every member that is upgraded has steps that put it back, and no other") {
+  TEST_CASE("exactly the upgraded nodes have recovery steps") {
     Cluster cluster({{"A", 1}, {"B", 1}});
     cluster.view.nodes["B"].version = "2.10.28";
     const auto steps = cluster.make_preview().steps;
@@ -166,7 +166,7 @@ TEST_SUITE("natsctl: compiler") {
     CHECK(steps.skipped == std::vector<playbook::Skipped>{{"B", "B already runs 2.10.28"}});
   }
 
-  TEST_CASE("a member that cannot be seen is not taken for done") {
+  TEST_CASE("an unreachable node does not count as upgraded") {
     Cluster cluster({{"A", 1}});
     cluster.view.nodes["A"] = {.reachable = false, .version = "2.10.28"};
     CHECK(cluster.order({}) == Names{"A"});
@@ -183,26 +183,26 @@ TEST_SUITE("natsctl: compiler") {
   }
 }
 
-TEST_SUITE("natsctl: shipped playbooks") {
-  TEST_CASE("canary: one member, a look as long as the plan's soak, then the others") {
+TEST_SUITE("natsctl: built-in playbooks") {
+  TEST_CASE("canary: one node, then the plan's soak, then the others") {
     Cluster cluster({{"A", 1}, {"B", 2}, {"D", 3}});
-    const auto place_of_look = [&] {
+    const auto soak_position = [&] {
       const auto steps = cluster.make_preview("canary").steps.list;
-      const auto look = std::find_if(steps.begin(), steps.end(), [](const playbook::Step& step) {
+      const auto soak = std::find_if(steps.begin(), steps.end(), [](const playbook::Step& step) {
         return step.gate && step.gate->name == "canary-healthy";
       });
-      REQUIRE(look != steps.end());
-      CHECK(look->gate->timeout > look->gate->stable_for);
-      return std::pair((look - 1)->node, look->gate->stable_for);
+      REQUIRE(soak != steps.end());
+      CHECK(soak->gate->timeout > soak->gate->stable_for);
+      return std::pair((soak - 1)->node, soak->gate->stable_for);
     };
-    CHECK(place_of_look() == std::pair<std::string, base::nanoseconds>("A", 2min));
+    CHECK(soak_position() == std::pair<std::string, base::nanoseconds>("A", 2min));
     for (const auto soak : {20min, 1min, 0min}) {
       cluster.plan.policy.canary = {.nodes = 2, .soak = soak};
-      CHECK(place_of_look() == std::pair<std::string, base::nanoseconds>("B", soak));
+      CHECK(soak_position() == std::pair<std::string, base::nanoseconds>("B", soak));
     }
   }
 
-  TEST_CASE("restart: every member has its turn, although it runs the release") {
+  TEST_CASE("restart: every node is restarted although it runs the release") {
     Cluster cluster({{"A", 1}, {"B", 2}});
     for (auto& [name, node] : cluster.view.nodes)
       node.version = "2.10.28";
@@ -216,32 +216,32 @@ TEST_SUITE("natsctl: shipped playbooks") {
     }
   }
 
-  TEST_CASE("config: what a restart needs is left out once the conf is read, and moves nobody") {
+  TEST_CASE("config: restart steps are skipped once the config is loaded, and move no clients") {
     Cluster cluster({{"A", 10}, {"B", 20}});
-    const auto outlook = cluster.make_preview("config");
+    const auto preview = cluster.make_preview("config");
     std::map<std::string, std::string> unless;
-    for (const auto& step : outlook.steps.list)
+    for (const auto& step : preview.steps.list)
       unless[step.id] = step.args.contains("unless") ? step.args.at("unless") : "";
     CHECK(unless.at("A/reload-config") == "");
     CHECK(unless.at("A/lame-duck") == "config-loaded");
     CHECK(unless.at("A/stop-node") == "config-loaded");
     CHECK(unless.at("A/start-node") == "");  // its gate is required in both cases
-    CHECK(outlook.chosen.moved == 0);
-    CHECK(*playbook::steps_from_json(playbook::to_json(outlook.steps)) == outlook.steps);
+    CHECK(preview.chosen.moved == 0);
+    CHECK(*playbook::steps_from_json(playbook::to_json(preview.steps)) == preview.steps);
   }
 }
 
 TEST_SUITE("natsctl: order of nodes") {
-  TEST_CASE("without words the plan's order stays") {
+  TEST_CASE("without criteria the plan order is kept") {
     CHECK(Cluster({{"A", 3}, {"B", 2}, {"D", 1}}).order({}) == Names{"A", "B", "D"});
   }
 
-  TEST_CASE("fewest-clients-first takes the emptiest first") {
+  TEST_CASE("fewest-clients-first starts with the least loaded node") {
     CHECK(Cluster({{"A", 3}, {"B", 2}, {"D", 1}}).order({"fewest-clients-first"}) ==
           Names{"D", "B", "A"});
   }
 
-  TEST_CASE("an earlier word outweighs a later one") {
+  TEST_CASE("an earlier order criterion takes precedence") {
     Cluster cluster({{"A", 3}, {"B", 2}, {"D", 1}});
     cluster.view.nodes["D"].meta_leader = true;
     cluster.view.nodes["A"].healthy = false;
@@ -249,21 +249,21 @@ TEST_SUITE("natsctl: order of nodes") {
           Names{"A", "B", "D"});
   }
 
-  TEST_CASE("what stands behind plan-order changes nothing") {
+  TEST_CASE("criteria after plan-order have no effect") {
     CHECK(Cluster({{"A", 3}, {"B", 2}}).order({"plan-order", "fewest-clients-first"}) ==
           Names{"A", "B"});
   }
 }
 
 TEST_SUITE("natsctl: temporary node") {
-  TEST_CASE("auto takes it when it keeps the fullest server clearly less full") {
-    const auto outlook = Cluster({{"A", 50}, {"B", 50}}).make_preview();
-    CHECK(outlook.steps.temp_node.starts_with(
+  TEST_CASE("auto uses a temporary node if it clearly lowers the peak load") {
+    const auto preview = Cluster({{"A", 50}, {"B", 50}}).make_preview();
+    CHECK(preview.steps.temp_node.starts_with(
         "C is used: at the end, the busiest server has about 69 of 100"));
-    CHECK(outlook.with_temp->max_clients_after() < outlook.without_temp->max_clients_after());
+    CHECK(preview.with_temp->max_clients_after() < preview.without_temp->max_clients_after());
   }
 
-  TEST_CASE("auto leaves it when no server would tell its clients of it") {
+  TEST_CASE("auto uses no temporary node if no server would advertise it") {
     Cluster cluster({{"A", 50}, {"B", 50}});
     cluster.view.nodes["A"].advertises = false;
     CHECK(cluster.make_preview().steps.temp_node.starts_with("C is used"));
@@ -273,23 +273,23 @@ TEST_SUITE("natsctl: temporary node") {
     CHECK(cluster.make_preview().steps.temp_node.starts_with("C is used: the plan says always"));
   }
 
-  TEST_CASE("auto leaves it when there is nobody to move") {
+  TEST_CASE("auto uses no temporary node without clients") {
     const auto steps = Cluster({{"A", 0}, {"B", 0}, {"D", 0}}).make_preview().steps;
     CHECK(steps.temp_node == "C is not used: there are no clients");
     CHECK(ids(steps).size() == 25);
   }
 
-  TEST_CASE("auto takes it for two members, one of which would be alone") {
+  TEST_CASE("auto uses a temporary node for two members") {
     CHECK(Cluster({{"A", 0}, {"B", 0}}).make_preview().steps.temp_node ==
           "C is used: without it only one server is left while the other is down");
   }
 
-  TEST_CASE("auto takes it for a single member") {
+  TEST_CASE("auto uses a temporary node for a single member") {
     CHECK(Cluster({{"A", 5}}).make_preview().steps.temp_node ==
           "C is used: it is the only server while A is down");
   }
 
-  TEST_CASE("the plan's word goes before the forecast") {
+  TEST_CASE("an explicit temp_node.use overrides the forecast") {
     Cluster cluster({{"A", 50}, {"B", 50}});
     cluster.plan.temp_node->use = plan::TempNode::Use::never;
     CHECK(cluster.make_preview().steps.temp_node == "C is not used: the plan says never");
@@ -297,11 +297,11 @@ TEST_SUITE("natsctl: temporary node") {
     CHECK(cluster.make_preview().steps.temp_node == "C is used: the plan says always");
   }
 
-  TEST_CASE("a playbook without it says nothing about it") {
+  TEST_CASE("a playbook without a temporary node does not mention one") {
     CHECK(Cluster({{"A", 50}, {"B", 50}}).make_preview("rolling").steps.temp_node == "");
   }
 
-  TEST_CASE("one that still runs when all members are done is taken away") {
+  TEST_CASE("a leftover temporary node is removed when all members are upgraded") {
     Cluster cluster({{"A", 1}, {"B", 1}});
     for (auto& [name, node] : cluster.view.nodes)
       node = {.reachable = true, .version = "2.10.28"};

@@ -48,7 +48,7 @@ TEST_SUITE("exec: the image line of a Compose file") {
     CHECK(*odd == replaced(kFile, "image: nats }", "image: nats:2 }"));
   }
 
-  TEST_CASE("what is made of variables, or is others' too, is a person's to change") {
+  TEST_CASE("an image with variables or shared by other services is left to the operator") {
     for (const auto* service : {"c", "d", "f"}) {
       CAPTURE(service);
       const auto changed = exec::replace_image("compose.yaml", kFile, service, "nats:2.10.27");

@@ -15,7 +15,7 @@ namespace {
 using gates::ConditionStatus;
 
 // Members A and B and a temporary node C with current samples; the step belongs to A.
-struct Scenery {
+struct ConditionFixture {
   support::FakeCluster cluster{{"A", "B"}, "C"};
   support::FakeClock clock;
   plan::Plan plan = cluster.plan();
@@ -34,7 +34,7 @@ struct Scenery {
     temp_expected = true;
   }
 
-  std::vector<gates::ConditionResult> judge(const std::string& condition) {
+  std::vector<gates::ConditionResult> evaluate(const std::string& condition) {
     auto now = cluster.snapshot(clock.now());
     for (const auto& name : lost)
       now.nodes.erase(name);
@@ -43,326 +43,329 @@ struct Scenery {
     return gates::evaluate({condition}, {plan, step, now, before, clock.now(), temp_expected});
   }
 
-  bool green(const std::string& condition) { return gates::all_met(judge(condition)); }
+  bool green(const std::string& condition) { return gates::all_met(evaluate(condition)); }
 
   // Returns the first result that is not green.
-  gates::ConditionResult trouble(const std::string& condition) {
-    for (auto& reading : judge(condition)) {
-      if (reading.status != ConditionStatus::met) return reading;
+  gates::ConditionResult unmet(const std::string& condition) {
+    for (auto& result : evaluate(condition)) {
+      if (result.status != ConditionStatus::met) return result;
     }
     return {};
   }
 };
 
-bool says(const gates::ConditionResult& reading, const std::string& text) {
-  return reading.sentence().find(text) != std::string::npos;
+bool mentions(const gates::ConditionResult& result, const std::string& text) {
+  return result.sentence().find(text) != std::string::npos;
 }
 
 }  // namespace
 
 TEST_SUITE("gates: conditions") {
-  TEST_CASE("what is missing, silent or old never opens a gate") {
+  TEST_CASE("missing, unresponsive or stale samples never pass a gate") {
     for (const auto& row : gates::conditions()) {
       CAPTURE(row.name);
-      Scenery scene;
-      scene.start_temp();
-      scene.lost = {"A", "B", "C"};
-      CHECK_FALSE(scene.green(row.name));
-      scene.lost.clear();
-      scene.outdated = {"A", "B", "C"};
-      CHECK_FALSE(scene.green(row.name));
-      scene.outdated.clear();
+      ConditionFixture fixture;
+      fixture.start_temp();
+      fixture.lost = {"A", "B", "C"};
+      CHECK_FALSE(fixture.green(row.name));
+      fixture.lost.clear();
+      fixture.outdated = {"A", "B", "C"};
+      CHECK_FALSE(fixture.green(row.name));
+      fixture.outdated.clear();
       for (const auto* name : {"A", "B", "C"})
-        scene.change(name, [](auto& s) { s.hangs = true; });
-      CHECK_FALSE(scene.green(row.name));
+        fixture.change(name, [](auto& s) { s.hangs = true; });
+      CHECK_FALSE(fixture.green(row.name));
     }
   }
 
-  TEST_CASE("what several conditions saw alike is told once") {
+  TEST_CASE("identical results of several conditions are reported once") {
     using gates::ConditionStatus;
-    const std::vector<gates::ConditionResult> readings = {
+    const std::vector<gates::ConditionResult> results = {
         {"full-mesh", "A", ConditionStatus::met, "routes to B", ""},
         {"full-mesh", "B", ConditionStatus::unknown, "no answer", "routes to A"},
         {"healthz-ok", "B", ConditionStatus::unknown, "no answer", "200"},
         {"temp-node-removed", "", ConditionStatus::not_met, "C answers", "none"}};
-    CHECK(gates::describe_unmet(readings) ==
+    CHECK(gates::describe_unmet(results) ==
           "B: no answer (full-mesh, healthz-ok); temp-node-removed: C answers, expected none");
-    CHECK(gates::describe_unmet({readings.front()}) == "");
-    CHECK(gates::collect_hints(readings) == "");
+    CHECK(gates::describe_unmet({results.front()}) == "");
+    CHECK(gates::collect_hints(results) == "");
     CHECK(gates::collect_hints({{"raft-groups-have-leader", "", ConditionStatus::not_met, "", ""},
                                 {"raft-groups-have-leader", "A", ConditionStatus::not_met, "", ""},
                                 {"raft-groups-have-leader", "A", ConditionStatus::met, "", ""}}) ==
           "start the servers that have its other replicas");
   }
 
-  TEST_CASE("an unknown condition is never green") {
-    Scenery scene;
-    CHECK(scene.trouble("all-is-well").status == ConditionStatus::unknown);
+  TEST_CASE("an unknown condition is never met") {
+    ConditionFixture fixture;
+    CHECK(fixture.unmet("all-is-well").status == ConditionStatus::unknown);
   }
 
   TEST_CASE("only a new server id proves a restart") {
-    Scenery scene;
-    CHECK_FALSE(scene.green("new-server-id"));
-    scene.change("A", [](auto& a) { a.restart("2.10.27"); });
-    CHECK(scene.green("new-server-id"));
-    scene.before.clear();
-    CHECK(scene.trouble("new-server-id").status == ConditionStatus::unknown);
+    ConditionFixture fixture;
+    CHECK_FALSE(fixture.green("new-server-id"));
+    fixture.change("A", [](auto& a) { a.restart("2.10.27"); });
+    CHECK(fixture.green("new-server-id"));
+    fixture.before.clear();
+    CHECK(fixture.unmet("new-server-id").status == ConditionStatus::unknown);
   }
 
-  TEST_CASE("the version is the release's, or again the one before") {
-    Scenery scene;
-    CHECK(scene.trouble("on-target-version").sentence() ==
+  TEST_CASE("the version must be the target release, or the previous one in a recovery") {
+    ConditionFixture fixture;
+    CHECK(fixture.unmet("on-target-version").sentence() ==
           "on-target-version: A: 2.10.27, expected 2.10.28");
-    CHECK(scene.green("on-previous-version"));
-    scene.change("A", [](auto& a) { a.restart("2.10.28"); });
-    CHECK(scene.green("on-target-version"));
-    CHECK_FALSE(scene.green("on-previous-version"));
-    scene.step.node.clear();  // the whole cluster
-    CHECK(scene.trouble("on-target-version").node == "B");
+    CHECK(fixture.green("on-previous-version"));
+    fixture.change("A", [](auto& a) { a.restart("2.10.28"); });
+    CHECK(fixture.green("on-target-version"));
+    CHECK_FALSE(fixture.green("on-previous-version"));
+    fixture.step.node.clear();  // the whole cluster
+    CHECK(fixture.unmet("on-target-version").node == "B");
   }
 
-  TEST_CASE("a full mesh is judged by pair and server, not by the number of routes") {
-    Scenery scene;
-    CHECK(scene.green("full-mesh"));  // four connections per pair
-    scene.change("A", [](auto& a) { a.pool = 1; });
-    scene.change("A", [](auto& a) { a.tells_names = false; });  // like 2.9
-    CHECK(scene.green("full-mesh"));
-    scene.start_temp();
-    scene.change("C", [](auto& c) { c.cut_off = {"B"}; });
-    const auto trouble = scene.trouble("full-mesh");
-    CHECK(trouble.sentence() == "full-mesh: B: routes to A, expected routes to A, C");
-    scene.temp_expected = false;
-    CHECK(scene.green("full-mesh"));
+  TEST_CASE("a full mesh is evaluated per pair of servers, not by the number of routes") {
+    ConditionFixture fixture;
+    CHECK(fixture.green("full-mesh"));  // four connections per pair
+    fixture.change("A", [](auto& a) { a.pool = 1; });
+    fixture.change("A", [](auto& a) { a.reports_names = false; });  // like 2.9
+    CHECK(fixture.green("full-mesh"));
+    fixture.start_temp();
+    fixture.change("C", [](auto& c) { c.cut_off = {"B"}; });
+    const auto unmet = fixture.unmet("full-mesh");
+    CHECK(unmet.sentence() == "full-mesh: B: routes to A, expected routes to A, C");
+    fixture.temp_expected = false;
+    CHECK(fixture.green("full-mesh"));
   }
 
-  TEST_CASE("a server that was started with another conf is not the one of the plan") {
-    Scenery scene;
-    CHECK(scene.green("identity-matches-plan"));
-    scene.change("A", [](auto& a) { a.cluster = "other"; });
-    CHECK(says(scene.trouble("identity-matches-plan"), "cluster name is 'other', expected 'demo'"));
-    scene.change("A", [](auto& a) { a.cluster = "demo", a.system_account = "SYS"; });
-    CHECK(says(scene.trouble("identity-matches-plan"), "system account 'SYS', previously '$SYS'"));
+  TEST_CASE("a server started with another config does not match the plan") {
+    ConditionFixture fixture;
+    CHECK(fixture.green("identity-matches-plan"));
+    fixture.change("A", [](auto& a) { a.cluster = "other"; });
+    CHECK(mentions(fixture.unmet("identity-matches-plan"),
+                   "cluster name is 'other', expected 'demo'"));
+    fixture.change("A", [](auto& a) { a.cluster = "demo", a.system_account = "SYS"; });
+    CHECK(mentions(fixture.unmet("identity-matches-plan"),
+                   "system account 'SYS', previously '$SYS'"));
   }
 
-  TEST_CASE("a published port of a container is another one than its server's own") {
-    Scenery scene;
-    for (auto& node : scene.plan.nodes)
+  TEST_CASE("a container's published port may differ from its server's port") {
+    ConditionFixture fixture;
+    for (auto& node : fixture.plan.nodes)
       ++node.client.port;
-    CHECK(says(scene.trouble("identity-matches-plan"), "has client port"));
-    for (auto& node : scene.plan.nodes)
+    CHECK(mentions(fixture.unmet("identity-matches-plan"), "has client port"));
+    for (auto& node : fixture.plan.nodes)
       node.executor.type = "docker";
-    CHECK(scene.green("identity-matches-plan"));
+    CHECK(fixture.green("identity-matches-plan"));
   }
 
   TEST_CASE("a route is complete with all the connections of its pool") {
-    Scenery scene;
-    CHECK(scene.green("route-pools-complete"));
-    scene.change("A", [](auto& a) { a.pool = 2; });
-    CHECK(scene.trouble("route-pools-complete").sentence() ==
+    ConditionFixture fixture;
+    CHECK(fixture.green("route-pools-complete"));
+    fixture.change("A", [](auto& a) { a.pool = 2; });
+    CHECK(fixture.unmet("route-pools-complete").sentence() ==
           "route-pools-complete: A: 2 of 3 route connections to B, expected the whole pool");
-    scene.change("B", [](auto& b) { b.pool = 1, b.tells_names = false; });  // like 2.9
-    CHECK(scene.green("route-pools-complete"));
+    fixture.change("B", [](auto& b) { b.pool = 1, b.reports_names = false; });  // like 2.9
+    CHECK(fixture.green("route-pools-complete"));
   }
 
-  TEST_CASE("routes that are made anew all the time are those of two servers with one name") {
-    Scenery scene;
-    CHECK(scene.trouble("routes-stable").status == ConditionStatus::unknown);
+  TEST_CASE("flapping routes indicate two servers with the same name") {
+    ConditionFixture fixture;
+    CHECK(fixture.unmet("routes-stable").status == ConditionStatus::unknown);
     for (const auto* name : {"A", "B"})
-      scene.change(name, [](auto& s) { s.newest_route_before = s.newest_route; });
-    CHECK(scene.green("routes-stable"));
-    scene.change("B", [](auto& b) { b.newest_route = 7594; });
-    CHECK(scene.trouble("routes-stable").sentence() ==
+      fixture.change(name, [](auto& s) { s.newest_route_before = s.newest_route; });
+    CHECK(fixture.green("routes-stable"));
+    fixture.change("B", [](auto& b) { b.newest_route = 7594; });
+    CHECK(fixture.unmet("routes-stable").sentence() ==
           "routes-stable: B: new route: rid 7594, previously 9, expected no new route since the "
           "previous sample");
   }
 
-  TEST_CASE("clients that find no room elsewhere keep their server") {
-    Scenery scene;
-    scene.change("A", [](auto& a) { a.clients = {"one", "two", "three"}; });
-    CHECK(scene.green("capacity-for-clients"));
-    scene.change("B", [](auto& b) { b.clients = {"four"}, b.max_connections = 3; });
-    CHECK(says(scene.trouble("capacity-for-clients"),
-               "A: available connections: B (2), expected capacity for the 3 clients of A"));
-    scene.start_temp();
-    CHECK(scene.green("capacity-for-clients"));
-    scene.temp_expected = false;
-    scene.change("B", [](auto& b) { b.max_connections = -1; });
-    CHECK(scene.green("capacity-for-clients"));
+  TEST_CASE("a server is not drained if the others lack capacity for its clients") {
+    ConditionFixture fixture;
+    fixture.change("A", [](auto& a) { a.clients = {"one", "two", "three"}; });
+    CHECK(fixture.green("capacity-for-clients"));
+    fixture.change("B", [](auto& b) { b.clients = {"four"}, b.max_connections = 3; });
+    CHECK(mentions(fixture.unmet("capacity-for-clients"),
+                   "A: available connections: B (2), expected capacity for the 3 clients of A"));
+    fixture.start_temp();
+    CHECK(fixture.green("capacity-for-clients"));
+    fixture.temp_expected = false;
+    fixture.change("B", [](auto& b) { b.max_connections = -1; });
+    CHECK(fixture.green("capacity-for-clients"));
   }
 
   TEST_CASE("a healthy server without routes is no part of the mesh") {
-    Scenery scene;
-    scene.change("A", [](auto& a) { a.cut_off = {"B"}; });
-    CHECK(scene.green("healthz-ok"));
-    CHECK_FALSE(scene.green("full-mesh"));
+    ConditionFixture fixture;
+    fixture.change("A", [](auto& a) { a.cut_off = {"B"}; });
+    CHECK(fixture.green("healthz-ok"));
+    CHECK_FALSE(fixture.green("full-mesh"));
   }
 
-  TEST_CASE("a member that was just started is not asked for routes to one that fell silent") {
-    Scenery scene;
-    scene.start_temp();
-    scene.change("B", [](auto& b) { b.clients = {"app"}; });
-    scene.before = monitor::make_baseline(scene.plan, scene.cluster.snapshot(scene.clock.now()));
-    scene.change("B", [](auto& b) { b.up = false; });
-    CHECK(scene.green("full-mesh"));
-    CHECK(scene.green("clients-reconnected"));
-    CHECK(scene.green("jetstream-enabled"));
-    scene.change("A", [](auto& a) { a.cut_off = {"C"}; });
-    CHECK(scene.trouble("full-mesh").node == "A");
-    scene.change("A", [](auto& a) { a.cut_off = {}; });
-    scene.step.action = "verify";
-    CHECK_FALSE(scene.green("full-mesh"));
-    CHECK_FALSE(scene.green("clients-reconnected"));
-    CHECK_FALSE(scene.green("jetstream-enabled"));
-    scene.step.action = "start-node";
-    CHECK(scene.trouble("other-nodes-healthy").node == "B");  // checked before a node is stopped
+  TEST_CASE("a restarted node needs no route to an unresponsive one") {
+    ConditionFixture fixture;
+    fixture.start_temp();
+    fixture.change("B", [](auto& b) { b.clients = {"app"}; });
+    fixture.before =
+        monitor::make_baseline(fixture.plan, fixture.cluster.snapshot(fixture.clock.now()));
+    fixture.change("B", [](auto& b) { b.up = false; });
+    CHECK(fixture.green("full-mesh"));
+    CHECK(fixture.green("clients-reconnected"));
+    CHECK(fixture.green("jetstream-enabled"));
+    fixture.change("A", [](auto& a) { a.cut_off = {"C"}; });
+    CHECK(fixture.unmet("full-mesh").node == "A");
+    fixture.change("A", [](auto& a) { a.cut_off = {}; });
+    fixture.step.action = "verify";
+    CHECK_FALSE(fixture.green("full-mesh"));
+    CHECK_FALSE(fixture.green("clients-reconnected"));
+    CHECK_FALSE(fixture.green("jetstream-enabled"));
+    fixture.step.action = "start-node";
+    CHECK(fixture.unmet("other-nodes-healthy").node == "B");  // checked before a node is stopped
   }
 
-  TEST_CASE("a lame duck is seen by healthz, and says what it says") {
-    Scenery scene;
-    scene.change("A", [](auto& a) { a.healthy = false; });
-    CHECK(says(scene.trouble("healthz-ok"), "failed to be ready for connections"));
+  TEST_CASE("healthz detects lame duck mode and reports the server's error") {
+    ConditionFixture fixture;
+    fixture.change("A", [](auto& a) { a.healthy = false; });
+    CHECK(mentions(fixture.unmet("healthz-ok"), "failed to be ready for connections"));
   }
 
-  TEST_CASE(
-      "a member that serves is not judged by what its copies still fetch, except where asked") {
-    Scenery scene;
-    for (const auto* ailment : {"JetStream stream '$G > S' is not current: group node unhealthy",
-                                "JetStream is not current with the meta leader",
-                                "JetStream is still recovering meta layer"}) {
-      CAPTURE(ailment);
-      scene.change("A", [&](auto& a) {
+  TEST_CASE("replicas that are catching up make a serving node unhealthy only where required") {
+    ConditionFixture fixture;
+    for (const auto* health_error :
+         {"JetStream stream '$G > S' is not current: group node unhealthy",
+          "JetStream is not current with the meta leader",
+          "JetStream is still recovering meta layer"}) {
+      CAPTURE(health_error);
+      fixture.change("A", [&](auto& a) {
         a.healthy = false;
-        a.ailment = ailment;
+        a.health_error = health_error;
       });
-      CHECK(scene.green("healthz-ok-or-catching-up"));
-      CHECK_FALSE(scene.green("healthz-ok"));
+      CHECK(fixture.green("healthz-ok-or-catching-up"));
+      CHECK_FALSE(fixture.green("healthz-ok"));
     }
-    for (const auto* ailment : {"failed to be ready for connections after 1ms: server",
-                                "JetStream has not established contact with a meta leader"}) {
-      CAPTURE(ailment);
-      scene.change("A", [&](auto& a) { a.ailment = ailment; });
-      CHECK_FALSE(scene.green("healthz-ok-or-catching-up"));
+    for (const auto* health_error : {"failed to be ready for connections after 1ms: server",
+                                     "JetStream has not established contact with a meta leader"}) {
+      CAPTURE(health_error);
+      fixture.change("A", [&](auto& a) { a.health_error = health_error; });
+      CHECK_FALSE(fixture.green("healthz-ok-or-catching-up"));
     }
   }
 
-  TEST_CASE("the others are green without a look at the node of the step") {
-    Scenery scene;
-    scene.change("A", [](auto& a) { a.up = false; });
-    CHECK(scene.green("other-nodes-healthy"));
-    scene.change("B", [](auto& b) { b.healthy = false; });
-    CHECK(scene.trouble("other-nodes-healthy").node == "B");
+  TEST_CASE("the health of the other nodes does not depend on the step's node") {
+    ConditionFixture fixture;
+    fixture.change("A", [](auto& a) { a.up = false; });
+    CHECK(fixture.green("other-nodes-healthy"));
+    fixture.change("B", [](auto& b) { b.healthy = false; });
+    CHECK(fixture.unmet("other-nodes-healthy").node == "B");
   }
 
   TEST_CASE("clients have moved when the node has none, or has ended, and the others hold them") {
-    Scenery scene;
-    scene.change("A", [](auto& a) { a.clients = {"one", "two"}; });
-    scene.change("B", [](auto& b) { b.clients = {"three"}; });
-    scene.before["A"] = monitor::node_baseline("A", scene.cluster.snapshot(scene.clock.now()));
-    CHECK(says(scene.trouble("clients-drained"), "2 clients: one (c 3.4.1"));
-    scene.change("A", [](auto& a) { a.clients.clear(); });
-    CHECK(says(scene.trouble("clients-drained"), "the other servers have 1 client"));
+    ConditionFixture fixture;
+    fixture.change("A", [](auto& a) { a.clients = {"one", "two"}; });
+    fixture.change("B", [](auto& b) { b.clients = {"three"}; });
+    fixture.before["A"] =
+        monitor::node_baseline("A", fixture.cluster.snapshot(fixture.clock.now()));
+    CHECK(mentions(fixture.unmet("clients-drained"), "2 clients: one (c 3.4.1"));
+    fixture.change("A", [](auto& a) { a.clients.clear(); });
+    CHECK(mentions(fixture.unmet("clients-drained"), "the other servers have 1 client"));
     // One client may have disconnected for good.
-    scene.change("B", [](auto& b) { b.clients = {"three", "one"}; });
-    CHECK(scene.green("clients-drained"));
-    scene.change("A", [](auto& a) { a.up = false; });
-    CHECK(scene.green("clients-drained"));
-    scene.change("A", [](auto& a) { a.up = a.hangs = true; });
-    CHECK(scene.trouble("clients-drained").status ==
+    fixture.change("B", [](auto& b) { b.clients = {"three", "one"}; });
+    CHECK(fixture.green("clients-drained"));
+    fixture.change("A", [](auto& a) { a.up = false; });
+    CHECK(fixture.green("clients-drained"));
+    fixture.change("A", [](auto& a) { a.up = a.hangs = true; });
+    CHECK(fixture.unmet("clients-drained").status ==
           ConditionStatus::unknown);  // stopped is not ended
   }
 
-  TEST_CASE(
-      "a server lets in whom the one before it let in, and who was refused before is no news") {
-    Scenery scene;
+  TEST_CASE("new authentication failures after a restart are detected, earlier ones are ignored") {
+    ConditionFixture fixture;
     const auto clients = [](int count) {
       std::set<std::string> names;
       for (int i = 0; i < count; ++i)
         names.insert("app (orders-" + std::to_string(i) + ", 10.0.0.7)");
       return names;
     };
-    scene.change("B", [&](auto& b) { b.refused = clients(2); });
-    scene.before["A"] = monitor::node_baseline("A", scene.cluster.snapshot(scene.clock.now()));
-    scene.change("A", [&](auto& a) { a.refused = clients(3); });
+    fixture.change("B", [&](auto& b) { b.refused = clients(2); });
+    fixture.before["A"] =
+        monitor::node_baseline("A", fixture.cluster.snapshot(fixture.clock.now()));
+    fixture.change("A", [&](auto& a) { a.refused = clients(3); });
     // Two clients always fail, and one more failure is tolerated.
-    CHECK(scene.green("no-new-auth-failures"));
-    scene.change("A", [&](auto& a) { a.refused = clients(4); });
-    CHECK(says(scene.trouble("no-new-auth-failures"),
-               "A: new authentication failures of 2 clients: app (orders-2, 10.0.0.7), "
-               "app (orders-3, 10.0.0.7), expected at most 1"));
-    scene.before["A"].clients = 20;
-    CHECK(scene.green("no-new-auth-failures"));  // two of twenty
-    scene.before.clear();
-    CHECK(scene.trouble("no-new-auth-failures").status == ConditionStatus::unknown);
-    scene.change("A", [](auto& a) { a.hangs = true; });
-    CHECK(scene.trouble("no-new-auth-failures").status == ConditionStatus::unknown);
+    CHECK(fixture.green("no-new-auth-failures"));
+    fixture.change("A", [&](auto& a) { a.refused = clients(4); });
+    CHECK(mentions(fixture.unmet("no-new-auth-failures"),
+                   "A: new authentication failures of 2 clients: app (orders-2, 10.0.0.7), "
+                   "app (orders-3, 10.0.0.7), expected at most 1"));
+    fixture.before["A"].clients = 20;
+    CHECK(fixture.green("no-new-auth-failures"));  // two of twenty
+    fixture.before.clear();
+    CHECK(fixture.unmet("no-new-auth-failures").status == ConditionStatus::unknown);
+    fixture.change("A", [](auto& a) { a.hangs = true; });
+    CHECK(fixture.unmet("no-new-auth-failures").status == ConditionStatus::unknown);
   }
 
   TEST_CASE("the temporary node has joined when routes lead both ways") {
-    Scenery scene;
-    CHECK_FALSE(scene.green("temp-node-joined"));
-    scene.start_temp();
-    CHECK(scene.green("temp-node-joined"));
-    scene.change("C", [](auto& c) { c.cut_off = {"A"}; });
-    CHECK(says(scene.trouble("temp-node-joined"), "no route to A"));
+    ConditionFixture fixture;
+    CHECK_FALSE(fixture.green("temp-node-joined"));
+    fixture.start_temp();
+    CHECK(fixture.green("temp-node-joined"));
+    fixture.change("C", [](auto& c) { c.cut_off = {"A"}; });
+    CHECK(mentions(fixture.unmet("temp-node-joined"), "no route to A"));
   }
 
-  TEST_CASE("clients know the temporary node unless advertising is off, which is said") {
-    Scenery scene;
-    scene.start_temp();
-    CHECK(scene.green("temp-node-advertised"));
-    scene.change("B", [](auto& b) { b.advertises = false; });
-    CHECK(says(scene.trouble("temp-node-advertised"), "no_advertise"));
-    scene.change("B", [](auto& b) { b.advertises = true; });
-    scene.change("C", [](auto& c) { c.advertises = false; });
-    CHECK(says(scene.trouble("temp-node-advertised"), "its config sets no_advertise"));
+  TEST_CASE("clients know the temporary node unless advertising is off, which is reported") {
+    ConditionFixture fixture;
+    fixture.start_temp();
+    CHECK(fixture.green("temp-node-advertised"));
+    fixture.change("B", [](auto& b) { b.advertises = false; });
+    CHECK(mentions(fixture.unmet("temp-node-advertised"), "no_advertise"));
+    fixture.change("B", [](auto& b) { b.advertises = true; });
+    fixture.change("C", [](auto& c) { c.advertises = false; });
+    CHECK(mentions(fixture.unmet("temp-node-advertised"), "its config sets no_advertise"));
   }
 
-  TEST_CASE("the temporary node is gone when it has ended and nobody has a route to it") {
-    Scenery scene;
-    scene.start_temp();
-    scene.temp_expected = false;
-    CHECK_FALSE(scene.green("temp-node-removed"));
-    scene.change("B", [](auto& b) { b.tells_names = false; });
-    CHECK(says(scene.trouble("temp-node-removed"), "still running"));
-    scene.change("C", [](auto& c) { c.up = false; });
-    CHECK(scene.green("temp-node-removed"));
+  TEST_CASE("the temporary node is gone when it has stopped and no route to it remains") {
+    ConditionFixture fixture;
+    fixture.start_temp();
+    fixture.temp_expected = false;
+    CHECK_FALSE(fixture.green("temp-node-removed"));
+    fixture.change("B", [](auto& b) { b.reports_names = false; });
+    CHECK(mentions(fixture.unmet("temp-node-removed"), "still running"));
+    fixture.change("C", [](auto& c) { c.up = false; });
+    CHECK(fixture.green("temp-node-removed"));
   }
 
-  TEST_CASE("after the temporary node is gone its step judges the members") {
-    Scenery scene;
-    scene.step.node = "C";
-    CHECK(scene.green("healthz-ok"));
+  TEST_CASE("the gate after the removal of the temporary node evaluates the members") {
+    ConditionFixture fixture;
+    fixture.step.node = "C";
+    CHECK(fixture.green("healthz-ok"));
   }
 
-  TEST_CASE("users are compared in the confs, whatever their order and spelling") {
-    Scenery scene;
-    support::TempDir folder;
-    scene.start_temp();
-    scene.plan.temp_node->node.executor.dir = folder.path();
+  TEST_CASE("users are compared in the configs, whatever their order and spelling") {
+    ConditionFixture fixture;
+    support::TempDir dir;
+    fixture.start_temp();
+    fixture.plan.temp_node->node.executor.dir = dir.path();
     const std::string ours =
         "authorization { users = [ {user: a, password: x, permissions: {publish: \"o.>\"}}, "
         "{user: b, password: y} ] }\n";
-    scene.plan.nodes[0].config = folder.file("a.conf", ours);
-    scene.plan.nodes[1].config =
-        folder.file("b.conf",
-                    "authorization { users = [ {username: b, pass: y}, "
-                    "{user: a, password: x, permission: {pub: {allow: [\"o.>\"]}}} ] }\n");
-    folder.file("C.conf", ours);
-    CHECK(scene.green("same-auth-config"));
-    folder.file(
-        "b.conf",
-        "authorization { users = [ {user: b, password: other}, {user: a, password: x} ] }\n");
-    const auto trouble = scene.trouble("same-auth-config");
-    CHECK(trouble.node == "B");
-    CHECK(says(trouble, "user 'a' has different permissions"));
-    CHECK(says(trouble, "user 'b' has a different password"));
-    CHECK_FALSE(says(trouble, "other;"));  // contains no secret
-    folder.file("b.conf", ours);
-    scene.change("C", [](auto& c) { c.auth_required = true; });
-    CHECK_FALSE(scene.green("same-auth-config"));
+    fixture.plan.nodes[0].config = dir.file("a.conf", ours);
+    fixture.plan.nodes[1].config =
+        dir.file("b.conf",
+                 "authorization { users = [ {username: b, pass: y}, "
+                 "{user: a, password: x, permission: {pub: {allow: [\"o.>\"]}}} ] }\n");
+    dir.file("C.conf", ours);
+    CHECK(fixture.green("same-auth-config"));
+    dir.file("b.conf",
+             "authorization { users = [ {user: b, password: other}, {user: a, password: x} ] }\n");
+    const auto unmet = fixture.unmet("same-auth-config");
+    CHECK(unmet.node == "B");
+    CHECK(mentions(unmet, "user 'a' has different permissions"));
+    CHECK(mentions(unmet, "user 'b' has a different password"));
+    CHECK_FALSE(mentions(unmet, "other;"));  // contains no secret
+    dir.file("b.conf", ours);
+    fixture.change("C", [](auto& c) { c.auth_required = true; });
+    CHECK_FALSE(fixture.green("same-auth-config"));
   }
 
-  TEST_CASE("a server's arguments say what its conf would") {
+  TEST_CASE("server arguments are equivalent to config keys") {
     plan::Node node;
     node.args = {"-D",
                  "-p",
@@ -374,12 +377,12 @@ TEST_SUITE("gates: conditions") {
                  "nats://r:w@localhost:6333",
                  "-routes",
                  "nats://localhost:6222,nats://localhost:6333"};
-    const auto conf = gates::read_server_config(node);
-    REQUIRE(conf);
-    CHECK(conf->find("port")->as_integer() == 4333);
-    CHECK(conf->find("authorization")->find("user")->as_text() == "ann");
-    CHECK(conf->find("cluster")->find("listen")->as_text() == "localhost:6333");
-    CHECK(conf->find("cluster")->find("authorization")->find("password")->as_text() == "w");
-    CHECK(conf->find("cluster")->find("routes")->items().size() == 2);
+    const auto config = gates::read_server_config(node);
+    REQUIRE(config);
+    CHECK(config->find("port")->as_integer() == 4333);
+    CHECK(config->find("authorization")->find("user")->as_text() == "ann");
+    CHECK(config->find("cluster")->find("listen")->as_text() == "localhost:6333");
+    CHECK(config->find("cluster")->find("authorization")->find("password")->as_text() == "w");
+    CHECK(config->find("cluster")->find("routes")->items().size() == 2);
   }
 }

@@ -3,7 +3,7 @@
 
 #include "base/files.h"
 #include "base/text.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 #include "tests/support/temp_dir.h"
 
 #include <map>
@@ -35,7 +35,7 @@ class ReadyEngine final : public exec::Engine {
     return answer;
   }
 
-  bool was_asked(const std::string& beginning) const {
+  bool was_requested(const std::string& beginning) const {
     return std::any_of(asked.begin(), asked.end(), [&](const std::string& question) {
       return question.starts_with(beginning);
     });
@@ -47,18 +47,18 @@ std::string recorded(const std::string& what) {
 }
 
 // A running container on an engine that has only its image.
-struct Setting {
-  support::TempDir folder;
+struct ContainerFixture {
+  support::TempDir dir;
   ReadyEngine* engine = new ReadyEngine;
   plan::Node node;
   std::unique_ptr<exec::ContainerExecutor> executor;
   plan::Release release{.version = "2.9.10", .binary = {}, .sha256 = {}};
 
-  Setting() {
+  ContainerFixture() {
     node.name = "A";
     node.executor.type = "docker";
     node.executor.container = "shop-a";
-    node.executor.dir = folder / "A";
+    node.executor.dir = dir / "A";
     release.image = "nats:2.9.10";
     engine->answers.insert({
         {"GET /version", std::string(R"({"Os":"linux","Arch":"amd64","Version":"20.10.24"})")},
@@ -75,7 +75,7 @@ struct Setting {
         node, std::unique_ptr<exec::Engine>(engine), exec::engine_host_executor(node));
   }
 
-  void says(const std::string& question, base::Result<std::string> answer) {
+  void message(const std::string& question, base::Result<std::string> answer) {
     engine->answers.insert_or_assign(question, std::move(answer));
   }
 
@@ -98,83 +98,83 @@ bool has(const base::Error& error, const std::string& part) {
 }  // namespace
 
 TEST_SUITE("exec: images are staged") {
-  TEST_CASE("one that is there, fits and says the right version") {
-    Setting setting;
+  TEST_CASE("a local image with the right platform and version is staged") {
+    ContainerFixture setting;
     const auto staged = setting.executor->stage(setting.release);
     REQUIRE_MESSAGE(staged, (staged ? "" : staged.error().what));
     CHECK(setting.executor->facts()->releases == std::vector<std::string>{"2.9.10"});
-    CHECK_FALSE(setting.engine->was_asked("POST /images"));
+    CHECK_FALSE(setting.engine->was_requested("POST /images"));
     // No container remains.
-    CHECK(setting.engine->was_asked("DELETE /containers/shop-a.natsctl-trial"));
+    CHECK(setting.engine->was_requested("DELETE /containers/shop-a.natsctl-trial"));
   }
 
-  TEST_CASE("a plan without an image is told to name one") {
-    Setting setting;
+  TEST_CASE("a plan without an image is rejected with a hint") {
+    ContainerFixture setting;
     setting.release.image.clear();
     CHECK(has(setting.refusal(), "release.image"));
   }
 
-  TEST_CASE("one for another machine is refused, and never run") {
-    Setting setting;
+  TEST_CASE("an image for another platform is rejected and never run") {
+    ContainerFixture setting;
     auto image = *Json::parse(recorded("image"));
     image.set("Architecture", "arm64");
-    setting.says("GET /images/nats:2.9.10/json", image.dump());
+    setting.message("GET /images/nats:2.9.10/json", image.dump());
     CHECK(has(setting.refusal(), "is built for linux/arm64, but the engine runs on linux/amd64"));
-    CHECK_FALSE(setting.engine->was_asked("POST /containers/create"));
+    CHECK_FALSE(setting.engine->was_requested("POST /containers/create"));
   }
 
-  TEST_CASE("one whose program says another version is refused") {
-    Setting setting;
+  TEST_CASE("an image whose binary reports another version is rejected") {
+    ContainerFixture setting;
     setting.release.version = "2.10.27";
     CHECK(has(setting.refusal(), "reports the version 'nats-server: v2.9.10', expected 2.10.27"));
   }
 
-  TEST_CASE("one with another id than the plan wants is refused") {
-    Setting setting;
+  TEST_CASE("an image with another ID than planned is rejected") {
+    ContainerFixture setting;
     setting.release.image_id.assign(64, '0');
     CHECK(has(setting.refusal(), "expected sha256:000"));
   }
 
-  TEST_CASE("one that is not there is pulled by its exact name, what the registry says is told") {
+  TEST_CASE("a missing image is pulled by its exact name, and registry errors are reported") {
     for (const auto& [image, name] : std::map<std::string, std::string>{
              {"nats", "nats%3Alatest"},
              {"r.example:5000/nats", "r.example%3A5000%2Fnats%3Alatest"},
              {"nats:2.10", "nats%3A2.10"},
              {"nats@sha256:ab", "nats%40sha256%3Aab"}}) {
       CAPTURE(image);
-      Setting setting;
+      ContainerFixture setting;
       setting.release.image = image;
-      setting.says(
+      setting.message(
           "POST /images/create",
           std::string("{\"status\":\"Pulling\"}\r\n{\"errorDetail\":{},\"error\":\"no such "
                       "manifest\"}\r\n"));
       const auto error = setting.refusal();
       CHECK(has(error, "no such manifest"));
       CHECK(has(error, "image_archive"));
-      CHECK(setting.engine->was_asked("POST /images/create?fromImage=" + name));
+      CHECK(setting.engine->was_requested("POST /images/create?fromImage=" + name));
     }
   }
 
   TEST_CASE("an archive is loaded instead, and must hold the image") {
-    Setting setting;
+    ContainerFixture setting;
     setting.release.image = "nats:9";
-    setting.release.image_archive = setting.folder.file("nats.tar", "");
-    setting.says("POST /images/load", std::string("{\"stream\":\"Loaded image: other:1\"}"));
+    setting.release.image_archive = setting.dir.file("nats.tar", "");
+    setting.message("POST /images/load", std::string("{\"stream\":\"Loaded image: other:1\"}"));
     CHECK(has(setting.refusal(), "nats:9"));
-    CHECK_FALSE(setting.engine->was_asked("POST /images/create"));
+    CHECK_FALSE(setting.engine->was_requested("POST /images/create"));
   }
 
-  TEST_CASE("an engine that is away is told as such, and says nothing of the server") {
-    Setting setting;
+  TEST_CASE("an unavailable engine is not reported as a stopped server") {
+    ContainerFixture setting;
     const base::Error away(ErrorCode::refused, "no container engine responds");
-    setting.says("GET /containers/shop-a/json", away);
+    setting.message("GET /containers/shop-a/json", away);
     CHECK(has(setting.executor->facts().error(), "no container engine"));
     CHECK_FALSE(setting.executor->runs({1, 1}));
     CHECK_FALSE(setting.executor->start({}));
   }
 
-  TEST_CASE("a container that is not there is named") {
-    Setting setting;
+  TEST_CASE("the error for a missing container names it") {
+    ContainerFixture setting;
     setting.engine->answers.erase("GET /containers/shop-a/json");
     const auto facts = setting.executor->facts();
     REQUIRE_FALSE(facts);

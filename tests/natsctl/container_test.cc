@@ -10,7 +10,7 @@
 #include "exec/container_ports.h"
 #include "exec/container_set.h"
 #include "exec/container_spec.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 
 #include <doctest/doctest.h>
 
@@ -36,15 +36,15 @@ Container container(const std::string& engine) {
 Container changed(const std::string& engine,
                   const std::vector<std::string>& keys,
                   const Json& value) {
-  auto told = recorded(engine, "container");
-  auto outer = told[keys[0]];
+  auto reported = recorded(engine, "container");
+  auto outer = reported[keys[0]];
   if (keys.size() == 1) {
-    told.set(keys[0], value);
+    reported.set(keys[0], value);
   } else {
     outer.set(keys[1], value);
-    told.set(keys[0], outer);
+    reported.set(keys[0], outer);
   }
-  return exec::read_container(told);
+  return exec::read_container(reported);
 }
 
 plan::Node node(const std::string& engine) {
@@ -56,9 +56,9 @@ plan::Node node(const std::string& engine) {
 }
 
 bool has(const std::vector<exec::AuditFinding>& all, const std::string& what, bool stops) {
-  return std::any_of(all.begin(), all.end(), [&](const exec::AuditFinding& concern) {
-    return concern.what.find(what) != std::string::npos && concern.blocks == stops &&
-           !concern.hint.empty();
+  return std::any_of(all.begin(), all.end(), [&](const exec::AuditFinding& finding) {
+    return finding.what.find(what) != std::string::npos && finding.blocks == stops &&
+           !finding.hint.empty();
   });
 }
 
@@ -80,33 +80,34 @@ bool contains(const Json& list, const std::string& text) {
 
 }  // namespace
 
-TEST_SUITE("exec: what engines say of a container") {
-  TEST_CASE("both say the same, in their ways") {
+TEST_SUITE("exec: container inspection") {
+  TEST_CASE("Docker and Podman responses yield the same container") {
     for (const auto& engine : kEngines) {
       CAPTURE(engine);
-      const auto told = container(engine);
-      CHECK(told.name == "shop-a");
-      CHECK(told.id.size() == 64);
-      CHECK(told.image.starts_with("sha256:cd663817"));
-      CHECK(told.running);
-      CHECK(told.pid > 0);
-      CHECK(told.started > 0);
-      CHECK(told.command == std::vector<std::string>{"/bin/nats-server", "-c", "/etc/nats.conf"});
-      CHECK(exec::stop_signal_of(told) == "SIGUSR2");
-      CHECK(exec::restart_policy_of(told)["Name"].text() == "always");
-      CHECK(exec::addresses_of(told) == std::vector<std::string>{"10.98.7.11"});
-      CHECK(exec::addresses_by_network(told) ==
+      const auto reported = container(engine);
+      CHECK(reported.name == "shop-a");
+      CHECK(reported.id.size() == 64);
+      CHECK(reported.image.starts_with("sha256:cd663817"));
+      CHECK(reported.running);
+      CHECK(reported.pid > 0);
+      CHECK(reported.started > 0);
+      CHECK(reported.command ==
+            std::vector<std::string>{"/bin/nats-server", "-c", "/etc/nats.conf"});
+      CHECK(exec::stop_signal_of(reported) == "SIGUSR2");
+      CHECK(exec::restart_policy_of(reported)["Name"].text() == "always");
+      CHECK(exec::addresses_of(reported) == std::vector<std::string>{"10.98.7.11"});
+      CHECK(exec::addresses_by_network(reported) ==
             std::map<std::string, std::string>{{"shop_default", "10.98.7.11"}});
-      CHECK(exec::compose_of(told)->project == "shop");
-      CHECK(exec::compose_of(told)->file == "/srv/shop/compose.yaml");
-      const auto ports = exec::published_ports(told);
+      CHECK(exec::compose_of(reported)->project == "shop");
+      CHECK(exec::compose_of(reported)->file == "/srv/shop/compose.yaml");
+      const auto ports = exec::published_ports(reported);
       REQUIRE(ports.size() == 2);
       CHECK(ports[0].container_port == 4222);
       CHECK(ports[0].host_address.text() == "127.0.0.1:14222");
     }
   }
 
-  TEST_CASE("one that has ended has no process, one that Podman stops still has") {
+  TEST_CASE("an exited container has no process, one that Podman is stopping has") {
     for (const auto& engine : kEngines) {
       CAPTURE(engine);
       auto state = recorded(engine, "container")["State"];
@@ -122,27 +123,27 @@ TEST_SUITE("exec: what engines say of a container") {
     }
   }
 
-  TEST_CASE("signals have one name however they are told") {
-    for (const auto& [told, name] : std::map<std::string, std::string>{{"12", "SIGUSR2"},
-                                                                       {"USR2", "SIGUSR2"},
-                                                                       {"SIGUSR2", "SIGUSR2"},
-                                                                       {"15", "SIGTERM"},
-                                                                       {"2", "SIGINT"},
-                                                                       {"", "SIGTERM"}}) {
-      CAPTURE(told);
-      CHECK(exec::stop_signal_of(changed("podman", {"Config", "StopSignal"}, told)) == name);
+  TEST_CASE("signal names are normalized") {
+    for (const auto& [reported, name] : std::map<std::string, std::string>{{"12", "SIGUSR2"},
+                                                                           {"USR2", "SIGUSR2"},
+                                                                           {"SIGUSR2", "SIGUSR2"},
+                                                                           {"15", "SIGTERM"},
+                                                                           {"2", "SIGINT"},
+                                                                           {"", "SIGTERM"}}) {
+      CAPTURE(reported);
+      CHECK(exec::stop_signal_of(changed("podman", {"Config", "StopSignal"}, reported)) == name);
     }
   }
 
   TEST_CASE("ports are counted as the plan addresses them") {
-    const auto told = container("docker");
+    const auto reported = container("docker");
     const std::vector<int> inside = {4222, 6222, 8222};
-    CHECK(exec::to_plan_ports(told, inside, "127.0.0.1") == std::vector{6222, 14222, 18222});
-    CHECK(exec::to_plan_ports(told, inside, "10.98.7.11") == inside);
+    CHECK(exec::to_plan_ports(reported, inside, "127.0.0.1") == std::vector{6222, 14222, 18222});
+    CHECK(exec::to_plan_ports(reported, inside, "10.98.7.11") == inside);
     const auto on_host = changed("docker", {"HostConfig", "NetworkMode"}, "host");
     CHECK(exec::to_plan_ports(on_host, inside, "127.0.0.1") == inside);
     // In lame duck mode the client port is closed.
-    CHECK(exec::to_plan_ports(told, {6222, 8222}, "127.0.0.1") == std::vector{6222, 18222});
+    CHECK(exec::to_plan_ports(reported, {6222, 8222}, "127.0.0.1") == std::vector{6222, 18222});
   }
 
   TEST_CASE("logs are read whole, with the engine's frames or without") {
@@ -154,24 +155,24 @@ TEST_SUITE("exec: what engines say of a container") {
   }
 }
 
-TEST_SUITE("exec: a container like another one") {
-  TEST_CASE("all is as it was but the image") {
+TEST_SUITE("exec: container spec") {
+  TEST_CASE("a copied container differs only in its image") {
     for (const auto& engine : kEngines) {
       CAPTURE(engine);
-      const auto told = recorded(engine, "container");
+      const auto reported = recorded(engine, "container");
       const auto body = copied(engine).body;
       CHECK(body["Image"].text() == "nats:2.10.27");
       for (const auto* key : {"Cmd", "Healthcheck", "StopSignal", "StopTimeout", "ExposedPorts"}) {
         CAPTURE(key);
-        CHECK(body[key] == told["Config"][key]);
+        CHECK(body[key] == reported["Config"][key]);
       }
       for (const auto* key : {"PortBindings", "RestartPolicy", "Memory", "CapDrop"}) {
         CAPTURE(key);
-        CHECK(body["HostConfig"][key] == told["HostConfig"][key]);
+        CHECK(body["HostConfig"][key] == reported["HostConfig"][key]);
       }
       CHECK(contains(body["Env"], "SHOP=open"));
       CHECK(body["Labels"]["com.docker.compose.service"].text() == "a");
-      CHECK(body["Labels"][exec::kSourceLabel].text() == told["Id"].text());
+      CHECK(body["Labels"][exec::kSourceLabel].text() == reported["Id"].text());
       CHECK(body["HostConfig"]["NetworkMode"].text() == "shop_default");
       const auto& endpoint = body["NetworkingConfig"]["EndpointsConfig"]["shop_default"];
       // Without the old container ID.
@@ -179,7 +180,7 @@ TEST_SUITE("exec: a container like another one") {
     }
   }
 
-  TEST_CASE("what was only the old image's, or the engine's own doing, is left to the new one") {
+  TEST_CASE("settings from the old image or the engine are not copied") {
     for (const auto& engine : kEngines) {
       CAPTURE(engine);
       const auto body = copied(engine).body;
@@ -197,9 +198,10 @@ TEST_SUITE("exec: a container like another one") {
     for (const auto& engine : kEngines) {
       CAPTURE(engine);
       const auto copy = [&](const char* user, const char* directory) {
-        exec::CopyOptions wish;
-        wish.defaults = Json::object({{"User", user}, {"WorkingDir", directory}});
-        return exec::copy_container_spec(container(engine), recorded(engine, "image"), wish).body;
+        exec::CopyOptions options;
+        options.defaults = Json::object({{"User", user}, {"WorkingDir", directory}});
+        return exec::copy_container_spec(container(engine), recorded(engine, "image"), options)
+            .body;
       };
       CHECK(copy("1001", "/opt/nats")["User"].text() == "0");
       CHECK(copy("1001", "/opt/nats")["WorkingDir"].text() == "/");
@@ -207,12 +209,12 @@ TEST_SUITE("exec: a container like another one") {
     }
   }
 
-  TEST_CASE("a volume without a name goes with it") {
+  TEST_CASE("anonymous volumes are carried over") {
     for (const auto& engine : kEngines) {
       CAPTURE(engine);
-      const auto told = recorded(engine, "container");
+      const auto reported = recorded(engine, "container");
       std::string volume;
-      for (const auto& mount : told["Mounts"].items()) {
+      for (const auto& mount : reported["Mounts"].items()) {
         if (mount["Destination"].text() == "/data") volume = mount["Name"].text();
       }
       REQUIRE(volume.size() == 64);
@@ -223,7 +225,7 @@ TEST_SUITE("exec: a container like another one") {
     }
   }
 
-  TEST_CASE("a fixed address stays, Podman, which does not tell, is asked for the same") {
+  TEST_CASE("a fixed address is kept, and on Podman the current one is requested") {
     const auto address = [](const exec::ContainerSpec& recipe) {
       return recipe
           .body["NetworkingConfig"]["EndpointsConfig"]["shop_default"]["IPAMConfig"]["IPv4Address"]
@@ -246,19 +248,19 @@ TEST_SUITE("exec: a container like another one") {
     CHECK(recipe.networks[0].second["Aliases"].texts() == std::vector<std::string>{"nats"});
   }
 
-  TEST_CASE("the engine's own network takes no wishes, the machine's neither") {
+  TEST_CASE("the default and host networks get no endpoint settings") {
     for (const auto* mode : {"bridge", "default", "host"}) {
       CAPTURE(mode);
-      auto told = recorded("docker", "container");
-      auto host = told["HostConfig"];
+      auto reported = recorded("docker", "container");
+      auto host = reported["HostConfig"];
       host.set("NetworkMode", mode);
-      told.set("HostConfig", host);
-      auto settings = told["NetworkSettings"];
+      reported.set("HostConfig", host);
+      auto settings = reported["NetworkSettings"];
       const std::string network = std::string(mode) == "host" ? "host" : "bridge";
       settings.set("Networks", Json::object({{network, Json::object()}}));
-      told.set("NetworkSettings", settings);
-      const auto recipe =
-          exec::copy_container_spec(exec::read_container(told), recorded("docker", "image"), {});
+      reported.set("NetworkSettings", settings);
+      const auto recipe = exec::copy_container_spec(
+          exec::read_container(reported), recorded("docker", "image"), {});
       CHECK(recipe.body["HostConfig"]["NetworkMode"].text() == mode);
       CHECK(recipe.body["NetworkingConfig"]["EndpointsConfig"].fields().empty());
       CHECK(recipe.networks.empty());
@@ -287,22 +289,22 @@ TEST_SUITE("exec: a container like another one") {
   }
 }
 
-TEST_SUITE("exec: what may be wrong with a container") {
-  TEST_CASE("one that is set up well is left alone, but for its compose file") {
+TEST_SUITE("exec: container audit") {
+  TEST_CASE("a well-configured container has no findings except its Compose file") {
     for (const auto& engine : kEngines) {
       CAPTURE(engine);
-      const auto concerns = exec::audit(container(engine), node(engine), {});
-      REQUIRE(concerns.size() == 1);
-      CHECK(has(concerns, "does not update its image in /srv/shop/compose.yaml", false));
+      const auto findings = exec::audit(container(engine), node(engine), {});
+      REQUIRE(findings.size() == 1);
+      CHECK(has(findings, "does not update its image in /srv/shop/compose.yaml", false));
       CHECK(exec::audit(container(engine), node(engine), {.compose_error = ""}).empty());
       const auto shut = exec::audit(container(engine), node(engine), {.compose_error = "no way"});
       CHECK(has(shut, "no way", false));
     }
   }
 
-  TEST_CASE("what natsctl could keep no promise with stops it") {
-    const auto stops = [](const Container& told, const std::string& what) {
-      return has(exec::audit(told, node("docker"), {}), what, true);
+  TEST_CASE("container settings that prevent a safe upgrade are errors") {
+    const auto stops = [](const Container& reported, const std::string& what) {
+      return has(exec::audit(reported, node("docker"), {}), what, true);
     };
     CHECK(stops(changed("docker", {"HostConfig", "AutoRemove"}, true), "--rm"));
     CHECK(stops(changed("docker", {"HostConfig", "NetworkMode"}, "container:5f0c"), "network of"));
@@ -313,36 +315,36 @@ TEST_SUITE("exec: what may be wrong with a container") {
                 "nats.service"));
   }
 
-  TEST_CASE("an address that the engine chose is none to count on, unless the plan does not") {
+  TEST_CASE("a dynamic address is reported if the plan depends on it") {
     auto settings = recorded("docker", "container")["NetworkSettings"];
     auto networks = settings["Networks"];
     auto network = networks["shop_default"];
     network.set("IPAMConfig", nullptr);
     networks.set("shop_default", network);
     settings.set("Networks", networks);
-    const auto told = changed("docker", {"NetworkSettings"}, settings);
-    CHECK_FALSE(has(exec::audit(told, node("docker"), {}), "which the engine assigned", true));
+    const auto reported = changed("docker", {"NetworkSettings"}, settings);
+    CHECK_FALSE(has(exec::audit(reported, node("docker"), {}), "which the engine assigned", true));
     auto by_address = node("docker");
     by_address.monitor = {"10.98.7.11", 8222};
-    CHECK(has(exec::audit(told, by_address, {}), "which the engine assigned", true));
+    CHECK(has(exec::audit(reported, by_address, {}), "which the engine assigned", true));
     CHECK_FALSE(
         has(exec::audit(container("docker"), by_address, {}), "which the engine assigned", true));
   }
 
-  TEST_CASE("a stop that cuts clients off is told, and one that Podman could not drain by stops") {
+  TEST_CASE("a stop signal that drops clients is reported, as an error if Podman cannot drain") {
     for (const auto& engine : kEngines) {
       CAPTURE(engine);
       for (const auto* signal : {"SIGTERM", "SIGINT"}) {
-        const auto told = changed(engine, {"Config", "StopSignal"}, signal);
+        const auto reported = changed(engine, {"Config", "StopSignal"}, signal);
         const bool stops = engine == "podman" && std::string(signal) == "SIGINT";
-        CHECK(has(exec::audit(told, node(engine), {}), signal, stops));
+        CHECK(has(exec::audit(reported, node(engine), {}), signal, stops));
       }
     }
     const auto hurried = changed("docker", {"Config", "StopTimeout"}, 10);
     CHECK(has(exec::audit(hurried, node("docker"), {}), "kills it after 10s", false));
   }
 
-  TEST_CASE("no restart policy, another command and guests in its network are told") {
+  TEST_CASE("a missing restart policy, a custom command and a shared network are reported") {
     const auto none = Json::object({{"Name", ""}, {"MaximumRetryCount", 0}});
     CHECK(has(
         exec::audit(changed("docker", {"HostConfig", "RestartPolicy"}, none), node("docker"), {}),
@@ -351,11 +353,11 @@ TEST_SUITE("exec: what may be wrong with a container") {
     auto other = node("docker");
     other.config = "/etc/other.conf";
     CHECK(has(exec::audit(container("docker"), other, {}), "/etc/other.conf", false));
-    const auto told = container("docker");
+    const auto reported = container("docker");
     const auto guest =
         Json::object({{"Names", Json(std::vector<std::string>{"/exporter"})},
-                      {"HostConfig", Json::object({{"NetworkMode", "container:" + told.id}})}});
-    CHECK(has(exec::audit(told, node("docker"), {.containers = Json(Json::Array{guest})}),
+                      {"HostConfig", Json::object({{"NetworkMode", "container:" + reported.id}})}});
+    CHECK(has(exec::audit(reported, node("docker"), {.containers = Json(Json::Array{guest})}),
               "/exporter shares its network",
               false));
   }

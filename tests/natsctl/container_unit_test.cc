@@ -21,8 +21,8 @@ constexpr const char* kQuadlet =
 
 }  // namespace
 
-TEST_SUITE("exec: a container that a unit makes") {
-  TEST_CASE("its unit runs another image, and all else as before") {
+TEST_SUITE("exec: container units") {
+  TEST_CASE("the drop-in changes only the image of a unit") {
     const auto generated = drop_in_for(kGenerated, {"nats:2.9.10"}, "nats:2.10.27");
     REQUIRE(generated);
     CHECK(generated->find("\nExecStart=\nExecStart=/usr/bin/podman run ") != std::string::npos);
@@ -35,7 +35,7 @@ TEST_SUITE("exec: a container that a unit makes") {
           std::string::npos);
   }
 
-  TEST_CASE("the image of its own file needs no drop-in") {
+  TEST_CASE("the image of the unit file needs no drop-in") {
     const auto back = drop_in_for(kQuadlet, {"nats:2.10.27", "nats:2.9.10"}, "nats:2.9.10");
     REQUIRE(back);
     CHECK(*back == "");

@@ -33,7 +33,7 @@ plan::DiscoveryOptions to(const std::string& version = "") {
 }  // namespace
 
 TEST_SUITE("natsctl: discover") {
-  TEST_CASE("what runs becomes a plan that is right and says where everything is") {
+  TEST_CASE("running servers yield a valid plan with all paths and addresses") {
     const auto found = plan::discover({server("b", 100), server("a", 0)}, to("2.10.28"));
     const auto text = plan::write_plan(found.plan, found.comments);
     base::Problems problems;
@@ -51,7 +51,7 @@ TEST_SUITE("natsctl: discover") {
     CHECK(plan->temp_node->node.client.text() == "127.0.0.1:4323");  // 4322 is used by b
   }
 
-  TEST_CASE("who natsctl's clients are is asked for where strangers are not let in") {
+  TEST_CASE("the plan requests credentials if the servers require authentication") {
     auto a = server("a", 0);
     a.varz.auth_required = true;
     const std::string asked = "the servers require authentication";
@@ -61,13 +61,15 @@ TEST_SUITE("natsctl: discover") {
       CHECK_FALSE(note.starts_with(asked));
     // Only the system account has users: servers report auth_required but accept every client.
     a.server_config.reset();
-    auto wishes = to();
-    wishes.accepts_login = [](const plan::Address& client) { return client.port == 4222; };
-    for (const auto& note : plan::discover({a}, wishes).notes)
+    auto discovery_options = to();
+    discovery_options.accepts_login = [](const plan::Address& client) {
+      return client.port == 4222;
+    };
+    for (const auto& note : plan::discover({a}, discovery_options).notes)
       CHECK_FALSE(note.starts_with(asked));
   }
 
-  TEST_CASE("a server that only its own host can watch is reached by clients at that host") {
+  TEST_CASE("a server with local-only monitoring has its host's client address") {
     auto a = server("a", 0);
     a.executor.type = "ssh";
     a.executor.host = "h1";
@@ -78,16 +80,17 @@ TEST_SUITE("natsctl: discover") {
     CHECK(found.plan.nodes[0].route.text() == "10.0.0.1:6222");
   }
 
-  TEST_CASE("a container without published ports is reached by its name, C by the engine's host") {
+  TEST_CASE(
+      "a container without published ports is reached by name, the temporary node by the host") {
     auto a = server("a", 0);
     a.executor.type = "docker";
     a.executor.container = a.address = "shop-a-1";
     a.monitor = {"shop-a-1", 8222};
     a.host = "127.0.0.1";
     a.gateway = "172.20.0.1";
-    auto wishes = to("2.10.28");
-    wishes.binary = "/cluster/nats-server";
-    const auto plan = plan::discover({a}, wishes).plan;
+    auto discovery_options = to("2.10.28");
+    discovery_options.binary = "/cluster/nats-server";
+    const auto plan = plan::discover({a}, discovery_options).plan;
     CHECK(plan.nodes[0].client.text() == "shop-a-1:4222");
     CHECK(plan.nodes[0].route.text() == "shop-a-1:6222");
     REQUIRE(plan.temp_node);
@@ -95,7 +98,7 @@ TEST_SUITE("natsctl: discover") {
     CHECK(plan.temp_node->node.route.text() == "172.20.0.1:6322");
   }
 
-  TEST_CASE("what was found over ssh is reached over ssh, and C is no unit of its member's") {
+  TEST_CASE("servers found over ssh use ssh, and the temporary node does not inherit their unit") {
     auto a = server("a", 0);
     a.executor.type = "ssh";
     a.executor.host = "h1";
@@ -144,12 +147,12 @@ TEST_SUITE("natsctl: discover") {
     a.varz.host = "10.0.0.1";      // as reported with client_advertise
     a.varz.port = 14222;
     CHECK(plan::discover({a}, to()).plan.nodes[0].client.text() == "10.0.0.1:14222");
-    auto wishes = to("2.10.28");
-    wishes.binary = "/cluster/nats-server";
-    CHECK(plan::discover({a}, wishes).plan.temp_node->node.executor.is_plain_process());
+    auto discovery_options = to("2.10.28");
+    discovery_options.binary = "/cluster/nats-server";
+    CHECK(plan::discover({a}, discovery_options).plan.temp_node->node.executor.is_plain_process());
   }
 
-  TEST_CASE("without a wish the plan names what runs now and asks for more") {
+  TEST_CASE("without a target release the plan names the running one and has a note") {
     const auto found = plan::discover({server("a", 0)}, to());
     CHECK(found.plan.release.version == "2.10.27");
     CHECK(found.plan.release.binary == "/opt/nats/nats-server");
@@ -166,7 +169,7 @@ TEST_SUITE("natsctl: discover") {
     CHECK(found.plan.cluster == "");
   }
 
-  TEST_CASE("a member that was not asked is remarked, one asked twice is taken once") {
+  TEST_CASE("an unlisted member is noted, and one listed twice appears once") {
     auto a = server("a", 0);
     a.routez.emplace().peers = {{.remote_id = "ID-b", .remote_name = "b", .ip = "10.0.0.2"}};
     const auto found = plan::discover({a, a}, to());
@@ -178,7 +181,7 @@ TEST_SUITE("natsctl: discover") {
           "b at 10.0.0.2: reported by other servers, but not found; pass its monitoring URL, too");
   }
 
-  TEST_CASE("lame duck settings are read from the conf") {
+  TEST_CASE("lame duck settings are read from the config") {
     auto a = server("a", 0);
     a.server_config =
         nats::parse_config("lame_duck_duration: \"45s\"\nlame_duck_grace_period: 5", "a.conf")
@@ -189,9 +192,7 @@ TEST_SUITE("natsctl: discover") {
     CHECK(found.plan.policy.drain.grace == 5s);
   }
 
-  TEST_CASE(
-      "a process that is not on this machine is remarked, a password among arguments is not "
-      "written down") {
+  TEST_CASE("a remote process is noted, and passwords in arguments are not written") {
     auto remote = server("a", 0);
     remote.command.clear();
     CHECK(plan::discover({remote}, to()).notes.front().starts_with("a: server process not found"));
@@ -204,18 +205,18 @@ TEST_SUITE("natsctl: discover") {
   }
 
   TEST_CASE("the temporary node takes ports that are free, servers of another cluster name it") {
-    auto wishes = to();
-    wishes.is_free = [](int port) { return port != 4323; };
+    auto discovery_options = to();
+    discovery_options.is_free = [](int port) { return port != 4323; };
     auto other = server("b", 100);
     other.varz.cluster.name = "bar";
-    const auto found = plan::discover({server("a", 0), other}, wishes);
+    const auto found = plan::discover({server("a", 0), other}, discovery_options);
     CHECK(found.plan.temp_node->node.client.port == 4324);
     // Adjacent ports, with the ports 100 above in use: each assigned port must count as taken.
     auto dense = server("a", 0);
     dense.varz.cluster.cluster_port = 4223;
     dense.monitor.port = 4224;
-    wishes.is_free = [](int port) { return port < 4322 || port > 4324; };
-    const auto temp = plan::discover({dense}, wishes).plan.temp_node->node;
+    discovery_options.is_free = [](int port) { return port < 4322 || port > 4324; };
+    const auto temp = plan::discover({dense}, discovery_options).plan.temp_node->node;
     CHECK(std::set{temp.client.port, temp.route.port, temp.monitor.port} ==
           std::set{4325, 4326, 4327});
     CHECK(found.plan.cluster == "shop");
@@ -237,7 +238,7 @@ TEST_SUITE("natsctl: discover") {
     CHECK(found.plan.temp_node);
   }
 
-  TEST_CASE("a command line gives conf and pid file, in every form that nats-server takes") {
+  TEST_CASE("a command line gives config and pid file, in every form that nats-server takes") {
     using Words = std::vector<std::string>;
     for (const auto& words : {Words{"n", "-c", "a.conf", "-P", "p", "-V"},
                               Words{"n", "--config", "a.conf", "-P", "p", "-V"},
@@ -249,7 +250,7 @@ TEST_SUITE("natsctl: discover") {
     }
   }
 
-  TEST_CASE("nothing seen is no plan, and no crash") {
+  TEST_CASE("no servers yield no plan") {
     CHECK(plan::discover({}, to()).plan.nodes.empty());
   }
 }

@@ -3,7 +3,7 @@
 #include "base/files.h"
 #include "exec/make_executor.h"
 #include "exec/proc.h"
-#include "tests/support/executor_promises.h"
+#include "tests/support/executor_contract.h"
 #include "tests/support/other_shell.h"
 #include "tests/support/ports.h"
 #include "tests/support/server_process.h"
@@ -22,18 +22,18 @@ namespace fs = std::filesystem;
 using support::old_server;
 
 // A node on this host. By default its server is a plain process that natsctl starts.
-struct Here : support::Machine {
-  support::TempDir folder;
+struct LocalHost : support::TestHost {
+  support::TempDir dir;
   std::unique_ptr<support::ServerProcess> foreign;
 
-  explicit Here(int port = support::free_port()) {
+  explicit LocalHost(int port = support::free_port()) {
     node.name = "A";
     node.client = {"127.0.0.1", port};
-    node.executor.dir = folder / "A";
+    node.executor.dir = dir / "A";
     again();
   }
 
-  ~Here() override { end_server(); }
+  ~LocalHost() override { end_server(); }
 
   void start_foreign() override {
     foreign = std::make_unique<support::ServerProcess>(
@@ -44,8 +44,8 @@ struct Here : support::Machine {
 };
 
 // Same, but through the script for hosts reached over ssh, with the operator's start command.
-struct HereByCommand : Here {
-  HereByCommand() {
+struct LocalCommandHost : LocalHost {
+  LocalCommandHost() {
     node.executor.start = fmt::format(
         "setsid \"$NATSCTL_PROGRAM\" -a 127.0.0.1 -p {} >>{}/server.log 2>&1 </dev/null &",
         node.client.port,
@@ -57,42 +57,41 @@ struct HereByCommand : Here {
 }  // namespace
 
 TEST_SUITE("exec: process executor") {
-  TEST_CASE("a process of this machine: every promise holds") {
-    for (const auto& promise : support::executor_promises()) {
+  TEST_CASE("a local process meets the executor contract") {
+    for (const auto& promise : support::executor_contract()) {
       SUBCASE(promise.sentence) {
-        Here machine;
-        promise.holds(machine);
+        LocalHost host;
+        promise.holds(host);
       }
     }
   }
 
-  TEST_CASE("a start command of this machine: every promise holds") {
-    for (const auto& promise : support::executor_promises()) {
+  TEST_CASE("a local start command meets the executor contract") {
+    for (const auto& promise : support::executor_contract()) {
       SUBCASE(promise.sentence) {
-        HereByCommand machine;
-        promise.holds(machine);
+        LocalCommandHost host;
+        promise.holds(host);
       }
     }
   }
 
   TEST_CASE(
-      "a new server gets of natsctl's environment what every program needs and its config names, "
-      "and its log is no link's target") {
-    Here machine;
+      "a new server inherits only basic and referenced variables, and its log follows no link") {
+    LocalHost host;
     const support::OtherShell with_a_secret;
     ::setenv("ODD_NAME", "A1", 1);  // NOLINT(concurrency-mt-unsafe)
-    machine.node.config = machine.folder.file(
+    host.node.config = host.dir.file(
         "a.conf",
-        fmt::format("listen: 127.0.0.1:{}\nserver_name: $ODD_NAME\n", machine.node.client.port));
-    machine.again();
-    const auto precious = machine.folder.file("precious", "as it was");
-    REQUIRE(machine.executor->stage(support::to_stage(support::new_server())));
-    REQUIRE(machine.executor->activate(support::new_server().version));
-    fs::create_symlink(precious, machine.node.executor.dir / "server.log");
-    REQUIRE(machine.executor->start({{"-c", machine.node.config.string()}}));
+        fmt::format("listen: 127.0.0.1:{}\nserver_name: $ODD_NAME\n", host.node.client.port));
+    host.again();
+    const auto precious = host.dir.file("precious", "as it was");
+    REQUIRE(host.executor->stage(support::to_stage(support::new_server())));
+    REQUIRE(host.executor->activate(support::new_server().version));
+    fs::create_symlink(precious, host.node.executor.dir / "server.log");
+    REQUIRE(host.executor->start({{"-c", host.node.config.string()}}));
     ::unsetenv("ODD_NAME");  // NOLINT(concurrency-mt-unsafe)
-    machine.until_listening();
-    const auto context = machine.executor->context();
+    host.until_listening();
+    const auto context = host.executor->context();
     REQUIRE(context);
     CHECK(context->environment.contains("PATH"));
     CHECK(context->environment.contains("ODD_NAME"));
@@ -100,58 +99,57 @@ TEST_SUITE("exec: process executor") {
     CHECK(*base::read_file(precious) == "as it was");
   }
 
-  TEST_CASE("a server started by somebody else is found by its port and taken into care as it is") {
+  TEST_CASE("a manually started server is found by its port and adopted unchanged") {
     support::TempDir elsewhere;
     const auto binary = elsewhere / "my-nats";
     REQUIRE(base::copy_file(old_server().binary, binary, base::FileMode::executable));
     support::Release theirs = old_server();
     theirs.binary = binary;
     support::ServerProcess server({.release = theirs, .name = "A"});
-    Here machine(server.port());
-    auto running = machine.facts().running;
+    LocalHost host(server.port());
+    auto running = host.facts().running;
     REQUIRE(running);
     CHECK(running->id.pid == server.pid());
     CHECK(running->binary == binary);
     CHECK(running->release == "");
-    CHECK(machine.facts().active_release == "");
+    CHECK(host.facts().active_release == "");
 
     fs::remove(binary);  // like an upgrade by the package manager
-    REQUIRE(machine.executor->adopt("2.9.10"));
-    REQUIRE(machine.executor->adopt("2.9.10"));
-    machine.again();
-    CHECK(machine.facts().active_release == "2.9.10");
-    CHECK(machine.facts().running->release == "2.9.10");
-    CHECK(*base::sha256_of_file(*machine.executor->program("2.9.10")) ==
+    REQUIRE(host.executor->adopt("2.9.10"));
+    REQUIRE(host.executor->adopt("2.9.10"));
+    host.again();
+    CHECK(host.facts().active_release == "2.9.10");
+    CHECK(host.facts().running->release == "2.9.10");
+    CHECK(*base::sha256_of_file(*host.executor->program("2.9.10")) ==
           *base::sha256_of_file(old_server().binary));
 
     server.stop();
-    CHECK_FALSE(machine.facts().running);
-    const auto id = machine.executor->start({machine.args()});
+    CHECK_FALSE(host.facts().running);
+    const auto id = host.executor->start({host.args()});
     REQUIRE(id);
-    machine.until_listening();
+    host.until_listening();
     // Same working directory as before.
     CHECK(exec::read_working_directory(id->pid) == fs::current_path());
   }
 
-  TEST_CASE(
-      "a server in lame duck, which has left its port, is still found once it is in our care") {
+  TEST_CASE("an adopted server is still found after lame duck mode has closed its port") {
     support::ServerProcess server({.release = old_server(), .name = "A"});
-    Here machine(server.port());
-    REQUIRE(machine.executor->adopt("2.9.10"));
+    LocalHost host(server.port());
+    REQUIRE(host.executor->adopt("2.9.10"));
     server.signal(SIGSTOP);
-    machine.again();
-    CHECK(machine.facts().running->id.pid == server.pid());
+    host.again();
+    CHECK(host.facts().running->id.pid == server.pid());
     server.signal(SIGCONT);
   }
 
-  TEST_CASE("a pid file that is older than its process is not believed") {
+  TEST_CASE("a pid file that is older than its process is ignored") {
     support::ServerProcess server({.release = old_server(), .name = "A"});
-    Here machine;
-    machine.node.pid_file = machine.folder.file("old.pid", std::to_string(server.pid()) + "\n");
-    machine.again();
-    CHECK_FALSE(machine.facts().running);  // the process listens on another port
-    machine.node.client.port = server.port();
-    machine.again();
-    CHECK(machine.facts().running->id.pid == server.pid());
+    LocalHost host;
+    host.node.pid_file = host.dir.file("old.pid", std::to_string(server.pid()) + "\n");
+    host.again();
+    CHECK_FALSE(host.facts().running);  // the process listens on another port
+    host.node.client.port = server.port();
+    host.again();
+    CHECK(host.facts().running->id.pid == server.pid());
   }
 }

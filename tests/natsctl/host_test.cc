@@ -29,7 +29,7 @@ std::vector<std::string> debians_unit() {
           "DropInPaths="};
 }
 
-std::vector<exec::AuditFinding> concerns(const std::string& from = "",
+std::vector<exec::AuditFinding> findings(const std::string& from = "",
                                          const std::string& to = "",
                                          const std::string& dir = "/var/lib/natsctl/A") {
   auto lines = debians_unit();
@@ -40,16 +40,16 @@ std::vector<exec::AuditFinding> concerns(const std::string& from = "",
 }
 
 bool has(const std::vector<exec::AuditFinding>& all, const std::string& what, bool stops) {
-  return std::any_of(all.begin(), all.end(), [&](const exec::AuditFinding& concern) {
-    return concern.what.find(what) != std::string::npos && concern.blocks == stops &&
-           (!concern.hint.empty());
+  return std::any_of(all.begin(), all.end(), [&](const exec::AuditFinding& finding) {
+    return finding.what.find(what) != std::string::npos && finding.blocks == stops &&
+           (!finding.hint.empty());
   });
 }
 
 }  // namespace
 
 TEST_SUITE("exec: hosts") {
-  TEST_CASE("words reach a shell as they are") {
+  TEST_CASE("quoted arguments reach a shell unchanged") {
     CHECK(exec::shell_word("/etc/nats.conf") == "/etc/nats.conf");
     CHECK(exec::shell_word("") == "''");
     CHECK(exec::shell_line({"echo", "it's $HOME", ";"}) == R"(echo 'it'\''s $HOME' ';')");
@@ -75,18 +75,18 @@ TEST_SUITE("exec: hosts") {
     REQUIRE(by_natsctl);
     CHECK(variables(by_natsctl->output) == all);
 
-    const support::TempDir folder;
-    context.directory = folder / "";
+    const support::TempDir dir;
+    context.directory = dir / "";
     std::string saved;
     for (const auto& [name, value] : context.environment)
       saved.append(name).append("=").append(value).push_back('\0');
-    const auto launcher = exec::manual_launch_command(context, folder.file("environ", saved), "");
+    const auto launcher = exec::manual_launch_command(context, dir.file("environ", saved), "");
     const auto by_hand = exec::run_command({{"sh", "-c", launcher + " " + exec::shell_line(show)}});
     REQUIRE(by_hand);
     CHECK(variables(by_hand->output) == all);
   }
 
-  TEST_CASE("a host's facts are read below what its login shell says") {
+  TEST_CASE("output of the login shell before a host's facts is ignored") {
     const auto answer = HostResponse::read(
         "Welcome!\nnatsctl-host\nos Linux\narch x86_64\nfree 1000\nactive 2.9.10\nrelease 2.9.10\n"
         "release 2.10.27\nlistener 0100007F:107E 11\nlistener 00000000:0016 12\npid 77\nstart "
@@ -118,19 +118,20 @@ TEST_SUITE("exec: hosts") {
     CHECK(exec::read_facts(*older, "/dir").running->release == "");
   }
 
-  TEST_CASE("what is no answer of ours is not taken for one") {
+  TEST_CASE("foreign output is not parsed as a host response") {
     CHECK_FALSE(HostResponse::read(""));
     CHECK_FALSE(HostResponse::read("This account is not available.\n"));
   }
 
-  TEST_CASE("why ssh failed is said with what to do, and whether trying again may help") {
+  TEST_CASE(
+      "an ssh failure has a cause and a remedy, and is classified as transient or permanent") {
     struct Row {
-      const char* said;
+      const char* result;
       const char* part;
       ErrorCode code;
     };
 
-    for (const auto& [said, part, code] : std::vector<Row>{
+    for (const auto& [result, part, code] : std::vector<Row>{
              {"ssh: connect to host h1 port 22: Connection refused",
               "start sshd",
               ErrorCode::timeout},
@@ -143,7 +144,7 @@ TEST_SUITE("exec: hosts") {
              {"client_loop: send disconnect: Broken pipe",
               "connection lost",
               ErrorCode::timeout}}) {
-      const auto error = exec::ssh_error("h1", said);
+      const auto error = exec::ssh_error("h1", result);
       CAPTURE(error.what);
       CHECK(error.what.starts_with("h1: "));
       CHECK(error.what.find(part) != std::string::npos);
@@ -151,44 +152,44 @@ TEST_SUITE("exec: hosts") {
     }
   }
 
-  TEST_CASE("why a host's command failed is said with what to do") {
+  TEST_CASE("a failed host command has a cause and a remedy") {
     plan::ExecutorSpec spec{.dir = "/var/lib/natsctl/A", .service = "nats-server.service"};
-    const auto trouble = [&](const std::string& said) {
-      return exec::host_error("h1", spec, {1, "", said});
+    const auto unmet = [&](const std::string& result) {
+      return exec::host_error("h1", spec, {1, "", result});
     };
-    CHECK(trouble("sudo: a password is required").what.find("sudoers") != std::string::npos);
-    CHECK(trouble("sudo: a password is required").code == ErrorCode::refused);
-    CHECK(trouble("cat: write error: No space left on device")
+    CHECK(unmet("sudo: a password is required").what.find("sudoers") != std::string::npos);
+    CHECK(unmet("sudo: a password is required").code == ErrorCode::refused);
+    CHECK(unmet("cat: write error: No space left on device")
               .what.find("free disk space in /var/lib/natsctl/A") != std::string::npos);
-    CHECK(trouble("mkdir: cannot create directory '/var/lib/natsctl': Permission denied")
+    CHECK(unmet("mkdir: cannot create directory '/var/lib/natsctl': Permission denied")
               .what.find("must belong to natsctl's user") != std::string::npos);
-    CHECK(trouble("Failed to start: Unit nats-server.service is masked.")
+    CHECK(unmet("Failed to start: Unit nats-server.service is masked.")
               .what.find("systemctl unmask nats-server.service") != std::string::npos);
     CHECK(exec::host_error("h1", spec, {2, "", "x: file not found"}).code == ErrorCode::not_found);
   }
 
-  TEST_CASE("a unit is audited: what stops an upgrade, and what somebody should know") {
-    CHECK(has(concerns(), "disconnect all clients", false));  // its ExecStop sends SIGINT
+  TEST_CASE("the audit of a unit yields errors and warnings") {
+    CHECK(has(findings(), "disconnect all clients", false));  // its ExecStop sends SIGINT
     const auto drains = "ExecStop={ argv[]=/bin/kill -s SIGUSR2 $MAINPID }";
-    CHECK_FALSE(has(concerns("ExecStop", drains), "disconnect all clients", false));
+    CHECK_FALSE(has(findings("ExecStop", drains), "disconnect all clients", false));
     // After 90 s.
-    CHECK(has(concerns("ExecStop", drains), "during lame duck mode", false));
-    CHECK(has(concerns("LoadState", "LoadState=not-found"),
+    CHECK(has(findings("ExecStop", drains), "during lame duck mode", false));
+    CHECK(has(findings("LoadState", "LoadState=not-found"),
               "systemd unit nats-server.service not found",
               true));
-    CHECK(has(concerns("LoadState", "LoadState=masked"), "masked", true));
-    CHECK(has(concerns("UnitFileState", "UnitFileState=masked-runtime"), "masked", true));
-    CHECK(has(concerns("UnitFileState", "UnitFileState=disabled"), "reboot", false));
+    CHECK(has(findings("LoadState", "LoadState=masked"), "masked", true));
+    CHECK(has(findings("UnitFileState", "UnitFileState=masked-runtime"), "masked", true));
+    CHECK(has(findings("UnitFileState", "UnitFileState=disabled"), "reboot", false));
     CHECK(has(
-        concerns("NeedDaemonReload", "NeedDaemonReload=yes"), "since systemd loaded it", false));
-    CHECK(has(concerns("Restart", "Restart=always"), "Restart=always", false));
-    CHECK(has(concerns("LimitNOFILE", "LimitNOFILE=1024"), "LimitNOFILE=1024", false));
-    CHECK(has(concerns("ProtectHome", "ProtectHome=yes", "/home/me/A"), "cannot access", true));
-    CHECK_FALSE(has(concerns("ProtectHome", "ProtectHome=yes"), "cannot access", true));
-    CHECK(has(concerns("DropInPaths", "DropInPaths=/etc/systemd/system/x.d/99-mine.conf"),
+        findings("NeedDaemonReload", "NeedDaemonReload=yes"), "since systemd loaded it", false));
+    CHECK(has(findings("Restart", "Restart=always"), "Restart=always", false));
+    CHECK(has(findings("LimitNOFILE", "LimitNOFILE=1024"), "LimitNOFILE=1024", false));
+    CHECK(has(findings("ProtectHome", "ProtectHome=yes", "/home/me/A"), "cannot access", true));
+    CHECK_FALSE(has(findings("ProtectHome", "ProtectHome=yes"), "cannot access", true));
+    CHECK(has(findings("DropInPaths", "DropInPaths=/etc/systemd/system/x.d/99-mine.conf"),
               "99-mine.conf",
               false));
-    CHECK_FALSE(has(concerns("DropInPaths", "DropInPaths=/etc/systemd/system/x.d/50-natsctl.conf"),
+    CHECK_FALSE(has(findings("DropInPaths", "DropInPaths=/etc/systemd/system/x.d/50-natsctl.conf"),
                     "drop-ins",
                     false));
   }
@@ -200,13 +201,13 @@ TEST_SUITE("exec: hosts") {
                      "\"/a b.conf\" \"100%%$$x\\\"\\\\\"\n") != std::string::npos);
   }
 
-  TEST_CASE("no argument and no folder gets a directive of its own into the drop-in") {
+  TEST_CASE("arguments and directories cannot inject directives into the drop-in") {
     const std::string evil = "x\nExecStartPre=/bin/reboot\n#";
     CHECK_FALSE(exec::drop_in("/var/lib/natsctl/A", {"-c", evil}));
     CHECK_FALSE(exec::drop_in("/var/lib/" + evil, {}));
   }
 
-  TEST_CASE("what a restart by its unit would take from a server stops the upgrade") {
+  TEST_CASE("process attributes that a restart by the unit would lose block the upgrade") {
     auto unit = exec::SystemdUnit::read("nats-server.service",
                                         {"LoadState=loaded",
                                          "LimitNOFILE=524288",

@@ -1,69 +1,68 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "tests/natsctl/jetstream_scenery.h"
+#include "tests/natsctl/jetstream_fixture.h"
 
 #include <doctest/doctest.h>
 
-using namespace jetstream_scenery;
+using namespace jetstream_fixture;
 
-TEST_SUITE("gates: whether jetstream's messages go on") {
-  TEST_CASE("a mirror that rests while its stream goes on is red, unless it did before") {
-    Scenery scene({FakeStream{}, FakeStream{.name = "COPY"}});
+TEST_SUITE("gates: jetstream flow") {
+  TEST_CASE("a stalled mirror is unhealthy unless it was stalled before") {
+    JetStreamFixture fixture({FakeStream{}, FakeStream{.name = "COPY"}});
     const auto mirror = [](const auto&, nats::Jsz& jsz) {
       jsz.account_details[0].stream_detail[1].mirror = {.name = "ORDERS"};
     };
-    scene.show_twice(mirror);
-    CHECK(scene.green({"sources-followed"}));
-    scene.stream().last = 120;
-    scene.show_twice(mirror);
-    scene.show_twice(mirror);
+    fixture.show_twice(mirror);
+    CHECK(fixture.green({"sources-followed"}));
+    fixture.stream().last = 120;
+    fixture.show_twice(mirror);
+    fixture.show_twice(mirror);
     CHECK(has(
-        scene.trouble("sources-followed"),
+        fixture.unmet("sources-followed"),
         "stream APP > COPY mirrors stream ORDERS: it ends at sequence 100, APP > ORDERS at 120"));
-    scene.before[monitor::kWholeCluster].jetstream->streams["APP > ORDERS"].last_seq = 110;
-    CHECK(scene.green({"sources-followed"}));
+    fixture.before[monitor::kWholeCluster].jetstream->streams["APP > ORDERS"].last_seq = 110;
+    CHECK(fixture.green({"sources-followed"}));
   }
 
-  TEST_CASE("a stream that without contact to its source is red, also without new messages") {
-    Scenery scene;
+  TEST_CASE("a stream without contact to its source is unhealthy, also without new messages") {
+    JetStreamFixture fixture;
     const auto silent = [](const auto&, nats::Jsz& jsz) {
       jsz.account_details[0].stream_detail[0].sources = {
           {.name = "ELSEWHERE",
            .active = std::chrono::seconds(5),
            .external = *base::Json::parse(R"({"api":"$JS.hub.API"})")}};
     };
-    scene.show_twice(silent);
-    CHECK(has(scene.trouble("sources-followed"), ": no contact"));
-    scene.before = monitor::make_baseline(scene.plan, scene.now());
-    CHECK(scene.green({"sources-followed"}));  // the source was already inactive before
+    fixture.show_twice(silent);
+    CHECK(has(fixture.unmet("sources-followed"), ": no contact"));
+    fixture.before = monitor::make_baseline(fixture.plan, fixture.now());
+    CHECK(fixture.green({"sources-followed"}));  // the source was already inactive before
   }
 
-  TEST_CASE("a consumer that somebody served is served again, or has nothing to give") {
-    Scenery scene(FakeStream{.consumers = {{}}});
+  TEST_CASE("a consumer that had a client has one again, or has no pending messages") {
+    JetStreamFixture fixture(FakeStream{.consumers = {{}}});
     const auto show = [&](std::uint64_t waiting, std::uint64_t pending) {
-      scene.show_twice([=](const auto&, nats::Jsz& jsz) {
+      fixture.show_twice([=](const auto&, nats::Jsz& jsz) {
         auto& consumer = jsz.account_details[0].stream_detail[0].consumer_detail[0];
         consumer.num_waiting = waiting;
         consumer.num_pending = pending;
       });
     };
     show(0, 9);
-    CHECK(scene.green({"consumers-served"}));  // it had no clients before
+    CHECK(fixture.green({"consumers-served"}));  // it had no clients before
     show(1, 0);
-    scene.before = monitor::make_baseline(scene.plan, scene.now());
+    fixture.before = monitor::make_baseline(fixture.plan, fixture.now());
     show(0, 0);
-    CHECK(scene.green({"consumers-served"}));
+    CHECK(fixture.green({"consumers-served"}));
     show(0, 9);
-    CHECK(has(scene.trouble("consumers-served"), "lost its subscribers: 9 pending"));
-    scene.stream().consumers[0].delivered = 12;
-    scene.show([=](const auto&, nats::Jsz& jsz) {
+    CHECK(has(fixture.unmet("consumers-served"), "lost its subscribers: 9 pending"));
+    fixture.stream().consumers[0].delivered = 12;
+    fixture.show([=](const auto&, nats::Jsz& jsz) {
       jsz.account_details[0].stream_detail[0].consumer_detail[0].num_pending = 7;
     });
-    CHECK(scene.green({"consumers-served"}));  // some messages were delivered
+    CHECK(fixture.green({"consumers-served"}));  // some messages were delivered
   }
 
-  TEST_CASE(
-      "what the plan knows to be broken is waited for by nobody, and nothing else is let through") {
-    Scenery scene(FakeStream{.consumers = {{.name = "GHOST"}, {}}});
+  TEST_CASE("only the assets that the plan accepts as unhealthy are ignored") {
+    JetStreamFixture fixture(FakeStream{.consumers = {{.name = "GHOST"}, {}}});
     const auto ghost = [](const auto& node, nats::Jsz& jsz) {
       if (node != "A") return;
       auto& consumer = jsz.account_details[0].stream_detail[0].consumer_detail[0];
@@ -72,30 +71,31 @@ TEST_SUITE("gates: whether jetstream's messages go on") {
         peer.offline = peer.name == "B";
       }
     };
-    scene.show_twice(ghost);
-    const std::vector<std::string> judged = {"replicas-current", "raft-quorum-without-node"};
-    CHECK_FALSE(scene.green(judged));
+    fixture.show_twice(ghost);
+    const std::vector<std::string> evaluated = {"replicas-current", "raft-quorum-without-node"};
+    CHECK_FALSE(fixture.green(evaluated));
     for (const auto* pattern : {"ORDERS/GHOST", "APP/ORDERS/GHOST", "ORDERS"}) {
-      scene.plan.policy.jetstream.accept_unhealthy = {pattern};
-      CHECK(scene.green(judged));
+      fixture.plan.policy.jetstream.accept_unhealthy = {pattern};
+      CHECK(fixture.green(evaluated));
     }
-    scene.plan.policy.jetstream.accept_unhealthy = {"ORDERS/DUR", "GHOST"};
-    CHECK_FALSE(scene.green(judged));
+    fixture.plan.policy.jetstream.accept_unhealthy = {"ORDERS/DUR", "GHOST"};
+    CHECK_FALSE(fixture.green(evaluated));
 
     nats::Healthz health{.status = "unavailable",
                          .error = "JetStream consumer 'APP > ORDERS > GHOST' is not current"};
-    const auto judge_health = [&] {
-      auto seen = scene.now();
+    const auto evaluate_health = [&] {
+      auto seen = fixture.now();
       seen.nodes.at("D").healthz = health;
       return gates::evaluate(
-          {"healthz-ok"}, {scene.plan, scene.step, seen, scene.before, scene.clock.now(), false});
+          {"healthz-ok"},
+          {fixture.plan, fixture.step, seen, fixture.before, fixture.clock.now(), false});
     };
-    CHECK(has(gates::collect_hints(judge_health()), "accept_unhealthy: [APP/ORDERS/GHOST]"));
-    scene.plan.policy.jetstream.accept_unhealthy = {"ORDERS/GHOST"};
-    CHECK(gates::all_met(judge_health()));
+    CHECK(has(gates::collect_hints(evaluate_health()), "accept_unhealthy: [APP/ORDERS/GHOST]"));
+    fixture.plan.policy.jetstream.accept_unhealthy = {"ORDERS/GHOST"};
+    CHECK(gates::all_met(evaluate_health()));
     health.errors = *base::Json::parse(
         R"([{"type":"CONSUMER","account":"APP","stream":"ORDERS","consumer":"GHOST"},)"
         R"({"type":"STREAM","account":"APP","stream":"ORDERS"}])");
-    CHECK_FALSE(gates::all_met(judge_health()));
+    CHECK_FALSE(gates::all_met(evaluate_health()));
   }
 }

@@ -2,9 +2,9 @@
 #include "base/files.h"
 #include "base/json.h"
 #include "exec/make_executor.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 #include "tests/support/eventually.h"
-#include "tests/support/executor_promises.h"
+#include "tests/support/executor_contract.h"
 #include "tests/support/ports.h"
 #include "tests/support/temp_dir.h"
 
@@ -21,8 +21,8 @@ std::string image_of(const support::Release& release) {
 }
 
 // A StatefulSet with one Pod, initially scaled to zero, in a fake Kubernetes.
-struct Pods : support::Machine {
-  support::TempDir folder;
+struct Pods : support::TestHost {
+  support::TempDir dir;
   bool has_hook;
 
   explicit Pods(bool hook = true) : has_hook(hook) {
@@ -30,17 +30,17 @@ struct Pods : support::Machine {
     node.client = {"127.0.0.1", support::free_port()};
     auto& spec = node.executor;
     spec.type = "kubernetes";
-    spec.dir = folder / "state";
+    spec.dir = dir / "state";
     spec.pod = "nats-0";
     spec.container = "nats";
-    spec.kubeconfig = folder / "cluster";
+    spec.kubeconfig = dir / "cluster";
     spec.kubectl = support::in_build("tests/support/fake_kubectl");
     auto images = Json::object();
     for (const auto& server : {old_server(), new_server()})
       images.set(image_of(server), server.binary.string());
-    REQUIRE(base::write_file(folder / "nats.conf", "lame_duck_grace_period: \"1s\"\n"));
-    REQUIRE(base::create_directory(folder / "cluster"));
-    REQUIRE(base::write_file(folder / "cluster" / "images.json", images.dump()));
+    REQUIRE(base::write_file(dir / "nats.conf", "lame_duck_grace_period: \"1s\"\n"));
+    REQUIRE(base::create_directory(dir / "cluster"));
+    REQUIRE(base::write_file(dir / "cluster" / "images.json", images.dump()));
     kubectl({"create", "-o", "json", "-f", "-"}, stateful_set().dump());
     again();
   }
@@ -65,7 +65,7 @@ struct Pods : support::Machine {
   Json stateful_set() {
     const auto labels = Json::object({{"app", "nats"}});
     auto words = args();
-    words.insert(words.end(), {"-c", folder / "nats.conf"});
+    words.insert(words.end(), {"-c", dir / "nats.conf"});
     auto container =
         Json::object({{"name", "nats"}, {"image", image_of(old_server())}, {"args", Json(words)}});
     const auto hook = Json::object(
@@ -100,12 +100,12 @@ struct Pods : support::Machine {
   void stop_foreign() override { scale(0); }
 
   plan::Release to_stage(const support::Release& release) const override {
-    plan::Release wanted{.version = release.version, .binary = {}, .sha256 = {}};
-    wanted.image = image_of(release);
-    return wanted;
+    plan::Release expected{.version = release.version, .binary = {}, .sha256 = {}};
+    expected.image = image_of(release);
+    return expected;
   }
 
-  plan::Release not_meant(plan::Release release) const override {
+  plan::Release with_wrong_digest(plan::Release release) const override {
     release.image_id.assign(64, '0');
     return release;
   }
@@ -122,114 +122,114 @@ std::string template_image(const Json& set) {
 }  // namespace
 
 TEST_SUITE("exec: kubernetes executor") {
-  TEST_CASE("a Pod of a StatefulSet: every promise holds") {
-    for (const auto& promise : support::executor_promises()) {
+  TEST_CASE("a Pod of a StatefulSet meets the executor contract") {
+    for (const auto& promise : support::executor_contract()) {
       SUBCASE(promise.sentence) {
-        Pods machine;
-        promise.holds(machine);
+        Pods host;
+        promise.holds(host);
       }
     }
   }
 
   TEST_CASE("a Pod without a preStop is drained all the same") {
-    for (const auto& promise : support::executor_promises()) {
+    for (const auto& promise : support::executor_contract()) {
       if (std::string(promise.sentence).find("drained") == std::string::npos) continue;
       SUBCASE(promise.sentence) {
-        Pods machine(false);
-        promise.holds(machine);
+        Pods host(false);
+        promise.holds(host);
       }
     }
   }
 
   // The kubelet restarts exited containers unless their Pod is deleted.
   TEST_CASE("a Pod without a preStop does not serve again between its drain and the next release") {
-    Pods machine(false);
-    machine.start_foreign();
-    REQUIRE(machine.executor->adopt(old_server().version));
-    const auto found = machine.facts().running;
-    REQUIRE(machine.executor->signal(exec::Signal::lame_duck, found->id));
-    machine.until_gone(found->id);
-    CHECK_FALSE(machine.facts().running);
-    const auto pod = machine.kubectl({"get", "pod", "nats-0", "-o", "json"});
+    Pods host(false);
+    host.start_foreign();
+    REQUIRE(host.executor->adopt(old_server().version));
+    const auto found = host.facts().running;
+    REQUIRE(host.executor->signal(exec::Signal::lame_duck, found->id));
+    host.until_gone(found->id);
+    CHECK_FALSE(host.facts().running);
+    const auto pod = host.kubectl({"get", "pod", "nats-0", "-o", "json"});
     const auto& server = pod["status"]["containerStatuses"].items().front();
     CHECK(server["restartCount"].integer() == 0);
     CHECK(server["state"].find("terminated") != nullptr);
   }
 
   TEST_CASE("the update strategy is OnDelete for the run and then what it was before") {
-    Pods machine;
-    machine.start_foreign();
+    Pods host;
+    host.start_foreign();
     const auto now = base::WallTime(std::chrono::hours(1));
     const auto later = now + std::chrono::minutes(1);
-    REQUIRE(machine.executor->take_lock({"run-1", "here", later}, now));
-    REQUIRE(machine.executor->adopt(old_server().version));
-    REQUIRE(machine.executor->stage(machine.to_stage(new_server())));
-    CHECK(strategy(machine.set()).text() == "RollingUpdate");
-    const auto found = machine.facts().running;
-    REQUIRE(machine.executor->signal(exec::Signal::lame_duck, found->id));
-    machine.until_gone(found->id);
-    REQUIRE(machine.executor->activate(new_server().version));
-    CHECK(strategy(machine.set()).text() == "OnDelete");
-    CHECK(template_image(machine.set()) == image_of(new_server()));
+    REQUIRE(host.executor->take_lock({"run-1", "here", later}, now));
+    REQUIRE(host.executor->adopt(old_server().version));
+    REQUIRE(host.executor->stage(host.to_stage(new_server())));
+    CHECK(strategy(host.set()).text() == "RollingUpdate");
+    const auto found = host.facts().running;
+    REQUIRE(host.executor->signal(exec::Signal::lame_duck, found->id));
+    host.until_gone(found->id);
+    REQUIRE(host.executor->activate(new_server().version));
+    CHECK(strategy(host.set()).text() == "OnDelete");
+    CHECK(template_image(host.set()) == image_of(new_server()));
     // A paused run keeps OnDelete, because another strategy would continue the rollout. A resume on
     // another host finds the required state in the StatefulSet.
-    REQUIRE(machine.executor->release_lock("run-1"));
-    CHECK(strategy(machine.set()).text() == "OnDelete");
-    machine.again();
-    REQUIRE(machine.executor->take_lock({"run-2", "there", later}, now));
-    REQUIRE(machine.executor->start({}));
-    REQUIRE(machine.executor->release_lock("run-2"));
-    CHECK(strategy(machine.set()).text() == "RollingUpdate");
-    CHECK(machine.facts().running->release == new_server().version);
+    REQUIRE(host.executor->release_lock("run-1"));
+    CHECK(strategy(host.set()).text() == "OnDelete");
+    host.again();
+    REQUIRE(host.executor->take_lock({"run-2", "there", later}, now));
+    REQUIRE(host.executor->start({}));
+    REQUIRE(host.executor->release_lock("run-2"));
+    CHECK(strategy(host.set()).text() == "RollingUpdate");
+    CHECK(host.facts().running->release == new_server().version);
   }
 
-  TEST_CASE("the way back is the former image, in the template too") {
-    Pods machine;
-    machine.start_foreign();
-    REQUIRE(machine.executor->adopt(old_server().version));
-    REQUIRE(machine.executor->stage(machine.to_stage(new_server())));
-    const auto before = machine.set()["spec"]["template"];
-    const auto found = machine.facts().running;
-    REQUIRE(machine.executor->signal(exec::Signal::lame_duck, found->id));
-    machine.until_gone(found->id);
-    REQUIRE(machine.executor->activate(new_server().version));
-    REQUIRE(machine.executor->revert());
-    REQUIRE(machine.executor->start({}));
-    CHECK(machine.facts().running->release == old_server().version);
-    CHECK(machine.set()["spec"]["template"] == before);
+  TEST_CASE("a revert restores the previous image, also in the template") {
+    Pods host;
+    host.start_foreign();
+    REQUIRE(host.executor->adopt(old_server().version));
+    REQUIRE(host.executor->stage(host.to_stage(new_server())));
+    const auto before = host.set()["spec"]["template"];
+    const auto found = host.facts().running;
+    REQUIRE(host.executor->signal(exec::Signal::lame_duck, found->id));
+    host.until_gone(found->id);
+    REQUIRE(host.executor->activate(new_server().version));
+    REQUIRE(host.executor->revert());
+    REQUIRE(host.executor->start({}));
+    CHECK(host.facts().running->release == old_server().version);
+    CHECK(host.set()["spec"]["template"] == before);
   }
 
-  TEST_CASE("an image that nobody has is found before anything is changed") {
-    Pods machine;
-    machine.start_foreign();
-    auto wanted = machine.to_stage(new_server());
-    wanted.image = "nats:none";
-    const auto before = machine.set();
-    const auto refused = machine.executor->stage(wanted);
+  TEST_CASE("a missing image is detected before any change") {
+    Pods host;
+    host.start_foreign();
+    auto expected = host.to_stage(new_server());
+    expected.image = "nats:none";
+    const auto before = host.set();
+    const auto refused = host.executor->stage(expected);
     REQUIRE_FALSE(refused);
     CHECK(refused.error().what.find("ImagePullBackOff") != std::string::npos);
-    CHECK(machine.set()["spec"] == before["spec"]);
-    CHECK(machine.facts().running);
+    CHECK(host.set()["spec"] == before["spec"]);
+    CHECK(host.facts().running);
   }
 
-  TEST_CASE("a temporary node is a Pod like the members', with a conf of its own, and then gone") {
-    Pods machine;
-    machine.start_foreign();
-    auto node = machine.node;
+  TEST_CASE("the temporary Pod copies a member, has its own config and is removed") {
+    Pods host;
+    host.start_foreign();
+    auto node = host.node;
     node.name = "C";
     node.client.port = support::free_port();
-    node.config = machine.folder / "natsctl" / "C.conf";
-    node.executor.dir = machine.folder / "natsctl";
+    node.config = host.dir / "natsctl" / "C.conf";
+    node.executor.dir = host.dir / "natsctl";
     node.executor.pod = "natsctl-c";
     node.executor.copy_from = "nats-0";
     const auto as_new = [&] { return exec::make_executor(node); };
-    const auto members = machine.kubectl({"get", "pods", "-o", "json"})["items"];
+    const auto members = host.kubectl({"get", "pods", "-o", "json"})["items"];
     CHECK_FALSE(as_new()->facts()->running);
-    REQUIRE(as_new()->stage(machine.to_stage(new_server())));
+    REQUIRE(as_new()->stage(host.to_stage(new_server())));
     REQUIRE(as_new()->activate(new_server().version));
-    const auto conf = "listen: " + node.client.text() + "\nlame_duck_grace_period: \"1s\"\n";
-    REQUIRE(as_new()->write_file(node.config, conf, true));
-    CHECK(*as_new()->read_file(node.config) == conf);
+    const auto config = "listen: " + node.client.text() + "\nlame_duck_grace_period: \"1s\"\n";
+    REQUIRE(as_new()->write_file(node.config, config, true));
+    CHECK(*as_new()->read_file(node.config) == config);
     const auto id = as_new()->start({{"-c", node.config.string()}});
     REQUIRE_MESSAGE(id, (id ? "" : id.error().what));
     CHECK_FALSE(as_new()->start({}));
@@ -238,7 +238,7 @@ TEST_SUITE("exec: kubernetes executor") {
     CHECK(running->id == *id);
     CHECK(running->release == new_server().version);
     // No selector of the members matches it.
-    const auto pod = machine.kubectl({"get", "pod", "natsctl-c", "-o", "json"});
+    const auto pod = host.kubectl({"get", "pod", "natsctl-c", "-o", "json"});
     CHECK(pod["metadata"]["labels"].find("app") == nullptr);
     CHECK(pod["metadata"]["finalizers"].is_null());
     REQUIRE(as_new()->signal(exec::Signal::lame_duck, *id));
@@ -250,10 +250,10 @@ TEST_SUITE("exec: kubernetes executor") {
     REQUIRE(as_new()->remove_file(node.config));
     for (const auto* kind : {"pods", "services", "secrets"}) {
       CAPTURE(kind);
-      const auto all = machine.kubectl({"get", kind, "-o", "json"});
+      const auto all = host.kubectl({"get", kind, "-o", "json"});
       for (const auto& one : all["items"].items())
         CHECK(one["metadata"]["name"].text() != "natsctl-c");
     }
-    CHECK(machine.kubectl({"get", "pods", "-o", "json"})["items"] == members);
+    CHECK(host.kubectl({"get", "pods", "-o", "json"})["items"] == members);
   }
 }

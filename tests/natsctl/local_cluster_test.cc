@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/local_cluster.h"
 
-#include "tests/natsctl/jetstream_machines.h"
+#include "tests/natsctl/jetstream_hosts.h"
 
 #include <doctest/doctest.h>
 
 namespace {
 
-struct LocalServers : JetStreamMachines {
-  std::string said;
+struct LocalServers : JetStreamHosts {
+  std::string result;
 
   std::string up() {
-    actions::LocalCluster local{plan, executors, watcher, clock, {}, [this](const auto& sentence) {
-                                  said += sentence + "\n";
+    actions::LocalCluster local{plan, executors, poller, clock, {}, [this](const auto& sentence) {
+                                  result += sentence + "\n";
                                 }};
     const auto done = actions::up(local);
     return done ? "" : done.error().what;
@@ -22,10 +22,9 @@ struct LocalServers : JetStreamMachines {
 }  // namespace
 
 TEST_SUITE("actions: up") {
-  TEST_CASE(
-      "a server that its peers left out of the meta group is restarted once, and it is said") {
+  TEST_CASE("a server left out of the meta group is restarted once, with a note") {
     LocalServers site;
-    SUBCASE("all say that they are well, and the leader knows of two") {
+    SUBCASE("all servers are healthy, but the leader has only two peers") {
       support::FakeJetStream{.peers = {"A", "B"}}.show(site.cluster);
     }
     SUBCASE("it knows no leader") {
@@ -34,9 +33,9 @@ TEST_SUITE("actions: up") {
         d.jsz->meta_cluster->leader.clear();
       });
     }
-    auto& machine = site.machine("D");
-    machine.on_signal = [&](exec::Signal) { machine.state.running.reset(); };
-    machine.on_start = [&] {
+    auto& host = site.host("D");
+    host.on_signal = [&](exec::Signal) { host.state.running.reset(); };
+    host.on_start = [&] {
       site.cluster.change("D", [](auto& d) {
         d.restart(d.version);
         d.healthy = true;
@@ -44,12 +43,12 @@ TEST_SUITE("actions: up") {
       support::FakeJetStream().show(site.cluster);
     };
     CHECK(site.up() == "");
-    CHECK(site.said.find("D: missing from the JetStream meta group; restarting it once") !=
+    CHECK(site.result.find("D: missing from the JetStream meta group; restarting it once") !=
           std::string::npos);
     CHECK(*site.asked == std::vector<std::string>{"D signal interrupt", "D start"});
   }
 
-  TEST_CASE("a server that is unwell for another reason is not restarted") {
+  TEST_CASE("a server that is unhealthy for another reason is not restarted") {
     LocalServers site;
     site.cluster.change("D", [](auto& d) { d.healthy = false; });
     CHECK(site.up().find("gate cluster-up timed out after 1m") != std::string::npos);

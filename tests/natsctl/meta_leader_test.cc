@@ -6,7 +6,7 @@
 namespace {
 
 // Returns a server's response about the meta group.
-monitor::ServerResponse says(const std::string& server, const std::string& leader) {
+monitor::ServerResponse message(const std::string& server, const std::string& leader) {
   monitor::ServerResponse answer;
   answer.server.name = server;
   answer.data = base::Json::object({{"meta_cluster", base::Json::object({{"leader", leader}})}});
@@ -16,14 +16,15 @@ monitor::ServerResponse says(const std::string& server, const std::string& leade
 }  // namespace
 
 TEST_SUITE("actions: meta leader") {
-  TEST_CASE("it is who calls himself so, and no word of another one counts") {
-    CHECK(actions::meta_leader_of({says("A", "B"), says("B", "B"), says("D", "B")}) == "B");
-    CHECK(actions::meta_leader_of({says("A", "B"), says("D", "B")}).empty());
-    CHECK(actions::meta_leader_of({says("A", ""), says("B", "")}).empty());
+  TEST_CASE("the meta leader is the server that reports itself as such") {
+    CHECK(actions::meta_leader_of({message("A", "B"), message("B", "B"), message("D", "B")}) ==
+          "B");
+    CHECK(actions::meta_leader_of({message("A", "B"), message("D", "B")}).empty());
+    CHECK(actions::meta_leader_of({message("A", ""), message("B", "")}).empty());
     CHECK(actions::meta_leader_of({}).empty());
   }
 
-  TEST_CASE("two that call themselves so are none: an election is under way") {
-    CHECK(actions::meta_leader_of({says("A", "A"), says("B", "B")}).empty());
+  TEST_CASE("there is no meta leader while two servers claim the leadership") {
+    CHECK(actions::meta_leader_of({message("A", "A"), message("B", "B")}).empty());
   }
 }

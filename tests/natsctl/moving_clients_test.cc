@@ -40,27 +40,27 @@ monitor::Snapshot servers(double cpu_of_b = 0, int slow_on_b = 0) {
 }  // namespace
 
 TEST_SUITE("actions: pacing") {
-  TEST_CASE("batches grow while the others take clients on, and shrink when they do not") {
+  TEST_CASE("batches grow while the other servers keep up, and shrink otherwise") {
     CHECK(first_batch(100) == 10);
     CHECK(first_batch(3) == 1);
-    const auto strain = [](int sent, int taken_on, const monitor::Snapshot& now = servers()) {
+    const auto backpressure = [](int sent, int taken_on, const monitor::Snapshot& now = servers()) {
       auto result = measure_backpressure("A", servers(), now);
       result.sent = sent;
       result.accepted = taken_on;
       return result;
     };
-    CHECK(next_batch(10, strain(10, 10)) == 20);
-    CHECK(next_batch(10, strain(10, 4)) == 5);                 // six have not reconnected
-    CHECK(next_batch(10, strain(10, 10, servers(390))) == 5);  // of 400 % CPU
-    CHECK(next_batch(10, strain(10, 10, servers(0, 1))) == 5);
-    CHECK(next_batch(1, strain(1, 0)) == 1);
-    CHECK(next_batch(2, strain(2, 1)) == 4);  // one may disconnect for good
-    auto slow = strain(10, 10);
+    CHECK(next_batch(10, backpressure(10, 10)) == 20);
+    CHECK(next_batch(10, backpressure(10, 4)) == 5);                 // six have not reconnected
+    CHECK(next_batch(10, backpressure(10, 10, servers(390))) == 5);  // of 400 % CPU
+    CHECK(next_batch(10, backpressure(10, 10, servers(0, 1))) == 5);
+    CHECK(next_batch(1, backpressure(1, 0)) == 1);
+    CHECK(next_batch(2, backpressure(2, 1)) == 4);  // one may disconnect for good
+    auto slow = backpressure(10, 10);
     slow.has_slow_logins = true;
     CHECK(next_batch(10, slow) == 5);
   }
 
-  TEST_CASE("while all goes well there are as many rounds as a forecast counts") {
+  TEST_CASE("without backpressure the number of batches matches the forecast") {
     for (const int clients : {1, 7, 60, 1000}) {
       CAPTURE(clients);
       int rounds = 0;
@@ -78,8 +78,8 @@ TEST_SUITE("actions: pacing") {
   }
 }
 
-TEST_SUITE("actions: returning") {
-  TEST_CASE("who is seen less often than before did not come back, by name and machine") {
+TEST_SUITE("actions: reconnects") {
+  TEST_CASE("clients that did not reconnect are identified by name and host") {
     const auto gone = count_clients({client("orders"), client("orders"), client("", "10.0.0.8")});
     auto before = gone;
     before[{"invoices", "10.0.0.7", "go"}].connections = 3;
@@ -91,7 +91,7 @@ TEST_SUITE("actions: returning") {
     CHECK(missing(gone, before, before).empty());
   }
 
-  TEST_CASE("a client is back when it is let in and has its subscriptions") {
+  TEST_CASE("a client has reconnected when it is authenticated and has its subscriptions") {
     const auto gone =
         count_clients({subscriber("orders"), subscriber("orders"), client("publisher")});
     const auto logging =
@@ -103,8 +103,8 @@ TEST_SUITE("actions: returning") {
     CHECK(count_unnamed_logins(gone, count_clients({client(""), client("publisher")})) == 1);
   }
 
-  TEST_CASE("natsctl's own connections that move by themselves are nobody's clients") {
-    CHECK(count_clients({client("natsctl system"), client("natsctl probe, careful")}).empty());
+  TEST_CASE("natsctl's handover connections are not counted as clients") {
+    CHECK(count_clients({client("natsctl system"), client("natsctl probe, handover")}).empty());
     CHECK(count_clients({client("natsctl probe, plain")}).size() == 1);
   }
 }

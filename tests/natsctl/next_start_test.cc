@@ -50,12 +50,12 @@ struct NextStartFixture {
     sample.varz = varz;
     sample.jetstream =
         std::make_shared<monitor::JetStreamSample>(monitor::JetStreamSample{{}, {}, jsz});
-    const auto conf = nats::parse_config(config, "a.conf");
-    REQUIRE(conf);
+    const auto parsed = nats::parse_config(config, "a.conf");
+    REQUIRE(parsed);
     std::string text;
     for (const auto& finding : actions::check_next_start({.plan = plan,
                                .node = plan.nodes[0],
-                               .conf = *conf,
+                               .config = *parsed,
                                .now = now,
                                .sample = sample,
                                .resources = resources,
@@ -79,76 +79,76 @@ struct NextStartFixture {
 }  // namespace
 
 TEST_SUITE("actions: next start") {
-  TEST_CASE("without max_file_store the free disk decides, and each release takes it its own way") {
-    NextStartFixture scene;
-    scene.finds("error A: the next start will not recover all streams: without");
-    scene.finds("$G/LOGS reserve 133.5 MiB");
-    scene.finds("set jetstream { max_file_store: 150000000 } in its config");
-    scene.release = {2, 14, 5};  // restores the stream, but accepts no new one
-    scene.finds("warning A: streams cannot be created or updated there after the next start");
-    scene.resources.free_bytes = 70 * kMegabyte;
-    scene.finds("error A: its streams will reject messages after the next start");
-    scene.release = {2, 15, 1};  // counts its stored data as free space
-    scene.finds("warning A: streams cannot be created");
-    scene.resources.free_bytes = 200 * kMegabyte;
-    CHECK(scene.findings() == "");
-    scene.config = "jetstream { store_dir: /data, max_file_store: 150000000 }";
-    scene.release = {2, 9, 10};
-    scene.resources.free_bytes = 50 * kMegabyte;
-    CHECK(scene.findings() == "");
-    scene.resources.free_bytes = kMegabyte;
-    scene.finds("error A: 976.6 KiB free on the disk of its JetStream store");
+  TEST_CASE("without max_file_store each release derives the limit from the free disk space") {
+    NextStartFixture fixture;
+    fixture.finds("error A: the next start will not recover all streams: without");
+    fixture.finds("$G/LOGS reserve 133.5 MiB");
+    fixture.finds("set jetstream { max_file_store: 150000000 } in its config");
+    fixture.release = {2, 14, 5};  // restores the stream, but accepts no new one
+    fixture.finds("warning A: streams cannot be created or updated there after the next start");
+    fixture.resources.free_bytes = 70 * kMegabyte;
+    fixture.finds("error A: its streams will reject messages after the next start");
+    fixture.release = {2, 15, 1};  // counts its stored data as free space
+    fixture.finds("warning A: streams cannot be created");
+    fixture.resources.free_bytes = 200 * kMegabyte;
+    CHECK(fixture.findings() == "");
+    fixture.config = "jetstream { store_dir: /data, max_file_store: 150000000 }";
+    fixture.release = {2, 9, 10};
+    fixture.resources.free_bytes = 50 * kMegabyte;
+    CHECK(fixture.findings() == "");
+    fixture.resources.free_bytes = kMegabyte;
+    fixture.finds("error A: 976.6 KiB free on the disk of its JetStream store");
   }
 
   TEST_CASE("limits of accounts and of memory count as reserved") {
-    NextStartFixture scene;
-    scene.resources.free_bytes = 1000 * kMegabyte;
-    scene.config =
+    NextStartFixture fixture;
+    fixture.resources.free_bytes = 1000 * kMegabyte;
+    fixture.config =
         "jetstream { store_dir: /data }\n"
         "accounts { APP { jetstream { max_file: 2000000000 } } }";
-    scene.finds(
+    fixture.finds(
         "error A: the next start will fail: the file storage limits of its accounts add up to 1.9 "
         "GiB");
-    scene.varz.cluster.cluster_port = 6222;  // other servers may store the streams
-    CHECK(scene.findings() == "");
-    scene.jsz.account_details[0].name = "APP";
-    scene.config = "jetstream: enabled\naccounts { APP { jetstream { max_file: 1000 } } }";
-    scene.finds("error A: the next start will not recover all streams of account APP");
-    scene.config = "jetstream { max_mem: 2000000 }";
-    scene.jsz.account_details[0].stream_detail = {stream("CACHE", "memory", 3 * kMegabyte)};
-    scene.finds("APP/CACHE reserve");
-    scene.finds("set jetstream { max_memory_store: 3000000 } in its config");
+    fixture.varz.cluster.cluster_port = 6222;  // other servers may store the streams
+    CHECK(fixture.findings() == "");
+    fixture.jsz.account_details[0].name = "APP";
+    fixture.config = "jetstream: enabled\naccounts { APP { jetstream { max_file: 1000 } } }";
+    fixture.finds("error A: the next start will not recover all streams of account APP");
+    fixture.config = "jetstream { max_mem: 2000000 }";
+    fixture.jsz.account_details[0].stream_detail = {stream("CACHE", "memory", 3 * kMegabyte)};
+    fixture.finds("APP/CACHE reserve");
+    fixture.finds("set jetstream { max_memory_store: 3000000 } in its config");
   }
 
   TEST_CASE("encrypted streams without a key in the config are refused unless that is accepted") {
-    NextStartFixture scene;
-    scene.resources.free_bytes = 1000 * kMegabyte;
-    scene.resources.has_encrypted_streams = true;
-    scene.finds("error A: the next start cannot read its streams");
-    scene.finds("policy.accept_config_changes: [jetstream.key]");
-    scene.plan.policy.accept_config_changes = {"jetstream.key"};
-    scene.finds("warning A: the next start cannot read its streams");
-    scene.config = "jetstream { store_dir: /data, key: secret }";
-    CHECK(scene.findings() == "");
+    NextStartFixture fixture;
+    fixture.resources.free_bytes = 1000 * kMegabyte;
+    fixture.resources.has_encrypted_streams = true;
+    fixture.finds("error A: the next start cannot read its streams");
+    fixture.finds("policy.accept_config_changes: [jetstream.key]");
+    fixture.plan.policy.accept_config_changes = {"jetstream.key"};
+    fixture.finds("warning A: the next start cannot read its streams");
+    fixture.config = "jetstream { store_dir: /data, key: secret }";
+    CHECK(fixture.findings() == "");
   }
 
-  TEST_CASE("what a host tells of a process is read, and no limit is none") {
-    const auto told = exec::read_resources(
+  TEST_CASE("process resources are read, including unlimited ones") {
+    const auto reported = exec::read_resources(
         "free 100\nshared 1\nmax-files 1024\nfiles 12\nmemory max\nmemory 5000\nmemory 4000\n");
-    CHECK(*told.free_bytes == 102'400);
-    CHECK(told.shares_disk);
-    CHECK(*told.open_files == 12);
-    CHECK(*told.max_open_files == 1024);
-    CHECK(*told.max_memory == 4000);
+    CHECK(*reported.free_bytes == 102'400);
+    CHECK(reported.shares_disk);
+    CHECK(*reported.open_files == 12);
+    CHECK(*reported.max_open_files == 1024);
+    CHECK(*reported.max_memory == 4000);
     CHECK_FALSE(exec::read_resources("memory max\n").max_memory);
     CHECK_FALSE(exec::read_resources("sh: not found\n").free_bytes);
   }
 
-  TEST_CASE("where clients are told another address, that is the one that /varz shows") {
+  TEST_CASE("/varz shows the advertised client address if there is one") {
     const auto listen = [](const std::string& config) {
-      const auto conf = nats::parse_config(config, "a.conf");
-      REQUIRE(conf);
-      return actions::settings_in(*conf).at("listen");
+      const auto parsed = nats::parse_config(config, "a.conf");
+      REQUIRE(parsed);
+      return actions::settings_in(*parsed).at("listen");
     };
     CHECK(listen("port: 4333") == "0.0.0.0:4333");
     CHECK(listen("listen: \"127.0.0.1:4333\"") == "127.0.0.1:4333");

@@ -16,23 +16,23 @@ namespace fs = std::filesystem;
 
 // A directory with a plan and all files that it names.
 struct Cluster {
-  support::TempDir folder;
-  fs::path binary = folder / "releases" / "2.10.28" / "nats-server";
+  support::TempDir dir;
+  fs::path binary = dir / "releases" / "2.10.28" / "nats-server";
 
   Cluster() {
-    folder.file("releases/2.10.28/nats-server", "#!/bin/sh\n");
+    dir.file("releases/2.10.28/nats-server", "#!/bin/sh\n");
     fs::permissions(binary, fs::perms::owner_all);
   }
 
   // Returns the problems without the directory name.
   std::string problems_of(const std::string& text) {
     base::Problems problems;
-    plan::read_plan(folder.file("plan.yaml", text), problems);
-    auto told = base::to_text(problems);
-    const auto prefix = folder.path().string() + "/";
-    for (auto at = told.find(prefix); at != std::string::npos; at = told.find(prefix))
-      told.erase(at, prefix.size());
-    return told;
+    plan::read_plan(dir.file("plan.yaml", text), problems);
+    auto reported = base::to_text(problems);
+    const auto prefix = dir.path().string() + "/";
+    for (auto at = reported.find(prefix); at != std::string::npos; at = reported.find(prefix))
+      reported.erase(at, prefix.size());
+    return reported;
   }
 };
 
@@ -44,7 +44,7 @@ TEST_SUITE("natsctl: files a plan names") {
     CHECK(cluster.problems_of(kRight) == "");
   }
 
-  TEST_CASE("a plan that is not there says so") {
+  TEST_CASE("a missing plan file is reported") {
     base::Problems problems;
     CHECK_FALSE(plan::read_plan("/nowhere/plan.yaml", problems));
     CHECK(base::to_text(problems) ==
@@ -52,7 +52,7 @@ TEST_SUITE("natsctl: files a plan names") {
           "natsctl discover\n");
   }
 
-  TEST_CASE("a missing program and a missing conf are told together") {
+  TEST_CASE("a missing binary and a missing config are reported together") {
     Cluster cluster;
     fs::remove(cluster.binary);
     CHECK(cluster.problems_of(
@@ -63,14 +63,14 @@ TEST_SUITE("natsctl: files a plan names") {
           "plan's directory\n");
   }
 
-  TEST_CASE("a path with a variable that is not set is one mistake") {
+  TEST_CASE("a path with an unset variable is reported once") {
     Cluster cluster;
     CHECK(cluster.problems_of(with("binary: releases", "binary: ${NATSCTL_NO_SUCH}/releases")) ==
           "plan.yaml:6:3: release.binary: environment variable NATSCTL_NO_SUCH is not set; export "
           "it, or replace it by its value\n");
   }
 
-  TEST_CASE("a program that cannot be executed is told with the cure") {
+  TEST_CASE("a binary that is not executable is reported with a remedy") {
     Cluster cluster;
     fs::permissions(cluster.binary, fs::perms::owner_read);
     CHECK(cluster.problems_of(kRight) ==
@@ -78,7 +78,7 @@ TEST_SUITE("natsctl: files a plan names") {
           "releases/2.10.28/nats-server\n");
   }
 
-  TEST_CASE("a program with another digest than the plan's is not taken") {
+  TEST_CASE("a binary with another digest than planned is rejected") {
     Cluster cluster;
     const auto sha256 = [](const std::string& digest) {
       return with("  binary:", "  sha256: " + digest + "\n  binary:");
@@ -89,7 +89,7 @@ TEST_SUITE("natsctl: files a plan names") {
               base::sha256("#!/bin/sh\n") + "; the file is damaged or is another release\n");
   }
 
-  TEST_CASE("a folder is no program") {
+  TEST_CASE("a directory is rejected as a binary") {
     Cluster cluster;
     CHECK(cluster.problems_of(with("/nats-server", "")) ==
           "plan.yaml:6:3: release.binary: releases/2.10.28 is not a regular file; relative paths "

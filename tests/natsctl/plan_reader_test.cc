@@ -8,7 +8,7 @@ using namespace plan_test;
 using namespace std::chrono_literals;
 
 TEST_SUITE("natsctl: plan reader") {
-  TEST_CASE("a right plan is read whole") {
+  TEST_CASE("a valid plan is read completely") {
     const auto [plan, problems] = read(kRight);
     REQUIRE_MESSAGE(plan, problems);
     CHECK(plan->file == "/cluster/plan.yaml");
@@ -23,7 +23,7 @@ TEST_SUITE("natsctl: plan reader") {
     CHECK_FALSE(plan->probe);
   }
 
-  TEST_CASE("nodes may be containers, with an image for a release, and C a process beside them") {
+  TEST_CASE("nodes can be containers with an image, and the temporary node a process") {
     const auto text = with("  binary: releases/{release.version}/nats-server\nnodes:",
                            "  image: nats:{release.version}\n"
                            "defaults: { executor: { type: docker, container: 'shop-{node}' } }\n"
@@ -45,7 +45,7 @@ TEST_SUITE("natsctl: plan reader") {
     CHECK(with_c.plan->temp_node->node.executor.is_plain_process());
   }
 
-  TEST_CASE("an engine may be another machine's, and then natsctl's folder is there too") {
+  TEST_CASE("a remote engine has natsctl's directory on its host") {
     const auto text =
         with("nodes:",
              "defaults: { executor: { type: docker, host: 'h-{node}', container: nats, "
@@ -63,7 +63,7 @@ TEST_SUITE("natsctl: plan reader") {
     CHECK(plan->temp_node->node.executor.dir == "/cluster/state/C");
   }
 
-  TEST_CASE("a Pod is one of a StatefulSet, called as its server unless the plan says otherwise") {
+  TEST_CASE("a Pod belongs to a StatefulSet and is named after its server by default") {
     const auto text = with("nodes:",
                            "defaults: { executor: { type: kubernetes, namespace: shop, pod: "
                            "'nats-{node}-0' } }\nnodes:",
@@ -77,7 +77,7 @@ TEST_SUITE("natsctl: plan reader") {
     CHECK(plan->temp_node->node.executor.is_plain_process());
   }
 
-  TEST_CASE("a temporary node in a Pod lies beside the member that it is like") {
+  TEST_CASE("a temporary Pod is located with the member that it copies") {
     const auto image = with("  version: 2.10.28", "  version: 2.10.28\n  image: 'nats:2'");
     const auto member = with("monitor: 127.0.0.1:8333 }",
                              "monitor: 127.0.0.1:8333, executor: { type: kubernetes, pod: nats-0, "
@@ -100,9 +100,7 @@ TEST_SUITE("natsctl: plan reader") {
               .problems.find("'nats-7' is a name for Pods of a StatefulSet") != std::string::npos);
   }
 
-  TEST_CASE(
-      "a temporary node without further words is like the first member and is watched above its "
-      "port") {
+  TEST_CASE("by default a temporary node copies the first member and derives its monitoring port") {
     const auto [plan, problems] = read(kRight);
     REQUIRE_MESSAGE(plan, problems);
     CHECK(plan->temp_node->use == plan::TempNode::Use::automatic);
@@ -114,7 +112,7 @@ TEST_SUITE("natsctl: plan reader") {
     CHECK(plan->find("D") == nullptr);
   }
 
-  TEST_CASE("what every node has stands in defaults once, and a node may say otherwise") {
+  TEST_CASE("defaults apply to every node, and a node can override them") {
     const auto text =
         with("nodes:\n",
              "defaults:\n"
@@ -135,8 +133,7 @@ TEST_SUITE("natsctl: plan reader") {
     CHECK(plan->temp_node->node.config.empty());
   }
 
-  TEST_CASE(
-      "variables of the environment are filled in, and a missing one is a mistake with its place") {
+  TEST_CASE("environment variables are expanded, and a missing one is reported with its location") {
     const auto [plan, problems] = read(with("releases/", "${HOME}/releases/"));
     REQUIRE_MESSAGE(plan, problems);
     CHECK(plan->release.binary == "/home/ann/releases/2.10.28/nats-server");
@@ -169,7 +166,7 @@ hooks: { before_node: "echo ${X} {node}" }
     CHECK(plan->hooks.before_node == std::vector<std::string>{"echo ${X} {node}"});
   }
 
-  TEST_CASE("an excluded server is no member, and is watched when the plan says how") {
+  TEST_CASE("an excluded server is no member, and is monitored if the plan has its address") {
     const auto both = read(with("temp_node:", "excluded_servers: [A, E, WEST/*]\ntemp_node:"));
     REQUIRE_MESSAGE(both.plan, both.problems);
     const auto& plan = *both.plan;
@@ -214,8 +211,8 @@ hooks: { before_node: "echo ${X} {node}" }
   }
 }
 
-TEST_SUITE("natsctl: mistakes in a plan") {
-  TEST_CASE("every mistake is named at once, by line and column, with what was meant") {
+TEST_SUITE("natsctl: plan errors") {
+  TEST_CASE("all errors are reported at once with line, column and a suggestion") {
     const auto text = with(
         "  version: 2.10.28\n",
         "  versoin: 2.10.28\n",
@@ -231,7 +228,7 @@ TEST_SUITE("natsctl: mistakes in a plan") {
           "value like 30s, 2m30s or 250ms\n");
   }
 
-  TEST_CASE("each mistake alone is told once, in a sentence that helps") {
+  TEST_CASE("each error is reported once with a helpful message") {
     struct Row {
       std::string from, to, problem;
     };
@@ -370,7 +367,7 @@ TEST_SUITE("natsctl: mistakes in a plan") {
     }
   }
 
-  TEST_CASE("a mistake in defaults is told once, where it stands, however many nodes take it") {
+  TEST_CASE("an error in defaults is reported once for all nodes") {
     const auto text = with("nodes:\n", "defaults: { clint: 1, pid_file: '{nod}.pid' }\nnodes:\n");
     CHECK(read(text).problems ==
           "/cluster/plan.yaml:7:13: defaults: unknown key 'clint'; did you mean 'client'?\n"
@@ -378,7 +375,7 @@ TEST_SUITE("natsctl: mistakes in a plan") {
           "{node}, {release.version}; write two braces for a literal one\n");
   }
 
-  TEST_CASE("a file that is no YAML, no map or empty is one clear mistake") {
+  TEST_CASE("invalid YAML, a non-map or an empty file is a single error") {
     CHECK(read("nodes: [a, b").problems.find("invalid YAML") != std::string::npos);
     CHECK(read("just words\n").problems ==
           "/cluster/plan.yaml:1:1: expected a ClusterPlan: a map that starts with apiVersion "

@@ -34,14 +34,13 @@ hooks: { after_node: ["say: 'done' # {node}", "- x"] }
           with("monitor: 127.0.0.1:8222", "monitor: 8222, args: [-p, 4222, '{node}']")}) {
       const auto [plan, problems] = read(text);
       REQUIRE_MESSAGE(plan, problems);
-      const auto [again, complaints] = read(plan::write_plan(*plan));
-      REQUIRE_MESSAGE(again, complaints);
+      const auto [again, errors] = read(plan::write_plan(*plan));
+      REQUIRE_MESSAGE(again, errors);
       CHECK(without_lines(*again) == without_lines(*plan));
     }
   }
 
-  TEST_CASE(
-      "what is as it would be anyway is not written, comments stand above what they are about") {
+  TEST_CASE("default values are omitted, and comments precede their keys") {
     auto plan = *read(kRight).plan;
     plan.temp_node.reset();
     plan.nodes.resize(1);
@@ -65,7 +64,7 @@ nodes:
 )");
   }
 
-  TEST_CASE("a path of another machine is not written as one of the plan's folder") {
+  TEST_CASE("a remote path is not written relative to the plan's directory") {
     const auto written = [](const std::string& executor) {
       const auto [plan, problems] =
           read(with("8222 }", "8222, config: conf/a.conf" + executor + " }"));

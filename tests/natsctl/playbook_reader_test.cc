@@ -3,7 +3,7 @@
 
 #include "base/files.h"
 #include "gates/conditions.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 #include "tests/support/temp_dir.h"
 
 #include <doctest/doctest.h>
@@ -42,7 +42,7 @@ std::string problems_of(const std::string& text) {
 }  // namespace
 
 TEST_SUITE("natsctl: playbook reader") {
-  TEST_CASE("a right playbook is read whole") {
+  TEST_CASE("a valid playbook is read completely") {
     base::Problems problems;
     const auto playbook =
         playbook::parse_playbook("mine.yaml", kRight, gates::condition_words(), problems);
@@ -55,7 +55,7 @@ TEST_SUITE("natsctl: playbook reader") {
     CHECK(playbook->gates.at("gone").stable_for == std::chrono::seconds(3));
   }
 
-  TEST_CASE("a step may be for clusters with JetStream or a system account, and for no other") {
+  TEST_CASE("a step can depend only on JetStream or a system account") {
     const auto for_when = [](const std::string& when) {
       return with("  - verify\n", "  - verify: { when: " + when + " }\n");
     };
@@ -65,7 +65,7 @@ TEST_SUITE("natsctl: playbook reader") {
           std::string::npos);
   }
 
-  TEST_CASE("each mistake is named by its place, with what was meant") {
+  TEST_CASE("each playbook error has a location and a suggestion") {
     struct Row {
       std::string from, to, problem;
     };
@@ -135,7 +135,7 @@ TEST_SUITE("natsctl: playbook reader") {
               .find("a gate is not allowed while the server is stopped") != std::string::npos);
   }
 
-  TEST_CASE("every shipped playbook is right, and its file is named as it is") {
+  TEST_CASE("every built-in playbook is valid and matches its file name") {
     CHECK(playbook::built_in_playbooks().size() >= 2);
     for (const auto& [name, text] : playbook::built_in_playbooks()) {
       base::Problems problems;
@@ -148,15 +148,14 @@ TEST_SUITE("natsctl: playbook reader") {
     }
   }
 
-  TEST_CASE("a playbook of one's own is a file") {
-    const support::TempDir folder;
+  TEST_CASE("a custom playbook is loaded from a file") {
+    const support::TempDir dir;
     base::Problems problems;
-    CHECK(playbook::load_playbook(
-              folder.file("mine.yaml", kRight), gates::condition_words(), problems)
+    CHECK(playbook::load_playbook(dir.file("mine.yaml", kRight), gates::condition_words(), problems)
               ->name == "mine");
   }
 
-  TEST_CASE("a name that is not shipped is told with those that are") {
+  TEST_CASE("an unknown playbook name is reported with the built-in ones") {
     base::Problems problems;
     CHECK_FALSE(playbook::load_playbook("temp-nod", gates::condition_words(), problems));
     CHECK(base::to_text(problems) ==

@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "gates/conditions.h"
 #include "playbook/playbook_reader.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 
 #include <cstdlib>
 
@@ -67,7 +67,7 @@ Table table_below(const std::string& text, const std::string& heading) {
 }  // namespace
 
 TEST_SUITE("natsctl: playbooks/README.md") {
-  TEST_CASE("every word of order, every action and every condition is explained as in the code") {
+  TEST_CASE("every order criterion, action and condition is explained as in the code") {
     auto text = *base::read_file(kReadme);
     const bool update = std::getenv("README_UPDATE") != nullptr;  // NOLINT(concurrency-mt-unsafe)
     for (const auto& [heading, rows] :
@@ -85,7 +85,7 @@ TEST_SUITE("natsctl: playbooks/README.md") {
     if (update) CHECK(base::write_file(kReadme, text));
   }
 
-  TEST_CASE("its example is a right playbook") {
+  TEST_CASE("the README's example is a valid playbook") {
     const auto text = *base::read_file(kReadme);
     const auto begin = text.find("```yaml\n") + 8;
     base::Problems problems;
@@ -96,7 +96,7 @@ TEST_SUITE("natsctl: playbooks/README.md") {
     CHECK(base::to_text(problems) == "");
   }
 
-  TEST_CASE("every shipped playbook uses words that exist") {
+  TEST_CASE("built-in playbooks use only existing names") {
     for (const auto& [name, text] : playbook::built_in_playbooks()) {
       base::Problems problems;
       playbook::parse_playbook(

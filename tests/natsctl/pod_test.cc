@@ -5,7 +5,7 @@
 #include "exec/kubectl.h"
 #include "exec/pod_audit.h"
 #include "exec/trial_pod.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 
 #include <doctest/doctest.h>
 
@@ -30,12 +30,12 @@ Json changed(Json object, const std::vector<std::string>& path, const Json& valu
   return object;
 }
 
-exec::StatefulSet set_of(const Json& told = recorded("statefulset")) {
-  return exec::read_stateful_set(told, "nats");
+exec::StatefulSet set_of(const Json& reported = recorded("statefulset")) {
+  return exec::read_stateful_set(reported, "nats");
 }
 
-exec::Pod pod_of(const Json& told = recorded("pod")) {
-  return exec::read_pod(told, "nats");
+exec::Pod pod_of(const Json& reported = recorded("pod")) {
+  return exec::read_pod(reported, "nats");
 }
 
 plan::Node node() {
@@ -48,7 +48,7 @@ plan::Node node() {
 }
 
 // A context without any findings.
-exec::PodAuditContext all_well() {
+exec::PodAuditContext healthy_context() {
   exec::PodAuditContext around;
   around.pods = {pod_of()};
   around.pods.front().revision = set_of().revision;
@@ -65,11 +65,11 @@ Json with_container(const Json& pod, const std::string& key, const Json& value) 
   return changed(pod, {"spec", "containers"}, Json(Json::Array{container}));
 }
 
-std::string said(const std::vector<exec::AuditFinding>& all, bool stops) {
+std::string result(const std::vector<exec::AuditFinding>& all, bool stops) {
   std::string text;
-  for (const auto& concern : all) {
-    CHECK_FALSE(concern.hint.empty());
-    if (concern.blocks == stops) text += concern.what + "\n";
+  for (const auto& finding : all) {
+    CHECK_FALSE(finding.hint.empty());
+    if (finding.blocks == stops) text += finding.what + "\n";
   }
   return text;
 }
@@ -81,7 +81,7 @@ bool has(const std::string& text, const std::string& part) {
 }  // namespace
 
 TEST_SUITE("exec: pods") {
-  TEST_CASE("a Pod's server is known by its container, and by nothing that comes back") {
+  TEST_CASE("a Pod's server is identified by its container, not by a reusable name") {
     const auto pod = pod_of();
     CHECK(pod.running);
     CHECK(pod.name == "nats-0");
@@ -93,7 +93,7 @@ TEST_SUITE("exec: pods") {
     CHECK(exec::process_of(pod_of()) == exec::process_of(pod));
   }
 
-  TEST_CASE("why a Pod does not run is said in Kubernetes' own words") {
+  TEST_CASE("a Pod that does not run is reported with the message from Kubernetes") {
     const auto missing = exec::read_pod(recorded("pod-missing"), "missing");
     CHECK(has(missing.message, "Back-off pulling image \"localhost/nats:none\""));
     CHECK(exec::is_image_error(missing));
@@ -106,50 +106,50 @@ TEST_SUITE("exec: pods") {
     CHECK(has(wrong.message, "unable to start container process"));
   }
 
-  TEST_CASE("what natsctl writes down at the StatefulSet it reads again") {
+  TEST_CASE("natsctl's record on the StatefulSet round-trips") {
     exec::PodRecord record;
     record.releases = {{"2.9.10", "nats:2.9.10"}, {"2.10.27", "nats@sha256:5f0c"}};
     record.active = "2.10.27";
     record.previous = "2.9.10";
-    const auto told = changed(recorded("statefulset"),
-                              {"metadata", "annotations", exec::record_key("nats-7")},
-                              exec::to_json(record).dump());
-    CHECK(*exec::read_record(set_of(told), "nats-7") == record);
-    CHECK(*exec::read_record(set_of(told), "nats-8") == exec::PodRecord());
+    const auto reported = changed(recorded("statefulset"),
+                                  {"metadata", "annotations", exec::record_key("nats-7")},
+                                  exec::to_json(record).dump());
+    CHECK(*exec::read_record(set_of(reported), "nats-7") == record);
+    CHECK(*exec::read_record(set_of(reported), "nats-8") == exec::PodRecord());
     CHECK(exec::release_of(record, "nats@sha256:5f0c") == "2.10.27");
     CHECK(exec::release_of(record, "nats:edge") == "");
     CHECK(exec::stateful_set_of("my-nats-12") == "my-nats");
     CHECK(exec::ordinal_of("my-nats-12") == 12);
   }
 
-  TEST_CASE("nothing is to be said of a StatefulSet as the official chart makes it") {
-    const auto concerns = exec::audit(set_of(), pod_of(), node(), all_well());
-    CHECK(said(concerns, true) == "");
-    CHECK(said(concerns, false) == "");
+  TEST_CASE("a StatefulSet of the official chart has no findings") {
+    const auto findings = exec::audit(set_of(), pod_of(), node(), healthy_context());
+    CHECK(result(findings, true) == "");
+    CHECK(result(findings, false) == "");
   }
 
   TEST_CASE("a grace period that ends in the middle of the lame duck stops an upgrade") {
-    auto around = all_well();
+    auto around = healthy_context();
     around.drain.duration = std::chrono::minutes(2);  // the default of nats-server
-    CHECK(has(said(exec::audit(set_of(), pod_of(), node(), around), true), "kills it 1m after"));
+    CHECK(has(result(exec::audit(set_of(), pod_of(), node(), around), true), "kills it 1m after"));
     const auto patient =
         pod_of(changed(recorded("pod"), {"spec", "terminationGracePeriodSeconds"}, 135));
-    CHECK(said(exec::audit(set_of(), patient, node(), around), true) == "");
+    CHECK(result(exec::audit(set_of(), patient, node(), around), true) == "");
   }
 
-  TEST_CASE("a Pod without a lame duck in its preStop is told of") {
-    auto told = with_container(recorded("pod"), "lifecycle", nullptr);
-    const auto concerns = exec::audit(set_of(), pod_of(told), node(), all_well());
-    CHECK(has(said(concerns, false), "disconnects all its clients"));
+  TEST_CASE("a Pod without lame duck mode in its preStop hook is reported") {
+    auto reported = with_container(recorded("pod"), "lifecycle", nullptr);
+    const auto findings = exec::audit(set_of(), pod_of(reported), node(), healthy_context());
+    CHECK(has(result(findings, false), "disconnects all its clients"));
     // The containers share a process namespace, and the plan does not identify the server's
     // process.
-    CHECK(has(said(concerns, true), "share a process namespace"));
+    CHECK(has(result(findings, true), "share a process namespace"));
     auto named = node();
     named.pid_file = "/var/run/nats/nats.pid";
-    CHECK(said(exec::audit(set_of(), pod_of(told), named, all_well()), true) == "");
+    CHECK(result(exec::audit(set_of(), pod_of(reported), named, healthy_context()), true) == "");
   }
 
-  TEST_CASE("probes that kill a server which is catching up are told of, when it has JetStream") {
+  TEST_CASE("probes that would kill a JetStream server during catch-up are reported") {
     const auto get = Json::object({{"path", "/healthz"}, {"port", 8222}});
     const auto probe =
         Json::object({{"httpGet", get}, {"periodSeconds", 10}, {"failureThreshold", 3}});
@@ -157,14 +157,14 @@ TEST_SUITE("exec: pods") {
     for (const auto* kind : {"livenessProbe", "startupProbe"}) {
       const auto set = set_of(changed(
           recorded("statefulset"), {"spec", "template"}, with_container(pods, kind, probe)));
-      auto around = all_well();
-      CHECK(has(said(exec::audit(set, pod_of(), node(), around), false), kind));
+      auto around = healthy_context();
+      CHECK(has(result(exec::audit(set, pod_of(), node(), around), false), kind));
       around.has_jetstream = false;
-      CHECK(said(exec::audit(set, pod_of(), node(), around), false) == "");
+      CHECK(result(exec::audit(set, pod_of(), node(), around), false) == "");
     }
   }
 
-  TEST_CASE("a budget lets one server go, not none and not two") {
+  TEST_CASE("a disruption budget must allow exactly one unavailable Pod") {
     const auto budget = [](const char* key, const Json& value) {
       return Json::object({{"spec", Json::object({{key, value}})}});
     };
@@ -173,30 +173,32 @@ TEST_SUITE("exec: pods") {
     CHECK(exec::allowed_by(budget("minAvailable", 3), 3) == 0);
     CHECK(exec::allowed_by(budget("minAvailable", "51%"), 3) == 1);
     CHECK_FALSE(exec::allowed_by(budget("selector", Json::object()), 3));
-    auto around = all_well();
-    const auto judged = [&](const Json& value) {
+    auto around = healthy_context();
+    const auto evaluated = [&](const Json& value) {
       around.budgets =
           Json(Json::Array{changed(recorded("budget"), {"spec", "maxUnavailable"}, value)});
-      return said(exec::audit(set_of(), pod_of(), node(), around), false);
+      return result(exec::audit(set_of(), pod_of(), node(), around), false);
     };
-    CHECK(has(judged(0), "allows no evictions"));
-    CHECK(has(judged(2), "allows 2 of 3 servers"));
+    CHECK(has(evaluated(0), "allows no evictions"));
+    CHECK(has(evaluated(2), "allows 2 of 3 servers"));
     around.budgets = Json::array();
-    CHECK(has(said(exec::audit(set_of(), pod_of(), node(), around), false), "no PodDisruption"));
+    CHECK(has(result(exec::audit(set_of(), pod_of(), node(), around), false), "no PodDisruption"));
   }
 
-  TEST_CASE("Pods one after the other, somebody's rollout and an operator are told of") {
+  TEST_CASE("ordered Pod management, a rollout in progress and an operator are reported") {
     const auto ordered =
         set_of(changed(recorded("statefulset"), {"spec", "podManagementPolicy"}, "OrderedReady"));
-    CHECK(has(said(exec::audit(ordered, pod_of(), node(), all_well()), false), "OrderedReady"));
-    auto around = all_well();
+    CHECK(has(result(exec::audit(ordered, pod_of(), node(), healthy_context()), false),
+              "OrderedReady"));
+    auto around = healthy_context();
     around.pods.front().revision = "nats-of-before";
-    CHECK(has(said(exec::audit(set_of(), pod_of(), node(), around), true), "rollout"));
+    CHECK(has(result(exec::audit(set_of(), pod_of(), node(), around), true), "rollout"));
     const auto owner =
         Json::object({{"kind", "NatsCluster"}, {"name", "nats"}, {"controller", true}});
     const auto owned = set_of(changed(
         recorded("statefulset"), {"metadata", "ownerReferences"}, Json(Json::Array{owner})));
-    CHECK(has(said(exec::audit(owned, pod_of(), node(), all_well()), true), "NatsCluster"));
+    CHECK(
+        has(result(exec::audit(owned, pod_of(), node(), healthy_context()), true), "NatsCluster"));
   }
 
   TEST_CASE(
@@ -204,14 +206,14 @@ TEST_SUITE("exec: pods") {
       "cannot be reached") {
     auto by_address = node();
     by_address.client.host = pod_of().address;
-    CHECK(has(said(exec::audit(set_of(), pod_of(), by_address, all_well()), true),
+    CHECK(has(result(exec::audit(set_of(), pod_of(), by_address, healthy_context()), true),
               "gets a different one"));
-    auto around = all_well();
+    auto around = healthy_context();
     around.is_reachable = false;
-    CHECK(has(said(exec::audit(set_of(), pod_of(), node(), around), true), "from this host"));
+    CHECK(has(result(exec::audit(set_of(), pod_of(), node(), around), true), "from this host"));
   }
 
-  TEST_CASE("rights that are missing are named") {
+  TEST_CASE("missing permissions are named") {
     const auto rule = [](const char* group, const char* resource, std::vector<std::string> verbs) {
       return Json::object({{"apiGroups", Json(std::vector<std::string>{group})},
                            {"resources", Json(std::vector<std::string>{resource})},
@@ -229,7 +231,7 @@ TEST_SUITE("exec: pods") {
     CHECK(exec::missing_permissions(Json(), true) == "");  // the response has no rules
   }
 
-  TEST_CASE("a trial has the server's conf and variables, none of its storage, and no service") {
+  TEST_CASE("a trial has the server's config and variables, none of its storage, and no service") {
     const auto trial = exec::trial_pod(set_of(),
                                        {.name = "natsctl-trial-nats-0-7",
                                         .target_pod = "nats-0",
@@ -247,7 +249,7 @@ TEST_SUITE("exec: pods") {
     CHECK(trial["spec"]["volumes"].dump().find("laim") == std::string::npos);
   }
 
-  TEST_CASE("kubectl's complaints are told apart") {
+  TEST_CASE("kubectl errors are classified") {
     const auto code = [](const char* text) { return exec::kubectl_error(text).code; };
     CHECK(code("Error from server (NotFound): pods \"nats-0\" not found") == ErrorCode::not_found);
     CHECK(code("Error from server (Conflict): Operation cannot be fulfilled") ==

@@ -23,20 +23,20 @@ using actions::Finding;
 using actions::Severity;
 
 // A healthy 2.9 cluster of A and B on fake hosts, and a plan for the real 2.10 release.
-struct NodeBaseline {
-  support::TempDir folder;
+struct PreflightFixture {
+  support::TempDir dir;
   support::FakeCluster cluster{{"A", "B"}, "C"};
   support::FakeClock clock;
   plan::Plan plan = cluster.plan();
   actions::Executors executors;
   std::shared_ptr<std::vector<std::string>> asked = std::make_shared<std::vector<std::string>>();
 
-  NodeBaseline() {
+  PreflightFixture() {
     const auto real = support::Release::real("2.10");
     plan.release = {real.version, real.binary, ""};
     for (auto& node : plan.nodes) {
       cluster.change(node.name, [](auto& server) { server.version = "2.9.10"; });
-      node.config = folder.file(node.name + ".conf", config_of(node));
+      node.config = dir.file(node.name + ".conf", config_of(node));
       auto executor = std::make_unique<support::FakeExecutor>(node.name, asked);
       executor->run_foreign({node.client.port, node.route.port, node.monitor.port});
       executors[node.name] = std::move(executor);
@@ -51,7 +51,7 @@ struct NodeBaseline {
            " }\njetstream: enabled\naccounts { APP { jetstream: enabled } }\n";
   }
 
-  support::FakeExecutor& machine(const std::string& node) {
+  support::FakeExecutor& host(const std::string& node) {
     return static_cast<support::FakeExecutor&>(*executors[node]);
   }
 
@@ -79,27 +79,27 @@ struct NodeBaseline {
 }  // namespace
 
 TEST_SUITE("actions: preflight") {
-  TEST_CASE("a cluster in order gives nothing to settle, and nothing is changed") {
-    NodeBaseline before;
+  TEST_CASE("a healthy cluster has no findings and is not changed") {
+    PreflightFixture before;
     std::string all;
     for (const auto& finding : before.findings()) {
       if (finding.severity != Severity::note) all += finding.sentence() + "\n";
     }
     CHECK(all == "");
     // The running binaries validate their configs (-t).
-    const auto program = before.machine("A").state.running->binary.string();
+    const auto program = before.host("A").state.running->binary.string();
     CHECK(std::set<std::string>(before.asked->begin(), before.asked->end()) ==
           std::set<std::string>{"A run " + program, "B run " + program});
   }
 
   TEST_CASE("a release without a binary is downloaded for the platform of each node") {
-    NodeBaseline before;
+    PreflightFixture before;
     support::ReleaseServer downloads;
     const auto now = before.cluster.snapshot(before.clock.now());
     const auto version = before.plan.release.version;
     before.plan.release = {.version = version, .binary = {}, .sha256 = {}};
     before.plan.release.mirror = downloads.url();
-    before.machine("B").state.arch = "s390x";
+    before.host("B").state.arch = "s390x";
     CHECK(before.finds("nats-server " + version + " for linux-s390x"));
     downloads.publish_script(version, "linux-amd64");
     downloads.publish_script(version, "linux-s390x");
@@ -112,7 +112,7 @@ TEST_SUITE("actions: preflight") {
   }
 
   TEST_CASE("a node needs no download if it runs the release, or if that is staged already") {
-    NodeBaseline before;
+    PreflightFixture before;
     support::ReleaseServer downloads;  // has no releases
     before.plan.temp_node.reset();
     before.plan.release = {.version = "2.10.27", .binary = {}, .sha256 = {}};
@@ -122,22 +122,22 @@ TEST_SUITE("actions: preflight") {
       return actions::complete_releases(before.plan, now, before.executors).size();
     };
     CHECK(errors() == 1);
-    before.machine("A").state.releases = {"2.10.27"};
+    before.host("A").state.releases = {"2.10.27"};
     before.cluster.change("B", [](auto& server) { server.version = "2.10.27"; });
     CHECK(errors() == 0);
-    CHECK(actions::stage(before.machine("A"), before.plan.release, before.plan.nodes[0]));
+    CHECK(actions::stage(before.host("A"), before.plan.release, before.plan.nodes[0]));
     CHECK(before.asked->empty());  // nothing was copied
   }
 
   TEST_CASE("a container without a planned image gets the one that it runs, in the new version") {
-    NodeBaseline before;
+    PreflightFixture before;
     before.plan.temp_node.reset();
     before.plan.release = {.version = "2.10.27", .binary = {}, .sha256 = {}};
     const char* const images[] = {"example.com:5000/nats:2.9.10-alpine3.17", "nats:production"};
     for (std::size_t i = 0; i < 2; ++i) {
       auto& node = before.plan.nodes[i];
       node.executor.type = "docker";
-      before.machine(node.name).state.running->image = images[i];
+      before.host(node.name).state.running->image = images[i];
     }
     const auto now = before.cluster.snapshot(before.clock.now());
     const auto findings = actions::complete_releases(before.plan, now, before.executors);
@@ -147,19 +147,19 @@ TEST_SUITE("actions: preflight") {
     CHECK(findings[0].sentence().starts_with("B: the name of its image nats:production"));
   }
 
-  TEST_CASE("a finding of a rule says its id and its source, and a plan may accept it") {
-    NodeBaseline before;
-    before.machine("B").outcome = {1, "b.conf:1:1: unknown field \"new\"\n"};
+  TEST_CASE("a rule finding has its ID and source, and a plan can accept it") {
+    PreflightFixture before;
+    before.host("B").outcome = {1, "b.conf:1:1: unknown field \"new\"\n"};
     CHECK(before.finds("rollback: 2.9.10 rejects the config: B: b.conf:1:1"));
     CHECK(before.finds("[conf-refused: nats-server -t of that release]"));
     before.plan.policy.accept_rules = {"conf-refused"};
     CHECK_FALSE(actions::any_error(before.findings()));
-    before.machine("B").fail["run"] = "no such program";
+    before.host("B").fail["run"] = "no such program";
     CHECK(before.warns("cannot test its config with the running release 2.9.10: no such program"));
   }
 
-  TEST_CASE("JetStream on a server decides what may be done, and its silence counts against it") {
-    NodeBaseline before;
+  TEST_CASE("rules depend on a server's JetStream, and missing data counts as the worst case") {
+    PreflightFixture before;
     before.plan.release.version = "2.15.1";
     nats::Jsz jsz;
     jsz.account_details = {{.name = "APP", .stream_detail = {{.name = "COPY"}}}};
@@ -173,10 +173,10 @@ TEST_SUITE("actions: preflight") {
     CHECK(before.finds("create them: unknown: no data from /jsz"));
   }
 
-  TEST_CASE("a conf with which a server would not start again is told, although -t takes it") {
-    NodeBaseline before;
+  TEST_CASE("a config that passes -t but would fail the next start is reported") {
+    PreflightFixture before;
     const auto set = [&](const std::string& more) {
-      before.plan.nodes[0].config = before.folder.file("A.conf", "server_name: A\n" + more);
+      before.plan.nodes[0].config = before.dir.file("A.conf", "server_name: A\n" + more);
     };
     set("lame_duck_duration: 30s\nlame_duck_grace_period: 30s\n");
     CHECK(before.finds("A: the next start will fail: lame_duck_grace_period (30s)"));
@@ -186,8 +186,8 @@ TEST_SUITE("actions: preflight") {
     CHECK(actions::check_configs(before.plan, gates::read_server_configs(before.plan)).empty());
   }
 
-  TEST_CASE("a playbook that changes no release wants the one that runs") {
-    NodeBaseline before;
+  TEST_CASE("a playbook without a release change requires the running release") {
+    PreflightFixture before;
     const auto errors = [&](playbook::ReleaseChange release) {
       std::string text;
       const auto now = before.cluster.snapshot(before.clock.now());
@@ -207,8 +207,8 @@ TEST_SUITE("actions: preflight") {
     CHECK(errors(ReleaseChange::none) == "");
   }
 
-  TEST_CASE("the way back is wanted when the plan says on_failure: rollback") {
-    NodeBaseline before;
+  TEST_CASE("on_failure: rollback requires that a rollback is possible") {
+    PreflightFixture before;
     for (const auto* node : {"A", "B"})
       before.cluster.change(node, [](auto& server) { server.jsz.emplace(); });
     CHECK(before.warns("rollback: 2.9.10 cannot read the store that 2.10.27 writes"));
@@ -216,7 +216,7 @@ TEST_SUITE("actions: preflight") {
     CHECK(before.finds("rollback: 2.9.10 cannot read the store that 2.10.27 writes"));
   }
 
-  TEST_CASE("what a server said last shows whether it got to its store") {
+  TEST_CASE("a server's last output shows whether it opened its store") {
     const std::string before =
         "[41] 2026/12/21 21:21:36.1 [INF] Initiating JetStream Shutdown...\n"
         "[41] 2026/12/21 21:21:36.2 [INF] Server Exiting..\n";
@@ -234,31 +234,31 @@ TEST_SUITE("actions: preflight") {
     CHECK_FALSE(actions::exited_before_opening_store("panic: runtime error\n", 41));
   }
 
-  TEST_CASE("a server that drains for longer than the plan counts on is told, and waited for") {
-    NodeBaseline before;
+  TEST_CASE("a lame duck duration above the plan's is reported and waited for") {
+    PreflightFixture before;
     before.plan.policy.drain = {.duration = 30s, .grace = 1s};
     // A conf without a word means what the server does then.
     CHECK(before.warns(
         "A: its lame duck mode takes up to 2m, 10s of it before the first client is disconnected"));
     CHECK(actions::drain_limit(before.plan, before.plan.nodes[0]) > 2min);
-    before.plan.nodes[0].config = before.folder.file(
+    before.plan.nodes[0].config = before.dir.file(
         "A.conf", "server_name: A\nlame_duck_duration: \"30s\"\nlame_duck_grace_period: \"1s\"\n");
     CHECK_FALSE(before.warns("A: its lame duck"));
     CHECK(actions::drain_limit(before.plan, before.plan.nodes[0]) < 1min);
-    before.plan.nodes[0].config = before.folder / "no-such.conf";
+    before.plan.nodes[0].config = before.dir / "no-such.conf";
     CHECK(actions::drain_limit(before.plan, before.plan.nodes[0]) > 2min);
   }
 
-  TEST_CASE("an upgrade tells every warning, and they stay in its report") {
-    NodeBaseline before;
+  TEST_CASE("an upgrade prints every warning and keeps it in the report") {
+    PreflightFixture before;
     before.cluster.serve();
     before.plan.temp_node->use = plan::TempNode::Use::never;
     before.plan.policy.drain = {.duration = 30s, .grace = 1s};
-    monitor::Poller watcher(before.clock);
+    monitor::Poller poller(before.clock);
     for (const auto& node : before.plan.nodes)
-      watcher.add(node);
+      poller.add(node);
     support::eventually("both answer", [&] {
-      const auto now = watcher.look();
+      const auto now = poller.poll_now();
       return now.find("A")->varz && now.find("B")->varz;
     });
     const playbook::Step step{.id = "cluster/preflight", .action = "preflight", .node = {}};
@@ -268,7 +268,7 @@ TEST_SUITE("actions: preflight") {
                              .step = step,
                              .before = nothing,
                              .executors = before.executors,
-                             .watcher = watcher,
+                             .poller = poller,
                              .clock = before.clock,
                              .stop = {},
                              .run_id = {},
@@ -281,23 +281,23 @@ TEST_SUITE("actions: preflight") {
     CHECK(notes.find("warning: B: its lame duck mode takes up to 2m") != std::string::npos);
   }
 
-  TEST_CASE("a node that only the system account could show is named without saying so twice") {
-    NodeBaseline before;
+  TEST_CASE("a node that is visible only through the system account is reported once") {
+    PreflightFixture before;
     before.plan.nodes[0].monitor = {};
     before.cluster.change("A", [](auto& a) { a.up = false; });
     CHECK(before.finds("A: no monitoring data: "));
   }
 
-  TEST_CASE("a cluster whose name is made up at each start is warned of") {
-    NodeBaseline before;
+  TEST_CASE("a generated cluster name causes a warning") {
+    PreflightFixture before;
     CHECK_FALSE(before.warns("cluster.name is not set"));
     for (const auto* node : {"A", "B"})
       before.cluster.change(node, [](auto& server) { server.cluster = "nJ8GUjxW33OFK3ZuuJkVCY"; });
     CHECK(before.warns("cluster.name is not set"));
   }
 
-  TEST_CASE("every finding is told at once") {
-    NodeBaseline before;
+  TEST_CASE("all findings are reported at once") {
+    PreflightFixture before;
     before.cluster.change("A", [](auto& a) { a.up = false; });
     before.cluster.change("B", [](auto& b) { b.cluster = "other"; });
     before.plan.release.version = "2.10.99";
@@ -306,8 +306,8 @@ TEST_SUITE("actions: preflight") {
     CHECK(before.finds("has version 2.10.27, expected 2.10.99"));
   }
 
-  TEST_CASE("what of JetStream would be away or lost is told before anything is touched") {
-    NodeBaseline before;
+  TEST_CASE("JetStream downtime and data loss are reported before any change") {
+    PreflightFixture before;
     support::FakeJetStream jetstream;
     jetstream.servers = jetstream.peers = {"A", "B"};
     jetstream.streams = {{.name = "SINGLE", .copies = {"B"}, .leader = "B", .replicas = 1}};
@@ -329,8 +329,8 @@ TEST_SUITE("actions: preflight") {
     CHECK(before.finds("B: and 35 more like these (one pattern can accept all: ACCOUNT/*, or *)"));
   }
 
-  TEST_CASE("what would keep a run waiting is told before it starts") {
-    NodeBaseline before;
+  TEST_CASE("conditions that would block a gate are reported before the run") {
+    PreflightFixture before;
     support::FakeJetStream jetstream;
     jetstream.servers = jetstream.peers = {"A", "B"};
     jetstream.streams = {{.name = "PAIR", .copies = {"A", "B"}, .replicas = 2}};
@@ -350,8 +350,8 @@ TEST_SUITE("actions: preflight") {
     CHECK(before.warns("A: available connections: B (1)"));
   }
 
-  TEST_CASE("a plan without some of JetStream's servers is told so, and nothing that follows") {
-    NodeBaseline before;
+  TEST_CASE("JetStream servers missing from the plan are reported without follow-up findings") {
+    PreflightFixture before;
     support::FakeJetStream jetstream;
     jetstream.servers = {"A", "B"};
     jetstream.peers = {"A", "B", "E"};
@@ -365,14 +365,14 @@ TEST_SUITE("actions: preflight") {
   }
 
   TEST_CASE("a server that is down is one finding, not one of each other server's routes too") {
-    NodeBaseline before;
+    PreflightFixture before;
     before.cluster.change("A", [](auto& a) { a.up = false; });
     CHECK(before.finds("A: no response from its monitoring"));
     CHECK_FALSE(before.finds("B: routes to"));
   }
 
-  TEST_CASE("what the cluster shows wrong is found") {
-    NodeBaseline before;
+  TEST_CASE("an unhealthy cluster yields findings") {
+    PreflightFixture before;
     before.cluster.change("B", [](auto& b) { b.cut_off = {"A"}; });
     CHECK(before.finds("B: routes to none, expected routes to A"));
     before.cluster.change("B", [](auto& b) { b.healthy = false; });
@@ -386,8 +386,8 @@ TEST_SUITE("actions: preflight") {
     CHECK(before.finds("no_advertise"));
   }
 
-  TEST_CASE("where servers tell clients of no other one the temporary node cannot help") {
-    NodeBaseline before;
+  TEST_CASE("the temporary node cannot help if servers do not advertise") {
+    PreflightFixture before;
     for (const auto* node : {"A", "B"})
       before.cluster.change(node, [](auto& server) { server.advertises = false; });
     CHECK(before.warns("C is not used, because clients cannot find it"));
@@ -396,7 +396,7 @@ TEST_SUITE("actions: preflight") {
     CHECK(before.finds("A: does not advertise other servers"));
   }
 
-  TEST_CASE("what several checks say alike of a node is told once") {
+  TEST_CASE("identical findings for a node are merged") {
     const std::vector<actions::Finding> findings = {
         {"A", "nothing listens on its ssh port", "its users are compared"},
         {"B", "nothing listens on its ssh port"},
@@ -406,31 +406,31 @@ TEST_SUITE("actions: preflight") {
   }
 
   TEST_CASE("the process behind the client port must be the monitored server") {
-    NodeBaseline before;
-    before.machine("A").state.running->listens = {before.plan.nodes[0].client.port};
+    PreflightFixture before;
+    before.host("A").state.running->listens = {before.plan.nodes[0].client.port};
     CHECK(before.finds("but another process on 127.0.0.1"));
-    before.machine("A").state.running.reset();
+    before.host("A").state.running.reset();
     CHECK(before.finds("in lame duck mode because another operator or tool is restarting it"));
-    before.machine("A").state.busy_ports = {before.plan.nodes[0].client.port};
+    before.host("A").state.busy_ports = {before.plan.nodes[0].client.port};
     CHECK(before.finds("no process found on this host that listens"));
-    before.machine("B").state.free_bytes = 1024;
+    before.host("B").state.free_bytes = 1024;
     CHECK(before.finds("B: 1 KiB free"));
   }
 
-  TEST_CASE("a member with other users is found, and so is a conf that the release does not take") {
-    NodeBaseline before;
-    before.folder.file("B.conf", "server_name: B\nauthorization { user: u, password: p }\n");
+  TEST_CASE("different users and a config that the release rejects are detected") {
+    PreflightFixture before;
+    before.dir.file("B.conf", "server_name: B\nauthorization { user: u, password: p }\n");
     CHECK(before.finds("B: compared with A: accounts is missing; authorization is not expected"));
-    before.folder.file("B.conf", "server_name: B\nno_such_key: 1\n");
+    before.dir.file("B.conf", "server_name: B\nno_such_key: 1\n");
     CHECK(before.finds("B: 2.10.27 rejects its config"));
-    before.folder.file("B.conf", "server_name: B\nfeature_flags { }\n");
+    before.dir.file("B.conf", "server_name: B\nfeature_flags { }\n");
     CHECK(before.finds(
         "2.10.27 does not start with config keys introduced in 2.14: B: feature_flags"));
     CHECK_FALSE(before.finds("B: 2.10.27 rejects its config"));  // reported only once
   }
 
-  TEST_CASE("a busy port of the temporary node is found unless it is not wanted") {
-    NodeBaseline before;
+  TEST_CASE("a busy port of the temporary node is reported only if the node is used") {
+    PreflightFixture before;
     const int port = before.plan.nodes[0].monitor.port;
     before.cluster.serve();
     before.plan.temp_node->node.client.port = port;

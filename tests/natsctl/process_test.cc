@@ -35,7 +35,7 @@ std::string text_of(const std::filesystem::path& file) {
 }  // namespace
 
 TEST_SUITE("exec: process") {
-  TEST_CASE("a command's exit code and both its outputs are told") {
+  TEST_CASE("a command returns its exit code, stdout and stderr") {
     const auto outcome = exec::run_command(shell("echo out; echo err >&2; exit 7"));
     REQUIRE(outcome);
     CHECK(outcome->status == 7);
@@ -49,50 +49,50 @@ TEST_SUITE("exec: process") {
   }
 
   TEST_CASE("a command that hangs is ended at its deadline, with all that it started") {
-    support::TempDir folder;
-    const auto file = (folder / "pid").string();
-    const auto began = std::chrono::steady_clock::now();
+    support::TempDir dir;
+    const auto file = (dir / "pid").string();
+    const auto started_at = std::chrono::steady_clock::now();
     const auto outcome =
         exec::run_command(shell("echo begun; sleep 60 & echo $! > " + file + "; wait", 500ms));
     REQUIRE_FALSE(outcome);
     CHECK(outcome.error().code == base::ErrorCode::timeout);
     CHECK(outcome.error().what.find("begun") != std::string::npos);
-    CHECK(std::chrono::steady_clock::now() - began < 15s);
+    CHECK(std::chrono::steady_clock::now() - started_at < 15s);
     const int grandchild = std::stoi(text_of(file));
     support::eventually("the grandchild is gone", [&] { return !exec::identify(grandchild); });
   }
 
   TEST_CASE("a command is done when it ends, also when something it left behind holds its output") {
-    const auto began = std::chrono::steady_clock::now();
+    const auto started_at = std::chrono::steady_clock::now();
     const auto outcome = exec::run_command(shell("sleep 5 & echo done", 20s));
     REQUIRE(outcome);
     CHECK(outcome->output == "done\n");
-    CHECK(std::chrono::steady_clock::now() - began < 4s);
+    CHECK(std::chrono::steady_clock::now() - started_at < 4s);
   }
 
-  TEST_CASE("a program that is not there is an error that names it") {
+  TEST_CASE("the error for a missing binary names it") {
     const auto outcome = exec::run_command({{"/nowhere/nats-server", "-v"}});
     REQUIRE_FALSE(outcome);
     CHECK(outcome.error().code == base::ErrorCode::not_found);
     CHECK(outcome.error().what.find("/nowhere/nats-server") != std::string::npos);
   }
 
-  TEST_CASE("a variable for a command takes the place of ours") {
+  TEST_CASE("a command's variable overrides the inherited one") {
     auto command = shell("echo $NATSCTL_NODE");
     command.environment = {{"NATSCTL_NODE", "A"}};
     CHECK(exec::run_command(command)->output == "A\n");
   }
 
-  TEST_CASE("a companion is there when it says so, whatever is said before, and ends with us") {
-    auto companion = exec::ScopedProcess::start(
+  TEST_CASE("a scoped process is ready at its marker line and stops with its owner") {
+    auto scoped_process = exec::ScopedProcess::start(
         {"/bin/sh", "-c", "echo Welcome; echo ready now; exec cat >/dev/null"}, "ready", 20s);
-    REQUIRE_MESSAGE(companion, (companion ? "" : companion.error().what));
-    CHECK((*companion)->answer() == "now");
-    CHECK((*companion)->is_alive());
-    companion->reset();  // returns although cat never exits by itself
+    REQUIRE_MESSAGE(scoped_process, (scoped_process ? "" : scoped_process.error().what));
+    CHECK((*scoped_process)->answer() == "now");
+    CHECK((*scoped_process)->is_alive());
+    scoped_process->reset();  // returns although cat never exits by itself
   }
 
-  TEST_CASE("a companion that ends at once has said why") {
+  TEST_CASE("a scoped process that exits immediately is reported with its output") {
     const auto answered =
         exec::ScopedProcess::start({"/bin/sh", "-c", "echo ready never"}, "ready", 20s);
     REQUIRE(answered);
@@ -108,8 +108,9 @@ TEST_SUITE("exec: process") {
     CHECK(silent.error().code == base::ErrorCode::timeout);
   }
 
-  TEST_CASE("a detached server has its own session, no signal blocked and no descriptor of ours") {
-    support::TempDir folder;
+  TEST_CASE(
+      "a detached server has its own session, no blocked signals and no inherited descriptors") {
+    support::TempDir dir;
     const int leaky = ::open("/dev/null", O_RDONLY);  // not close-on-exec
     sigset_t blocked;
     sigset_t before;
@@ -121,18 +122,18 @@ TEST_SUITE("exec: process") {
                                "-c",
                                "ls /proc/self/fd | wc -l; grep SigBlk /proc/self/status;"
                                "[ $(ps -o sid= -p $$) = $$ ] && echo own session"},
-                              folder / "log",
+                              dir / "log",
                               {},
                               {}});
     pthread_sigmask(SIG_SETMASK, &before, nullptr);
     ::close(leaky);
     REQUIRE(pid);
     ::waitpid(*pid, nullptr, 0);
-    const auto said = text_of(folder / "log");
-    CAPTURE(said);
-    CHECK(said.find("4\n") == 0);  // 0, 1, 2 and the directory that ls opens
-    CHECK(said.find("SigBlk:\t0000000000000000") != std::string::npos);
-    CHECK(said.find("own session") != std::string::npos);
+    const auto result = text_of(dir / "log");
+    CAPTURE(result);
+    CHECK(result.find("4\n") == 0);  // 0, 1, 2 and the directory that ls opens
+    CHECK(result.find("SigBlk:\t0000000000000000") != std::string::npos);
+    CHECK(result.find("own session") != std::string::npos);
   }
 
   TEST_CASE("a zombie is no running process, and a pid alone is no identity") {
@@ -147,9 +148,9 @@ TEST_SUITE("exec: process") {
     CHECK(exec::reap(*pid));
   }
 
-  TEST_CASE("the kernel and its table tell of the same listeners, and of no connection") {
-    const auto told = exec::listening_sockets();
-    REQUIRE_MESSAGE(told, (told ? "" : told.error().what));
+  TEST_CASE("netlink and /proc report the same listeners and no connections") {
+    const auto reported = exec::listening_sockets();
+    REQUIRE_MESSAGE(reported, (reported ? "" : reported.error().what));
     const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     sockaddr_in address{};
     address.sin_family = AF_INET;

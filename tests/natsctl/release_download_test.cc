@@ -36,8 +36,8 @@ struct Downloads {
   base::Error refused(const std::string& version, const exec::Platform& platform) {
     const auto fetched = exec::fetch_release(version, platform, options);
     REQUIRE_FALSE(fetched);
-    const auto folder = server.cached(version);
-    CHECK_FALSE((std::filesystem::exists(folder) && !std::filesystem::is_empty(folder)));
+    const auto dir = server.cached(version);
+    CHECK_FALSE((std::filesystem::exists(dir) && !std::filesystem::is_empty(dir)));
     return fetched.error();
   }
 };
@@ -121,7 +121,7 @@ TEST_SUITE("exec: release downloads") {
       contains(error.what, "SHA-256");
     }
     SUBCASE("the connection breaks") {
-      server.break_off(true);
+      server.truncate_responses(true);
       CHECK(downloads.refused("2.14.7", own).code == ErrorCode::io);
     }
     SUBCASE("the server is unreachable") {

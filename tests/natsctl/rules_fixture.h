@@ -20,7 +20,7 @@ using rules::Direction;
 using rules::Facts;
 using rules::Severity;
 
-inline nats::ConfigValue conf(const std::string& text) {
+inline nats::ConfigValue config(const std::string& text) {
   auto parsed = nats::parse_config(text, "t.conf");
   REQUIRE(parsed);
   return *std::move(parsed);
@@ -34,7 +34,7 @@ inline Facts cluster(const std::string& runs, const std::string& target, bool je
                              .cluster = "demo",
                              .version = runs,
                              .jetstream = jetstream,
-                             .conf = conf("server_name: x\n")});
+                             .config = config("server_name: x\n")});
   }
   return facts;
 }
@@ -50,7 +50,7 @@ inline Facts with(Facts facts, const AssetFacts& asset) {
 
 inline Facts with_config(Facts facts, const std::string& text) {
   for (auto& server : facts.servers)
-    server.conf = conf(text);
+    server.config = config(text);
   return facts;
 }
 
@@ -75,7 +75,7 @@ inline std::string verdict(const Facts& facts,
                                                 : "note";
 }
 
-inline std::string way_back(const Facts& facts, const std::string& rule) {
+inline std::string rollback_finding(const Facts& facts, const std::string& rule) {
   return verdict(facts, rule, Direction::rollback);
 }
 

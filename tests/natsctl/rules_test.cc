@@ -7,7 +7,7 @@ using namespace rules_fixture;
 
 TEST_SUITE_BEGIN("rules");
 
-TEST_CASE("the rules that are shipped are read without a mistake, each with all its sentences") {
+TEST_CASE("the built-in rules are valid and complete") {
   base::Problems problems;
   const auto read = rules::read_rules("rules.yaml", std::string(rules::built_in_text()), problems);
   CHECK(base::to_text(problems) == "");
@@ -37,7 +37,7 @@ TEST_CASE("every mistake in a file of rules is found") {
   }
 }
 
-TEST_CASE("a range is of numbers: suffixes do not matter, and what is left out is 0") {
+TEST_CASE("version ranges ignore suffixes, and omitted parts are 0") {
   const auto holds = [](const char* range, const char* version) {
     return rules::Range::parse(range)->contains(*nats::Version::parse(version));
   };
@@ -62,40 +62,40 @@ TEST_CASE("streams that could not be seen count as if they were mirrors") {
   CHECK(finding(facts, "raft-delete-range")->message.find("unknown") != std::string::npos);
 }
 
-TEST_CASE("two releases that are in one cluster already are no reason to stop half way") {
+TEST_CASE("a cluster that already runs both releases is not blocked") {
   auto half = with(cluster("2.10.27", "2.15.1"), kMirror);
   half.servers[0].version = "2.15.1";
   CHECK(verdict(half, "raft-delete-range") == "warning");
   CHECK(finding(half, "raft-delete-range")->servers == std::vector<std::string>{"B", "D"});
 }
 
-TEST_CASE("the way back is warned of, and blocks when the plan wants to go it") {
+TEST_CASE("an unsafe rollback is a warning, or an error if the plan requires rollback") {
   auto facts = cluster("2.9.10", "2.10.27");
   CHECK(blocks(facts).empty());
-  CHECK(way_back(facts, "store-before-tombstones") == "warning");
+  CHECK(rollback_finding(facts, "store-before-tombstones") == "warning");
   facts.requires_rollback = true;
-  CHECK(way_back(facts, "store-before-tombstones") == "error");
-  CHECK(way_back(cluster("2.9.22", "2.10.27"), "store-before-tombstones") == "");
-  CHECK(way_back(cluster("2.10.27", "2.10.27"), "store-before-tombstones") == "");
+  CHECK(rollback_finding(facts, "store-before-tombstones") == "error");
+  CHECK(rollback_finding(cluster("2.9.22", "2.10.27"), "store-before-tombstones") == "");
+  CHECK(rollback_finding(cluster("2.10.27", "2.10.27"), "store-before-tombstones") == "");
 }
 
-TEST_CASE("what a release's own test refuses blocks like a known key") {
+TEST_CASE("a config that the release's own test rejects is an error") {
   auto facts = core("2.10.27", "2.15.1");
   facts.servers[1].config_errors["2.10.27"] = "b.conf:3:1: unknown field \"new\"";
   CHECK(verdict(facts, "conf-refused") == "");
-  CHECK(way_back(facts, "conf-refused") == "error");
+  CHECK(rollback_finding(facts, "conf-refused") == "error");
   CHECK(finding(facts, "conf-refused", Direction::rollback)->message.find("b.conf:3:1") !=
         std::string::npos);
 }
 
-TEST_CASE("an accepted warning is a note that says so") {
+TEST_CASE("an accepted warning becomes a note") {
   auto facts = cluster("2.11.9", "2.12.4");
   facts.accepted = {"strict-api"};
   CHECK(verdict(facts, "strict-api") == "note");
   CHECK(finding(facts, "strict-api")->accepted);
 }
 
-TEST_CASE("a block that may be accepted says how") {
+TEST_CASE("an error that can be accepted has a hint how") {
   auto facts = cluster("2.10.27", "2.15.1");
   const auto* how = "policy: { accept_rules: [raft-delete-range-possible] }";
   CHECK(finding(facts, "raft-delete-range-possible")->hint.find(how) != std::string::npos);
@@ -103,7 +103,7 @@ TEST_CASE("a block that may be accepted says how") {
   CHECK(finding(facts, "raft-delete-range-possible")->hint.find(how) == std::string::npos);
 }
 
-TEST_CASE("every release that runs is judged, what is said is said once") {
+TEST_CASE("every running release is evaluated, without duplicate findings") {
   auto facts = core("2.9.10", "2.15.1");
   facts.servers[2].version = "2.10.27";
   int sigterm = 0;
@@ -116,7 +116,7 @@ TEST_CASE("every release that runs is judged, what is said is said once") {
   CHECK(routes == 1);
 }
 
-TEST_CASE("nothing stands in the way of going from a release to itself, or of a patch") {
+TEST_CASE("no rule blocks the same release or a patch upgrade") {
   CHECK(blocks(cluster("2.10.27", "2.10.27")).empty());
   CHECK(blocks(cluster("2.10.26", "2.10.27")).empty());
   CHECK(blocks(with(cluster("2.15.0", "2.15.1"), kMirror)).empty());

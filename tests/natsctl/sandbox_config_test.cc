@@ -11,7 +11,7 @@ using rehearsal::SandboxServer;
 
 namespace {
 
-ConfigValue config(const std::string& text) {
+ConfigValue config_from(const std::string& text) {
   auto parsed = nats::parse_config(text, "test.conf");
   REQUIRE_MESSAGE(parsed, (parsed ? "" : parsed.error().what));
   return *std::move(parsed);
@@ -26,7 +26,7 @@ SandboxServer server(const std::string& name, int port, const std::string& text)
   server.node.executor.dir = "/sandbox/state/" + name;
   server.original.client = {.host = name + ".example.net", .port = 4222};
   server.cluster = "shop";
-  server.original_conf = config(text);
+  server.original_config = config_from(text);
   server.gateway_port = port + 3;
   server.leaf_port = port + 4;
   server.websocket_port = port + 5;
@@ -46,7 +46,7 @@ TEST_SUITE_BEGIN("rehearsal: configs of the sandbox");
 
 TEST_CASE("only addresses and paths are replaced, and unknown keys are kept") {
   std::vector<std::string> left_out;
-  const auto confs = rehearsal::make_sandbox_configs(
+  const auto configs = rehearsal::make_sandbox_configs(
       {server("a",
               1000,
               "listen: 0.0.0.0:4222, client_advertise: a.example.net, http: 8222\n"
@@ -57,22 +57,22 @@ TEST_CASE("only addresses and paths are replaced, and unknown keys are kept") {
               "websocket { port: 443, no_tls: true }\n"),
        server("b", 2000, "cluster { name: shop }\n")},
       left_out);
-  REQUIRE(confs.size() == 2);
-  const auto& conf = confs.front();
-  CHECK(conf.find("listen")->as_text() == "127.0.0.1:1000");
-  CHECK(conf.find("http")->as_text() == "127.0.0.1:1002");
+  REQUIRE(configs.size() == 2);
+  const auto& config = configs.front();
+  CHECK(config.find("listen")->as_text() == "127.0.0.1:1000");
+  CHECK(config.find("http")->as_text() == "127.0.0.1:1002");
   for (const auto* key : {"client_advertise", "log_file", "pid_file", "syslog"})
-    CHECK_FALSE(conf.find(key));
-  CHECK(conf.find("max_payload")->as_integer() == 2 * 1024 * 1024);
-  CHECK(conf.find("feature_of_tomorrow")->find("depth")->as_integer() == 3);
-  CHECK(texts(*conf.find("cluster")->find("routes")) ==
+    CHECK_FALSE(config.find(key));
+  CHECK(config.find("max_payload")->as_integer() == 2 * 1024 * 1024);
+  CHECK(config.find("feature_of_tomorrow")->find("depth")->as_integer() == 3);
+  CHECK(texts(*config.find("cluster")->find("routes")) ==
         std::vector<std::string>{"nats://u:p@127.0.0.1:2001"});
-  CHECK(conf.find("cluster")->find("listen")->as_text() == "127.0.0.1:1001");
-  const auto* jetstream = conf.find("jetstream");
+  CHECK(config.find("cluster")->find("listen")->as_text() == "127.0.0.1:1001");
+  const auto* jetstream = config.find("jetstream");
   CHECK(jetstream->find("store_dir")->as_text() == "/sandbox/jetstream/a");
   CHECK(jetstream->find("domain")->as_text() == "hub");
   CHECK(jetstream->find("limits")->find("max_ack_pending")->as_integer() == 5);
-  CHECK(conf.find("websocket")->find("listen")->as_text() == "127.0.0.1:1005");
+  CHECK(config.find("websocket")->find("listen")->as_text() == "127.0.0.1:1005");
   CHECK(left_out.empty());
 }
 
@@ -82,12 +82,12 @@ TEST_CASE("JetStream has the limits of the running server where the config has n
   own.jetstream_limits = base::Json::object({{"max_memory", 1000}, {"max_storage", 5000}});
   auto limited = server("b", 2000, "jetstream { max_file: 70 }\n");
   limited.jetstream_limits = own.jetstream_limits;
-  const auto confs = rehearsal::make_sandbox_configs(
+  const auto configs = rehearsal::make_sandbox_configs(
       {own, limited, server("c", 3000, "jetstream: disabled\n")}, left_out);
-  CHECK(confs[0].find("jetstream")->find("max_file_store")->as_integer() == 5000);
-  CHECK(confs[0].find("jetstream")->find("max_memory_store")->as_integer() == 1000);
-  CHECK_FALSE(confs[1].find("jetstream")->find("max_file_store"));
-  CHECK(confs[2].find("jetstream")->as_text() == "disabled");
+  CHECK(configs[0].find("jetstream")->find("max_file_store")->as_integer() == 5000);
+  CHECK(configs[0].find("jetstream")->find("max_memory_store")->as_integer() == 1000);
+  CHECK_FALSE(configs[1].find("jetstream")->find("max_file_store"));
+  CHECK(configs[2].find("jetstream")->as_text() == "disabled");
 }
 
 TEST_CASE("gateways and leaf nodes lead to servers of the sandbox, others are named") {
@@ -97,7 +97,7 @@ TEST_CASE("gateways and leaf nodes lead to servers of the sandbox, others are na
                      "gateway { name: west, port: 7222, gateways: [] }\n"
                      "leafnodes { port: 7422 }\n");
   west.cluster = "west";
-  const auto confs = rehearsal::make_sandbox_configs(
+  const auto configs = rehearsal::make_sandbox_configs(
       {server("a",
               1000,
               "gateway { name: shop, port: 7222, gateways: [\n"
@@ -107,12 +107,12 @@ TEST_CASE("gateways and leaf nodes lead to servers of the sandbox, others are na
               "                       { url: \"nats-leaf://hub.example.net:7000\" } ] }\n"),
        west},
       left_out);
-  const auto& gateways = confs[0].find("gateway")->find("gateways")->items();
+  const auto& gateways = configs[0].find("gateway")->find("gateways")->items();
   REQUIRE(gateways.size() == 2);
   CHECK(gateways[1].find("name")->as_text() == "west");
   CHECK(gateways[1].find("tls_timeout")->as_integer() == 3);
   CHECK(texts(*gateways[1].find("urls")) == std::vector<std::string>{"nats://g:s@127.0.0.1:2003"});
-  const auto& remotes = confs[0].find("leafnodes")->find("remotes")->items();
+  const auto& remotes = configs[0].find("leafnodes")->find("remotes")->items();
   REQUIRE(remotes.size() == 1);
   CHECK(remotes[0].find("account")->as_text() == "APP");
   CHECK(texts(*remotes[0].find("urls")) ==

@@ -5,7 +5,7 @@
 #include "gates/conditions.h"
 #include "plan/plan_reader.h"
 #include "playbook/playbook_reader.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 
 #include <filesystem>
 
@@ -24,18 +24,18 @@ std::vector<fs::path> plans_of_the_examples() {
   return files;
 }
 
-std::optional<std::string> some_folder(const std::string&) {
+std::optional<std::string> some_directory(const std::string&) {
   return "/somewhere";
 }
 
 }  // namespace
 
 TEST_SUITE("natsctl: schemas and examples") {
-  TEST_CASE("every plan of the examples is a right plan") {
+  TEST_CASE("every example plan is valid") {
     CHECK(plans_of_the_examples().size() >= 6);
     for (const auto& file : plans_of_the_examples()) {
       base::Problems problems;
-      const auto plan = plan::parse_plan(file, *base::read_file(file), problems, some_folder);
+      const auto plan = plan::parse_plan(file, *base::read_file(file), problems, some_directory);
       CHECK_MESSAGE(plan, base::to_text(problems));
     }
   }
@@ -45,8 +45,8 @@ TEST_SUITE("natsctl: schemas and examples") {
       if (file.filename() != "before.yaml") continue;
       base::Problems problems;
       const auto other = file.parent_path() / "plan.yaml";
-      const auto before = plan::parse_plan(file, *base::read_file(file), problems, some_folder);
-      const auto after = plan::parse_plan(other, *base::read_file(other), problems, some_folder);
+      const auto before = plan::parse_plan(file, *base::read_file(file), problems, some_directory);
+      const auto after = plan::parse_plan(other, *base::read_file(other), problems, some_directory);
       REQUIRE_MESSAGE((before && after), base::to_text(problems));
       CHECK(before->nodes == after->nodes);
       CHECK(before->temp_node == after->temp_node);
@@ -54,19 +54,19 @@ TEST_SUITE("natsctl: schemas and examples") {
     }
   }
 
-  TEST_CASE("the plan schema takes every plan of the examples") {
+  TEST_CASE("the plan schema accepts every example plan") {
     for (const auto& file : plans_of_the_examples()) {
       CAPTURE(file);
-      CHECK(support::mistakes(plan::plan_schema(), support::json_of_yaml(*base::read_file(file))) ==
+      CHECK(support::errors(plan::plan_schema(), support::json_of_yaml(*base::read_file(file))) ==
             "");
     }
   }
 
-  TEST_CASE("the playbook schema takes every shipped playbook") {
+  TEST_CASE("the playbook schema accepts every built-in playbook") {
     for (const auto& [name, text] : playbook::built_in_playbooks()) {
       CAPTURE(name);
       const auto schema = playbook::playbook_schema(gates::condition_words());
-      CHECK(support::mistakes(schema, support::json_of_yaml(std::string(text))) == "");
+      CHECK(support::errors(schema, support::json_of_yaml(std::string(text))) == "");
     }
   }
 
@@ -79,12 +79,12 @@ TEST_SUITE("natsctl: schemas and examples") {
       inner.set("colour", "red");
       odd.set(part, inner);
       CAPTURE(part);
-      CHECK(support::mistakes(plan::plan_schema(), odd) ==
+      CHECK(support::errors(plan::plan_schema(), odd) ==
             std::string(part) + ": unknown key colour\n");
     }
     auto odd = support::json_of_yaml(std::string(playbook::built_in_playbooks().front().text));
     odd.set("loops", 3);
-    CHECK(support::mistakes(playbook::playbook_schema(gates::condition_words()), odd) ==
+    CHECK(support::errors(playbook::playbook_schema(gates::condition_words()), odd) ==
           ": unknown key loops\n");
   }
 }

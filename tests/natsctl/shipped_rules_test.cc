@@ -7,7 +7,7 @@ using namespace rules_fixture;
 
 TEST_SUITE_BEGIN("rules");
 
-TEST_CASE("2.10 to 2.15 with JetStream is blocked: by mirrors with replicas, or what may come") {
+TEST_CASE("2.10 to 2.15 with JetStream is blocked by existing or possible replicated mirrors") {
   const auto plain = cluster("2.10.27", "2.15.1");
   CHECK(blocks(plain) == std::set<std::string>{"raft-delete-range-possible"});
   CHECK(blocks(with(plain, kStream)) == std::set<std::string>{"raft-delete-range-possible"});
@@ -19,7 +19,7 @@ TEST_CASE("2.10 to 2.15 with JetStream is blocked: by mirrors with replicas, or 
   CHECK(found->servers == std::vector<std::string>{"A", "B", "D"});
 }
 
-TEST_CASE("through 2.14, without JetStream, on one server or with the flag off it may be done") {
+TEST_CASE("2.15 is allowed via 2.14, without JetStream, on one server or with the flag off") {
   CHECK(blocks(with(cluster("2.10.27", "2.14.8"), kMirror)).empty());
   CHECK(blocks(with(cluster("2.14.8", "2.15.1"), kMirror)).empty());
   CHECK(blocks(core("2.10.27", "2.15.1")).empty());
@@ -30,11 +30,11 @@ TEST_CASE("through 2.14, without JetStream, on one server or with the flag off i
   CHECK(verdict(single, "raft-delete-range-possible") == "");
   auto off = with_config(with(cluster("2.12.4", "2.15.1"), kMirror), kFlagOff);
   CHECK(verdict(off, "raft-delete-range") == "");
-  off.servers[1].conf = conf("server_name: B\n");
+  off.servers[1].config = config("server_name: B\n");
   CHECK(verdict(off, "raft-delete-range") == "error");
 }
 
-TEST_CASE("who does what is said about delete ranges gets through") {
+TEST_CASE("following the hint about delete ranges clears the finding") {
   auto off = with_config(with(cluster("2.10.27", "2.15.1"), kMirror), kFlagOff);
   CHECK(blocks(off) == std::set<std::string>{"conf-of-2.14"});
   off.accepted = {"conf-of-2.14"};
@@ -43,14 +43,14 @@ TEST_CASE("who does what is said about delete ranges gets through") {
   CHECK(hint.find("accept conf-of-2.14") != std::string::npos);
 }
 
-TEST_CASE("the flag switched on at 2.14 is the same danger") {
+TEST_CASE("enabling the flag in 2.14 has the same risk") {
   const auto on =
       with_config(cluster("2.12.4", "2.14.8"), "feature_flags { js_raft_delete_range: on }\n");
   CHECK(verdict(on, "raft-delete-range-on") == "error");
   CHECK(verdict(cluster("2.12.4", "2.14.8"), "raft-delete-range-on") == "");
 }
 
-TEST_CASE("below 2.9.22 there is no way with a store of 2.10 or later") {
+TEST_CASE("a store of 2.10 or later cannot be downgraded below 2.9.22") {
   CHECK(verdict(cluster("2.15.1", "2.9.10"), "store-before-tombstones") == "error");
   CHECK(verdict(cluster("2.10.27", "2.9.21"), "store-before-tombstones") == "error");
   CHECK(verdict(cluster("2.10.27", "2.9.22"), "store-before-tombstones") == "");
@@ -71,20 +71,21 @@ TEST_CASE("settings that a release does not know would vanish, or their streams 
   CHECK(verdict(with(cluster("2.12.4", "2.11.8"), with_ttl), "settings-vanish") == "");
   CHECK(verdict(with(cluster("2.12.4", "2.11.9"), scheduled), "assets-offline") == "error");
   CHECK(verdict(with(cluster("2.15.1", "2.10.27"), kStream), "settings-vanish") == "");
-  CHECK(way_back(with(cluster("2.10.27", "2.14.8"), with_ttl), "settings-vanish") == "warning");
+  CHECK(rollback_finding(with(cluster("2.10.27", "2.14.8"), with_ttl), "settings-vanish") ==
+        "warning");
   CHECK(finding(with(cluster("2.15.1", "2.10.27"), with_ttl), "settings-vanish")
             ->message.find("APP > TTL (API level 1)") != std::string::npos);
 }
 
-TEST_CASE("2.9 drops what came with 2.10") {
+TEST_CASE("2.9 drops settings that 2.10 introduced") {
   const AssetFacts filtered{.name = "APP > S > C", .uses = {"filter_subjects"}};
   CHECK(verdict(with(cluster("2.10.27", "2.9.25"), filtered), "settings-of-2.10") == "error");
   CHECK(verdict(with(cluster("2.10.27", "2.9.25"), kStream), "settings-of-2.10") == "");
-  CHECK(way_back(with(cluster("2.9.25", "2.10.27"), filtered), "settings-of-2.10") == "warning");
+  CHECK(rollback_finding(with(cluster("2.9.25", "2.10.27"), filtered), "settings-of-2.10") ==
+        "warning");
 }
 
-TEST_CASE(
-    "an older store index, another minor version and unfinished moves are told of going down") {
+TEST_CASE("a downgrade reports the store index, the minor version and unfinished moves") {
   const auto down = cluster("2.15.1", "2.10.27");
   CHECK(verdict(down, "store-index") == "warning");
   CHECK(verdict(down, "vendor-policy") == "warning");
@@ -93,8 +94,8 @@ TEST_CASE(
   CHECK(verdict(cluster("2.15.1", "2.14.8"), "store-index") == "");
   CHECK(verdict(cluster("2.15.1", "2.14.8"), "desired-state-back") == "");
   CHECK(verdict(cluster("2.12.5", "2.12.4"), "vendor-policy") == "");
-  CHECK(way_back(cluster("2.10.27", "2.15.1"), "store-index") == "note");
-  CHECK(way_back(core("2.10.27", "2.15.1"), "vendor-policy") == "note");
+  CHECK(rollback_finding(cluster("2.10.27", "2.15.1"), "store-index") == "note");
+  CHECK(rollback_finding(core("2.10.27", "2.15.1"), "vendor-policy") == "note");
 }
 
 TEST_CASE("going up to 2.12 and 2.15 changes what clients may do") {
@@ -117,7 +118,7 @@ TEST_CASE("a consumer that its application could not create again is named befor
   CHECK(verdict(cluster("2.9.10", "2.10.27"), "consumer-replicas") == "");
 }
 
-TEST_CASE("known bad releases are blocked where they do harm, and a plan may insist") {
+TEST_CASE("known bad releases are blocked where they do harm, unless the plan accepts them") {
   for (const auto& [version, rule] : {std::pair{"2.10.19", "bad-2.10.19"},
                                       std::pair{"2.10.25", "bad-2.10.25"},
                                       std::pair{"2.9.12", "bad-2.9.12"},
@@ -134,7 +135,7 @@ TEST_CASE("known bad releases are blocked where they do harm, and a plan may ins
   CHECK(verdict(cluster("2.10.19", "2.10.27"), "bad-2.10.19") == "");
 }
 
-TEST_CASE("releases before a release are named, what a packager appends is none") {
+TEST_CASE("prereleases are reported, packager suffixes are not") {
   for (const auto* version : {"2.12.0-RC.1", "2.15.0-dev", "2.12.0-preview.2", "2.11.0-beta.1"})
     CHECK(verdict(core("2.10.27", version), "prerelease") == "warning");
   CHECK(verdict(core("2.10.27", "2.11.1-binary"), "prerelease") == "");
@@ -163,7 +164,7 @@ TEST_CASE("names with blanks are refused from 2.11 on") {
   CHECK(verdict(facts, "names-with-blanks") == "");
 }
 
-TEST_CASE("what is asked of /healthz and of peers differs by release") {
+TEST_CASE("requirements for /healthz and peers differ by release") {
   CHECK(verdict(cluster("2.10.18", "2.10.23"), "healthz-cancels-catchup") == "warning");
   CHECK(verdict(cluster("2.10.18", "2.10.24"), "healthz-cancels-catchup") == "");
   CHECK(verdict(cluster("2.9.10", "2.9.17"), "healthz-recreates-assets") == "note");
@@ -208,7 +209,7 @@ TEST_CASE("what a supervisor and a probe see differs by release") {
   CHECK(verdict(core("2.10.27", "2.15.1"), "routes-of-2.9") == "");
 }
 
-TEST_CASE("queue interest over gateways and cipher suites matter to confs that have them") {
+TEST_CASE("queue interest over gateways and cipher suites matter to configs that have them") {
   const auto up = core("2.10.27", "2.12.4");
   CHECK(verdict(up, "gateway-queue-interest") == "");
   CHECK(verdict(with_config(up, "gateway { name: east }\n"), "gateway-queue-interest") ==
@@ -218,10 +219,10 @@ TEST_CASE("queue interest over gateways and cipher suites matter to confs that h
                 "insecure-cipher-suites") == "note");
 }
 
-TEST_CASE("a key of the conf is refused by releases before it, there and on the way back") {
+TEST_CASE("a config key is rejected for older releases, in upgrades and rollbacks") {
   struct Row {
     const char* rule;
-    const char* conf;
+    const char* config;
     const char* refuses;
     const char* takes;
   };
@@ -240,15 +241,15 @@ TEST_CASE("a key of the conf is refused by releases before it, there and on the 
   };
   for (const auto& row : rows) {
     CAPTURE(row.rule);
-    CHECK(verdict(with_config(core("2.9.1", row.refuses), row.conf), row.rule) == "error");
-    CHECK(verdict(with_config(core("2.9.1", row.takes), row.conf), row.rule) == "");
-    auto up = with_config(core(row.refuses, "2.15.9"), row.conf);
-    CHECK(way_back(up, row.rule) == "error");
-    CHECK(way_back(with_config(core(row.takes, "2.15.9"), row.conf), row.rule) == "");
-    CHECK(way_back(core(row.refuses, "2.15.9"), row.rule) == "");
+    CHECK(verdict(with_config(core("2.9.1", row.refuses), row.config), row.rule) == "error");
+    CHECK(verdict(with_config(core("2.9.1", row.takes), row.config), row.rule) == "");
+    auto up = with_config(core(row.refuses, "2.15.9"), row.config);
+    CHECK(rollback_finding(up, row.rule) == "error");
+    CHECK(rollback_finding(with_config(core(row.takes, "2.15.9"), row.config), row.rule) == "");
+    CHECK(rollback_finding(core(row.refuses, "2.15.9"), row.rule) == "");
     up.accepted = {row.rule};
-    CHECK(way_back(up, row.rule) == "warning");
-    auto there = with_config(core("2.9.1", row.refuses), row.conf);
+    CHECK(rollback_finding(up, row.rule) == "warning");
+    auto there = with_config(core("2.9.1", row.refuses), row.config);
     there.accepted = {row.rule};
     CHECK(verdict(there, row.rule) == "error");
   }

@@ -7,7 +7,7 @@
 #include "playbook/forecast.h"
 #include "playbook/node_order.h"
 #include "run/baseline.h"
-#include "tests/natsctl/jetstream_scenery.h"
+#include "tests/natsctl/jetstream_fixture.h"
 #include "tests/natsctl/plan_fixture.h"
 
 #include <doctest/doctest.h>
@@ -57,14 +57,14 @@ struct SuperCluster {
     before = monitor::make_baseline(plan, now);
   }
 
-  std::vector<gates::ConditionResult> judge(const std::string& condition) {
+  std::vector<gates::ConditionResult> evaluate(const std::string& condition) {
     return gates::evaluate({condition}, {plan, step, now, before, clock.now(), temp_expected});
   }
 
-  bool green(const std::string& condition) { return gates::all_met(judge(condition)); }
+  bool green(const std::string& condition) { return gates::all_met(evaluate(condition)); }
 
-  std::string trouble(const std::string& condition) {
-    return jetstream_scenery::sentences(judge(condition));
+  std::string unmet(const std::string& condition) {
+    return jetstream_fixture::sentences(evaluate(condition));
   }
 };
 
@@ -75,113 +75,115 @@ bool has(const std::string& text, const std::string& part) {
 }  // namespace
 
 TEST_SUITE("natsctl: super-cluster") {
-  TEST_CASE("routes are wanted within a cluster, gateways and leaf connections between them") {
-    SuperCluster scene;
+  TEST_CASE(
+      "routes are expected within a cluster, gateways and leaf connections between clusters") {
+    SuperCluster fixture;
     for (const auto* condition :
          {"full-mesh", "other-nodes-healthy", "gateways-connected", "leafnodes-connected"}) {
-      CAPTURE(scene.trouble(condition));
-      CHECK(scene.green(condition));
+      CAPTURE(fixture.unmet(condition));
+      CHECK(fixture.green(condition));
     }
   }
 
-  TEST_CASE("a server without a gateway to another cluster of the plan keeps the gate shut") {
-    SuperCluster scene;
-    scene.now.nodes["D"].gatewayz->outbound.clear();
-    CHECK(scene.trouble("gateways-connected") ==
+  TEST_CASE("a missing gateway to another cluster of the plan blocks the gate") {
+    SuperCluster fixture;
+    fixture.now.nodes["D"].gatewayz->outbound.clear();
+    CHECK(fixture.unmet("gateways-connected") ==
           "gateways-connected: D: gateways to none, expected gateways to EAST\n");
-    CHECK_FALSE(scene.green("other-nodes-healthy"));  // so no node of the other cluster is changed
-    scene.step.node = "D";
-    CHECK(scene.green("other-nodes-healthy"));  // restarting D itself may repair it
+    CHECK_FALSE(
+        fixture.green("other-nodes-healthy"));  // so no node of the other cluster is changed
+    fixture.step.node = "D";
+    CHECK(fixture.green("other-nodes-healthy"));  // restarting D itself may repair it
   }
 
-  TEST_CASE("a gateway that there was is wanted back, also to a cluster that the plan leaves out") {
-    SuperCluster scene;
-    scene.before["A"].gateways.insert("NORTH");
-    CHECK(has(scene.trouble("gateways-connected"),
+  TEST_CASE("a previous gateway must reconnect, also to a cluster outside the plan") {
+    SuperCluster fixture;
+    fixture.before["A"].gateways.insert("NORTH");
+    CHECK(has(fixture.unmet("gateways-connected"),
               "A: gateways to WEST, expected gateways to NORTH, WEST"));
   }
 
   TEST_CASE("a temporary node is gone when no other cluster sends to it any more") {
-    SuperCluster scene;
-    scene.plan.temp_node.emplace();
-    scene.plan.temp_node->node.name = "C";
-    scene.plan.temp_node->copy_from = "A";
+    SuperCluster fixture;
+    fixture.plan.temp_node.emplace();
+    fixture.plan.temp_node->node.name = "C";
+    fixture.plan.temp_node->copy_from = "A";
     for (const auto* node : {"D", "E"})
-      scene.now.nodes[node].gatewayz->outbound["EAST"] = scene.now.nodes["A"].varz->server_id;
-    scene.step.node = "C";
-    CAPTURE(scene.trouble("temp-node-removed"));
-    CHECK(scene.green("temp-node-removed"));
-    scene.now.nodes["E"].gatewayz->outbound["EAST"] = "ID of C";
-    CHECK(scene.trouble("temp-node-removed") ==
+      fixture.now.nodes[node].gatewayz->outbound["EAST"] = fixture.now.nodes["A"].varz->server_id;
+    fixture.step.node = "C";
+    CAPTURE(fixture.unmet("temp-node-removed"));
+    CHECK(fixture.green("temp-node-removed"));
+    fixture.now.nodes["E"].gatewayz->outbound["EAST"] = "ID of C";
+    CHECK(fixture.unmet("temp-node-removed") ==
           "temp-node-removed: E: a gateway to a server that is not a member, expected no "
           "connection to C\n");
-    scene.now.nodes["E"].gatewayz.reset();
-    CHECK_FALSE(scene.green("temp-node-removed"));  // unknown
+    fixture.now.nodes["E"].gatewayz.reset();
+    CHECK_FALSE(fixture.green("temp-node-removed"));  // unknown
   }
 
   TEST_CASE("a temporary node of a cluster with gateways has its own to every other cluster") {
-    SuperCluster scene;
-    scene.plan.temp_node.emplace();
-    scene.plan.temp_node->node.name = "C";
-    scene.plan.temp_node->copy_from = "A";
-    auto temp = scene.now.nodes["A"];
+    SuperCluster fixture;
+    fixture.plan.temp_node.emplace();
+    fixture.plan.temp_node->node.name = "C";
+    fixture.plan.temp_node->copy_from = "A";
+    auto temp = fixture.now.nodes["A"];
     temp.node = "C";
-    scene.now.nodes["C"] = temp;
-    scene.temp_expected = true;
-    CHECK(scene.green("gateways-connected"));
-    scene.now.nodes["C"].gatewayz->outbound.clear();
-    CHECK(scene.trouble("gateways-connected") ==
+    fixture.now.nodes["C"] = temp;
+    fixture.temp_expected = true;
+    CHECK(fixture.green("gateways-connected"));
+    fixture.now.nodes["C"].gatewayz->outbound.clear();
+    CHECK(fixture.unmet("gateways-connected") ==
           "gateways-connected: C: gateways to none, expected gateways to WEST\n");
   }
 
-  TEST_CASE("what a server with gateways does not tell is unknown") {
-    SuperCluster scene;
-    scene.now.nodes["B"].gatewayz.reset();
-    scene.now.nodes["B"].error = "connected, but no answer within 1s";
-    const auto readings = scene.judge("gateways-connected");
-    CHECK(std::any_of(readings.begin(), readings.end(), [](const auto& reading) {
-      return reading.node == "B" && reading.status == ConditionStatus::unknown;
+  TEST_CASE("missing gateway data is unknown") {
+    SuperCluster fixture;
+    fixture.now.nodes["B"].gatewayz.reset();
+    fixture.now.nodes["B"].error = "connected, but no answer within 1s";
+    const auto results = fixture.evaluate("gateways-connected");
+    CHECK(std::any_of(results.begin(), results.end(), [](const auto& result) {
+      return result.node == "B" && result.status == ConditionStatus::unknown;
     }));
   }
 
-  TEST_CASE("a leaf node may come back to another server, and must come back") {
-    SuperCluster scene;
-    const auto leaf = std::exchange(scene.now.nodes["A"].leafz->leafs, {});
-    CHECK_FALSE(scene.green("leafnodes-connected"));
-    scene.now.nodes["B"].leafz->leafs = leaf;
-    CHECK(scene.green("leafnodes-connected"));
-    scene.now.nodes["L"].leafz.reset();
-    CHECK_FALSE(scene.green("leafnodes-connected"));
+  TEST_CASE("a leaf node must reconnect, to any server") {
+    SuperCluster fixture;
+    const auto leaf = std::exchange(fixture.now.nodes["A"].leafz->leafs, {});
+    CHECK_FALSE(fixture.green("leafnodes-connected"));
+    fixture.now.nodes["B"].leafz->leafs = leaf;
+    CHECK(fixture.green("leafnodes-connected"));
+    fixture.now.nodes["L"].leafz.reset();
+    CHECK_FALSE(fixture.green("leafnodes-connected"));
   }
 
-  TEST_CASE("what is noted before survives the journal") {
-    SuperCluster scene;
-    CHECK(scene.before["A"].gateways == std::set<std::string>{"WEST"});
-    CHECK(scene.before["A"].leafs == std::map<std::string, int>{{"APP", 2}});
-    scene.before["A"].refused_clients = {"app (orders, 10.0.0.7)"};
-    CHECK(run::baseline_from_json(run::to_json(scene.before)) == scene.before);
+  TEST_CASE("the baseline of links round-trips through the journal") {
+    SuperCluster fixture;
+    CHECK(fixture.before["A"].gateways == std::set<std::string>{"WEST"});
+    CHECK(fixture.before["A"].leafs == std::map<std::string, int>{{"APP", 2}});
+    fixture.before["A"].refused_clients = {"app (orders, 10.0.0.7)"};
+    CHECK(run::baseline_from_json(run::to_json(fixture.before)) == fixture.before);
   }
 
-  TEST_CASE("clients of a server are held by its own cluster, and wait when it is alone there") {
-    SuperCluster scene;
+  TEST_CASE("clients move within their cluster, and wait if it has only one server") {
+    SuperCluster fixture;
     for (const auto* node : {"A", "B", "D", "L"})
-      scene.now.nodes[node].clients->total = 10;
-    scene.before["A"] = monitor::node_baseline("A", scene.now);
-    CHECK(scene.before["A"].cluster_clients == 20);
-    scene.now.nodes["A"].clients->total = 0;
-    CHECK(has(scene.trouble("clients-drained"),
+      fixture.now.nodes[node].clients->total = 10;
+    fixture.before["A"] = monitor::node_baseline("A", fixture.now);
+    CHECK(fixture.before["A"].cluster_clients == 20);
+    fixture.now.nodes["A"].clients->total = 0;
+    CHECK(has(fixture.unmet("clients-drained"),
               "the other servers have 10 clients, expected at least 18 of the previous 20"));
-    scene.now.nodes["B"].clients->total = 20;
-    CHECK(scene.green("clients-drained"));
-    scene.step.node = "L";
-    scene.before["L"] = monitor::node_baseline("L", scene.now);
-    CHECK(scene.before["L"].cluster_clients == 10);
-    scene.now.nodes["L"].clients->total = 0;
-    CHECK(scene.green("clients-drained"));
+    fixture.now.nodes["B"].clients->total = 20;
+    CHECK(fixture.green("clients-drained"));
+    fixture.step.node = "L";
+    fixture.before["L"] = monitor::node_baseline("L", fixture.now);
+    CHECK(fixture.before["L"].cluster_clients == 10);
+    fixture.now.nodes["L"].clients->total = 0;
+    CHECK(fixture.green("clients-drained"));
   }
 
-  TEST_CASE("one cluster after the other, that of the meta leader last") {
-    SuperCluster scene;
+  TEST_CASE("clusters are upgraded one by one, that of the meta leader last") {
+    SuperCluster fixture;
     plan::ClusterView view;
     int clients = 0;
     for (const auto* name : {"E", "A", "D", "B", "L"})
@@ -190,39 +192,39 @@ TEST_SUITE("natsctl: super-cluster") {
     view.nodes["A"].meta_leader = true;
     const std::vector<std::string> order = {
         "unhealthy-first", "cluster-by-cluster", "meta-leader-last", "fewest-clients-first"};
-    CHECK(playbook::order_nodes(scene.plan, order, view).nodes ==
+    CHECK(playbook::order_nodes(fixture.plan, order, view).nodes ==
           std::vector<std::string>{"E", "D", "L", "B", "A"});
     view.nodes["B"].healthy = false;  // no other node may be stopped before it
-    CHECK(playbook::order_nodes(scene.plan, order, view).nodes.front() == "B");
+    CHECK(playbook::order_nodes(fixture.plan, order, view).nodes.front() == "B");
   }
 
   TEST_CASE("each cluster that can spare a server has a probe of its own") {
-    SuperCluster scene;
-    scene.plan.probe.emplace();
-    const auto all = monitor::probe_settings(scene.plan);
+    SuperCluster fixture;
+    fixture.plan.probe.emplace();
+    const auto all = monitor::probe_settings(fixture.plan);
     REQUIRE(all.size() == 2);
     CHECK(all[0].servers ==
-          std::vector{scene.plan.find("A")->client, scene.plan.find("B")->client});
+          std::vector{fixture.plan.find("A")->client, fixture.plan.find("B")->client});
     CHECK(all[1].servers ==
-          std::vector{scene.plan.find("D")->client, scene.plan.find("E")->client});
+          std::vector{fixture.plan.find("D")->client, fixture.plan.find("E")->client});
   }
 
-  TEST_CASE("what several probes met is told together") {
+  TEST_CASE("the results of several probes are combined") {
     monitor::ProbeResult one;
     one.sent = one.confirmed = 10;
-    one.careful = {.subscribers = 2, .received = 20, .longest_gap = 1s, .gap_subscriber = 1};
-    one.careful_requests = {.requesters = 2, .sent = 5};
+    one.handover = {.subscribers = 2, .received = 20, .longest_gap = 1s, .gap_subscriber = 1};
+    one.handover_requests = {.requesters = 2, .sent = 5};
     auto two = one;
-    two.careful.lost = 1;
-    two.careful.longest_gap = 2s;
-    two.careful_requests.failed = 3;
+    two.handover.lost = 1;
+    two.handover.longest_gap = 2s;
+    two.handover_requests.failed = 3;
     one += two;
     CHECK(one.confirmed == 20);
-    CHECK(one.careful.subscribers == 4);
-    CHECK(one.careful.lost == 1);
-    CHECK(one.careful.gap_subscriber == 3);
-    CHECK(one.careful_requests.sent == 10);
-    CHECK(one.careful_requests.failed == 3);
+    CHECK(one.handover.subscribers == 4);
+    CHECK(one.handover.lost == 1);
+    CHECK(one.handover.gap_subscriber == 3);
+    CHECK(one.handover_requests.sent == 10);
+    CHECK(one.handover_requests.failed == 3);
   }
 }
 
@@ -248,11 +250,11 @@ TEST_SUITE("natsctl: a plan of several clusters") {
 
 TEST_SUITE("natsctl: JetStream's domains") {
   TEST_CASE("each domain has a meta group of its own, and a server of none has no part in it") {
-    jetstream_scenery::Scenery scene;
-    for (const auto& condition : jetstream_scenery::kBack)
-      CHECK(scene.green({condition}));
+    jetstream_fixture::JetStreamFixture fixture;
+    for (const auto& condition : jetstream_fixture::kBack)
+      CHECK(fixture.green({condition}));
     // Another cluster with a stream of the same name.
-    auto seen = scene.now();
+    auto seen = fixture.now();
     for (const auto* name : {"A", "B", "D"}) {
       auto other = seen.nodes.at(name);
       other.varz->jetstream.set("config", base::Json::object({{"domain", "leaf"}}));
@@ -261,11 +263,11 @@ TEST_SUITE("natsctl: JetStream's domains") {
     const auto groups = monitor::raft_groups(seen);
     CHECK(groups.contains("leaf: APP > ORDERS"));
     CHECK(groups.at("leaf: APP > ORDERS").name() == "stream APP > ORDERS of domain leaf");
-    CHECK(monitor::raft_groups(scene.now()).contains("APP > ORDERS"));
+    CHECK(monitor::raft_groups(fixture.now()).contains("APP > ORDERS"));
   }
 }
 
-TEST_SUITE("contract: links") {
+TEST_SUITE("nats: links") {
   TEST_CASE("/gatewayz and /leafz of each release are read") {
     const auto gatewayz = nats::Gatewayz::from_json(
         *base::Json::parse(R"({"server_id":"A1","name":"EAST","outbound_gateways":)"

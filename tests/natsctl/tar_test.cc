@@ -23,11 +23,11 @@ TEST_SUITE("exec: archives of one file") {
   TEST_CASE("tar reads what is written, whatever its length") {
     for (const std::size_t length : {0U, 1U, 511U, 512U, 513U, 100'000U}) {
       CAPTURE(length);
-      const support::TempDir folder;
+      const support::TempDir dir;
       const std::string text(length, 'x');
       const auto archive = exec::write_tar(
           {.name = "it's a.conf", .text = text, .mode = 0640, .owner = 7, .group = 9});
-      const auto file = folder.file("archive.tar", archive);
+      const auto file = dir.file("archive.tar", archive);
       CHECK(tar({"-tvf", file.string()}).starts_with("-rw-r----- 7/9"));
       CHECK(tar({"-xOf", file.string(), "it's a.conf"}) == text);
       const auto back = exec::read_tar(archive);
@@ -40,17 +40,12 @@ TEST_SUITE("exec: archives of one file") {
   }
 
   TEST_CASE("what tar writes is read: files, links, and names that need a header of their own") {
-    const support::TempDir folder;
-    folder.file("nats.conf", "port: 4222\n");
-    std::filesystem::create_symlink("nats.conf", folder / "link");
+    const support::TempDir dir;
+    dir.file("nats.conf", "port: 4222\n");
+    std::filesystem::create_symlink("nats.conf", dir / "link");
     const auto archive_of = [&](const std::string& format, const std::string& name) {
-      tar({"-C",
-           folder.path().string(),
-           "--format=" + format,
-           "-cf",
-           (folder / "t").string(),
-           name});
-      return exec::read_tar(*base::read_file(folder / "t"));
+      tar({"-C", dir.path().string(), "--format=" + format, "-cf", (dir / "t").string(), name});
+      return exec::read_tar(*base::read_file(dir / "t"));
     };
     for (const auto* format : {"ustar", "pax", "gnu"}) {
       CAPTURE(format);
@@ -64,11 +59,11 @@ TEST_SUITE("exec: archives of one file") {
     }
   }
 
-  TEST_CASE("a folder, half an archive and no archive are no file") {
-    const support::TempDir folder;
-    std::filesystem::create_directory(folder / "sub");
-    tar({"-C", folder.path().string(), "-cf", (folder / "t").string(), "sub"});
-    CHECK_FALSE(exec::read_tar(*base::read_file(folder / "t")));
+  TEST_CASE("a directory, a truncated archive and other data are rejected") {
+    const support::TempDir dir;
+    std::filesystem::create_directory(dir / "sub");
+    tar({"-C", dir.path().string(), "-cf", (dir / "t").string(), "sub"});
+    CHECK_FALSE(exec::read_tar(*base::read_file(dir / "t")));
     const auto whole = exec::write_tar({.name = "a", .text = std::string(2000, 'x')});
     CHECK_FALSE(exec::read_tar(whole.substr(0, 1000)));
     CHECK_FALSE(exec::read_tar(""));

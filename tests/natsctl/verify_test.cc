@@ -14,15 +14,15 @@ struct Upgraded {
   support::FakeCluster cluster{{"A", "B"}};
   plan::Plan plan = cluster.plan();
   std::unique_ptr<base::Clock> clock = base::system_clock();
-  monitor::Poller watcher{*clock};
+  monitor::Poller poller{*clock};
   monitor::Baseline before;
   std::map<std::string, std::unique_ptr<exec::Executor>> executors;
 
   Upgraded() {
     cluster.serve();
     for (const auto& node : plan.nodes)
-      watcher.add(node);
-    before = monitor::make_baseline(plan, watcher.look());
+      poller.add(node);
+    before = monitor::make_baseline(plan, poller.poll_now());
     for (const auto& node : plan.nodes)
       cluster.change(node.name, [&](auto& server) { server.restart(plan.release.version); });
   }
@@ -34,7 +34,7 @@ struct Upgraded {
                              .step = step,
                              .before = before,
                              .executors = executors,
-                             .watcher = watcher,
+                             .poller = poller,
                              .clock = *clock,
                              .stop = {},
                              .run_id = "run-1",
@@ -57,7 +57,7 @@ TEST_SUITE("actions: verify") {
     CHECK_MESSAGE(verified, (verified ? "" : verified.error().what));
   }
 
-  TEST_CASE("what stays bad for as long as a gate may take fails") {
+  TEST_CASE("verification fails if a condition stays unmet for the gate timeout") {
     Upgraded upgraded;
     upgraded.plan.policy.gates.timeout = 300ms;
     upgraded.make_healthy(false);

@@ -28,7 +28,7 @@ const KeyPair& issuer() {
   return key;
 }
 
-std::string conf(const std::string& more = {}) {
+std::string config(const std::string& more = {}) {
   return fmt::format(
       "accounts {{ AUTH {{ users: [ {{ user: auth, password: p }} ] }}, APP {{\n"
       "users: [ {{ user: here, password: p }} ] }}, SYS {{}} }}\nsystem_account: SYS\n"
@@ -39,9 +39,11 @@ std::string conf(const std::string& more = {}) {
 }
 
 // A server with its auth callout service and a connecting client.
-struct Scene {
-  explicit Scene(const Release& release, const std::string& more = {}, std::string curve = {})
-      : server({.release = release, .conf = conf(more), .monitored = true}),
+struct CalloutFixture {
+  explicit CalloutFixture(const Release& release,
+                          const std::string& more = {},
+                          std::string curve = {})
+      : server({.release = release, .config = config(more), .monitored = true}),
         service(Wire::client(server.port(), kLogin), issuer(), std::move(curve)) {}
 
   Wire guest(const std::string& connect) const {
@@ -60,10 +62,10 @@ constexpr char kGuest[] =
     R"({"verbose":false,"user":"ann","pass":"secret","name":"app","lang":"c","version":"1.0",)"
     R"("protocol":1})";
 
-void service_says_who_comes_in(const Release& release) {
-  Scene scene(release);
-  Wire guest = scene.guest(kGuest);
-  const auto asked = scene.service.next();
+void service_authorizes_clients(const Release& release) {
+  CalloutFixture fixture(release);
+  Wire guest = fixture.guest(kGuest);
+  const auto asked = fixture.service.next();
   const Json& claims = asked.claims;
   CHECK(claims["aud"].text() == "nats-authorization-request");
   CHECK(claims["sub"].text() == issuer().public_key());
@@ -86,13 +88,13 @@ void service_says_who_comes_in(const Release& release) {
         *Json::parse(R"({"user":"ann","pass":"secret","name":"app","lang":"c","version":"1.0",)"
                      R"("protocol":1})"));
   CHECK(nats::is_nkey(nats["user_nkey"].text(), NkeyKind::user));
-  scene.service.admit(
+  fixture.service.admit(
       asked, *Json::parse(R"({"name":"Ann","aud":"APP","nats":{"pub":{"allow":["a.>"]}}})"));
   CHECK(guest.line_with("PONG") == "PONG");
   guest.send("PUB b 0\r\n");
   CHECK(guest.line_with("-ERR") == R"(-ERR 'Permissions Violation for Publish to "b"')");
   const auto connz =
-      support::http_get(scene.server.monitor_port(), "/connz?auth=1&user=Ann").json();
+      support::http_get(fixture.server.monitor_port(), "/connz?auth=1&user=Ann").json();
   const Json& shown = connz["connections"].items().at(0);
   CHECK(shown["authorized_user"].text() == "Ann");
   CHECK(shown["account"].text() == "APP");
@@ -100,16 +102,16 @@ void service_says_who_comes_in(const Release& release) {
 }
 
 void service_refuses(const Release& release) {
-  Scene scene(release);
+  CalloutFixture fixture(release);
   const auto check = [&](auto&& answer, const std::string& logged) {
     CAPTURE(logged);
-    Wire guest = scene.guest(kGuest);
-    answer(scene.service.next());
+    Wire guest = fixture.guest(kGuest);
+    answer(fixture.service.next());
     CHECK(guest.line() == kRefused);
     CHECK(guest.closed());
-    scene.server.wait_for_log(logged);
+    fixture.server.wait_for_log(logged);
   };
-  AuthorizationService& service = scene.service;
+  AuthorizationService& service = fixture.service;
   check([&](const auto& asked) { service.refuse(asked, "no ticket"); },
         "[WRN] Auth callout service returned an error: no ticket");
   check([&](const auto& asked) { service.answer_raw(asked, ""); },
@@ -135,74 +137,74 @@ void service_refuses(const Release& release) {
         "[WRN] Authorization response had validation errors: Error or Jwt is required");
 }
 
-void silence_is_a_refusal(const Release& release) {
-  Scene scene(release);
-  Wire guest = scene.guest(kGuest);
-  scene.service.next();
+void timeout_rejects_client(const Release& release) {
+  CalloutFixture fixture(release);
+  Wire guest = fixture.guest(kGuest);
+  fixture.service.next();
   CHECK(guest.line() == kRefused);
   CHECK(guest.closed());
 }
 
 // The callout service's account receives events with the rejected clients and the reasons.
-void service_hears_of_refusals(const Release& release) {
-  Scene scene(release);
-  Wire owner = Wire::client(scene.server.port(), kLogin);
+void service_is_notified_of_rejections(const Release& release) {
+  CalloutFixture fixture(release);
+  Wire owner = Wire::client(fixture.server.port(), kLogin);
   owner.send("SUB $SYS.ACCOUNT.CLIENT.AUTH.ERR 1");
   owner.sync();
-  const auto heard = [&owner] {
+  const auto received = [&owner] {
     owner.line_with("MSG $SYS.ACCOUNT.CLIENT.AUTH.ERR 1 ");
     return *Json::parse(owner.line());
   };
-  Wire guest = scene.guest(kGuest);
-  scene.service.refuse(scene.service.next(), "no ticket");
-  const Json refused = heard();
+  Wire guest = fixture.guest(kGuest);
+  fixture.service.refuse(fixture.service.next(), "no ticket");
+  const Json refused = received();
   CHECK(refused["type"].text() == "io.nats.server.advisory.v1.client_disconnect");
   CHECK(refused["client"]["acc"].text() == "AUTH");
   CHECK(refused["client"]["user"].text() == "ann");
   CHECK(refused["client"]["name"].text() == "app");
   CHECK(refused["reason"].text() == "Auth callout service returned an error: no ticket");
-  Wire unheard = scene.guest(kGuest);
-  CHECK(heard()["reason"].text().empty());  // the request timed out
-  Wire wrong = scene.guest(R"({"verbose":false,"user":"auth","pass":"x"})");
-  CHECK(heard()["reason"].text() == "Authentication Failure");
+  Wire unheard = fixture.guest(kGuest);
+  CHECK(received()["reason"].text().empty());  // the request timed out
+  Wire wrong = fixture.guest(R"({"verbose":false,"user":"auth","pass":"x"})");
+  CHECK(received()["reason"].text() == "Authentication Failure");
 }
 
 // Configured users are also subject to the callout, except the service's own. Clients in the
 // service's account may not send callout requests.
-void nobody_asks_about_the_service(const Release& release) {
-  Scene scene(release);
-  Wire known = scene.guest(R"({"verbose":false,"user":"here","pass":"p"})");
-  scene.service.refuse(scene.service.next(), "no");
+void service_bypasses_callout(const Release& release) {
+  CalloutFixture fixture(release);
+  Wire known = fixture.guest(R"({"verbose":false,"user":"here","pass":"p"})");
+  fixture.service.refuse(fixture.service.next(), "no");
   CHECK(known.line() == kRefused);
-  Wire wrong = scene.guest(R"({"verbose":false,"user":"auth","pass":"x"})");
+  Wire wrong = fixture.guest(R"({"verbose":false,"user":"auth","pass":"x"})");
   CHECK(wrong.line() == kRefused);
-  Wire second = scene.guest(kLogin);
+  Wire second = fixture.guest(kLogin);
   second.send("PUB $SYS.REQ.USER.AUTH 0\r\n");
   CHECK(second.line_with("-ERR") ==
         R"(-ERR 'Permissions Violation for Publish to "$SYS.REQ.USER.AUTH"')");
 }
 
-void what_is_asked_may_be_encrypted(const Release& release) {
+void requests_may_be_encrypted(const Release& release) {
   const auto curve = nats::make_nkey(NkeyKind::curve);
-  Scene scene(release, ", xkey: " + curve.public_key, curve.seed);
-  Wire guest = scene.guest(kGuest);
-  const auto asked = scene.service.next();
+  CalloutFixture fixture(release, ", xkey: " + curve.public_key, curve.seed);
+  Wire guest = fixture.guest(kGuest);
+  const auto asked = fixture.service.next();
   CHECK(asked.claims["nats"]["server_id"]["xkey"].text() == asked.server_xkey);
-  scene.service.admit(asked, Json::object({{"aud", "APP"}}));
+  fixture.service.admit(asked, Json::object({{"aud", "APP"}}));
   CHECK(guest.line_with("PONG") == "PONG");
-  Wire second = scene.guest(kGuest);
-  scene.service.next();
-  scene.service.answer_raw(asked,
-                           "xkv1 nonsense");  // for the first request, which is no longer pending
+  Wire second = fixture.guest(kGuest);
+  fixture.service.next();
+  fixture.service.answer_raw(asked,
+                             "xkv1 nonsense");  // for the first request, which is no longer pending
   CHECK(second.line() == kRefused);
 }
 
-void what_is_granted_ends(const Release& release) {
-  Scene scene(release);
-  Wire guest = scene.guest(kGuest);
-  const auto asked = scene.service.next();
-  scene.service.admit(asked,
-                      Json::object({{"aud", "APP"}, {"exp", asked.claims["iat"].integer() + 2}}));
+void authorization_expires(const Release& release) {
+  CalloutFixture fixture(release);
+  Wire guest = fixture.guest(kGuest);
+  const auto asked = fixture.service.next();
+  fixture.service.admit(asked,
+                        Json::object({{"aud", "APP"}, {"exp", asked.claims["iat"].integer() + 2}}));
   CHECK(guest.line_with("PONG") == "PONG");
   CHECK(guest.line_with("-ERR") == "-ERR 'User Authentication Expired'");
   CHECK(guest.closed());
@@ -230,7 +232,7 @@ struct Accounts {
     return claims(own, R"(,"authorization":{"auth_users":[")" + service_user + "\"]}" + more);
   }
 
-  std::string conf() const {
+  std::string config() const {
     return "operator: " +
            make_jwt(*Json::parse(R"({"sub":")" + root.public_key() +
                                  R"(","nats":{"type":"operator","version":2,"system_account":")" +
@@ -251,9 +253,9 @@ struct Accounts {
   }
 };
 
-void who_was_let_in_can_be_revoked(const Release& release) {
+void authorized_user_can_be_revoked(const Release& release) {
   const Accounts accounts;
-  const ServerProcess server({.release = release, .conf = accounts.conf()});
+  const ServerProcess server({.release = release, .config = accounts.config()});
   AuthorizationService service(
       Wire::client(server.port(), Accounts::bearer(accounts.own, accounts.service_user)), issuer());
   const std::string someone = KeyPair::named(NkeyKind::user, "someone").public_key();
@@ -274,13 +276,13 @@ void who_was_let_in_can_be_revoked(const Release& release) {
 }
 
 // Since 2.11, clients without a JWT can use a default one (default_sentinel).
-void who_shows_no_jwt_may_be_the_sentinel(const Release& release) {
+void default_sentinel_replaces_missing_jwt(const Release& release) {
   const Accounts accounts;
   const std::string user = KeyPair::named(NkeyKind::user, "sentinel").public_key();
   const std::string connect = Accounts::bearer(accounts.own, user);
   const std::string jwt = (*Json::parse(connect))["jwt"].text();
   const ServerProcess server(
-      {.release = release, .conf = accounts.conf() + "default_sentinel: " + jwt + "\n"});
+      {.release = release, .config = accounts.config() + "default_sentinel: " + jwt + "\n"});
   AuthorizationService service(
       Wire::client(server.port(), Accounts::bearer(accounts.own, accounts.service_user)), issuer());
   Wire guest(server.port());
@@ -304,32 +306,32 @@ void all(void (*check)(const Release&)) {
 }  // namespace
 
 TEST_SUITE("protocol: authorization services") {
-  TEST_CASE("a service says who comes in, where and with which rights") {
-    all(service_says_who_comes_in);
+  TEST_CASE("the callout service assigns the account and permissions of a client") {
+    all(service_authorizes_clients);
   }
-  TEST_CASE("who is refused by a service is sent away, and the log says why") {
+  TEST_CASE("a client rejected by the service is closed, and the reason is logged") {
     all(service_refuses);
   }
-  TEST_CASE("the service's account hears who was refused, and why") {
-    all(service_hears_of_refusals);
+  TEST_CASE("the service's account receives an event for each rejection") {
+    all(service_is_notified_of_rejections);
   }
-  TEST_CASE("who shows no JWT is the default sentinel, and the service says who that is") {
-    who_shows_no_jwt_may_be_the_sentinel(Release::real("newest"));
-    who_shows_no_jwt_may_be_the_sentinel(Release::broker());
+  TEST_CASE("a client without a JWT uses the default sentinel and is identified by the service") {
+    default_sentinel_replaces_missing_jwt(Release::real("newest"));
+    default_sentinel_replaces_missing_jwt(Release::broker());
   }
-  TEST_CASE("a service that says nothing lets nobody in") {
-    all(silence_is_a_refusal);
+  TEST_CASE("an unresponsive service admits no client") {
+    all(timeout_rejects_client);
   }
-  TEST_CASE("nobody asks about the service itself, and only servers ask") {
-    all(nobody_asks_about_the_service);
+  TEST_CASE("the service's own user bypasses the callout, and only servers can send requests") {
+    all(service_bypasses_callout);
   }
-  TEST_CASE("what is asked may be encrypted, and the answer, too") {
-    all(what_is_asked_may_be_encrypted);
+  TEST_CASE("callout requests and responses can be encrypted") {
+    all(requests_may_be_encrypted);
   }
-  TEST_CASE("what a service grants ends when it says") {
-    all(what_is_granted_ends);
+  TEST_CASE("an authorization expires at the time that the service sets") {
+    all(authorization_expires);
   }
-  TEST_CASE("who was let in by a service can be revoked") {
-    all(who_was_let_in_can_be_revoked);
+  TEST_CASE("a user authorized by the service can be revoked") {
+    all(authorized_user_can_be_revoked);
   }
 }

@@ -62,7 +62,7 @@ void others_are_served(const Release& release) {
 }  // namespace
 
 TEST_SUITE("protocol: fairness") {
-  TEST_CASE("others are answered while one client's messages are hard to place") {
+  TEST_CASE("other clients are served while one client's messages are expensive to route") {
     others_are_served(Release::broker());
     others_are_served(Release::real("2.10"));
   }

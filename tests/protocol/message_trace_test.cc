@@ -39,9 +39,9 @@ void publish(Wire& wire, const std::string& subject, const std::string& headers)
 }
 
 // Formats a trace event as "in ann orders; eg bob sub=orders; eg B hop=1".
-std::string in_short(const Json& story) {
+std::string summarize(const Json& trace) {
   std::string text;
-  for (const Json& event : story["events"].items()) {
+  for (const Json& event : trace["events"].items()) {
     text += (text.empty() ? "" : "; ") + event["type"].text();
     for (const char* field : {"name", "subj"})
       if (event.find(field) != nullptr) text += " " + event[field].text();
@@ -52,30 +52,30 @@ std::string in_short(const Json& story) {
 }
 
 // Returns the next trace event received on `wire`, preceded by the server's name.
-std::string next_story(Wire& wire) {
+std::string next_trace(Wire& wire) {
   wire.line_with("MSG story");
-  const auto story = Json::parse(wire.line());
-  REQUIRE(story);
-  return (*story)["server"]["name"].text() + ": " + in_short(*story);
+  const auto trace = Json::parse(wire.line());
+  REQUIRE(trace);
+  return (*trace)["server"]["name"].text() + ": " + summarize(*trace);
 }
 
 // Returns the trace events of two servers, ordered by server name.
-std::vector<std::string> both_stories(Wire& wire) {
-  std::vector<std::string> told = {next_story(wire), next_story(wire)};
-  std::sort(told.begin(), told.end());
-  return told;
+std::vector<std::string> both_traces(Wire& wire) {
+  std::vector<std::string> reported = {next_trace(wire), next_trace(wire)};
+  std::sort(reported.begin(), reported.end());
+  return reported;
 }
 
 struct Cluster {
   Cluster(const Release& first, const Release& second)
       : a({.release = first,
            .name = "A",
-           .conf = kSharing,
+           .config = kSharing,
            .clustered = true,
            .cluster_name = "X"}),
         b({.release = second,
            .name = "B",
-           .conf = kSharing,
+           .config = kSharing,
            .clustered = true,
            .cluster_name = "X",
            .routes = {a.cluster_port()}}),
@@ -87,7 +87,7 @@ struct Cluster {
   }
 
   // Waits until the other server knows the interest of this one.
-  void until_heard(Wire& here, Wire& there) {
+  void wait_for_delivery(Wire& here, Wire& there) {
     here.send("SUB heard 99");
     here.sync();
     support::eventually("interest crossed the route", [&] {
@@ -106,50 +106,50 @@ struct Cluster {
   Wire shop;
 };
 
-void each_server_tells_its_part(Cluster& cluster) {
+void each_server_sends_a_trace(Cluster& cluster) {
   auto& [a, b, ann, bob, shop] = cluster;
   bob.send("SUB orders 1");
   bob.send("SUB orders crew 2");
-  cluster.until_heard(bob, ann);
+  cluster.wait_for_delivery(bob, ann);
   publish(ann, "orders", "Nats-Trace-Dest: story\r\n");
-  const auto told = both_stories(ann);
-  CHECK(told[0] == "A: in ann orders; eg B hop=1");
-  CHECK(told[1] == "B: in A orders; eg bob sub=orders; eg bob sub=orders queue=crew");
+  const auto reported = both_traces(ann);
+  CHECK(reported[0] == "A: in ann orders; eg B hop=1");
+  CHECK(reported[1] == "B: in A orders; eg bob sub=orders; eg bob sub=orders queue=crew");
   CHECK(bob.count_messages() == 2);
   publish(ann, "orders", "Nats-Trace-Dest: story\r\nNats-Trace-Only: true\r\n");
-  next_story(ann);
-  next_story(ann);
+  next_trace(ann);
+  next_trace(ann);
   CHECK(bob.count_messages() == 0);
 }
 
-void accounts_say_what_may_be_told(Cluster& cluster) {
+void accounts_control_tracing(Cluster& cluster) {
   auto& [a, b, ann, bob, shop] = cluster;
   shop.send("SUB open 1");
   shop.send("SUB dark 2");
-  Wire neighbour = client(a, "shop", "neighbour");
-  cluster.until_heard(shop, neighbour);
+  Wire neighbor = client(a, "shop", "neighbour");
+  cluster.wait_for_delivery(shop, neighbor);
   publish(ann, "open", "Nats-Trace-Dest: story\r\n");
-  const auto told = both_stories(ann);
-  CHECK(told[0] == "A: in ann open; si from=open to=open; eg B hop=1");
-  CHECK(told[1] == "B: in A open; eg shop sub=open");
+  const auto reported = both_traces(ann);
+  CHECK(reported[0] == "A: in ann open; si from=open to=open; eg B hop=1");
+  CHECK(reported[1] == "B: in A open; eg shop sub=open");
   publish(ann, "dark", "Nats-Trace-Dest: story\r\n");
-  CHECK(next_story(ann) == "A: in ann dark; si from=dark to=dark");
+  CHECK(next_trace(ann) == "A: in ann dark; si from=dark to=dark");
   CHECK(shop.line_with("trace disabled") == "Nats-Trace-Dest: trace disabled");
 }
 
-void mappings_and_outer_traces_are_told(Cluster& cluster) {
+void mappings_and_traceparent_are_traced(Cluster& cluster) {
   Wire& ann = cluster.ann;
   ann.send("SUB new 2");
   ann.send("SUB parents 3");
   ann.sync();
   publish(ann, "old", "Nats-Trace-Dest: story\r\n");
-  CHECK(next_story(ann) == "A: in ann old; sm to=new; eg ann sub=new");
+  CHECK(next_trace(ann) == "A: in ann old; sm to=new; eg ann sub=new");
   publish(ann, "new", "traceparent: 00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-00\r\n");
   publish(ann, "new", "traceparent: 00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01\r\n");
   ann.line_with("MSG parents");
-  const auto story = Json::parse(ann.line());
-  REQUIRE(story);
-  CHECK((*story)["request"]["header"]["traceparent"].items().front().text().ends_with("-01"));
+  const auto trace = Json::parse(ann.line());
+  REQUIRE(trace);
+  CHECK((*trace)["request"]["header"]["traceparent"].items().front().text().ends_with("-01"));
 }
 
 void in_every_cluster(void (*check)(Cluster&)) {
@@ -169,13 +169,13 @@ void in_every_cluster(void (*check)(Cluster&)) {
 }  // namespace
 
 TEST_SUITE("protocol: message traces") {
-  TEST_CASE("each server tells its part of a message's story") {
-    in_every_cluster(each_server_tells_its_part);
+  TEST_CASE("each server sends its part of a message trace") {
+    in_every_cluster(each_server_sends_a_trace);
   }
-  TEST_CASE("accounts say what others may be told of their messages") {
-    in_every_cluster(accounts_say_what_may_be_told);
+  TEST_CASE("accounts control tracing across imports") {
+    in_every_cluster(accounts_control_tracing);
   }
-  TEST_CASE("mappings are told of, and what an outer trace samples") {
-    in_every_cluster(mappings_and_outer_traces_are_told);
+  TEST_CASE("mappings and sampled traceparent headers are traced") {
+    in_every_cluster(mappings_and_traceparent_are_traced);
   }
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "tests/places.h"
+#include "tests/project_paths.h"
 #include "tests/support/transcript.h"
 
 #include <doctest/doctest.h>

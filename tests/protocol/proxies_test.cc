@@ -4,7 +4,7 @@
 // forward the client's address, and trusted proxies that sign for clients.
 #include "nats/nkey.h"
 #include "tests/support/eventually.h"
-#include "tests/support/mint.h"
+#include "tests/support/jwt_issuer.h"
 #include "tests/support/server_process.h"
 #include "tests/support/wire.h"
 
@@ -20,7 +20,7 @@ using support::Wire;
 
 namespace {
 
-constexpr char kTurnedAway[] = "-ERR 'Authorization Violation'";
+constexpr char kRejected[] = "-ERR 'Authorization Violation'";
 
 Json connz(const ServerProcess& server, const std::string& query = {}) {
   return support::http_get(server.monitor_port(), "/connz" + query).json()["connections"];
@@ -44,9 +44,9 @@ void expect_address(const ServerProcess& server,
   if (port != 0) CHECK(shown["port"].integer() == port);
 }
 
-void balancers_say_who_clients_are(const Release& release) {
+void proxy_header_sets_client_address(const Release& release) {
   const ServerProcess server(
-      {.release = release, .conf = "proxy_protocol: true\n", .monitored = true});
+      {.release = release, .config = "proxy_protocol: true\n", .monitored = true});
   expect_address(server, "PROXY TCP4 192.0.2.7 192.0.2.1 50000 4222\r\n", "192.0.2.7", 50000);
   expect_address(server, "PROXY TCP6 2001:db8::7 2001:db8::1 50001 4222\r\n", "2001:db8::7", 50001);
   expect_address(server, "PROXY UNKNOWN\r\n", "127.0.0.1", 0);
@@ -60,8 +60,8 @@ void balancers_say_who_clients_are(const Release& release) {
   expect_address(server, begin + std::string("\x20\x00\x00\x00", 4), "127.0.0.1", 0);  // LOCAL
 }
 
-void what_is_no_header_is_not_taken(const Release& release) {
-  const ServerProcess server({.release = release, .conf = "proxy_protocol: true\n"});
+void invalid_header_is_rejected(const Release& release) {
+  const ServerProcess server({.release = release, .config = "proxy_protocol: true\n"});
   for (const std::string header : {"PROXY TCP4 192.0.2.7\r\n",
                                    "PROXY TCP4 ::1 192.0.2.1 50000 4222\r\n",
                                    "PROXY UDP4 192.0.2.7 192.0.2.1 50000 4222\r\n",
@@ -100,20 +100,20 @@ std::string answer_to(const ServerProcess& server, const std::string& user, cons
   if (key != nullptr) connect.set("proxy_sig", key->sign(nonce));
   client.send("CONNECT " + connect.dump());
   client.send("PING");
-  const std::string said = client.line();
-  if (said == "PONG" && key != nullptr)
+  const std::string result = client.line();
+  if (result == "PONG" && key != nullptr)
     CHECK(connz(server).items().back()["proxy"]["key"].text() == key->public_key());
-  return said;
+  return result;
 }
 
-void who_needs_a_proxy_comes_through_a_trusted_one(const Release& release) {
-  const ServerProcess server({.release = release, .conf = trusting_config(), .monitored = true});
+void proxy_required_needs_trusted_proxy(const Release& release) {
+  const ServerProcess server({.release = release, .config = trusting_config(), .monitored = true});
   const KeyPair strange = KeyPair::named(NkeyKind::server, "strange proxy");
   CHECK(answer_to(server, "ann", &known()) == "PONG");
   CHECK(answer_to(server, "bob", &known()) == "PONG");
   CHECK(answer_to(server, "bob", nullptr) == "PONG");
-  CHECK(answer_to(server, "ann", nullptr) == kTurnedAway);
-  CHECK(answer_to(server, "bob", &strange) == kTurnedAway);
+  CHECK(answer_to(server, "ann", nullptr) == kRejected);
+  CHECK(answer_to(server, "bob", &strange) == kRejected);
   support::eventually("two refusals are listed", [&] {
     const Json closed = connz(server, "?state=closed");
     int needed = 0;
@@ -132,22 +132,22 @@ void who_needs_a_proxy_comes_through_a_trusted_one(const Release& release) {
 
 // The proxy requires credentials and connects to a hub, which the test also provides.
 void leaf_nodes_dial_through_a_proxy(const Release& release) {
-  support::WireDoor door;
+  support::WireListener listener;
   const ServerProcess server(
       {.release = release,
-       .conf =
+       .config =
            fmt::format("leafnodes {{ reconnect: 1, remotes: [ {{ url: \"nats://127.0.0.1:7422\",\n"
                        "  proxy {{ url: \"http://127.0.0.1:{}\", username: ann, password: p }} "
                        "}} ] }}\n",
-                       door.port())});
-  Wire refused = door.accept();
+                       listener.port())});
+  Wire refused = listener.accept();
   CHECK(refused.line() == "CONNECT 127.0.0.1:7422 HTTP/1.1");
   CHECK(refused.line() == "Host: 127.0.0.1:7422");
   CHECK(refused.line_with("Proxy-Authorization:") == "Proxy-Authorization: Basic YW5uOnA=");
   CHECK(refused.line().empty());
   refused.send("HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n");
   server.wait_for_log("proxy CONNECT failed: 403 Forbidden");
-  Wire hub = door.accept();
+  Wire hub = listener.accept();
   while (!hub.line().empty())
     continue;
   hub.send_bytes("HTTP/1.1 200 OK\r\n\r\n");
@@ -167,16 +167,16 @@ void on_both(void (*check)(const Release&)) {
 }  // namespace
 
 TEST_SUITE("protocol: proxies") {
-  TEST_CASE("load balancers say who a client is") {
-    on_both(balancers_say_who_clients_are);
+  TEST_CASE("a PROXY header sets the client address") {
+    on_both(proxy_header_sets_client_address);
   }
-  TEST_CASE("what a load balancer says wrongly ends the connection") {
-    on_both(what_is_no_header_is_not_taken);
+  TEST_CASE("an invalid PROXY header closes the connection") {
+    on_both(invalid_header_is_rejected);
   }
   TEST_CASE("leaf nodes dial through an HTTP proxy, and the log has its refusal") {
     on_both(leaf_nodes_dial_through_a_proxy);
   }
-  TEST_CASE("who needs a proxy comes through a trusted one, and strange ones let nobody in") {
-    on_both(who_needs_a_proxy_comes_through_a_trusted_one);
+  TEST_CASE("users that require a proxy are admitted only through a trusted one") {
+    on_both(proxy_required_needs_trusted_proxy);
   }
 }

@@ -46,25 +46,25 @@ std::string config_with(std::string_view rules) {
 class Side {
  public:
   explicit Side(const Release& release)
-      : server_({.release = release, .conf = config_with(kRules[0])}), root_(client("root")) {
+      : server_({.release = release, .config = config_with(kRules[0])}), root_(client("root")) {
     for (const char* user : kUsers)
       users_.push_back(client(user));
     users_[2].send("SUB requests 9");
-    heard_by(users_[2]);
+    received_by(users_[2]);
     root_.send_bytes("SUB ok 1\r\nSUB secret.> 2\r\nSUB in.> 3\r\nSUB _GR_.> 4\r\n");
   }
 
   // Returns the responses to the user, and the messages that the listener receives.
   std::pair<std::string, std::string> say(std::size_t user, const std::string& bytes) {
     users_[user].send_bytes(bytes);
-    const std::string answers = heard_by(users_[user]);
-    return {answers, heard_by(root_)};
+    const std::string answers = received_by(users_[user]);
+    return {answers, received_by(root_)};
   }
 
   // Sends a request that a user may respond to.
   void request(const std::string& reply) {
     root_.send_bytes("PUB requests " + reply + " 0\r\n\r\n");
-    heard_by(root_);
+    received_by(root_);
   }
 
   // Returns what the users receive after a reload with new permissions.
@@ -72,11 +72,11 @@ class Side {
     std::ofstream(server_.config_file()) << config_with(rules);
     server_.signal(SIGHUP);
     server_.wait_for_log("Reloaded server configuration", ++reloads_);
-    std::string told;
+    std::string reported;
     for (Wire& user : users_) {
-      told += heard_by(user) + "--\n";
+      reported += received_by(user) + "--\n";
     }
-    return told;
+    return reported;
   }
 
  private:
@@ -90,7 +90,7 @@ class Side {
 
   // Returns all available lines, sorted, because a client with several subscriptions receives a
   // message in any order.
-  static std::string heard_by(Wire& wire) {
+  static std::string received_by(Wire& wire) {
     std::vector<std::string> lines;
     wire.send("PING");
     for (std::string line = wire.line(); line != "PONG"; line = wire.line()) {

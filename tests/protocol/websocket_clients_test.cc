@@ -4,7 +4,7 @@
 #include "tests/protocol/websocket_server.h"
 #include "tests/support/certificates.h"
 #include "tests/support/eventually.h"
-#include "tests/support/mint.h"
+#include "tests/support/jwt_issuer.h"
 
 #include <csignal>
 #include <memory>
@@ -17,8 +17,8 @@ using support::Release;
 using support::ServerProcess;
 using support::ServerSettings;
 using support::Wire;
-using websocket::converse;
 using websocket::first_line;
+using websocket::http_exchange;
 using websocket::request;
 using websocket::Server;
 
@@ -82,7 +82,7 @@ void tls_comes_first(const Release& release) {
   }
 }
 
-void users_may_be_kept_to_a_door(const Release& release) {
+void connection_types_restrict_users(const Release& release) {
   const std::string users =
       "authorization { users: [ {user: web, password: p, allowed_connection_types: [WEBSOCKET]},\n"
       "{user: tcp, password: p, allowed_connection_types: [STANDARD]}, {user: any, password: p} ]}";
@@ -115,7 +115,7 @@ void websockets_may_have_a_login_of_their_own(const Release& release) {
 }
 
 void cookies_may_hold_a_jwt(const Release& release) {
-  support::Mint mint;
+  support::JwtIssuer jwt_issuer;
   for (const char* line :
        {"key| op operator",
         "key| acme account",
@@ -127,12 +127,12 @@ void cookies_may_hold_a_jwt(const Release& release) {
         R"(jwt| page by acme {"sub":"@ann@","name":"ann","nats":{"type":"user","version":2,)"
         R"("subs":-1,"data":-1,"payload":-1,"bearer_token":true,)"
         R"("allowed_connection_types":["WEBSOCKET"]}})"})
-    REQUIRE(mint.define(line));
+    REQUIRE(jwt_issuer.define(line));
   Server server(release,
                 "no_tls: true, jwt_cookie: session",
-                mint.filled("operator: \"@op_jwt@\", resolver: MEMORY\n"
-                            "resolver_preload: { @acme@: \"@acme_jwt@\" }"));
-  const std::string jwt = mint.filled("@page@");
+                jwt_issuer.filled("operator: \"@op_jwt@\", resolver: MEMORY\n"
+                                  "resolver_preload: { @acme@: \"@acme_jwt@\" }"));
+  const std::string jwt = jwt_issuer.filled("@page@");
   CHECK_NOTHROW(server.client(R"({"verbose":false})", "Cookie: a=b; session=" + jwt + "\r\n"));
   const auto refused = [](Wire wire, const std::string& connect) {
     wire.send("CONNECT " + connect);
@@ -158,7 +158,7 @@ void cookies_may_hold_a_login(const Release& release) {
 
 void answers_may_have_more_headers(const Release& release) {
   Server server(release, "no_tls: true, headers { X-Content: \"a b\" }");
-  CHECK(converse(server.port, request()).find("\nX-Content: a b\n") != std::string::npos);
+  CHECK(http_exchange(server.port, request()).find("\nX-Content: a b\n") != std::string::npos);
 }
 
 // Returns the connect URLs in an INFO.
@@ -173,14 +173,14 @@ std::set<std::string> addresses(const base::Json& info) {
 
 // Two servers, the second of which is a real one. Each sends the URLs of both to its clients: to
 // WebSocket clients those of the WebSocket listeners.
-void addresses_are_told_in_the_mesh(const Release& release) {
+void urls_are_gossiped(const Release& release) {
   const int first = support::free_port();
   const int second = support::free_port();
   const auto settings = [](const Release& of, const std::string& name, int port) {
     return ServerSettings{
         .release = of,
         .name = name,
-        .conf = fmt::format("websocket {{ listen: \"127.0.0.1:{}\", no_tls: true }}", port),
+        .config = fmt::format("websocket {{ listen: \"127.0.0.1:{}\", no_tls: true }}", port),
         .clustered = true,
         .cluster_name = "demo"};
   };
@@ -189,17 +189,17 @@ void addresses_are_told_in_the_mesh(const Release& release) {
   other.routes = {a.cluster_port()};
   auto b = std::make_unique<ServerProcess>(other);
   const auto at = [](int port) { return fmt::format("127.0.0.1:{}", port); };
-  const std::set<std::string> doors = {at(first), at(second)};
+  const std::set<std::string> listeners = {at(first), at(second)};
   const std::set<std::string> ports = {at(a.port()), at(b->port())};
-  const auto told = [](int port, bool browser) {
+  const auto reported = [](int port, bool browser) {
     Wire wire(port);
     if (browser) wire.upgrade();
     return addresses(wire.info());
   };
-  support::eventually("A tells of both", [&] { return told(first, true) == doors; });
-  support::eventually("B tells of both", [&] { return told(second, true) == doors; });
-  CHECK(told(a.port(), false) == ports);
-  CHECK(told(b->port(), false) == ports);
+  support::eventually("A tells of both", [&] { return reported(first, true) == listeners; });
+  support::eventually("B tells of both", [&] { return reported(second, true) == listeners; });
+  CHECK(reported(a.port(), false) == ports);
+  CHECK(reported(b->port(), false) == ports);
   // Connected clients are notified of changes.
   Wire wire(first);
   wire.upgrade();
@@ -211,7 +211,7 @@ void addresses_are_told_in_the_mesh(const Release& release) {
     continue;
 }
 
-void is_shown_for_what_it_is(const Release& release) {
+void is_reported_as_websocket(const Release& release) {
   Server server(release, "no_tls: true, compression: true, handshake_timeout: 4s");
   Wire wire = server.client(R"({"verbose":false,"name":"tab","lang":"js","version":"1"})",
                             "X-Forwarded-For: 192.0.2.7\r\n");
@@ -232,7 +232,7 @@ void is_shown_for_what_it_is(const Release& release) {
   server.process.wait_for_log("192.0.2.7/127.0.0.1:");
 }
 
-void lame_ducks_tell_browsers_too(const Release& release) {
+void lame_duck_notifies_websockets(const Release& release) {
   Server server(release, "no_tls: true", "lame_duck_duration: 30s, lame_duck_grace_period: 1ms");
   Wire wire = server.client(R"({"verbose":false,"protocol":1})");
   server.process.signal(SIGUSR2);
@@ -246,14 +246,14 @@ void lame_ducks_tell_browsers_too(const Release& release) {
 }  // namespace
 
 TEST_SUITE("protocol: clients of websockets") {
-  ON_ALL("pages of other places are kept out", origins_are_checked)
+  ON_ALL("other origins are rejected", origins_are_checked)
   ON_ALL("TLS comes first where it is configured", tls_comes_first)
-  ON_ALL("users may be kept to one door", users_may_be_kept_to_a_door)
+  ON_ALL("users can be restricted to a connection type", connection_types_restrict_users)
   ON_ALL("websockets may have a login of their own", websockets_may_have_a_login_of_their_own)
   ON_ALL("a cookie may hold a JWT", cookies_may_hold_a_jwt)
-  ON_ALL("addresses of websockets are told in the mesh", addresses_are_told_in_the_mesh)
-  ON_ALL("monitoring and the log tell a websocket client from others", is_shown_for_what_it_is)
-  ON_ALL("lame ducks tell browsers, too", lame_ducks_tell_browsers_too)
+  ON_ALL("WebSocket URLs are gossiped in the mesh", urls_are_gossiped)
+  ON_ALL("monitoring and the log identify WebSocket clients", is_reported_as_websocket)
+  ON_ALL("lame duck mode notifies WebSocket clients", lame_duck_notifies_websockets)
 
   TEST_CASE("since 2.11 cookies may hold a login, and answers have more headers") {
     for (const Release& release : {Release::broker(), Release::real("newest")}) {

@@ -20,7 +20,7 @@ struct Server {
       : port(support::free_port()),
         process(support::ServerSettings{
             .release = release,
-            .conf =
+            .config =
                 fmt::format("websocket {{ listen: 127.0.0.1:{}\n{} }}\n{}", port, websocket, more),
             .monitored = true}) {}
 
@@ -46,7 +46,7 @@ struct Server {
   base::Json info;
 };
 
-inline std::string converse(int port, const std::string& request) {
+inline std::string http_exchange(int port, const std::string& request) {
   support::Wire wire(port);
   wire.send_bytes(request);
   std::string head;

@@ -10,14 +10,14 @@
 
 using support::Release;
 using support::Wire;
-using websocket::converse;
 using websocket::first_line;
+using websocket::http_exchange;
 using websocket::request;
 using websocket::Server;
 
 namespace {
 
-void says_the_same_on_all_ports(const Release& release) {
+void same_info_on_all_ports(const Release& release) {
   Server server(release);
   server.process.wait_for_log(
       fmt::format("Listening for websocket clients on ws://127.0.0.1:{}", server.port));
@@ -64,15 +64,15 @@ void large_messages_pass(const Release& release) {
   }
 }
 
-void refuses_requests_as_told(const Release& release) {
+void rejects_invalid_upgrades(const Release& release) {
   Server server(release);
-  const auto refused = [&](const std::string& what, const std::string& status, const char* why) {
+  const auto refused = [&](const std::string& what, const std::string& status, const char* reason) {
     CAPTURE(what);
-    const std::string answer = converse(server.port, what);
+    const std::string answer = http_exchange(server.port, what);
     CHECK(first_line(answer) == "HTTP/1.1 " + status);
     CHECK(answer.ends_with("\n" + status.substr(4)));
     CHECK(answer.find("Sec-Websocket-Version: 13\n") != std::string::npos);
-    server.process.wait_for_log(std::string(" - websocket handshake error: ") + why);
+    server.process.wait_for_log(std::string(" - websocket handshake error: ") + reason);
   };
   refused(request("GET", "PUT"), "405 Method Not Allowed", "request method must be GET");
   refused(request("Upgrade: websocket", "Upgrade: http/2"),
@@ -83,15 +83,16 @@ void refuses_requests_as_told(const Release& release) {
           "invalid value for header 'Connection'");
   refused(request("Sec-WebSocket-Key", "X-Key"), "400 Bad Request", "key missing");
   refused(request("Version: 13", "Version: 12"), "400 Bad Request", "invalid version");
-  CHECK(first_line(converse(server.port, request("Host", "X-Host"))) ==
+  CHECK(first_line(http_exchange(server.port, request("Host", "X-Host"))) ==
         "HTTP/1.1 400 Bad Request: missing required Host header");
-  CHECK(first_line(converse(server.port, "PUB a 1\r\nx\r\n\r\n")) == "HTTP/1.1 400 Bad Request");
-  CHECK(first_line(converse(server.port, request())) == "HTTP/1.1 101 Switching Protocols");
+  CHECK(first_line(http_exchange(server.port, "PUB a 1\r\nx\r\n\r\n")) ==
+        "HTTP/1.1 400 Bad Request");
+  CHECK(first_line(http_exchange(server.port, request())) == "HTTP/1.1 101 Switching Protocols");
 }
 
-void agrees_as_rfc_6455_has_it(const Release& release) {
+void handshake_follows_rfc_6455(const Release& release) {
   Server server(release);
-  const std::string answer = converse(server.port, request());
+  const std::string answer = http_exchange(server.port, request());
   CHECK(answer ==
         "HTTP/1.1 101 Switching Protocols\nUpgrade: websocket\nConnection: Upgrade\n"
         "Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\n\n");
@@ -109,7 +110,7 @@ void agrees_as_rfc_6455_has_it(const Release& release) {
   server.process.wait_for_log("client sent data before handshake is complete");
 }
 
-void leaf_nodes_are_sent_away(const Release& release) {
+void leaf_nodes_are_rejected(const Release& release) {
   Server server(release);
   Wire leaf(server.port);
   CHECK(leaf.upgrade({}, "/leafnode").starts_with("HTTP/1.1 101 "));
@@ -117,17 +118,17 @@ void leaf_nodes_are_sent_away(const Release& release) {
   server.process.wait_for_log("Not configured to accept leaf node connections");
 }
 
-void breaches_end_it(const Release& release) {
+void protocol_violations_close(const Release& release) {
   Server server(release);
-  const auto ends = [&](const std::string& bytes, const std::string& why) {
-    CAPTURE(why);
+  const auto ends = [&](const std::string& bytes, const std::string& reason) {
+    CAPTURE(reason);
     Wire wire = server.client();
     wire.send_bytes(bytes);
     // Real servers may close the connection before they send this.
-    const std::string said = wire.control();
-    CHECK((said == "close 1002 " + why || (!release.bundled && said == "closed")));
+    const std::string result = wire.control();
+    CHECK((result == "close 1002 " + reason || (!release.bundled && result == "closed")));
     CHECK(wire.closed());
-    server.process.wait_for_log("read error: " + why);
+    server.process.wait_for_log("read error: " + reason);
   };
   ends("\x82\x06PING\r\n", "mask bit missing");
   ends(support::masked_frame(0x83, "x"), "unknown opcode 3");
@@ -141,7 +142,7 @@ void breaches_end_it(const Release& release) {
        "control frame length bigger than maximum allowed of 125 bytes");
 }
 
-void says_goodbye(const Release& release) {
+void sends_close_frame(const Release& release) {
   Server server(release);
   const auto answered = [&](const std::string& payload) {
     Wire wire = server.client();
@@ -161,21 +162,21 @@ void says_goodbye(const Release& release) {
   CHECK(answered(std::string("\x03\xe8") + "\xff") ==
         "close 1007 invalid utf8 body in close frame");
 
-  const auto sent_away = [&](const std::string& line, const std::string& err, const char* why) {
+  const auto rejected = [&](const std::string& line, const std::string& err, const char* reason) {
     Wire wire = server.client();
     wire.send(line);
-    const auto said = wire.next();
+    const auto result = wire.next();
     // Real servers may close the connection before they send it.
-    if (!said && !release.bundled) return;
-    CHECK(said == err);
+    if (!result && !release.bundled) return;
+    CHECK(result == err);
     const std::string closed = wire.control();
     if (closed == "closed" && !release.bundled) return;  // or before they send the reason
-    CHECK(closed == why);
+    CHECK(closed == reason);
   };
-  sent_away("NONSENSE", "-ERR 'Unknown Protocol Operation'", "close 1002 Protocol Violation");
-  sent_away("PUB a 9000000",
-            "-ERR 'Maximum Payload Violation'",
-            "close 1009 Maximum Message Payload Exceeded");
+  rejected("NONSENSE", "-ERR 'Unknown Protocol Operation'", "close 1002 Protocol Violation");
+  rejected("PUB a 9000000",
+           "-ERR 'Maximum Payload Violation'",
+           "close 1009 Maximum Message Payload Exceeded");
   Wire last = server.client();
   server.process.signal(SIGINT);
   CHECK(last.control() == "close 1001 Server Shutdown");
@@ -185,7 +186,7 @@ void says_goodbye(const Release& release) {
 constexpr char kDeflate[] =
     "Sec-WebSocket-Extensions: permessage-deflate; client_max_window_bits\r\n";
 
-void compresses_when_both_want_to(const Release& release) {
+void compression_is_negotiated(const Release& release) {
   Server server(release, "no_tls: true, compression: true");
   Wire refused(server.port);
   CHECK(refused.upgrade().find("Sec-WebSocket-Extensions") == std::string::npos);
@@ -238,15 +239,13 @@ void browsers_get_small_frames(const Release& release) {
 }  // namespace
 
 TEST_SUITE("protocol: websockets") {
-  ON_ALL("what is said in frames is said as well as on the clients' port",
-         says_the_same_on_all_ports)
+  ON_ALL("the protocol in frames is the same as on the client port", same_info_on_all_ports)
   ON_ALL("large messages pass", large_messages_pass)
-  ON_ALL("what is no request for a websocket is refused, with why in the log",
-         refuses_requests_as_told)
-  ON_ALL("an upgrade is answered as RFC 6455 has it", agrees_as_rfc_6455_has_it)
-  ON_ALL("leaf nodes are sent away where there are none", leaf_nodes_are_sent_away)
-  ON_ALL("frames that break the rules end the connection", breaches_end_it)
-  ON_ALL("a close is answered, and said with why", says_goodbye)
-  ON_ALL("messages are compressed when both want to", compresses_when_both_want_to)
+  ON_ALL("an invalid upgrade request is rejected and logged", rejects_invalid_upgrades)
+  ON_ALL("the handshake follows RFC 6455", handshake_follows_rfc_6455)
+  ON_ALL("leaf nodes are rejected unless they are enabled", leaf_nodes_are_rejected)
+  ON_ALL("invalid frames close the connection", protocol_violations_close)
+  ON_ALL("close frames are answered and have a reason", sends_close_frame)
+  ON_ALL("messages are compressed if both sides enable it", compression_is_negotiated)
   ON_ALL("browsers get small frames", browsers_get_small_frames)
 }

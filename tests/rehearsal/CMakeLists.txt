@@ -12,7 +12,7 @@ endif()
 
 # Not a test of ctest, since it takes half an hour: natsctl killed at each record, each in an upgrade
 # of its own (tests/README.md).
-add_executable(kill_sweep EXCLUDE_FROM_ALL sweep/kill_sweep.cc kills.cc stage.cc)
+add_executable(kill_sweep EXCLUDE_FROM_ALL sweep/kill_sweep.cc kills.cc testbed.cc)
 target_link_libraries(kill_sweep PRIVATE run actions monitor test_support test_main doctest::doctest)
 target_precompile_headers(kill_sweep REUSE_FROM standard_library)
 add_dependencies(kill_sweep natsctl brokers kill_at)

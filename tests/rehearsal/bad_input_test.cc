@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/files.h"
-#include "tests/rehearsal/stage.h"
+#include "tests/rehearsal/testbed.h"
 #include "tests/support/server_process.h"
 
 #include <csignal>
@@ -8,150 +8,151 @@
 
 #include <doctest/doctest.h>
 
-using rehearsal::Script;
-using rehearsal::Stage;
+using rehearsal::Testbed;
+using rehearsal::TestbedOptions;
 
 namespace {
 
 // Checks in its destructor that no server was restarted and the temporary node is not running.
-class Untouched {
+class UnchangedClusterGuard {
  public:
-  explicit Untouched(const Stage& stage) : stage_(stage), ids_(stage.server_ids()) {}
+  explicit UnchangedClusterGuard(const Testbed& testbed)
+      : testbed_(testbed), ids_(testbed.server_ids()) {}
 
-  ~Untouched() {
-    CHECK(stage_.server_ids() == ids_);
-    CHECK_FALSE(stage_.answers("C"));
+  ~UnchangedClusterGuard() {
+    CHECK(testbed_.server_ids() == ids_);
+    CHECK_FALSE(testbed_.answers("C"));
   }
 
-  Untouched(const Untouched&) = delete;
-  Untouched& operator=(const Untouched&) = delete;
+  UnchangedClusterGuard(const UnchangedClusterGuard&) = delete;
+  UnchangedClusterGuard& operator=(const UnchangedClusterGuard&) = delete;
 
  private:
-  const Stage& stage_;
+  const Testbed& testbed_;
   std::map<std::string, std::string> ids_;
 };
 
-std::string yaml_port(const Stage& stage, const std::string& node) {
-  return "client: 127.0.0.1:" + std::to_string(stage.client_port(node));
+std::string yaml_port(const Testbed& testbed, const std::string& node) {
+  return "client: 127.0.0.1:" + std::to_string(testbed.client_port(node));
 }
 
 }  // namespace
 
 TEST_SUITE_BEGIN("rehearsal: bad input");
 
-TEST_CASE(
-    "every mistake of a plan is named at once with its place and a hint, and nothing is touched") {
-  Stage stage;
-  stage.up();
-  const Untouched untouched(stage);
-  stage.change_plan("config: A.conf", "confg: A.conf");
-  stage.change_plan(yaml_port(stage, "B"), yaml_port(stage, "A"));
-  stage.change_plan("2.10.28/nats-broker", "2.10.28/no-such-program");
+TEST_CASE("all plan errors are reported at once with location and hint, before any change") {
+  Testbed testbed;
+  testbed.up();
+  const UnchangedClusterGuard untouched(testbed);
+  testbed.change_plan("config: A.conf", "confg: A.conf");
+  testbed.change_plan(yaml_port(testbed, "B"), yaml_port(testbed, "A"));
+  testbed.change_plan("2.10.28/nats-broker", "2.10.28/no-such-program");
   for (const auto* command : {"check", "plan", "upgrade", "rehearse"}) {
     CAPTURE(command);
-    const auto said = stage.natsctl({command, stage.plan()});
-    CAPTURE(said.text);
-    CHECK(said.exit_code == 2);
-    CHECK(said.has("unknown key 'confg'; did you mean 'config'?"));
-    CHECK(said.has("plan.yaml:6:"));
-    CHECK(said.has("no-such-program"));
+    const auto result = testbed.natsctl({command, testbed.plan()});
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 2);
+    CHECK(result.has("unknown key 'confg'; did you mean 'config'?"));
+    CHECK(result.has("plan.yaml:6:"));
+    CHECK(result.has("no-such-program"));
   }
 }
 
-TEST_CASE("a wrong checksum, a playbook for a plan and unreadable YAML end with 2") {
-  Stage stage;
-  stage.up();
-  const Untouched untouched(stage);
-  stage.change_plan("release: {", "release: { sha256: " + std::string(64, '0') + ",");
-  CHECK(stage.natsctl({"upgrade", "--yes", stage.plan()}).exit_code == 2);
+TEST_CASE("a wrong checksum, a playbook given as a plan and invalid YAML exit with 2") {
+  Testbed testbed;
+  testbed.up();
+  const UnchangedClusterGuard untouched(testbed);
+  testbed.change_plan("release: {", "release: { sha256: " + std::string(64, '0') + ",");
+  CHECK(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 2);
   const auto playbook =
-      stage.file("playbook.yaml", "apiVersion: natsctl/v1\nkind: Playbook\nname: x\n");
-  const auto said = stage.natsctl({"upgrade", "--yes", playbook});
-  CHECK(said.exit_code == 2);
-  CHECK(said.has("ClusterPlan"));
-  CHECK(stage.natsctl({"upgrade", "--yes", stage.file("bad.yaml", "nodes: [\n")}).exit_code == 2);
+      testbed.file("playbook.yaml", "apiVersion: natsctl/v1\nkind: Playbook\nname: x\n");
+  const auto result = testbed.natsctl({"upgrade", "--yes", playbook});
+  CHECK(result.exit_code == 2);
+  CHECK(result.has("ClusterPlan"));
+  CHECK(testbed.natsctl({"upgrade", "--yes", testbed.file("bad.yaml", "nodes: [\n")}).exit_code ==
+        2);
 }
 
-TEST_CASE("a command line that cannot be understood ends with 2 and a hint") {
-  Stage stage;
-  const auto said = stage.natsctl({"upgrad", stage.plan()});
-  CHECK(said.exit_code == 2);
-  CHECK(said.has("did you mean natsctl upgrade?"));
-  CHECK(stage.natsctl({"upgrade"}).exit_code == 2);
-  CHECK(stage.natsctl({"upgrade", "--deadline", "soon", stage.plan()}).exit_code == 2);
+TEST_CASE("an invalid command line exits with 2 and a hint") {
+  Testbed testbed;
+  const auto result = testbed.natsctl({"upgrad", testbed.plan()});
+  CHECK(result.exit_code == 2);
+  CHECK(result.has("did you mean natsctl upgrade?"));
+  CHECK(testbed.natsctl({"upgrade"}).exit_code == 2);
+  CHECK(testbed.natsctl({"upgrade", "--deadline", "soon", testbed.plan()}).exit_code == 2);
 }
 
-TEST_CASE("what follows the servers of a small client is its subject") {
+TEST_CASE("the argument after the servers of a client command is its subject") {
   const support::ServerProcess server({.release = support::Release::broker()});
-  const Stage stage;
+  const Testbed testbed;
   const auto url = "127.0.0.1:" + std::to_string(server.port());
-  const auto asked = stage.natsctl({"request", "-s", url, "nobody.listens", "text"});
+  const auto asked = testbed.natsctl({"request", "-s", url, "nobody.listens", "text"});
   CAPTURE(asked.text);
   CHECK(asked.exit_code == 1);  // no server answers: the arguments were valid
-  CHECK(stage.natsctl({"pub", "-s", url + "," + url, "news", "text"}).exit_code == 0);
-  CHECK(stage.natsctl({"pub", "-s", url, "-s", url, "news", "text"}).exit_code == 0);
+  CHECK(testbed.natsctl({"pub", "-s", url + "," + url, "news", "text"}).exit_code == 0);
+  CHECK(testbed.natsctl({"pub", "-s", url, "-s", url, "news", "text"}).exit_code == 0);
 }
 
-TEST_CASE("without a terminal and without --yes nothing begins") {
-  Stage stage;
-  stage.up();
-  const Untouched untouched(stage);
-  const auto said = stage.natsctl({"upgrade", stage.plan()});
-  CHECK(said.exit_code == 2);
-  CHECK(said.has("--yes"));
+TEST_CASE("no run starts without a terminal or --yes") {
+  Testbed testbed;
+  testbed.up();
+  const UnchangedClusterGuard untouched(testbed);
+  const auto result = testbed.natsctl({"upgrade", testbed.plan()});
+  CHECK(result.exit_code == 2);
+  CHECK(result.has("--yes"));
 }
 
 TEST_CASE("a busy port of the temporary node is found before anything is touched") {
-  Stage stage;
-  stage.up();
-  const Untouched untouched(stage);
+  Testbed testbed;
+  testbed.up();
+  const UnchangedClusterGuard untouched(testbed);
   support::ServerSettings settings;
-  settings.port = stage.client_port("C");
-  const support::ServerProcess squatter(settings);
-  CHECK(stage.natsctl({"check", stage.plan()}).exit_code == 3);
-  const auto said = stage.natsctl({"upgrade", "--yes", stage.plan()});
-  CHECK(said.exit_code == 3);
-  CHECK(said.has(std::to_string(stage.client_port("C"))));
+  settings.port = testbed.client_port("C");
+  const support::ServerProcess port_holder(settings);
+  CHECK(testbed.natsctl({"check", testbed.plan()}).exit_code == 3);
+  const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CHECK(result.exit_code == 3);
+  CHECK(result.has(std::to_string(testbed.client_port("C"))));
 }
 
 TEST_CASE("a member that is down is found before anything is touched") {
-  Script script;
-  script.members = {"A", "B", "D"};
-  Stage stage(script);
-  stage.up();
-  const auto record = *base::Json::parse(*base::read_file(stage.path("state/D/server.json")));
+  TestbedOptions options;
+  options.members = {"A", "B", "D"};
+  Testbed testbed(options);
+  testbed.up();
+  const auto record = *base::Json::parse(*base::read_file(testbed.path("state/D/server.json")));
   const auto pid = static_cast<pid_t>(record["pid"].integer());
   REQUIRE(pid > 1);
   ::kill(pid, SIGKILL);
-  const Untouched untouched(stage);
-  CHECK(stage.natsctl({"check", stage.plan()}).exit_code == 3);
-  const auto said = stage.natsctl({"upgrade", "--yes", stage.plan()});
-  CHECK(said.exit_code == 3);
-  CHECK(said.has("D"));
+  const UnchangedClusterGuard untouched(testbed);
+  CHECK(testbed.natsctl({"check", testbed.plan()}).exit_code == 3);
+  const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CHECK(result.exit_code == 3);
+  CHECK(result.has("D"));
 }
 
 TEST_CASE("a member with other users is found before anything is touched") {
-  Stage stage;
-  stage.up();
-  const Untouched untouched(stage);
-  const auto conf = *base::read_file(stage.path("B.conf"));
-  stage.file("B.conf", conf + "authorization { users = [ { user: bob, password: x } ] }\n");
-  const auto said = stage.natsctl({"check", stage.plan()});
-  CAPTURE(said.text);
-  CHECK(said.exit_code == 3);
-  CHECK(said.has("B: compared with A"));
-  CHECK(stage.natsctl({"upgrade", "--yes", stage.plan()}).exit_code == 3);
+  Testbed testbed;
+  testbed.up();
+  const UnchangedClusterGuard untouched(testbed);
+  const auto config = *base::read_file(testbed.path("B.conf"));
+  testbed.file("B.conf", config + "authorization { users = [ { user: bob, password: x } ] }\n");
+  const auto result = testbed.natsctl({"check", testbed.plan()});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 3);
+  CHECK(result.has("B: compared with A"));
+  CHECK(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 3);
 }
 
-TEST_CASE("a program that reports another version is found before anything is touched") {
-  Stage stage;
-  stage.up();
-  const Untouched untouched(stage);
-  stage.change_plan("2.10.28, binary", "2.10.29, binary");
-  const auto said = stage.natsctl({"check", stage.plan()});
-  CHECK(said.exit_code == 3);
-  CHECK(said.has("2.10.28"));
-  CHECK(stage.natsctl({"upgrade", "--yes", stage.plan()}).exit_code == 3);
+TEST_CASE("a binary that reports another version is detected before any change") {
+  Testbed testbed;
+  testbed.up();
+  const UnchangedClusterGuard untouched(testbed);
+  testbed.change_plan("2.10.28, binary", "2.10.29, binary");
+  const auto result = testbed.natsctl({"check", testbed.plan()});
+  CHECK(result.exit_code == 3);
+  CHECK(result.has("2.10.28"));
+  CHECK(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 3);
 }
 
 TEST_SUITE_END();
@@ -162,41 +163,38 @@ namespace {
 
 // Upgrades to a binary that runs `instead` of the server: one node must be recovered, the other one
 // unchanged.
-void check_put_back(const std::string& instead, const std::string& said_of_it) {
-  Script script;
-  script.within = "5s";
-  Stage stage(script);
-  stage.up();
-  const auto before = stage.server_ids();
-  stage.change_plan(script.to.binary, false_server(stage, script.to.version, instead));
+void check_recovered(const std::string& instead, const std::string& expected_message) {
+  TestbedOptions options;
+  options.gate_timeout = "5s";
+  Testbed testbed(options);
+  testbed.up();
+  const auto before = testbed.server_ids();
+  testbed.change_plan(options.to.binary, fake_server_binary(testbed, options.to.version, instead));
   // The temporary node runs a working binary, because this test is about the members.
-  stage.change_plan("use: always,", "use: always, binary: " + script.from.binary.string() + ",");
-  const auto said = stage.natsctl({"upgrade", "--yes", stage.plan()});
-  CAPTURE(said.text);
-  CHECK(said.exit_code == 5);
+  testbed.change_plan("use: always,", "use: always, binary: " + options.from.binary.string() + ",");
+  const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 5);
   int restarted = 0;
-  for (const auto& [node, id] : stage.server_ids()) {
-    CHECK(stage.version(node) == script.from.version);
-    CHECK(stage.varz(node)["routes"].integer() > 0);
+  for (const auto& [node, id] : testbed.server_ids()) {
+    CHECK(testbed.version(node) == options.from.version);
+    CHECK(testbed.varz(node)["routes"].integer() > 0);
     if (id != before.at(node)) ++restarted;
   }
   CHECK(restarted == 1);
-  const auto report = stage.natsctl({"report"});
+  const auto report = testbed.natsctl({"report"});
   CHECK(report.has("halted; nodes run different versions"));
-  CHECK(report.has(said_of_it));
+  CHECK(report.has(expected_message));
 }
 
 }  // namespace
 
-TEST_CASE(
-    "a new program that ends at once: the old one is back and serving, the others untouched") {
-  check_put_back("echo cannot open the sky; exit 1", "cannot open the sky");
+TEST_CASE("a new binary that exits immediately is reverted, and other nodes are unchanged") {
+  check_recovered("echo cannot open the sky; exit 1", "cannot open the sky");
 }
 
-TEST_CASE(
-    "a new program that never becomes healthy: the old one is back and serving, the others "
-    "untouched") {
-  check_put_back("exec sleep 1000", "node-healthy");
+TEST_CASE("a new binary that never becomes healthy is reverted, and other nodes are unchanged") {
+  check_recovered("exec sleep 1000", "node-healthy");
 }
 
 TEST_SUITE_END();

@@ -9,10 +9,10 @@
 #include "exec/process.h"
 #include "nats/config_parser.h"
 #include "nats/config_writer.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 #include "tests/rehearsal/deployments.h"
 #include "tests/support/eventually.h"
-#include "tests/support/mint.h"
+#include "tests/support/jwt_issuer.h"
 #include "tests/support/ports.h"
 #include "tests/support/server_process.h"
 #include "tests/support/wire.h"
@@ -52,7 +52,7 @@ class Cluster {
       : deployment_(deployment), release_(release) {
     start("A", a_, b_);
     start("B", b_, a_);
-    folder_.file("plan.yaml", plan());
+    dir_.file("plan.yaml", plan());
   }
 
   // Waits until both servers have read their configs and have a route to each other.
@@ -68,7 +68,7 @@ class Cluster {
   }
 
   ~Cluster() {
-    if (has_temp_node_) natsctl({"down", folder_ / "plan.yaml"});
+    if (has_temp_node_) natsctl({"down", dir_ / "plan.yaml"});
     for (const int pid : pids_) {
       ::kill(pid, SIGKILL);
       exec::reap(pid);
@@ -81,30 +81,30 @@ class Cluster {
   // Appends a line to the config of a running member, without a reload.
   void change(const std::string& line, const std::string& name) const {
     const auto file = name + "/nats.conf";
-    folder_.file(file, *base::read_file(folder_ / file) + line);
+    dir_.file(file, *base::read_file(dir_ / file) + line);
   }
 
   exec::CommandResult check() const {
-    return natsctl({"check", "--playbook", "restart", folder_ / "plan.yaml"});
+    return natsctl({"check", "--playbook", "restart", dir_ / "plan.yaml"});
   }
 
   // Returns the first error; empty if there is none.
-  std::string trouble() {
+  std::string error() {
     wait();
-    if (const auto changed = rewritten_config_trouble(); !changed.empty()) return changed;
-    if (const auto said = check(); !said.ok()) return "check: " + said.output;
+    if (const auto changed = rewritten_config_error(); !changed.empty()) return changed;
+    if (const auto result = check(); !result.ok()) return "check: " + result.output;
     has_temp_node_ = true;
-    if (const auto said = natsctl({"add-temp-node", folder_ / "plan.yaml"}); !said.ok())
-      return "add-temp-node: " + said.output;
-    if (const auto refused = login_trouble(); !refused.empty()) return refused;
+    if (const auto result = natsctl({"add-temp-node", dir_ / "plan.yaml"}); !result.ok())
+      return "add-temp-node: " + result.output;
+    if (const auto refused = login_error(); !refused.empty()) return refused;
     const auto others = fs::perms::group_all | fs::perms::others_all;
-    if ((fs::status(folder_ / "state/C").permissions() & others) != fs::perms::none)
+    if ((fs::status(dir_ / "state/C").permissions() & others) != fs::perms::none)
       return "others may look for its secrets";
-    const auto said = natsctl({"remove-temp-node", folder_ / "plan.yaml"});
-    if (!said.ok()) return "remove-temp-node: " + said.output;
+    const auto result = natsctl({"remove-temp-node", dir_ / "plan.yaml"});
+    if (!result.ok()) return "remove-temp-node: " + result.output;
     has_temp_node_ = false;
     for (const auto* secret : {"C.conf", "accounts"}) {
-      if (fs::exists(folder_ / "state/C" / secret)) return std::string(secret) + " is left";
+      if (fs::exists(dir_ / "state/C" / secret)) return std::string(secret) + " is left";
     }
     return {};
   }
@@ -114,12 +114,12 @@ class Cluster {
                      const std::string& name,
                      const Ports& own,
                      const Ports& other) const {
-    return mint_.filled(replaced(text,
-                                 {{"@name@", name},
-                                  {"@client@", std::to_string(own.client)},
-                                  {"@route@", std::to_string(own.route)},
-                                  {"@monitor@", std::to_string(own.monitor)},
-                                  {"@other@", std::to_string(other.route)}}));
+    return jwt_issuer_.filled(replaced(text,
+                                       {{"@name@", name},
+                                        {"@client@", std::to_string(own.client)},
+                                        {"@route@", std::to_string(own.route)},
+                                        {"@monitor@", std::to_string(own.monitor)},
+                                        {"@other@", std::to_string(other.route)}}));
   }
 
   std::vector<std::string> arguments(const std::string& name,
@@ -134,13 +134,13 @@ class Cluster {
   void start(const std::string& name, const Ports& own, const Ports& other) {
     const auto fill = [&](const std::string& text) { return filled(text, name, own, other); };
     for (const auto& [file, text] : deployment_.files)
-      folder_.file(name + "/" + fill(file), fill(text));
+      dir_.file(name + "/" + fill(file), fill(text));
     exec::Detached server{.argv = {release_.binary.string()},
-                          .log = folder_ / (name + ".log"),
-                          .directory = folder_ / name,
+                          .log = dir_ / (name + ".log"),
+                          .directory = dir_ / name,
                           .environment = std::vector<std::string>()};
-    folder_.file(name + "/nats.conf", fill(deployment_.conf));
-    if (!deployment_.conf.empty()) server.argv.emplace_back("--config=nats.conf");
+    dir_.file(name + "/nats.conf", fill(deployment_.config));
+    if (!deployment_.config.empty()) server.argv.emplace_back("--config=nats.conf");
     for (const auto& argument : arguments(name, own, other))
       server.argv.push_back(argument);
     for (const auto& [variable, value] : deployment_.environment)
@@ -159,10 +159,11 @@ class Cluster {
   }
 
   std::string member(const std::string& name, const Ports& own, const Ports& other) const {
-    const auto conf = deployment_.conf.empty() ? "" : fmt::format(", config: {}/nats.conf", name);
+    const auto config =
+        deployment_.config.empty() ? "" : fmt::format(", config: {}/nats.conf", name);
     return fmt::format("  - {{ {}{}, args: {} }}\n",
                        node(name, own),
-                       conf,
+                       config,
                        base::Json(arguments(name, own, other)).dump());
   }
 
@@ -180,9 +181,8 @@ class Cluster {
   }
 
   exec::CommandResult natsctl(const std::vector<std::string>& words) const {
-    exec::Command command{
-        .argv = {support::in_build("natsctl"), "--state-dir", folder_ / "natsctl"},
-        .timeout = std::chrono::minutes(1)};
+    exec::Command command{.argv = {support::in_build("natsctl"), "--state-dir", dir_ / "natsctl"},
+                          .timeout = std::chrono::minutes(1)};
     command.argv.insert(command.argv.end(), words.begin(), words.end());
     const auto outcome = exec::run_command(command);
     return outcome ? *outcome : exec::CommandResult{.status = -1, .output = outcome.error().what};
@@ -192,7 +192,7 @@ class Cluster {
   std::string digest(const std::string& file) const {
     exec::Command command{.argv = {"/usr/bin/env",
                                    "-C",
-                                   folder_ / "A",
+                                   dir_ / "A",
                                    support::Release::real("newest").binary.string(),
                                    "-t",
                                    "-c",
@@ -206,26 +206,26 @@ class Cluster {
   }
 
   // Parses and rewrites the config, and checks that it has the same meaning for nats-server.
-  std::string rewritten_config_trouble() const {
-    if (deployment_.conf.empty()) return {};
+  std::string rewritten_config_error() const {
+    if (deployment_.config.empty()) return {};
     const auto variable = [&](const std::string& name) {
       const auto at = deployment_.environment.find(name);
       return at == deployment_.environment.end() ? std::optional<std::string>()
                                                  : filled(at->second, "A", a_, b_);
     };
-    const auto conf = nats::read_config(folder_ / "A/nats.conf", variable);
-    if (!conf) return conf.error().what;
-    folder_.file("A/again.conf", nats::write_config(*conf));
+    const auto config = nats::read_config(dir_ / "A/nats.conf", variable);
+    if (!config) return config.error().what;
+    dir_.file("A/again.conf", nats::write_config(*config));
     const auto first = digest("nats.conf");
     const auto again = digest("again.conf");
     return first == again ? "" : fmt::format("{}, and written again {}", first, again);
   }
 
-  std::string login_trouble() const {
+  std::string login_error() const {
     try {
       support::Wire client(c_.client);
       const auto nonce = client.info()["nonce"].text();
-      client.send("CONNECT " + mint_.filled(deployment_.connect, nonce));
+      client.send("CONNECT " + jwt_issuer_.filled(deployment_.connect, nonce));
       client.send("PING");
       const auto answer = client.line();
       return answer == "PONG" ? "" : "the temporary server says " + answer;
@@ -236,8 +236,8 @@ class Cluster {
 
   const Deployment& deployment_;
   const support::Release& release_;
-  support::Mint mint_ = rehearsal::operator_and_accounts();
-  support::TempDir folder_;
+  support::JwtIssuer jwt_issuer_ = rehearsal::operator_and_accounts();
+  support::TempDir dir_;
   Ports a_;
   Ports b_;
   Ports c_;
@@ -247,20 +247,20 @@ class Cluster {
 
 }  // namespace
 
-TEST_SUITE_BEGIN("rehearsal: configurations as people write them");
+TEST_SUITE_BEGIN("rehearsal: typical configurations");
 
-TEST_CASE("a restart is accepted, and the temporary server lets in whom the members let in") {
+TEST_CASE("a restart passes check, and the temporary node admits the same clients as the members") {
   const auto release = support::Release::real("2.10");
   const auto all = rehearsal::deployments();
   std::vector<std::unique_ptr<Cluster>> clusters;
   for (const auto& deployment : all)
     clusters.push_back(std::make_unique<Cluster>(deployment, release));
-  std::vector<std::future<std::string>> troubles;
+  std::vector<std::future<std::string>> errors;
   for (const auto& cluster : clusters)
-    troubles.push_back(std::async(std::launch::async, [&] { return cluster->trouble(); }));
+    errors.push_back(std::async(std::launch::async, [&] { return cluster->error(); }));
   for (std::size_t i = 0; i < all.size(); ++i) {
     CAPTURE(all[i].title);
-    CHECK(troubles[i].get() == "");
+    CHECK(errors[i].get() == "");
   }
 }
 
@@ -268,19 +268,19 @@ TEST_CASE("a variable that the server's own environment lacks is named, and none
   const auto release = support::Release::real("2.10");
   const Deployment deployment{
       .title = {},
-      .conf = kListen + kCluster + "authorization { user: app, password: $APP_PASSWORD }\n",
+      .config = kListen + kCluster + "authorization { user: app, password: $APP_PASSWORD }\n",
       .environment = {{"APP_PASSWORD", "s3cret"}, {"UNQUOTED", "blue giraffe"}}};
   const Cluster cluster(deployment, release);
   cluster.wait();
   cluster.change("server_name: $PATH_OF_NOBODY\n", "A");
   cluster.change("server_name: $UNQUOTED\n", "B");
-  const auto said = cluster.check();
-  CAPTURE(said.output);
-  CHECK(said.status == 3);
-  CHECK(said.output.find("PATH_OF_NOBODY") != std::string::npos);
-  CHECK(said.output.find("UNQUOTED") != std::string::npos);
+  const auto result = cluster.check();
+  CAPTURE(result.output);
+  CHECK(result.status == 3);
+  CHECK(result.output.find("PATH_OF_NOBODY") != std::string::npos);
+  CHECK(result.output.find("UNQUOTED") != std::string::npos);
   for (const auto* secret : {"s3cret", "blue", "giraffe", "got 'g'"})
-    CHECK(said.output.find(secret) == std::string::npos);
+    CHECK(result.output.find(secret) == std::string::npos);
 }
 
 TEST_SUITE_END();

@@ -2,9 +2,9 @@
 #include "exec/listeners.h"
 #include "exec/proc.h"
 #include "exec/process.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 #include "tests/rehearsal/kills.h"
-#include "tests/rehearsal/stage.h"
+#include "tests/rehearsal/testbed.h"
 #include "tests/support/eventually.h"
 #include "tests/support/other_shell.h"
 
@@ -16,7 +16,7 @@
 namespace {
 
 namespace fs = std::filesystem;
-using rehearsal::Stage;
+using rehearsal::Testbed;
 
 bool is_root() {
   return ::geteuid() == 0;
@@ -24,8 +24,8 @@ bool is_root() {
 
 // Creates a script that starts the release with an unusual process context; as root also for
 // another user.
-std::string odd_starter(const Stage& stage, const support::Release& release) {
-  const auto program = stage.file(
+std::string custom_launcher(const Testbed& testbed, const support::Release& release) {
+  const auto program = testbed.file(
       "start-oddly",
       fmt::format("#!/bin/bash\n"
                   "umask 0027\n"
@@ -36,7 +36,7 @@ std::string odd_starter(const Stage& stage, const support::Release& release) {
                   "export ODD_VARIABLE=\"it's\n odd\"\n"
                   "cd {}\n"
                   "exec env 'A.B=$x \"y\"' a-b= 'UID=it'\"'\"'s 7' {} {} \"$@\"\n",
-                  stage.path("").string(),
+                  testbed.path("").string(),
                   is_root()
                       ? "setpriv --reuid 4242 --regid 4243 --groups 4244 --bounding-set -sys_time"
                       : "",
@@ -46,10 +46,10 @@ std::string odd_starter(const Stage& stage, const support::Release& release) {
 }
 
 // Reads the process context from /proc.
-std::string surroundings_of(const Stage& stage, const std::string& node) {
-  const auto pid = exec::listener_on({"127.0.0.1", stage.client_port(node)});
+std::string process_context_of(const Testbed& testbed, const std::string& node) {
+  const auto pid = exec::listener_on({"127.0.0.1", testbed.client_port(node)});
   REQUIRE(pid);
-  const auto told = exec::run_command(
+  const auto reported = exec::run_command(
       {{"sh",
         "-c",
         "cd /proc/$0 && cat limits oom_score_adj cgroup && grep -E "
@@ -57,75 +57,72 @@ std::string surroundings_of(const Stage& stage, const std::string& node) {
         "status && readlink cwd fd/1 fd/2 && grep flags fdinfo/1 && cut -d' ' -f19 stat && "
         "tr '\\0' '\\n' <environ | grep -vE '^(PWD|OLDPWD|SHLVL|_)=' | sort",
         std::to_string(*pid)}});
-  REQUIRE(told);
-  REQUIRE_MESSAGE(told->ok(), told->output);
-  return told->output;
+  REQUIRE(reported);
+  REQUIRE_MESSAGE(reported->ok(), reported->output);
+  return reported->output;
 }
 
 }  // namespace
 
 TEST_SUITE_BEGIN("rehearsal: context");
 
-TEST_CASE(
-    "a restarted server has the user, limits, environment, directory and log of the one before: "
-    "after "
-    "kill -9 of natsctl, and on the way back") {
-  const auto script = rehearsal::quick();
-  Stage stage(script);
-  fs::permissions(stage.path(""), fs::perms(0755));
-  const auto starter = odd_starter(stage, script.from);
+TEST_CASE("a restarted server keeps its process context, also after kill -9 and in a rollback") {
+  const auto options = rehearsal::quick();
+  Testbed testbed(options);
+  fs::permissions(testbed.path(""), fs::perms(0755));
+  const auto starter = custom_launcher(testbed, options.from);
   std::map<std::string, std::string> before;
-  for (const auto& node : script.members) {
-    stage.manual_start(node, starter);
-    support::eventually(node + " answers", [&] { return stage.answers(node); });
-    before[node] = surroundings_of(stage, node);
+  for (const auto& node : options.members) {
+    testbed.manual_start(node, starter);
+    support::eventually(node + " answers", [&] { return testbed.answers(node); });
+    before[node] = process_context_of(testbed, node);
     CHECK(before[node].find("ODD_VARIABLE") != std::string::npos);
     CHECK(before[node].find("\nA.B=$x \"y\"\n") != std::string::npos);
   }
   const support::OtherShell other_shell;
   const auto as_before = [&](const std::string& version) {
-    for (const auto& node : script.members) {
+    for (const auto& node : options.members) {
       CAPTURE(node);
-      CHECK(stage.version(node) == version);
-      CHECK(surroundings_of(stage, node) == before[node]);
+      CHECK(testbed.version(node) == version);
+      CHECK(process_context_of(testbed, node) == before[node]);
     }
   };
-  stage.kill_at("before step_started A/start-node");
-  CHECK(stage.natsctl({"upgrade", "--yes", stage.plan()}).exit_code == 128 + SIGKILL);
-  stage.kill_at("");
-  const auto resumed = stage.natsctl({"resume"});
+  testbed.kill_at("before step_started A/start-node");
+  CHECK(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 128 + SIGKILL);
+  testbed.kill_at("");
+  const auto resumed = testbed.natsctl({"resume"});
   CAPTURE(resumed.text);
   CHECK(resumed.exit_code == 0);
-  as_before(script.to.version);
-  const auto back = stage.natsctl({"rollback"});
+  as_before(options.to.version);
+  const auto back = testbed.natsctl({"rollback"});
   CAPTURE(back.text);
   CHECK(back.exit_code == 6);
-  as_before(script.from.version);
+  as_before(options.from.version);
 }
 
-TEST_CASE("what natsctl cannot give to the next server is an error of check, and nothing changes") {
-  const auto script = rehearsal::quick();
-  Stage stage(script);
-  fs::permissions(stage.path(""), fs::perms(0755));
-  for (const auto& node : script.members) {
-    stage.manual_start(node, odd_starter(stage, script.from));
-    support::eventually(node + " answers", [&] { return stage.answers(node); });
+TEST_CASE("a process context that cannot be reproduced fails check") {
+  const auto options = rehearsal::quick();
+  Testbed testbed(options);
+  fs::permissions(testbed.path(""), fs::perms(0755));
+  for (const auto& node : options.members) {
+    testbed.manual_start(node, custom_launcher(testbed, options.from));
+    support::eventually(node + " answers", [&] { return testbed.answers(node); });
   }
-  const auto ids = stage.server_ids();
+  const auto ids = testbed.server_ids();
   // Root without the capability to raise limits, as in many containers.
-  const auto said =
+  const auto result =
       exec::run_command({{"sh",
                           "-c",
                           fmt::format("ulimit -n 1000; exec {} {} --state-dir {} upgrade --yes {}",
                                       is_root() ? "setpriv --bounding-set -sys_resource" : "",
                                       support::in_build("natsctl"),
-                                      stage.path("natsctl-state").string(),
-                                      stage.plan())}});
-  REQUIRE(said);
-  CAPTURE(said->output);
-  CHECK(said->status == 3);
-  CHECK(said->output.find("prlimit --pid $$ --nofile=3000:") != std::string::npos);
-  CHECK(stage.server_ids() == ids);
+                                      testbed.path("natsctl-state").string(),
+                                      testbed.plan())}});
+  REQUIRE(result);
+  CAPTURE(result->output);
+  CHECK(result->status == 3);
+  CHECK(result->output.find("prlimit --pid $$ --nofile=3000:") != std::string::npos);
+  CHECK(testbed.server_ids() == ids);
 }
 
 TEST_SUITE_END();

@@ -5,7 +5,7 @@
 #include "base/files.h"
 #include "base/text.h"
 #include "tests/rehearsal/jetstream_client.h"
-#include "tests/rehearsal/stage.h"
+#include "tests/rehearsal/testbed.h"
 #include "tests/support/eventually.h"
 
 #include <atomic>
@@ -16,8 +16,8 @@
 #include <fmt/format.h>
 
 using rehearsal::JetStreamClient;
-using rehearsal::Script;
-using rehearsal::Stage;
+using rehearsal::Testbed;
+using rehearsal::TestbedOptions;
 
 namespace {
 
@@ -32,30 +32,30 @@ std::string accounts(const std::string& shares = "", const std::string& more = "
 }
 
 struct Accounts {
-  Script script;
-  std::unique_ptr<Stage> stage;
-  std::string conf;  // the accounts section of every config
+  TestbedOptions options;
+  std::unique_ptr<Testbed> testbed;
+  std::string config;  // the accounts section of every config
 
   Accounts() {
-    script.members = {"A", "B", "D"};
-    script.from = script.to = support::Release::real("2.10");
-    script.jetstream = true;
-    script.users = conf = accounts();
-    stage = std::make_unique<Stage>(script);
-    stage->up();
+    options.members = {"A", "B", "D"};
+    options.from = options.to = support::Release::real("2.10");
+    options.jetstream = true;
+    options.users = config = accounts();
+    testbed = std::make_unique<Testbed>(options);
+    testbed->up();
   }
 
   void change(const std::string& to) {
-    for (const auto& node : script.members) {
-      auto text = *base::read_file(stage->path(node + ".conf"));
-      text.replace(text.find(conf), conf.size(), to);
-      stage->file(node + ".conf", text);
+    for (const auto& node : options.members) {
+      auto text = *base::read_file(testbed->path(node + ".conf"));
+      text.replace(text.find(config), config.size(), to);
+      testbed->file(node + ".conf", text);
     }
-    conf = to;
+    config = to;
   }
 
-  rehearsal::Said play_config() const {
-    return stage->natsctl({"upgrade", "--yes", "--playbook", "config", stage->plan()});
+  rehearsal::CommandOutput sandbox_config_text() const {
+    return testbed->natsctl({"upgrade", "--yes", "--playbook", "config", testbed->plan()});
   }
 
   std::unique_ptr<monitor::NatsConnection> connect(const std::string& user,
@@ -63,7 +63,7 @@ struct Accounts {
                                                    const std::string& name = "test") const {
     monitor::ConnectSettings settings;
     settings.servers = {
-        fmt::format("nats://{}:{}@127.0.0.1:{}", user, user, stage->client_port(node))};
+        fmt::format("nats://{}:{}@127.0.0.1:{}", user, user, testbed->client_port(node))};
     settings.name = name;
     auto opened = monitor::NatsConnection::open(settings);
     REQUIRE_MESSAGE(opened, opened.error().what);
@@ -71,7 +71,7 @@ struct Accounts {
   }
 
   void publish_at_each(const std::string& user, const std::string& subject) const {
-    for (const auto& node : script.members) {
+    for (const auto& node : options.members) {
       const auto client = connect(user, node);
       REQUIRE(client->publish(subject, "x"));
       REQUIRE(client->flush(std::chrono::seconds(2)));
@@ -80,8 +80,8 @@ struct Accounts {
 };
 
 // Returns the member that is upgraded first. The meta leader is last.
-std::string first_turn(const Stage& stage) {
-  return stage.natsctl({"status", stage.before()}).has("A leads the meta group") ? "B" : "A";
+std::string first_upgraded(const Testbed& testbed) {
+  return testbed.natsctl({"status", testbed.before()}).has("A leads the meta group") ? "B" : "A";
 }
 
 void lead(JetStreamClient& client, const std::string& stream, const std::string& node) {
@@ -98,20 +98,20 @@ void lead(JetStreamClient& client, const std::string& stream, const std::string&
 }  // namespace
 
 TEST_SUITE("rehearsal: data flow") {
-  TEST_CASE("one cluster's life: whatever stops messages on their way is repaired or named") {
+  TEST_CASE("interrupted message flows are repaired or reported") {
     Accounts cluster;
-    auto& stage = *cluster.stage;
-    JetStreamClient client(base::split(stage.urls(), ','));
+    auto& testbed = *cluster.testbed;
+    JetStreamClient client(base::split(testbed.urls(), ','));
     client.make_stream("EVENTS", 3, R"({"subjects":["edge.>"]})");
 
     // A stream imports from an account that a reload adds. Its leader is reloaded first, and the
     // other servers discard the interest that it propagates.
-    lead(client, "EVENTS", first_turn(stage));
+    lead(client, "EVENTS", first_upgraded(testbed));
     const std::string edge =
         "  EDGE { users: [ { user: edge, password: edge } ], exports: [ { stream: 'edge.>' } ] }\n";
     const std::string from_edge = "{ stream: { account: EDGE, subject: 'edge.>' } }";
     cluster.change(accounts("imports: [ " + from_edge + " ]", edge));
-    const auto reloaded = cluster.play_config();
+    const auto reloaded = cluster.sandbox_config_text();
     CAPTURE(reloaded.text);
     REQUIRE(reloaded.exit_code == 0);
     cluster.publish_at_each("edge", "edge.1");
@@ -119,10 +119,10 @@ TEST_SUITE("rehearsal: data flow") {
                         [&] { return client.state("EVENTS")["messages"].integer() == 3; });
 
     // Same for a client, which reconnects only by itself.
-    std::atomic<int> heard = 0;
+    std::atomic<int> received = 0;
     const auto listen = [&] {
-      auto listener = cluster.connect("app", first_turn(stage), "listener");
-      REQUIRE(listener->subscribe("shop.>", "", [&](const auto&) { ++heard; }));
+      auto listener = cluster.connect("app", first_upgraded(testbed), "listener");
+      REQUIRE(listener->subscribe("shop.>", "", [&](const auto&) { ++received; }));
       REQUIRE(listener->flush(std::chrono::seconds(2)));
       return listener;
     };
@@ -131,7 +131,7 @@ TEST_SUITE("rehearsal: data flow") {
         accounts("imports: [ " + from_edge + ", { stream: { account: SHOP, subject: 'shop.>' } } ]",
                  edge + "  SHOP { users: [ { user: shop, password: shop } ], exports: [ { stream: "
                         "'shop.>' } ] }\n"));
-    const auto paused = cluster.play_config();
+    const auto paused = cluster.sandbox_config_text();
     CAPTURE(paused.text);
     CHECK(paused.exit_code == 5);
     CHECK(paused.has("listener"));
@@ -140,43 +140,43 @@ TEST_SUITE("rehearsal: data flow") {
     for (int again = 0; again < 2 && resumed.exit_code == 5; ++again) {
       listener.reset();  // with two connections the interest is unchanged and not propagated again
       listener = listen();
-      resumed = stage.natsctl({"resume"});
+      resumed = testbed.natsctl({"resume"});
     }
     CAPTURE(resumed.text);
     REQUIRE(resumed.exit_code == 0);
-    heard = 0;
+    received = 0;
     cluster.publish_at_each("shop", "shop.1");
     support::eventually("the client hears what was published at every server",
-                        [&] { return heard == 3; });
+                        [&] { return received == 3; });
 
     // One server cannot create a consumer because a file blocks its directory. Its /healthz fails
     // permanently, but the upgrade must be possible.
     client.make_stream("ORDERS", 3);
     client.make_consumer("ORDERS", "GHOST");
-    const auto place = stage.path("jetstream/B/jetstream/APP/streams/ORDERS/obs/GHOST");
+    const auto place = testbed.path("jetstream/B/jetstream/APP/streams/ORDERS/obs/GHOST");
     support::eventually("every server has the consumer",
                         [&] { return std::filesystem::exists(place); });
-    ::kill(stage.pid_of("B"), SIGKILL);
-    support::eventually("B has ended", [&] { return !stage.answers("B"); });
+    ::kill(testbed.pid_of("B"), SIGKILL);
+    support::eventually("B has ended", [&] { return !testbed.answers("B"); });
     std::filesystem::remove_all(place);
     REQUIRE(base::write_file(place, "in the way"));
-    stage.manual_start("B", cluster.script.from.binary);
-    rehearsal::Said check;
+    testbed.manual_start("B", cluster.options.from.binary);
+    rehearsal::CommandOutput check;
     support::eventually(
         "the consumer is named",
         [&] {
-          check = stage.natsctl({"check", "--playbook", "config", stage.plan()});
+          check = testbed.natsctl({"check", "--playbook", "config", testbed.plan()});
           return check.has("accept_unhealthy: [APP/ORDERS/GHOST]");
         },
         kLong);
     CHECK(check.exit_code == 3);
     CHECK(check.has("nats consumer rm ORDERS GHOST"));
-    stage.change_plan("policy: {", "policy: { jetstream: { accept_unhealthy: [ORDERS/GHOST] },");
-    auto text = *base::read_file(stage.path("A.conf"));
-    stage.file("A.conf", text + "max_pending: 10000000\n");  // requires a restart
-    const auto restarted = cluster.play_config();
+    testbed.change_plan("policy: {", "policy: { jetstream: { accept_unhealthy: [ORDERS/GHOST] },");
+    auto text = *base::read_file(testbed.path("A.conf"));
+    testbed.file("A.conf", text + "max_pending: 10000000\n");  // requires a restart
+    const auto restarted = cluster.sandbox_config_text();
     CAPTURE(restarted.text);
     CHECK(restarted.exit_code == 0);
-    CHECK(stage.varz("A")["max_pending"].integer() == 10000000);
+    CHECK(testbed.varz("A")["max_pending"].integer() == 10000000);
   }
 }

@@ -8,7 +8,7 @@ namespace rehearsal {
 std::vector<Deployment> deployments() {
   return {
       {.title = "permissions as variables, a bcrypted password, a default",
-       .conf = kListen + kCluster + R"(
+       .config = kListen + kCluster + R"(
 authorization {
   ALL = { publish = ">", subscribe = ">" }
   READER = { publish = "_INBOX.>"   // as much as it takes
@@ -21,7 +21,7 @@ authorization {
   ]
 })"},
       {.title = "variables of variables, of lists, and inside of accounts; keys that are both",
-       .conf = kListen + kCluster + R"(
+       .config = kListen + kCluster + R"(
 PASSWORD: s3cret
 WORD: $PASSWORD
 INBOX: "_INBOX.>"
@@ -34,7 +34,7 @@ accounts {
          users: [ { user: app, password: $WORD, permissions: $RIGHTS } ] }
 })"},
       {.title = "JSON with variables and includes, as the Helm chart writes it",
-       .conf = R"({
+       .config = R"({
   "server_name": $POD_NAME,
   "port": @client@,
   "http_port": @monitor@,
@@ -55,17 +55,18 @@ accounts {
        .files = {{"limits.conf", "max_payload: 2MB\n"}},
        .environment = {{"POD_NAME", "@name@"}, {"APP_PASSWORD", "s3cret"}}},
       {.title = "a login out of the server's environment, which needs quotes there",
-       .conf = kListen + kCluster + "authorization { user: $APP_USER, password: $APP_PASSWORD }\n",
+       .config =
+           kListen + kCluster + "authorization { user: $APP_USER, password: $APP_PASSWORD }\n",
        .environment = {{"APP_USER", "app"}, {"APP_PASSWORD", "\"1234\""}},
        .connect = R"({"verbose":false,"user":"app","pass":"1234"})"},
       {.title = "includes of includes, each beside the file that names it, and within blocks",
-       .conf = kListen +
-               "include 'conf.d/cluster.conf'\nauthorization { include \"conf.d/users.conf\" }\n",
+       .config = kListen +
+                 "include 'conf.d/cluster.conf'\nauthorization { include \"conf.d/users.conf\" }\n",
        .files = {{"conf.d/cluster.conf", kCluster + "include limits/small.conf\n"},
                  {"conf.d/limits/small.conf", "max_connections: 1K; max_control_line 4KB\n"},
                  {"conf.d/users.conf", "P = s3cret\nusers = [ { user: app, password: $P } ]\n"}}},
       {.title = "arguments only, repeated ones too, as Compose projects have them",
-       .conf = "",
+       .config = "",
        .args = {"--name=@name@",
                 "-a",
                 "127.0.0.1",
@@ -86,9 +87,9 @@ accounts {
                 "--pass",
                 "s3cret"}},
       {.title = "arguments over a config, which has another login and other ports",
-       .conf = "server_name: x\nlisten: 0.0.0.0:1\ncluster { listen: 0.0.0.0:2, authorization { "
-               "user: r, password: w } }\n"
-               "authorization { user: old, pass: old }\n",
+       .config = "server_name: x\nlisten: 0.0.0.0:1\ncluster { listen: 0.0.0.0:2, authorization { "
+                 "user: r, password: w } }\n"
+                 "authorization { user: old, pass: old }\n",
        .args = {"-n",
                 "@name@",
                 "-p",
@@ -105,16 +106,16 @@ accounts {
                 "app",
                 "--pass=s3cret"}},
       {.title = "users in the config, and a login among the arguments that counts for nothing",
-       .conf =
+       .config =
            kListen + kCluster + "authorization { users: [ { user: app, password: s3cret } ] }\n",
        .args = {"--user", "x", "--pass", "y"}},
       {.title = "Debian's file with a cluster added, and nobody has to log in",
-       .conf = "host: 127.0.0.1\nport: @client@\nhttp_port: @monitor@\nserver_name @name@\n"
-               "cluster {\n  name demo\n  port: @route@\n  routes [\n    "
-               "nats://127.0.0.1:@other@\n  ]\n}\n",
+       .config = "host: 127.0.0.1\nport: @client@\nhttp_port: @monitor@\nserver_name @name@\n"
+                 "cluster {\n  name demo\n  port: @route@\n  routes [\n    "
+                 "nats://127.0.0.1:@other@\n  ]\n}\n",
        .connect = R"({"verbose":false})"},
       {.title = "a token, a login between servers, semicolons, units, odd spaces, text in blocks",
-       .conf = kListen + R"(
+       .config = kListen + R"(
 cluster = {
   name = demo; listen = "127.0.0.1:@route@"
   authorization { user: "route user"; password: 'p@ss:w/rd'; timeout: 0.75 }
@@ -132,7 +133,7 @@ cret
 )",
        .connect = R"({"verbose":false,"auth_token":"s3\ncret\n"})"},
       {.title = "subject mappings, a system account, everybody without a name is one user",
-       .conf = kListen + kCluster + R"(
+       .config = kListen + kCluster + R"(
 mappings = { dir: shelf, "orders.*": [ { destination: "orders.v2.$1", weight: 50% } ] }
 accounts { SYS { users = [ { user: admin, password: a } ] }
            APP { mappings { old: new }, users = [ { user: app, password: s3cret } ] } }
@@ -141,7 +142,7 @@ no_auth_user: app
 )",
        .connect = R"({"verbose":false})"},
       {.title = "operator mode: accounts were pushed to a resolver with a relative directory",
-       .conf = kListen + kCluster + R"(
+       .config = kListen + kCluster + R"(
 operator: './operator.jwt'
 system_account: @sys@
 resolver_preload: { @sys@: @sys_jwt@ }
@@ -155,10 +156,10 @@ resolver { type: full, dir: './jwt', allow_delete: false, interval: "2m", limit:
   };
 }
 
-support::Mint operator_and_accounts() {
+support::JwtIssuer operator_and_accounts() {
   const std::string account =
       R"("type":"account","version":2,"limits":{"subs":-1,"data":-1,"payload":-1,"imports":-1,"exports":-1,"wildcards":true,"conn":-1,"leaf":-1}}})";
-  support::Mint mint;
+  support::JwtIssuer jwt_issuer;
   for (
       const auto& line :
       {std::string("key| op operator"),
@@ -171,9 +172,9 @@ support::Mint operator_and_accounts() {
        R"(jwt| acme_jwt by op {"sub":"@acme@","name":"ACME","nats":{)" + account,
        std::string(
            R"(jwt| ann_jwt by acme {"sub":"@ann@","name":"ann","nats":{"type":"user","version":2,"subs":-1,"data":-1,"payload":-1}})")}) {
-    if (!mint.define(line)) throw std::runtime_error("no definition: " + line);
+    if (!jwt_issuer.define(line)) throw std::runtime_error("no definition: " + line);
   }
-  return mint;
+  return jwt_issuer;
 }
 
 }  // namespace rehearsal

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "tests/support/mint.h"
+#include "tests/support/jwt_issuer.h"
 
 #include <map>
 #include <string>
@@ -12,10 +12,10 @@
 namespace rehearsal {
 
 // Texts may contain the ports of the server (@name@, @client@, @route@, @monitor@), the route port
-// of the other server (@other@), and the keys and JWTs of support::Mint.
+// of the other server (@other@), and the keys and JWTs of support::JwtIssuer.
 struct Deployment {
   std::string title;
-  std::string conf;  // empty: the server has only arguments
+  std::string config;  // empty: the server has only arguments
   std::vector<std::string> args = {};
   std::map<std::string, std::string> files = {};  // additional files in the config's directory
   std::map<std::string, std::string> environment = {};
@@ -31,6 +31,6 @@ inline const std::string kListen =
 std::vector<Deployment> deployments();
 
 // Returns the keys and JWTs that the deployments use.
-support::Mint operator_and_accounts();
+support::JwtIssuer operator_and_accounts();
 
 }  // namespace rehearsal

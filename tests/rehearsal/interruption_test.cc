@@ -2,7 +2,7 @@
 #include "base/files.h"
 #include "tests/rehearsal/jetstream_client.h"
 #include "tests/rehearsal/kills.h"
-#include "tests/rehearsal/stage.h"
+#include "tests/rehearsal/testbed.h"
 #include "tests/support/eventually.h"
 #include "tests/support/wire.h"
 
@@ -12,7 +12,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-using rehearsal::Stage;
+using rehearsal::Testbed;
 using support::Release;
 
 using Clock = std::chrono::steady_clock;
@@ -21,9 +21,9 @@ namespace {
 
 // A client that tries its configured servers in order and ignores lame duck notifications. It is
 // served once it is authenticated and subscribed.
-class StubbornClient {
+class PinnedClient {
  public:
-  explicit StubbornClient(std::vector<int> ports, std::chrono::milliseconds login = {})
+  explicit PinnedClient(std::vector<int> ports, std::chrono::milliseconds login = {})
       : ports_(std::move(ports)),
         login_(login),
         thread_([this](const std::stop_token& stop) { live(stop); }) {}
@@ -79,7 +79,7 @@ class StubbornClient {
   std::jthread thread_;  // last member: stopped first
 };
 
-using Clients = std::vector<std::unique_ptr<StubbornClient>>;
+using Clients = std::vector<std::unique_ptr<PinnedClient>>;
 
 void wait_until_served(const Clients& clients) {
   support::eventually("all clients are served", [&] {
@@ -92,57 +92,57 @@ void wait_until_served(const Clients& clients) {
 
 TEST_SUITE_BEGIN("rehearsal: interruption");
 
-TEST_CASE("clients that know one server keep none of them down, and are named beforehand") {
-  auto script = rehearsal::quick();
-  script.from = Release::real("2.9");
-  script.to = Release::real("2.10");
-  Stage stage(script);
-  stage.up();
+TEST_CASE("clients that know only one server are reported and do not keep it down") {
+  auto options = rehearsal::quick();
+  options.from = Release::real("2.9");
+  options.to = Release::real("2.10");
+  Testbed testbed(options);
+  testbed.up();
   Clients clients;
   for (const auto* node : {"A", "A", "A", "B", "B"})
-    clients.push_back(std::make_unique<StubbornClient>(std::vector{stage.client_port(node)}));
+    clients.push_back(std::make_unique<PinnedClient>(std::vector{testbed.client_port(node)}));
   wait_until_served(clients);
-  CHECK(stage.natsctl({"check", stage.plan()}).has("5 × stubborn (127.0.0.1)"));
-  const auto said = stage.natsctl({"upgrade", "--yes", stage.plan()});
-  CAPTURE(said.text);
-  CHECK(said.exit_code == 0);
+  CHECK(testbed.natsctl({"check", testbed.plan()}).has("5 × stubborn (127.0.0.1)"));
+  const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 0);
   wait_until_served(clients);
   // Lame duck mode closes one client per second.
   for (const auto& client : clients)
     CHECK(client->longest_gap().count() < 6);
 }
 
-TEST_CASE("a server alone is interrupted when the plan accepts it, for a moment, or not at all") {
-  auto script = rehearsal::quick();
-  script.members = {"A"};
-  script.from = Release::real("2.9");
-  script.to = Release::real("2.10");
-  script.jetstream = true;
-  Stage stage(script);
-  stage.change_plan("use: always", "use: never");
-  const auto conf = stage.config_of("A");
+TEST_CASE("a single server is restarted only if the plan accepts the brief downtime") {
+  auto options = rehearsal::quick();
+  options.members = {"A"};
+  options.from = Release::real("2.9");
+  options.to = Release::real("2.10");
+  options.jetstream = true;
+  Testbed testbed(options);
+  testbed.change_plan("use: always", "use: never");
+  const auto config = testbed.config_of("A");
   // Removes the cluster block, which is last.
-  stage.file("A.conf", conf.substr(0, conf.find("cluster {")));
-  stage.up();
-  rehearsal::JetStreamClient app({fmt::format("nats://127.0.0.1:{}", stage.client_port("A"))});
+  testbed.file("A.conf", config.substr(0, config.find("cluster {")));
+  testbed.up();
+  rehearsal::JetStreamClient app({fmt::format("nats://127.0.0.1:{}", testbed.client_port("A"))});
   app.make_stream("ORDERS", 1);
   CHECK(app.publish_many("ORDERS.new", 100, 10) == 100);
   Clients clients;
   for (int i = 0; i < 3; ++i)
-    clients.push_back(std::make_unique<StubbornClient>(std::vector{stage.client_port("A")}));
+    clients.push_back(std::make_unique<PinnedClient>(std::vector{testbed.client_port("A")}));
   wait_until_served(clients);
 
-  const auto checked = stage.natsctl({"check", stage.plan()});
+  const auto checked = testbed.natsctl({"check", testbed.plan()});
   CAPTURE(checked.text);
   CHECK(checked.exit_code == 3);
   CHECK(checked.has("accept_interruption: true"));
-  CHECK(stage.natsctl({"upgrade", "--yes", stage.plan()}).exit_code == 3);
+  CHECK(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 3);
 
-  stage.change_plan("policy: { ", "policy: { accept_interruption: true, ");
-  const auto said = stage.natsctl({"upgrade", "--yes", stage.plan()});
-  CAPTURE(said.text);
-  CHECK(said.exit_code == 0);
-  CHECK(stage.version("A") == script.to.version);
+  testbed.change_plan("policy: { ", "policy: { accept_interruption: true, ");
+  const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 0);
+  CHECK(testbed.version("A") == options.to.version);
   wait_until_served(clients);
   for (const auto& client : clients) {
     CHECK(client->was_notified());
@@ -151,24 +151,24 @@ TEST_CASE("a server alone is interrupted when the plan accepts it, for a moment,
   CHECK(app.state("ORDERS")["messages"].integer() == 100);
 }
 
-TEST_CASE("no more clients are sent away than the others let in, however long that takes") {
-  rehearsal::Script script;
-  script.from = Release::real("2.10");
-  script.to = script.from;
-  script.users = rehearsal::two_accounts();
-  script.plan = "system_auth: { user: sys, password_file: sys.password }\n";
-  Stage stage(script);
-  stage.file("sys.password", "sesame\n");
-  stage.up();
+TEST_CASE("a drain closes clients no faster than the other servers authenticate them") {
+  rehearsal::TestbedOptions options;
+  options.from = Release::real("2.10");
+  options.to = options.from;
+  options.users = rehearsal::two_accounts();
+  options.plan = "system_auth: { user: sys, password_file: sys.password }\n";
+  Testbed testbed(options);
+  testbed.file("sys.password", "sesame\n");
+  testbed.up();
   constexpr int kClients = 6;
   Clients clients;
   for (int i = 0; i < kClients; ++i) {
-    clients.push_back(std::make_unique<StubbornClient>(
-        std::vector{stage.client_port("A"), stage.client_port("B")},
+    clients.push_back(std::make_unique<PinnedClient>(
+        std::vector{testbed.client_port("A"), testbed.client_port("B")},
         std::chrono::milliseconds(600)));
   }
   wait_until_served(clients);
-  auto running = stage.start_natsctl({"drain", "A", stage.plan()});
+  auto running = testbed.start_natsctl({"drain", "A", testbed.plan()});
   std::ptrdiff_t most = 0;
   support::eventually(
       "the drain ends",
@@ -179,9 +179,9 @@ TEST_CASE("no more clients are sent away than the others let in, however long th
         return running->ended();
       },
       std::chrono::seconds(60));
-  const auto said = running->wait();
-  CAPTURE(said.text);
-  CHECK(said.exit_code == 0);
+  const auto result = running->wait();
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 0);
   CHECK(most <= 2);
 }
 

@@ -54,11 +54,11 @@ void JetStreamClient::make_stream(const std::string& name, int replicas, const s
       name,
       replicas));
   REQUIRE(config);
-  const auto wanted = with_changes(*config, more);
+  const auto expected = with_changes(*config, more);
   support::eventually(
       "stream " + name + " is made",
       [&] {
-        const auto answer = api("STREAM.CREATE." + name, wanted);
+        const auto answer = api("STREAM.CREATE." + name, expected);
         return answer["config"].is_object();
       },
       std::chrono::seconds(40));
@@ -67,13 +67,13 @@ void JetStreamClient::make_stream(const std::string& name, int replicas, const s
 void JetStreamClient::make_consumer(const std::string& stream,
                                     const std::string& name,
                                     const std::string& more) {
-  const auto wanted = Json::parse(
+  const auto expected = Json::parse(
       fmt::format(R"({{"stream_name":"{}","config":{{"durable_name":"{}","ack_policy":"explicit",)"
                   R"("deliver_policy":"all","ack_wait":300000000000,"replay_policy":"instant"}}}})",
                   stream,
                   name));
-  REQUIRE(wanted);
-  auto request = *wanted;
+  REQUIRE(expected);
+  auto request = *expected;
   request.set("config", with_changes(request["config"], more));
   support::eventually("consumer " + name + " is made", [&] {
     return api(fmt::format("CONSUMER.DURABLE.CREATE.{}.{}", stream, name), request)["config"]

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text.h"
 #include "tests/rehearsal/jetstream_client.h"
-#include "tests/rehearsal/stage.h"
+#include "tests/rehearsal/testbed.h"
 #include "tests/support/eventually.h"
 
 #include <algorithm>
@@ -10,8 +10,8 @@
 #include <fmt/format.h>
 
 using rehearsal::JetStreamClient;
-using rehearsal::Script;
-using rehearsal::Stage;
+using rehearsal::Testbed;
+using rehearsal::TestbedOptions;
 using support::Release;
 
 namespace {
@@ -19,30 +19,32 @@ namespace {
 // Servers A, B and D with JetStream, upgraded from one release to another, and the data of an
 // application.
 struct Cluster {
-  Script script;
-  std::unique_ptr<Stage> stage;
+  TestbedOptions options;
+  std::unique_ptr<Testbed> testbed;
   std::vector<std::string> urls;
 
   Cluster(const std::string& from, const std::string& to) {
-    script.members = {"A", "B", "D"};
-    script.from = Release::real(from);
-    script.to = Release::real(to);
-    script.jetstream = true;
-    script.within = "60s";
-    stage = std::make_unique<Stage>(script);
-    stage->up();
-    urls = base::split(stage->urls(), ',');
+    options.members = {"A", "B", "D"};
+    options.from = Release::real(from);
+    options.to = Release::real(to);
+    options.jetstream = true;
+    options.gate_timeout = "60s";
+    testbed = std::make_unique<Testbed>(options);
+    testbed->up();
+    urls = base::split(testbed->urls(), ',');
   }
 
   void then_to(const std::string& line) {
     const auto next = Release::real(line);
-    stage->change_plan(
-        fmt::format("version: {}, binary: {}", script.to.version, script.to.binary.string()),
+    testbed->change_plan(
+        fmt::format("version: {}, binary: {}", options.to.version, options.to.binary.string()),
         fmt::format("version: {}, binary: {}", next.version, next.binary.string()));
-    script.to = next;
+    options.to = next;
   }
 
-  rehearsal::Said upgrade() const { return stage->natsctl({"upgrade", "--yes", stage->plan()}); }
+  rehearsal::CommandOutput upgrade() const {
+    return testbed->natsctl({"upgrade", "--yes", testbed->plan()});
+  }
 };
 
 std::int64_t ack_floor(JetStreamClient& client,
@@ -54,12 +56,12 @@ std::int64_t ack_floor(JetStreamClient& client,
 
 // Parses the number of streams and consumers that each server leads after an upgrade: "JetStream
 // leaders: A 2, B 3, D 2".
-std::vector<int> leads(const std::string& said) {
+std::vector<int> leads(const std::string& result) {
   constexpr std::string_view kWords = "JetStream leaders: ";
-  const auto at = said.rfind(kWords);
+  const auto at = result.rfind(kWords);
   if (at == std::string::npos) return {};
   std::vector<int> counts;
-  for (const auto& each : base::split(said.substr(at, said.find('\n', at) - at), ','))
+  for (const auto& each : base::split(result.substr(at, result.find('\n', at) - at), ','))
     counts.push_back(std::stoi(each.substr(each.rfind(' '))));
   return counts;
 }
@@ -88,7 +90,7 @@ void fill(JetStreamClient& client) {
 }  // namespace
 
 TEST_SUITE("rehearsal: jetstream") {
-  TEST_CASE("2.9 to 2.10 to 2.15 under traffic: JetStream loses nothing, and brings nothing back") {
+  TEST_CASE("2.9 to 2.10 to 2.15 under traffic: no JetStream message is lost or reappears") {
     Cluster cluster("2.9", "2.10");
     JetStreamClient client(cluster.urls);
     fill(client);
@@ -97,7 +99,7 @@ TEST_SUITE("rehearsal: jetstream") {
     CHECK(refused.exit_code == 3);
     CHECK(refused.has("accept_offline: [$G/SINGLE]"));
     CHECK(refused.has("accept_loss: [$G/CACHE]"));
-    cluster.stage->change_plan(
+    cluster.testbed->change_plan(
         "policy: {",
         // This test creates no mirror.
         "policy: { jetstream: { accept_offline: [SINGLE], accept_loss: [CACHE] }, "
@@ -107,23 +109,23 @@ TEST_SUITE("rehearsal: jetstream") {
     for (const std::string line : {"2.10", "newest"}) {
       CAPTURE(line);
       if (line == "newest") cluster.then_to(line);
-      const auto said = cluster.upgrade();
-      CAPTURE(said.text);
-      REQUIRE(said.exit_code == 0);
-      for (const auto& node : cluster.script.members)
-        CHECK(cluster.stage->version(node) == cluster.script.to.version);
-      const auto led = leads(said.text);
+      const auto result = cluster.upgrade();
+      CAPTURE(result.text);
+      REQUIRE(result.exit_code == 0);
+      for (const auto& node : cluster.options.members)
+        CHECK(cluster.testbed->version(node) == cluster.options.to.version);
+      const auto led = leads(result.text);
       REQUIRE(led.size() == 3);
       // Servers before 2.11 choose the next leader themselves.
       if (line == "newest") CHECK(std::ranges::max(led) - std::ranges::min(led) <= 1);
-      const auto report = cluster.stage->natsctl({"report"}).text;
+      const auto report = cluster.testbed->natsctl({"report"}).text;
       CHECK(report.find("peers A, B, D unchanged") != std::string::npos);
       // Accepted data loss happens once and is reported.
-      const auto told =
+      const auto reported =
           line == "2.10"
               ? fmt::format("after; stream $G > CACHE: last sequence was {}, now 0\n", kMessages)
               : std::string("no data lost\n");
-      CHECK(report.find(told) != std::string::npos);
+      CHECK(report.find(reported) != std::string::npos);
     }
     const int taken = traffic.finish();
     CHECK(taken > 0);

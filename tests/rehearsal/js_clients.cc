@@ -4,7 +4,7 @@
 #include "base/files.h"
 #include "base/text.h"
 #include "exec/process.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 #include "tests/support/eventually.h"
 
 #include <algorithm>
@@ -17,7 +17,7 @@ namespace rehearsal {
 
 namespace fs = std::filesystem;
 
-fs::path js_folder() {
+fs::path js_directory() {
   const fs::path from = support::in_project("tests/rehearsal/js");
   const fs::path to = support::in_build("rehearsal-js");
   fs::create_directories(to);
@@ -31,15 +31,15 @@ fs::path js_folder() {
   for (const auto* file : {"package.json", "package-lock.json", "clients.mjs", "websocket.mjs"}) {
     fs::copy_file(from / file, to / file, fs::copy_options::overwrite_existing);
   }
-  const auto wanted = *base::read_file(to / "package-lock.json");
+  const auto expected = *base::read_file(to / "package-lock.json");
   const auto have = base::read_file(to / "installed");
-  if (have && *have == wanted) return to;
+  if (have && *have == expected) return to;
   const auto done =
       exec::run_command({.argv = {"npm", "ci", "--no-audit", "--no-fund", "--prefix", to.string()},
                          .timeout = std::chrono::seconds(100)});
   if (!done) throw std::runtime_error(done.error().what);
   if (!done->ok()) throw std::runtime_error("npm ci: " + done->output);
-  if (auto noted = base::write_file(to / "installed", wanted); !noted)
+  if (auto noted = base::write_file(to / "installed", expected); !noted)
     throw std::runtime_error(noted.error().what);
   return to;
 }
@@ -48,13 +48,13 @@ JsClients::JsClients(const std::string& urls,
                      int count,
                      const std::string& user,
                      const std::string& password) {
-  const auto folder = js_folder();
-  out_ = folder / fmt::format("clients-{}.out", ::getpid());
+  const auto dir = js_directory();
+  out_ = dir / fmt::format("clients-{}.out", ::getpid());
   std::string servers = urls;
   for (auto at = servers.find("nats://"); at != std::string::npos; at = servers.find("nats://"))
     servers.erase(at, 7);
   const auto command = fmt::format("cd '{}' && exec node clients.mjs {} {} {} {} > '{}' 2>&1",
-                                   folder.string(),
+                                   dir.string(),
                                    servers,
                                    count,
                                    user,
@@ -72,27 +72,27 @@ JsClients::~JsClients() {
   fs::remove(out_, failure);
 }
 
-std::string JsClients::said() const {
+std::string JsClients::result() const {
   const auto text = base::read_file(out_);
   return text ? *text : "";
 }
 
 int JsClients::count(const std::string& event) const {
-  const auto wanted = fmt::format("{{\"event\":\"{}\"", event);
-  const auto lines = base::split(said(), '\n');
+  const auto expected = fmt::format("{{\"event\":\"{}\"", event);
+  const auto lines = base::split(result(), '\n');
   return static_cast<int>(std::count_if(lines.begin(), lines.end(), [&](const std::string& line) {
-    return line.starts_with(wanted);
+    return line.starts_with(expected);
   }));
 }
 
 base::Json JsClients::finish() {
   ::pclose(input_);
   input_ = nullptr;
-  for (const auto& line : base::split(said(), '\n')) {
+  for (const auto& line : base::split(result(), '\n')) {
     if (!line.starts_with("{\"event\":\"total\"")) continue;
     if (auto json = base::Json::parse(line)) return *std::move(json);
   }
-  throw std::runtime_error("the JavaScript clients said no total: " + said());
+  throw std::runtime_error("the JavaScript clients said no total: " + result());
 }
 
 }  // namespace rehearsal

@@ -11,7 +11,7 @@ namespace rehearsal {
 
 // Returns the directory with the scripts of js/ and their npm packages. Installs the packages if
 // the lock file has changed. Throws with npm's output.
-std::filesystem::path js_folder();
+std::filesystem::path js_directory();
 
 // Clients of the official JavaScript library (js/clients.mjs), which npm installs into the build
 // directory on first use. Connected during the lifetime of this object.
@@ -34,7 +34,7 @@ class JsClients {
   int count(const std::string& event) const;
 
  private:
-  std::string said() const;
+  std::string result() const;
 
   std::filesystem::path out_;
   std::FILE* input_ = nullptr;  // the clients exit when it is closed

@@ -25,8 +25,8 @@ std::string kind_of(const std::string& place) {
 }
 
 // Returns the command line that continues after natsctl was killed.
-std::vector<std::string> next_words(const Stage& stage, const std::vector<std::string>& words) {
-  const auto events = run::load_journal(stage.newest_run() / "journal.jsonl");
+std::vector<std::string> next_words(const Testbed& testbed, const std::vector<std::string>& words) {
+  const auto events = run::load_journal(testbed.newest_run() / "journal.jsonl");
   if (!events || events->empty()) return words;
   const bool order = words.front() == "rollback" || words.front() == "abort";
   return order && !run::fold(*events).request ? words : std::vector<std::string>{"resume"};
@@ -34,18 +34,18 @@ std::vector<std::string> next_words(const Stage& stage, const std::vector<std::s
 
 // Returns the files that an uninterrupted upgrade keeps for its members; see
 // src/exec/release_store.h.
-std::string kept_by_natsctl(const Script& script) {
+std::string kept_by_natsctl(const TestbedOptions& options) {
   std::vector<std::string> lines;
-  for (const auto& node : script.members) {
+  for (const auto& node : options.members) {
     lines.push_back(node);
     for (const auto* file : {"context", "releases", "server.json", "server.log", "start.sh"})
       lines.push_back(node + "/" + file);
-    lines.push_back(node + "/current -> releases/" + script.to.version);
-    lines.push_back(node + "/previous -> releases/" + script.from.version);
-    for (const auto& release : {script.from, script.to}) {
-      const auto folder = node + "/releases/" + release.version;
-      lines.push_back(folder);
-      lines.push_back(folder + "/" + release.binary.filename().string());
+    lines.push_back(node + "/current -> releases/" + options.to.version);
+    lines.push_back(node + "/previous -> releases/" + options.from.version);
+    for (const auto& release : {options.from, options.to}) {
+      const auto dir = node + "/releases/" + release.version;
+      lines.push_back(dir);
+      lines.push_back(dir + "/" + release.binary.filename().string());
     }
   }
   std::sort(lines.begin(), lines.end());
@@ -54,19 +54,19 @@ std::string kept_by_natsctl(const Script& script) {
 
 }  // namespace
 
-void wait_for_step(const Stage& stage, Running& running, const std::string& step) {
+void wait_for_step(const Testbed& testbed, NatsctlProcess& running, const std::string& step) {
   support::eventually(
       step + " begins",
       [&] {
-        const auto text = base::read_file(stage.newest_run() / "journal.jsonl");
+        const auto text = base::read_file(testbed.newest_run() / "journal.jsonl");
         return running.ended() || (text && text->find("\"step_started\",\"step\":\"" + step +
                                                       "\"") != std::string::npos);
       },
       std::chrono::seconds(60));
 }
 
-std::vector<std::string> steps_of(const Stage& stage) {
-  const auto events = run::load_journal(stage.newest_run() / "journal.jsonl");
+std::vector<std::string> steps_of(const Testbed& testbed) {
+  const auto events = run::load_journal(testbed.newest_run() / "journal.jsonl");
   REQUIRE(events);
   std::vector<std::string> ids;
   for (const auto& step : run::fold(*events).steps.list)
@@ -74,8 +74,8 @@ std::vector<std::string> steps_of(const Stage& stage) {
   return ids;
 }
 
-std::vector<std::string> places_of(const std::vector<std::string>& steps,
-                                   const std::vector<std::string>& moments) {
+std::vector<std::string> kill_points_of(const std::vector<std::string>& steps,
+                                        const std::vector<std::string>& moments) {
   std::vector<std::string> places;
   const auto add = [&](const std::string& event, const std::string& step) {
     for (const auto& moment : moments)
@@ -102,70 +102,70 @@ std::vector<std::string> sample_of(const std::vector<std::string>& places,
   return sample;
 }
 
-Said killed_at_each(Stage& stage,
-                    const std::vector<std::string>& words,
-                    const std::vector<std::string>& places,
-                    std::set<std::string>& kinds) {
+CommandOutput killed_at_each(Testbed& testbed,
+                             const std::vector<std::string>& words,
+                             const std::vector<std::string>& places,
+                             std::set<std::string>& kinds) {
   auto next = words;
   for (const auto& place : places) {
     CAPTURE(place);
-    stage.kill_at(place);
-    const auto said = stage.natsctl(next);
-    REQUIRE_MESSAGE(said.exit_code == kKilled, said.text);
+    testbed.kill_at(place);
+    const auto result = testbed.natsctl(next);
+    REQUIRE_MESSAGE(result.exit_code == kKilled, result.text);
     kinds.insert(kind_of(place));
-    next = next_words(stage, words);
+    next = next_words(testbed, words);
   }
-  stage.kill_at("");
-  return stage.natsctl(next);
+  testbed.kill_at("");
+  return testbed.natsctl(next);
 }
 
-Script quick() {
-  Script script;
-  script.hold = "100ms";
-  script.grace = "100ms";
-  return script;
+TestbedOptions quick() {
+  TestbedOptions options;
+  options.stable_for = "100ms";
+  options.grace = "100ms";
+  return options;
 }
 
-Said killed_at_any_time(Stage& stage, int kills, unsigned seed) {
+CommandOutput killed_at_any_time(Testbed& testbed, int kills, unsigned seed) {
   std::mt19937 random(seed);
   std::uniform_int_distribution<int> milliseconds(20, 1500);
-  std::vector<std::string> words = {"upgrade", "--yes", stage.plan()};
+  std::vector<std::string> words = {"upgrade", "--yes", testbed.plan()};
   for (int kill = 0; kill < kills; ++kill) {
-    auto running = stage.start_natsctl(words);
+    auto running = testbed.start_natsctl(words);
     const auto until =
         std::chrono::steady_clock::now() + std::chrono::milliseconds(milliseconds(random));
     support::eventually("its time has come", [&] {
       return running->ended() || std::chrono::steady_clock::now() >= until;
     });
     running->signal(SIGKILL);
-    const auto said = running->wait();
-    if (said.exit_code != kKilled) return said;
-    words = next_words(stage, words);
+    const auto result = running->wait();
+    if (result.exit_code != kKilled) return result;
+    words = next_words(testbed, words);
   }
-  return stage.natsctl(words);
+  return testbed.natsctl(words);
 }
 
-void rest_with_c(Stage& stage) {
-  auto running = stage.start_natsctl({"upgrade", "--yes", stage.plan()});
-  support::eventually("C has joined", [&] { return stage.answers("C"); });
+void pause_with_temp_node(Testbed& testbed) {
+  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
+  support::eventually("C has joined", [&] { return testbed.answers("C"); });
   running->signal(SIGINT);
-  const auto said = running->wait();
-  REQUIRE_MESSAGE(said.exit_code == 130, said.text);
+  const auto result = running->wait();
+  REQUIRE_MESSAGE(result.exit_code == 130, result.text);
 }
 
-void check_each_upgraded(const Stage& stage, const Script& script) {
-  for (const auto& node : script.members) {
+void check_each_upgraded(const Testbed& testbed, const TestbedOptions& options) {
+  for (const auto& node : options.members) {
     CAPTURE(node);
-    CHECK(stage.version(node) == script.to.version);
-    CHECK(stage.starts(node, script.to.version) == 1);
-    CHECK(stage.varz(node)["routes"].integer() > 0);
+    CHECK(testbed.version(node) == options.to.version);
+    CHECK(testbed.starts(node, options.to.version) == 1);
+    CHECK(testbed.varz(node)["routes"].integer() > 0);
   }
-  CHECK_FALSE(stage.answers("C"));
+  CHECK_FALSE(testbed.answers("C"));
 }
 
-void check_same_end(const Stage& stage, const Script& script) {
-  check_each_upgraded(stage, script);
-  CHECK(stage.kept() == kept_by_natsctl(script));
+void check_same_end(const Testbed& testbed, const TestbedOptions& options) {
+  check_each_upgraded(testbed, options);
+  CHECK(testbed.kept() == kept_by_natsctl(options));
 }
 
 }  // namespace rehearsal

@@ -6,7 +6,7 @@
 #include "monitor/nats_connection.h"
 #include "nats/config_parser.h"
 #include "tests/rehearsal/jetstream_client.h"
-#include "tests/rehearsal/stage.h"
+#include "tests/rehearsal/testbed.h"
 #include "tests/support/eventually.h"
 #include "tests/support/wire.h"
 
@@ -15,8 +15,8 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-using rehearsal::Script;
-using rehearsal::Stage;
+using rehearsal::Testbed;
+using rehearsal::TestbedOptions;
 using support::Release;
 
 namespace {
@@ -24,26 +24,26 @@ namespace {
 namespace fs = std::filesystem;
 
 // Servers A, B and D with JetStream.
-Script three_with_jetstream(const std::string& from, const std::string& to) {
-  Script script;
-  script.members = {"A", "B", "D"};
-  script.from = Release::real(from);
-  script.to = Release::real(to);
-  script.jetstream = true;
-  script.within = "60s";
-  return script;
+TestbedOptions three_with_jetstream(const std::string& from, const std::string& to) {
+  TestbedOptions options;
+  options.members = {"A", "B", "D"};
+  options.from = Release::real(from);
+  options.to = Release::real(to);
+  options.jetstream = true;
+  options.gate_timeout = "60s";
+  return options;
 }
 
 // Records the successive leaders of the meta group.
 class Leaders {
  public:
-  explicit Leaders(const Stage& stage) : stage_(stage) {}
+  explicit Leaders(const Testbed& testbed) : testbed_(testbed) {}
 
-  void look() {
+  void observe() {
     std::vector<monitor::ServerResponse> answers;
     for (const auto* node : {"A", "B", "D"}) {
       try {
-        const auto jsz = support::http_get(stage_.monitor_port(node), "/jsz").json();
+        const auto jsz = support::http_get(testbed_.monitor_port(node), "/jsz").json();
         answers.push_back({{"", node, "", ""}, jsz});
       } catch (const std::exception&) {
         continue;  // it is down
@@ -56,46 +56,47 @@ class Leaders {
   std::vector<std::string> seen;
 
  private:
-  const Stage& stage_;
+  const Testbed& testbed_;
 };
 
-// Upgrades the cluster. `look` is called all the time; if it returns true, natsctl is killed, and
+// Upgrades the cluster. `observe` is called all the time; if it returns true, natsctl is killed, and
 // the run resumed.
-rehearsal::Said upgrade_with_one_move(const Stage& stage, const std::function<bool()>& look) {
-  Leaders leaders(stage);
+rehearsal::CommandOutput upgrade_with_one_move(const Testbed& testbed,
+                                               const std::function<bool()>& observe) {
+  Leaders leaders(testbed);
   support::eventually("somebody leads", [&] {
-    leaders.look();
+    leaders.observe();
     return !leaders.seen.empty();
   });
-  auto upgrade = stage.start_natsctl({"upgrade", "--yes", stage.plan()});
+  auto upgrade = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
   support::eventually(
       "the upgrade ends",
       [&] {
-        leaders.look();
-        if (look()) {
+        leaders.observe();
+        if (observe()) {
           upgrade->signal(SIGKILL);
           upgrade->wait();
-          upgrade = stage.start_natsctl({"resume"});
+          upgrade = testbed.start_natsctl({"resume"});
         }
         return upgrade->ended();
       },
       std::chrono::minutes(5));
-  auto said = upgrade->wait();
-  CAPTURE(said.text);
-  CHECK(said.exit_code == 0);
+  auto result = upgrade->wait();
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 0);
   const auto seen = base::join(leaders.seen, ", ");
   CAPTURE(seen);
   REQUIRE(leaders.seen.size() == 2);
-  const auto told = fmt::format(
+  const auto reported = fmt::format(
       "{}: transferred JetStream meta leadership to {}", leaders.seen.front(), leaders.seen.back());
-  CHECK(stage.natsctl({"report"}).has(told));
-  return said;
+  CHECK(testbed.natsctl({"report"}).has(reported));
+  return result;
 }
 
-bool is_any_upgraded(const Stage& stage) {
+bool is_any_upgraded(const Testbed& testbed) {
   const auto version = Release::real("newest").version;
-  return stage.version("A") == version || stage.version("B") == version ||
-         stage.version("D") == version;
+  return testbed.version("A") == version || testbed.version("B") == version ||
+         testbed.version("D") == version;
 }
 
 // The password of natsctl's users on the temporary node, read while that node runs.
@@ -103,8 +104,8 @@ struct Password {
   std::string text;
   fs::perms of_its_file = fs::perms::none;
 
-  void look(const Stage& stage) {
-    const auto file = stage.path("state/C/C.conf");
+  void observe(const Testbed& testbed) {
+    const auto file = testbed.path("state/C/C.conf");
     const auto config =
         text.empty() && fs::exists(file) ? base::read_file(file) : base::Result<std::string>("");
     const auto tree = nats::parse_config(config ? *config : "", file);
@@ -118,64 +119,64 @@ struct Password {
 }  // namespace
 
 TEST_SUITE("rehearsal: meta leader") {
-  TEST_CASE("from 2.9 to 2.10 the lead of the meta group moves once, because it was asked to") {
-    auto script = three_with_jetstream("2.9", "2.10");
-    script.users = rehearsal::two_accounts("jetstream: enabled, ");
-    script.plan = "system_auth: { user: sys, password_file: sys.password }\n";
-    const Stage stage(script);
-    stage.file("sys.password", "sesame\n");
-    stage.change_plan("policy: {", "policy: { accept_rules: [raft-delete-range-possible],");
-    stage.up();
-    upgrade_with_one_move(stage, [] { return false; });
+  TEST_CASE("from 2.9 to 2.10 the meta leadership is transferred once, on request") {
+    auto options = three_with_jetstream("2.9", "2.10");
+    options.users = rehearsal::two_accounts("jetstream: enabled, ");
+    options.plan = "system_auth: { user: sys, password_file: sys.password }\n";
+    const Testbed testbed(options);
+    testbed.file("sys.password", "sesame\n");
+    testbed.change_plan("policy: {", "policy: { accept_rules: [raft-delete-range-possible],");
+    testbed.up();
+    upgrade_with_one_move(testbed, [] { return false; });
   }
 
   TEST_CASE("without a system account user anywhere, natsctl moves clients and leaders itself") {
-    const Stage stage(three_with_jetstream("2.10", "newest"));
-    stage.change_plan("use: always", "use: auto");
-    stage.change_plan("policy: {", "policy: { accept_rules: [raft-delete-range-possible],");
-    stage.up();
+    const Testbed testbed(three_with_jetstream("2.10", "newest"));
+    testbed.change_plan("use: always", "use: auto");
+    testbed.change_plan("policy: {", "policy: { accept_rules: [raft-delete-range-possible],");
+    testbed.up();
     std::vector<std::unique_ptr<monitor::NatsConnection>> clients;
     for (int i = 0; i < 12; ++i) {
       monitor::ConnectSettings settings;
-      settings.servers = base::split(stage.urls(), ',');
+      settings.servers = base::split(testbed.urls(), ',');
       settings.name = fmt::format("app-{}", i);
       settings.reconnect = monitor::ConnectSettings::Reconnect::forever;
       auto opened = monitor::NatsConnection::open(settings);
       REQUIRE(opened);
       clients.push_back(*std::move(opened));
     }
-    rehearsal::JetStreamClient(base::split(stage.urls(), ',')).make_stream("ORDERS", 3);
-    CHECK(stage.natsctl({"check", stage.plan()})
+    rehearsal::JetStreamClient(base::split(testbed.urls(), ',')).make_stream("ORDERS", 3);
+    CHECK(testbed.natsctl({"check", testbed.plan()})
               .has("C: gives natsctl access to the system account"));
 
     Password password;
     bool killed = false;
-    const auto said = upgrade_with_one_move(stage, [&] {
-      password.look(stage);
+    const auto result = upgrade_with_one_move(testbed, [&] {
+      password.observe(testbed);
       for (const auto& client : clients)
-        CHECK_FALSE(client->server().ends_with(fmt::format(":{}", stage.client_port("C"))));
+        CHECK_FALSE(client->server().ends_with(fmt::format(":{}", testbed.client_port("C"))));
       // In the middle of the first member: the resumed run must find its access again.
-      const bool first = !killed && is_any_upgraded(stage);
+      const bool first = !killed && is_any_upgraded(testbed);
       killed = killed || first;
       return first;
     });
-    const auto report = stage.natsctl({"report"});
+    const auto report = testbed.natsctl({"report"});
     CAPTURE(report.text);
     CHECK(report.has("drained in"));
     CHECK_FALSE(report.has("remaining clients are disconnected by lame duck mode"));
-    CHECK_FALSE(said.has("transferred by lame duck mode"));
+    CHECK_FALSE(result.has("transferred by lame duck mode"));
 
     // Nothing of the access is left, and its password is written nowhere else.
-    CHECK(stage.kept().find("C/") == std::string::npos);
-    CHECK_FALSE(stage.answers("C"));
+    CHECK(testbed.kept().find("C/") == std::string::npos);
+    CHECK_FALSE(testbed.answers("C"));
     REQUIRE_FALSE(password.text.empty());
     CHECK(password.of_its_file == (fs::perms::owner_read | fs::perms::owner_write));
-    for (const auto& entry : fs::recursive_directory_iterator(stage.folder_ / "natsctl-state")) {
+    for (const auto& entry : fs::recursive_directory_iterator(testbed.dir_ / "natsctl-state")) {
       if (!entry.is_regular_file()) continue;
       CAPTURE(entry.path());
       CHECK(base::read_file(entry.path())->find(password.text) == std::string::npos);
     }
-    CHECK_FALSE(said.has(password.text));
+    CHECK_FALSE(result.has(password.text));
     for (auto& client : clients)
       client->close();
   }

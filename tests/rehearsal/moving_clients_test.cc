@@ -3,39 +3,39 @@
 #include "monitor/client_library.h"
 #include "monitor/nats_connection.h"
 #include "monitor/poller.h"
-#include "tests/rehearsal/stage.h"
+#include "tests/rehearsal/testbed.h"
 #include "tests/support/eventually.h"
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-using rehearsal::Script;
-using rehearsal::Stage;
+using rehearsal::Testbed;
+using rehearsal::TestbedOptions;
 using support::Release;
 
 namespace {
 
 constexpr int kClients = 60;
 
-Script three_nodes(const Release& from, const Release& to) {
-  Script script;
-  script.members = {"n1", "n2", "n3"};
-  script.from = from;
-  script.to = to;
-  script.users = rehearsal::two_accounts();
-  script.plan = "system_auth: { user: sys, password_file: sys.password }\n";
-  script.within = "1m";
-  return script;
+TestbedOptions three_nodes(const Release& from, const Release& to) {
+  TestbedOptions options;
+  options.members = {"n1", "n2", "n3"};
+  options.from = from;
+  options.to = to;
+  options.users = rehearsal::two_accounts();
+  options.plan = "system_auth: { user: sys, password_file: sys.password }\n";
+  options.gate_timeout = "1m";
+  return options;
 }
 
 // Three running servers, and clients with library defaults connected to random ones.
 struct Cluster {
-  Stage stage;
+  Testbed testbed;
   std::vector<std::unique_ptr<monitor::NatsConnection>> clients;
 
-  explicit Cluster(const Script& script) : stage(script) {
-    stage.file("sys.password", "sesame\n");
-    stage.up();
+  explicit Cluster(const TestbedOptions& options) : testbed(options) {
+    testbed.file("sys.password", "sesame\n");
+    testbed.up();
   }
 
   ~Cluster() {
@@ -61,11 +61,12 @@ struct Cluster {
 
   void connect_many() {
     for (int i = 0; i < kClients; ++i)
-      connect(fmt::format("app-{}", i), stage.urls(), monitor::ConnectSettings::Reconnect::forever);
+      connect(
+          fmt::format("app-{}", i), testbed.urls(), monitor::ConnectSettings::Reconnect::forever);
   }
 
   std::string url(const std::string& node) const {
-    return fmt::format("nats://127.0.0.1:{}", stage.client_port(node));
+    return fmt::format("nats://127.0.0.1:{}", testbed.client_port(node));
   }
 
   // Returns the number of clients by member.
@@ -113,14 +114,14 @@ TEST_SUITE_BEGIN("rehearsal: moving clients");
 // Upgrades a cluster with sixty clients, and then rebalances them.
 void upgrade_and_rebalance(const Release& from, const Release& to, const std::string& temp_node) {
   Cluster cluster(three_nodes(from, to));
-  cluster.stage.change_plan("use: always", "use: " + temp_node);
+  cluster.testbed.change_plan("use: always", "use: " + temp_node);
   cluster.connect_many();
   cluster.settle();
   MESSAGE(from.version << ", temporary node " << temp_node << ", before: " << cluster.text());
-  const auto upgraded = cluster.stage.natsctl({"upgrade", "--yes", cluster.stage.plan()});
+  const auto upgraded = cluster.testbed.natsctl({"upgrade", "--yes", cluster.testbed.plan()});
   CAPTURE(upgraded.text);
   CHECK(upgraded.exit_code == 0);
-  const auto report = cluster.stage.natsctl({"report"});
+  const auto report = cluster.testbed.natsctl({"report"});
   CAPTURE(report.text);
   CHECK(report.has("drained in"));
   CHECK_FALSE(report.has("clients not reconnected within"));
@@ -129,75 +130,75 @@ void upgrade_and_rebalance(const Release& from, const Release& to, const std::st
   MESSAGE("after, evened out by the last step: " << cluster.text());
   CHECK(cluster.max_over_mean() <= 1.2);
 
-  const auto drained = cluster.stage.natsctl({"drain", "n2", cluster.stage.plan()});
+  const auto drained = cluster.testbed.natsctl({"drain", "n2", cluster.testbed.plan()});
   CAPTURE(drained.text);
   CHECK(drained.exit_code == 0);
   cluster.settle();
   MESSAGE("n2 drained: " << cluster.text());
   CHECK(cluster.load()["n2"] == 0);
-  const auto evened = cluster.stage.natsctl({"rebalance", cluster.stage.plan()});
-  CAPTURE(evened.text);
-  CHECK(evened.exit_code == 0);
+  const auto rebalanced = cluster.testbed.natsctl({"rebalance", cluster.testbed.plan()});
+  CAPTURE(rebalanced.text);
+  CHECK(rebalanced.exit_code == 0);
   cluster.settle();
   MESSAGE("evened out: " << cluster.text());
   CHECK(cluster.max_over_mean() <= 1.2);
 }
 
-TEST_CASE("sixty clients, an upgrade without a temporary node, then evened out") {
+TEST_CASE("sixty clients are rebalanced after an upgrade without a temporary node") {
   upgrade_and_rebalance(Release::real("2.10"), Release::real("newest"), "never");
 }
 
-TEST_CASE("sixty clients, an upgrade with a temporary node, then evened out") {
+TEST_CASE("sixty clients are rebalanced after an upgrade with a temporary node") {
   upgrade_and_rebalance(Release::real("2.10"), Release::real("newest"), "always");
 }
 
-TEST_CASE("sixty clients of nats-brokers, an upgrade, then evened out") {
+TEST_CASE("sixty clients are rebalanced after an upgrade of nats-brokers") {
   upgrade_and_rebalance(Release::broker(), Release::broker_next(), "always");
 }
 
-TEST_CASE("clients that know one server only are not closed without end, and are named") {
-  auto script = three_nodes(Release::real("2.10"), Release::real("newest"));
-  script.cluster = "no_advertise: true";
-  Cluster cluster(script);
-  cluster.stage.change_plan("use: always", "use: auto");
+TEST_CASE("clients that know only one server are reported and not kicked endlessly") {
+  auto options = three_nodes(Release::real("2.10"), Release::real("newest"));
+  options.cluster = "no_advertise: true";
+  Cluster cluster(options);
+  cluster.testbed.change_plan("use: always", "use: auto");
   for (int i = 0; i < 6; ++i)
     cluster.connect("loyal", cluster.url("n1"), monitor::ConnectSettings::Reconnect::forever);
-  const auto checked = cluster.stage.natsctl({"check", cluster.stage.plan()});
+  const auto checked = cluster.testbed.natsctl({"check", cluster.testbed.plan()});
   CHECK(checked.has("are disconnected while their server restarts"));
-  const auto evened = cluster.stage.natsctl({"rebalance", cluster.stage.plan()});
-  CAPTURE(evened.text);
-  CHECK(evened.exit_code == 5);
-  CHECK(evened.has("clients not balanced, n1 6, n2 0, n3 0"));
-  CHECK(evened.has("for example if they know only that one"));
-  const auto drained = cluster.stage.natsctl({"drain", "n1", cluster.stage.plan()});
+  const auto rebalanced = cluster.testbed.natsctl({"rebalance", cluster.testbed.plan()});
+  CAPTURE(rebalanced.text);
+  CHECK(rebalanced.exit_code == 5);
+  CHECK(rebalanced.has("clients not balanced, n1 6, n2 0, n3 0"));
+  CHECK(rebalanced.has("for example if they know only that one"));
+  const auto drained = cluster.testbed.natsctl({"drain", "n1", cluster.testbed.plan()});
   CAPTURE(drained.text);
   CHECK(drained.exit_code == 5);
   CHECK(drained.has("6 × loyal (127.0.0.1)"));
-  const auto planned = cluster.stage.natsctl({"plan", cluster.stage.plan()});
+  const auto planned = cluster.testbed.natsctl({"plan", cluster.testbed.plan()});
   CHECK(planned.has("the servers do not advertise others"));
 }
 
-TEST_CASE("a client that stays away is named, a server is drained while it goes on serving") {
+TEST_CASE("a client that does not reconnect is reported, and a drained server keeps running") {
   Cluster cluster(three_nodes(Release::real("2.10"), Release::real("newest")));
   cluster.connect("gone-for-good", cluster.url("n1"), monitor::ConnectSettings::Reconnect::none);
   for (int i = 0; i < 6; ++i)
-    cluster.connect("app", cluster.stage.urls(), monitor::ConnectSettings::Reconnect::forever);
-  const auto checked = cluster.stage.natsctl({"check", cluster.stage.plan()});
+    cluster.connect("app", cluster.testbed.urls(), monitor::ConnectSettings::Reconnect::forever);
+  const auto checked = cluster.testbed.natsctl({"check", cluster.testbed.plan()});
   CHECK(checked.has("7 clients with C 3."));
   CHECK(checked.has("monitored over HTTP"));
 
-  const auto drained = cluster.stage.natsctl({"drain", "n2", cluster.stage.plan()});
+  const auto drained = cluster.testbed.natsctl({"drain", "n2", cluster.testbed.plan()});
   CAPTURE(drained.text);
   CHECK(drained.exit_code == 0);
   cluster.settle();
   CHECK(cluster.load()["n2"] == 0);
-  CHECK(cluster.stage.version("n2") == "2.10.27");
+  CHECK(cluster.testbed.version("n2") == "2.10.27");
 
-  const auto upgraded = cluster.stage.natsctl({"upgrade", "--yes", cluster.stage.plan()});
+  const auto upgraded = cluster.testbed.natsctl({"upgrade", "--yes", cluster.testbed.plan()});
   CAPTURE(upgraded.text);
   CHECK(upgraded.exit_code == 0);
-  CHECK(cluster.stage.natsctl({"report"}).has("gone-for-good (127.0.0.1)"));
-  const auto journal = cluster.stage.natsctl({"journal"});
+  CHECK(cluster.testbed.natsctl({"report"}).has("gone-for-good (127.0.0.1)"));
+  const auto journal = cluster.testbed.natsctl({"journal"});
   CAPTURE(journal.text);
   // The wait starts after the member runs again: a client that knows no other server reconnects to
   // it.
@@ -206,17 +207,17 @@ TEST_CASE("a client that stays away is named, a server is drained while it goes 
   CHECK(journal.text.find("n1/wait-for-reconnects") < named);
 }
 
-TEST_CASE("what 2.9 cannot do is said, and its lame duck does it") {
+TEST_CASE("2.9 cannot drain in batches, which is reported, and uses lame duck mode") {
   Cluster cluster(three_nodes(Release::real("2.9"), Release::real("2.10")));
   for (int i = 0; i < 9; ++i)
     cluster.connect("app", cluster.url("n1"), monitor::ConnectSettings::Reconnect::forever);
   cluster.settle();
-  const auto evened = cluster.stage.natsctl({"rebalance", cluster.stage.plan()});
-  CAPTURE(evened.text);
-  CHECK(evened.exit_code != 0);
-  CHECK(evened.has("its release cannot notify or disconnect single clients"));
+  const auto rebalanced = cluster.testbed.natsctl({"rebalance", cluster.testbed.plan()});
+  CAPTURE(rebalanced.text);
+  CHECK(rebalanced.exit_code != 0);
+  CHECK(rebalanced.has("its release cannot notify or disconnect single clients"));
   CHECK(cluster.load()["n1"] == 9);
-  const auto upgraded = cluster.stage.natsctl({"upgrade", "--yes", cluster.stage.plan()});
+  const auto upgraded = cluster.testbed.natsctl({"upgrade", "--yes", cluster.testbed.plan()});
   CAPTURE(upgraded.text);
   CHECK(upgraded.exit_code == 0);
   CHECK(upgraded.has("remaining clients are disconnected by lame duck mode: its release cannot"));

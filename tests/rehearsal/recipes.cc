@@ -18,19 +18,19 @@ namespace rehearsal {
 namespace {
 
 // Lame duck mode with all clients takes twenty seconds.
-constexpr auto kPatience = std::chrono::seconds(90);
+constexpr auto kWaitTimeout = std::chrono::seconds(90);
 
-plan::Address client_of(const Stage& stage, const std::string& node) {
-  return {"127.0.0.1", stage.client_port(node)};
+plan::Address client_of(const Testbed& testbed, const std::string& node) {
+  return {"127.0.0.1", testbed.client_port(node)};
 }
 
 void wait_until(const std::string& what, const std::function<bool()>& is_so) {
-  support::eventually(what, is_so, kPatience);
+  support::eventually(what, is_so, kWaitTimeout);
 }
 
-bool is_healthy(const Stage& stage, const std::string& node) {
+bool is_healthy(const Testbed& testbed, const std::string& node) {
   try {
-    return support::http_get(stage.monitor_port(node), "/healthz").status == 200;
+    return support::http_get(testbed.monitor_port(node), "/healthz").status == 200;
   } catch (const std::exception&) {
     return false;
   }
@@ -39,66 +39,66 @@ bool is_healthy(const Stage& stage, const std::string& node) {
 // The manual actions of an operator.
 class Hands {
  public:
-  explicit Hands(const Stage& stage) : stage_(stage) {}
+  explicit Hands(const Testbed& testbed) : testbed_(testbed) {}
 
   void signal_and_wait(const std::string& node, int number) const {
-    const auto pid = exec::listener_on(client_of(stage_, node));
+    const auto pid = exec::listener_on(client_of(testbed_, node));
     if (!pid) throw std::runtime_error(node + " does not run");
     ::kill(*pid, number);
     wait_until(node + " ends", [&] { return ::kill(*pid, 0) != 0; });
   }
 
   void start_and_wait(const std::string& node, const std::filesystem::path& program) const {
-    stage_.manual_start(node, program);
-    wait_until(node + " is healthy", [&] { return is_healthy(stage_, node); });
+    testbed_.manual_start(node, program);
+    wait_until(node + " is healthy", [&] { return is_healthy(testbed_, node); });
   }
 
  private:
-  const Stage& stage_;
+  const Testbed& testbed_;
 };
 
-void kill_and_restart(const Stage& stage, const Script& script) {
-  const Hands hands(stage);
-  for (const auto& node : script.members) {
+void kill_and_restart(const Testbed& testbed, const TestbedOptions& options) {
+  const Hands hands(testbed);
+  for (const auto& node : options.members) {
     hands.signal_and_wait(node, SIGKILL);
-    stage.manual_start(node, script.to.binary);
+    testbed.manual_start(node, options.to.binary);
     wait_until(node + " listens",
-               [&] { return exec::listener_on(client_of(stage, node)).has_value(); });
+               [&] { return exec::listener_on(client_of(testbed, node)).has_value(); });
   }
 }
 
 // Source: docs.nats.io/running-a-nats-service/nats_admin/upgrading_cluster, current version.
-void documented(const Stage& stage, const Script& script) {
-  const Hands hands(stage);
-  for (const auto& node : script.members) {
+void documented(const Testbed& testbed, const TestbedOptions& options) {
+  const Hands hands(testbed);
+  for (const auto& node : options.members) {
     hands.signal_and_wait(node, SIGUSR2);
-    hands.start_and_wait(node, script.to.binary);
+    hands.start_and_wait(node, options.to.binary);
   }
 }
 
 // Source: the same page until July 2025, with its temporary server C.
-void tutorial(const Stage& stage, const Script& script) {
-  const Hands hands(stage);
-  hands.start_and_wait("C", script.to.binary);
-  documented(stage, script);
+void tutorial(const Testbed& testbed, const TestbedOptions& options) {
+  const Hands hands(testbed);
+  hands.start_and_wait("C", options.to.binary);
+  documented(testbed, options);
   hands.signal_and_wait("C", SIGUSR2);
 }
 
-void natsctl(const Stage& stage, const Script&) {
-  stage.change_plan("use: always", "use: auto");
-  const auto said = stage.natsctl({"upgrade", "--yes", stage.plan()});
-  if (said.exit_code != 0) throw std::runtime_error("natsctl upgrade: " + said.text);
+void natsctl(const Testbed& testbed, const TestbedOptions&) {
+  testbed.change_plan("use: always", "use: auto");
+  const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  if (result.exit_code != 0) throw std::runtime_error("natsctl upgrade: " + result.text);
 }
 
-Script script_of() {
-  Script script;
-  script.members = {"A", "B", "D"};
-  script.from = support::Release::real("2.10");
-  script.to = support::Release::real("newest");
-  script.users = rehearsal::two_accounts();
-  script.plan = "system_auth: { user: sys, password_file: sys.password }\n";
-  script.within = "60s";
-  return script;
+TestbedOptions options_for() {
+  TestbedOptions options;
+  options.members = {"A", "B", "D"};
+  options.from = support::Release::real("2.10");
+  options.to = support::Release::real("newest");
+  options.users = rehearsal::two_accounts();
+  options.plan = "system_auth: { user: sys, password_file: sys.password }\n";
+  options.gate_timeout = "60s";
+  return options;
 }
 
 }  // namespace
@@ -127,11 +127,11 @@ double RecipeOutcome::max_over_mean() const {
 }
 
 RecipeGround::RecipeGround(const UpgradeRecipe& recipe, int clients)
-    : recipe_(recipe), script_(script_of()), stage_(std::make_unique<Stage>(script_)) {
-  stage_->file("sys.password", "sesame\n");
-  stage_->file("C.conf", stage_->config_of("C"));
-  stage_->up();
-  const auto urls = base::split(stage_->urls(), ',');
+    : recipe_(recipe), options_(options_for()), testbed_(std::make_unique<Testbed>(options_)) {
+  testbed_->file("sys.password", "sesame\n");
+  testbed_->file("C.conf", testbed_->config_of("C"));
+  testbed_->up();
+  const auto urls = base::split(testbed_->urls(), ',');
   for (int i = 0; i < clients; ++i) {
     monitor::ConnectSettings settings;
     // Evenly distributed at first.
@@ -151,8 +151,8 @@ RecipeGround::~RecipeGround() {
 
 std::map<std::string, int> RecipeGround::clients_by_member() const {
   std::map<std::string, int> counts;
-  for (const auto& member : script_.members) {
-    const auto url = fmt::format("nats://127.0.0.1:{}", stage_->client_port(member));
+  for (const auto& member : options_.members) {
+    const auto url = fmt::format("nats://127.0.0.1:{}", testbed_->client_port(member));
     counts[member] =
         static_cast<int>(std::count_if(clients_.begin(), clients_.end(), [&](const auto& client) {
           return client->server() == url;
@@ -168,13 +168,13 @@ RecipeOutcome RecipeGround::play() {
   const auto clock = base::system_clock();
   monitor::ProbeSettings settings;
   for (const auto& node : {"A", "B", "D", "C"})
-    settings.servers.push_back(client_of(*stage_, node));
+    settings.servers.push_back(client_of(*testbed_, node));
   settings.rate = 100;
   settings.requests = 20;
   auto probe = monitor::TrafficProbe::start(settings, *clock);
   if (!probe) throw std::runtime_error(probe.error().what);
   const auto begin = std::chrono::steady_clock::now();
-  recipe_.carry_out(*stage_, script_);
+  recipe_.carry_out(*testbed_, options_);
   outcome.took = std::chrono::steady_clock::now() - begin;
   wait_until("every client is connected", [&] {
     outcome.clients = clients_by_member();
@@ -199,11 +199,11 @@ std::string table_of(const std::vector<RecipeOutcome>& outcomes) {
                         outcome.meaning,
                         outcome.took.count(),
                         traffic.plain.lost,
-                        traffic.careful.lost,
+                        traffic.handover.lost,
                         traffic.confirmed,
                         traffic.plain_requests.failed,
-                        traffic.careful_requests.failed,
-                        traffic.plain_requests.sent + traffic.careful_requests.sent,
+                        traffic.handover_requests.failed,
+                        traffic.plain_requests.sent + traffic.handover_requests.sent,
                         base::join(counts, "/"),
                         outcome.max_over_mean());
   }

@@ -3,7 +3,7 @@
 
 #include "monitor/message_ledger.h"
 #include "monitor/nats_connection.h"
-#include "tests/rehearsal/stage.h"
+#include "tests/rehearsal/testbed.h"
 
 #include <chrono>
 #include <map>
@@ -18,7 +18,7 @@ namespace rehearsal {
 struct UpgradeRecipe {
   std::string name;
   std::string meaning;
-  std::function<void(const Stage&, const Script&)> carry_out;  // throws on failure
+  std::function<void(const Testbed&, const TestbedOptions&)> carry_out;  // throws on failure
 };
 
 const std::vector<UpgradeRecipe>& recipes();
@@ -50,8 +50,8 @@ class RecipeGround {
   std::map<std::string, int> clients_by_member() const;
 
   const UpgradeRecipe& recipe_;
-  Script script_;
-  std::unique_ptr<Stage> stage_;
+  TestbedOptions options_;
+  std::unique_ptr<Testbed> testbed_;
   std::vector<std::unique_ptr<monitor::NatsConnection>> clients_;
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/rehearsal/recipes.h"
 
-#include "tests/places.h"
+#include "tests/project_paths.h"
 #include "tests/support/replace_part.h"
 
 #include <cstdlib>
@@ -28,15 +28,15 @@ std::vector<RecipeOutcome> play_all() {
   for (auto& ground : grounds)
     playing.push_back(std::async(std::launch::async, [&] { return ground->play(); }));
   std::vector<RecipeOutcome> outcomes;
-  std::string troubles;
+  std::string errors;
   for (auto& one : playing) {
     try {
       outcomes.push_back(one.get());
     } catch (const std::exception& failed) {
-      troubles += std::string(failed.what()) + "\n";
+      errors += std::string(failed.what()) + "\n";
     }
   }
-  REQUIRE_MESSAGE(troubles.empty(), troubles);
+  REQUIRE_MESSAGE(errors.empty(), errors);
   return outcomes;
 }
 
@@ -58,19 +58,19 @@ TEST_SUITE("rehearsal: recipes") {
     const auto& documented = outcomes[1];
     REQUIRE(natsctl.recipe == "natsctl");
     REQUIRE(documented.recipe == "documented");
-    CHECK(natsctl.traffic.careful.lost == 0);
+    CHECK(natsctl.traffic.handover.lost == 0);
     CHECK(natsctl.traffic.unconfirmed() == 0);
     std::int64_t most_lost = 0;
     for (const auto& other : outcomes) {
       CAPTURE(other.recipe);
       if (other.recipe != "natsctl") most_lost = std::max(most_lost, other.traffic.plain.lost);
-      CHECK(natsctl.traffic.careful.lost <= other.traffic.careful.lost);
+      CHECK(natsctl.traffic.handover.lost <= other.traffic.handover.lost);
       CHECK(natsctl.max_over_mean() <= other.max_over_mean());
     }
     // A plain subscriber loses messages in transit when it is closed, and natsctl moves it once
     // more.
     CHECK(natsctl.traffic.plain.lost <= most_lost);
-    CHECK(natsctl.traffic.careful_requests.failed <= documented.traffic.careful_requests.failed);
+    CHECK(natsctl.traffic.handover_requests.failed <= documented.traffic.handover_requests.failed);
     CHECK(natsctl.took < documented.took);
     write_down(table);
   }

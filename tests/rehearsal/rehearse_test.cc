@@ -2,15 +2,15 @@
 #include "base/files.h"
 #include "base/text.h"
 #include "exec/process.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 #include "tests/rehearsal/jetstream_client.h"
-#include "tests/rehearsal/stage.h"
+#include "tests/rehearsal/testbed.h"
 
 #include <doctest/doctest.h>
 
 using rehearsal::JetStreamClient;
-using rehearsal::Script;
-using rehearsal::Stage;
+using rehearsal::Testbed;
+using rehearsal::TestbedOptions;
 using support::Release;
 
 namespace {
@@ -24,19 +24,19 @@ std::string command_in(const std::string& file) {
   return text->substr(at, text->find('\n', at) - at);
 }
 
-Script three_servers_with_jetstream() {
-  Script script;
-  script.members = {"A", "B", "D"};
-  script.from = Release::real("2.10");
-  script.to = Release::real("newest");
-  script.jetstream = true;
-  script.users = rehearsal::two_accounts("jetstream: enabled, ");
-  script.within = "60s";
-  return script;
+TestbedOptions three_servers_with_jetstream() {
+  TestbedOptions options;
+  options.members = {"A", "B", "D"};
+  options.from = Release::real("2.10");
+  options.to = Release::real("newest");
+  options.jetstream = true;
+  options.users = rehearsal::two_accounts("jetstream: enabled, ");
+  options.gate_timeout = "60s";
+  return options;
 }
 
-void fill(const Stage& stage) {
-  JetStreamClient client(base::split(stage.urls(), ','));
+void fill(const Testbed& testbed) {
+  JetStreamClient client(base::split(testbed.urls(), ','));
   client.make_stream("ORDERS", 3);
   client.make_stream("WORK", 3, R"({"retention":"workqueue"})");
   client.make_stream("SINGLE", 1);
@@ -50,49 +50,49 @@ void fill(const Stage& stage) {
 
 TEST_SUITE("rehearsal: rehearse") {
   TEST_CASE("the CI examples rehearse a cluster with JetStream without access to it") {
-    const auto script = three_servers_with_jetstream();
-    const auto folder = [&] {
-      const Stage stage(script);
-      stage.up();
-      fill(stage);
-      stage.change_plan("policy: {",
-                        "policy: { jetstream: { accept_offline: [SINGLE] }, "
-                        "accept_rules: [raft-delete-range-possible],");
-      stage.change_plan("use: always", "use: never");
-      const auto ids = stage.server_ids();
+    const auto options = three_servers_with_jetstream();
+    const auto dir = [&] {
+      const Testbed testbed(options);
+      testbed.up();
+      fill(testbed);
+      testbed.change_plan("policy: {",
+                          "policy: { jetstream: { accept_offline: [SINGLE] }, "
+                          "accept_rules: [raft-delete-range-possible],");
+      testbed.change_plan("use: always", "use: never");
+      const auto ids = testbed.server_ids();
       const auto taken =
-          stage.natsctl({"discover", stage.plan(), "--snapshot", stage.path("cluster.json")});
+          testbed.natsctl({"discover", testbed.plan(), "--snapshot", testbed.path("cluster.json")});
       CAPTURE(taken.text);
       REQUIRE(taken.exit_code == 0);
-      CHECK(stage.server_ids() == ids);
+      CHECK(testbed.server_ids() == ids);
       auto kept = std::make_unique<support::TempDir>();
       std::filesystem::create_directories(*kept / "nats");
       std::filesystem::create_directories(*kept / "tmp");
       for (const auto* file : {"plan.yaml", "cluster.json"})
-        std::filesystem::copy(stage.path(file), *kept / "nats" / file);
+        std::filesystem::copy(testbed.path(file), *kept / "nats" / file);
       return kept;
     }();  // the cluster is gone now
 
-    const auto snapshot = base::read_file(*folder / "nats/cluster.json");
+    const auto snapshot = base::read_file(*dir / "nats/cluster.json");
     REQUIRE(snapshot);
     CHECK(snapshot->find("sesame") == std::string::npos);  // a password
     CHECK(command_in("github.yml") == command_in("gitlab.yml"));
-    const auto said = exec::run_command(
-        {.argv = {"env", "-C", *folder / "", "sh", "-c", command_in("github.yml")},
+    const auto result = exec::run_command(
+        {.argv = {"env", "-C", *dir / "", "sh", "-c", command_in("github.yml")},
          .timeout = std::chrono::minutes(2),
          .environment = {{"PATH", support::in_build("") + ":" + ::getenv("PATH")},
-                         {"NATS_SERVERS", script.from.binary.parent_path().parent_path()},
-                         {"XDG_STATE_HOME", *folder / "state"},
-                         {"GITHUB_STEP_SUMMARY", *folder / "summary.md"},
-                         {"TMPDIR", *folder / "tmp"}}});
-    REQUIRE_MESSAGE(said, (said ? "" : said.error().what));
-    CAPTURE(said->output);
-    CHECK(said->status == 0);
-    CHECK(said->output.find("not checked without access") != std::string::npos);
-    CHECK(said->output.find("3 streams and 2 consumers") != std::string::npos);
-    CHECK(said->output.find("nothing was lost, changed or repeated") != std::string::npos);
-    CHECK(std::filesystem::is_empty(*folder / "tmp"));
-    CHECK(std::filesystem::exists(*folder / "rehearsal.xml"));
-    CHECK(std::filesystem::exists(*folder / "summary.md"));
+                         {"NATS_SERVERS", options.from.binary.parent_path().parent_path()},
+                         {"XDG_STATE_HOME", *dir / "state"},
+                         {"GITHUB_STEP_SUMMARY", *dir / "summary.md"},
+                         {"TMPDIR", *dir / "tmp"}}});
+    REQUIRE_MESSAGE(result, (result ? "" : result.error().what));
+    CAPTURE(result->output);
+    CHECK(result->status == 0);
+    CHECK(result->output.find("not checked without access") != std::string::npos);
+    CHECK(result->output.find("3 streams and 2 consumers") != std::string::npos);
+    CHECK(result->output.find("nothing was lost, changed or repeated") != std::string::npos);
+    CHECK(std::filesystem::is_empty(*dir / "tmp"));
+    CHECK(std::filesystem::exists(*dir / "rehearsal.xml"));
+    CHECK(std::filesystem::exists(*dir / "summary.md"));
   }
 }

@@ -5,7 +5,7 @@
 #include "nats/config_parser.h"
 #include "nats/url.h"
 #include "tests/rehearsal/jetstream_client.h"
-#include "tests/rehearsal/stage.h"
+#include "tests/rehearsal/testbed.h"
 #include "tests/support/certificates.h"
 #include "tests/support/eventually.h"
 #include "tests/support/wire.h"
@@ -19,37 +19,37 @@
 #include <fmt/format.h>
 
 using rehearsal::JetStreamClient;
-using rehearsal::Script;
-using rehearsal::Stage;
+using rehearsal::Testbed;
+using rehearsal::TestbedOptions;
 using support::Release;
 
 namespace {
 
-Script two_clusters_and_a_leaf() {
-  Script script;
-  script.members = {"EA", "EB", "EC", "WA", "WB", "L"};
-  script.clusters = {
+TestbedOptions two_clusters_and_a_leaf() {
+  TestbedOptions options;
+  options.members = {"EA", "EB", "EC", "WA", "WB", "L"};
+  options.clusters = {
       {"EA", "EAST"}, {"EB", "EAST"}, {"EC", "EAST"}, {"WA", "WEST"}, {"WB", "WEST"}};
-  script.from = Release::real("2.9");
-  script.to = Release::real("2.10");
-  script.jetstream = true;
-  script.users = rehearsal::two_accounts("jetstream: enabled, ");
-  script.within = "60s";
-  script.plan = "probe: { rate: 50, max_gap: 5s }\n";
-  return script;
+  options.from = Release::real("2.9");
+  options.to = Release::real("2.10");
+  options.jetstream = true;
+  options.users = rehearsal::two_accounts("jetstream: enabled, ");
+  options.gate_timeout = "60s";
+  options.plan = "probe: { rate: 50, max_gap: 5s }\n";
+  return options;
 }
 
 // Polls which servers refuse connections, and records all pairs that do so at the same time.
-class Lookout {
+class OutageRecorder {
  public:
-  Lookout(const Stage& stage, const std::vector<std::string>& nodes)
-      : thread_([this, &stage, nodes](const std::stop_token& stop) {
+  OutageRecorder(const Testbed& testbed, const std::vector<std::string>& nodes)
+      : thread_([this, &testbed, nodes](const std::stop_token& stop) {
           while (!stop.stop_requested()) {
             for (const auto& node : nodes) {
-              if (!is_down(stage, node)) continue;
+              if (!is_down(testbed, node)) continue;
               for (const auto& other : nodes) {
                 // Down before and after the other one was: both were down at the same time.
-                if (other != node && is_down(stage, other) && is_down(stage, node)) {
+                if (other != node && is_down(testbed, other) && is_down(testbed, node)) {
                   const std::lock_guard lock(mutex_);
                   pairs_.insert(node + " and " + other);
                 }
@@ -65,9 +65,9 @@ class Lookout {
   }
 
  private:
-  static bool is_down(const Stage& stage, const std::string& node) {
+  static bool is_down(const Testbed& testbed, const std::string& node) {
     std::this_thread::sleep_for(std::chrono::milliseconds(2));  // poll interval
-    return monitor::refuses_connections({"127.0.0.1", stage.monitor_port(node)},
+    return monitor::refuses_connections({"127.0.0.1", testbed.monitor_port(node)},
                                         std::chrono::seconds(1));
   }
 
@@ -77,7 +77,7 @@ class Lookout {
 };
 
 // Returns the members in the order in which the preview lists them.
-std::vector<std::string> turns_in(const std::string& text, std::vector<std::string> members) {
+std::vector<std::string> node_order_in(const std::string& text, std::vector<std::string> members) {
   std::sort(members.begin(), members.end(), [&](const auto& a, const auto& b) {
     return text.find(a + "/lame-duck") < text.find(b + "/lame-duck");
   });
@@ -85,10 +85,10 @@ std::vector<std::string> turns_in(const std::string& text, std::vector<std::stri
 }
 
 // Returns /gatewayz of the server with this config, or nothing until it answers.
-std::optional<base::Json> gatewayz_by(const std::filesystem::path& conf) {
-  const auto text = base::read_file(conf);
+std::optional<base::Json> gatewayz_by(const std::filesystem::path& config) {
+  const auto text = base::read_file(config);
   if (!text) return std::nullopt;
-  const auto parsed = nats::parse_config(*text, conf);
+  const auto parsed = nats::parse_config(*text, config);
   const auto* http = parsed ? parsed->find("http") : nullptr;
   if (http == nullptr) return std::nullopt;
   const auto address = nats::HostPort::parse(http->as_text());
@@ -103,35 +103,35 @@ std::optional<base::Json> gatewayz_by(const std::filesystem::path& conf) {
 }
 
 // Two clusters of nats-brokers, with a temporary node for the first one.
-Script two_clusters_of_brokers() {
-  Script script;
-  script.members = {"EA", "EB", "WA", "WB"};
-  script.clusters = {{"EA", "EAST"}, {"EB", "EAST"}, {"WA", "WEST"}, {"WB", "WEST"}};
-  script.users = rehearsal::two_accounts();
-  script.within = "60s";
-  script.plan = "probe: { rate: 50, max_gap: 5s }\n";
-  return script;
+TestbedOptions two_clusters_of_brokers() {
+  TestbedOptions options;
+  options.members = {"EA", "EB", "WA", "WB"};
+  options.clusters = {{"EA", "EAST"}, {"EB", "EAST"}, {"WA", "WEST"}, {"WB", "WEST"}};
+  options.users = rehearsal::two_accounts();
+  options.gate_timeout = "60s";
+  options.plan = "probe: { rate: 50, max_gap: 5s }\n";
+  return options;
 }
 
 // Upgrades with a temporary node in the first cluster, and checks that neither cluster retains a
 // gateway to it.
-void upgrade_through_c(const Script& script) {
-  Stage stage(script);
-  stage.up();
-  stage.change_plan("use: never", "use: always");
-  const auto said = stage.natsctl({"upgrade", "--yes", stage.plan()});
-  CAPTURE(said.text);
-  REQUIRE(said.exit_code == 0);
-  for (const auto& [node, cluster] : script.clusters) {
+void upgrade_through_c(const TestbedOptions& options) {
+  Testbed testbed(options);
+  testbed.up();
+  testbed.change_plan("use: never", "use: always");
+  const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CAPTURE(result.text);
+  REQUIRE(result.exit_code == 0);
+  for (const auto& [node, cluster] : options.clusters) {
     CAPTURE(node);
-    CHECK(stage.version(node) == script.to.version);
+    CHECK(testbed.version(node) == options.to.version);
     const std::string other = cluster == "EAST" ? "WEST" : "EAST";
-    const auto gateways = support::http_get(stage.monitor_port(node), "/gatewayz").json();
+    const auto gateways = support::http_get(testbed.monitor_port(node), "/gatewayz").json();
     CHECK(gateways["outbound_gateways"].find(other) != nullptr);
     // One from each of the other cluster's two servers, and none from the temporary node.
     CHECK(gateways["inbound_gateways"][other].items().size() <= 2);
   }
-  const auto report = stage.natsctl({"report"}).text;
+  const auto report = testbed.natsctl({"report"}).text;
   CAPTURE(report);
   CHECK(report.find("handover subscribers lost 0") != std::string::npos);
 }
@@ -139,20 +139,20 @@ void upgrade_through_c(const Script& script) {
 }  // namespace
 
 TEST_SUITE("rehearsal: super-cluster") {
-  TEST_CASE("clusters of brokers are rehearsed as one, joined by gateways as theirs are") {
-    Stage stage(two_clusters_of_brokers());
-    stage.up();
-    const auto folder = stage.path("tmp");
-    std::filesystem::create_directories(folder);
-    ::setenv("TMPDIR", folder.c_str(), 1);
-    stage.change_plan("use: never", "use: always");
-    auto running = stage.start_natsctl({"rehearse", stage.plan()});
+  TEST_CASE("a super-cluster of brokers is rehearsed with its gateways") {
+    Testbed testbed(two_clusters_of_brokers());
+    testbed.up();
+    const auto dir = testbed.path("tmp");
+    std::filesystem::create_directories(dir);
+    ::setenv("TMPDIR", dir.c_str(), 1);
+    testbed.change_plan("use: never", "use: always");
+    auto running = testbed.start_natsctl({"rehearse", testbed.plan()});
     ::unsetenv("TMPDIR");
     bool joined = false;
     support::eventually(
         "a server of the replica has a gateway to the other cluster, or it is over",
         [&] {
-          for (const auto& each : std::filesystem::directory_iterator(folder)) {
+          for (const auto& each : std::filesystem::directory_iterator(dir)) {
             const auto page = gatewayz_by(each.path() / "EA.conf");
             joined = joined || (page && (*page)["outbound_gateways"].find("WEST") != nullptr);
           }
@@ -160,38 +160,39 @@ TEST_SUITE("rehearsal: super-cluster") {
         },
         std::chrono::seconds(60));
     CHECK(joined);
-    const auto said = running->wait();
-    CAPTURE(said.text);
-    CHECK(said.exit_code == 0);
-    CHECK(said.has("handover subscribers lost 0"));
-    CHECK(std::filesystem::is_empty(folder));
+    const auto result = running->wait();
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 0);
+    CHECK(result.has("handover subscribers lost 0"));
+    CHECK(std::filesystem::is_empty(dir));
   }
 
   TEST_CASE("a temporary broker stands in for a member of one cluster within a super-cluster") {
     upgrade_through_c(two_clusters_of_brokers());
   }
 
-  TEST_CASE("a temporary server of either kind is let into gateways with TLS and a login") {
+  TEST_CASE("either kind of temporary node connects to gateways with TLS and a login") {
     const support::Authority authority;
-    auto script = two_clusters_of_brokers();
-    script.from = Release::real("2.9");
-    script.to = Release::real("2.10");
-    script.gateways = "authorization { user: gate, password: sesame, timeout: 2 }, " +
-                      authority.tls_block(authority.issue("gate", "gate"), "verify: true") +
-                      "reject_unknown_cluster: true";
-    SUBCASE("the release's") {}
+    auto options = two_clusters_of_brokers();
+    options.from = Release::real("2.9");
+    options.to = Release::real("2.10");
+    options.gateways = "authorization { user: gate, password: sesame, timeout: 2 }, " +
+                       authority.tls_block(authority.issue("gate", "gate"), "verify: true") +
+                       "reject_unknown_cluster: true";
+    SUBCASE("the target release") {}
     SUBCASE("the bundled broker") {
-      script.temp_binary = Release::broker().binary;
+      options.temp_binary = Release::broker().binary;
     }
-    upgrade_through_c(script);
+    upgrade_through_c(options);
   }
 
-  TEST_CASE("two clusters and a leaf node: one server at a time in all, links and data whole") {
-    const auto script = two_clusters_and_a_leaf();
-    Stage stage(script);
-    stage.up();
-    JetStreamClient east({fmt::format("nats://127.0.0.1:{}", stage.client_port("EA"))});
-    JetStreamClient leaf({fmt::format("nats://127.0.0.1:{}", stage.client_port("L"))});
+  TEST_CASE(
+      "two clusters and a leaf node are upgraded one server at a time, keeping links and data") {
+    const auto options = two_clusters_and_a_leaf();
+    Testbed testbed(options);
+    testbed.up();
+    JetStreamClient east({fmt::format("nats://127.0.0.1:{}", testbed.client_port("EA"))});
+    JetStreamClient leaf({fmt::format("nats://127.0.0.1:{}", testbed.client_port("L"))});
     east.make_stream("ORDERS", 3);
     // A stream with the same name but another subject: both sides receive what is published on
     // either.
@@ -202,44 +203,45 @@ TEST_SUITE("rehearsal: super-cluster") {
     }
 
     // One address is enough to find the servers of both clusters.
-    const auto found =
-        stage.natsctl({"discover", fmt::format("http://127.0.0.1:{}", stage.monitor_port("EA"))});
-    for (const auto& [node, cluster] : script.clusters)
-      CHECK(found.has(fmt::format("monitor: 127.0.0.1:{}", stage.monitor_port(node))));
+    const auto found = testbed.natsctl(
+        {"discover", fmt::format("http://127.0.0.1:{}", testbed.monitor_port("EA"))});
+    for (const auto& [node, cluster] : options.clusters)
+      CHECK(found.has(fmt::format("monitor: 127.0.0.1:{}", testbed.monitor_port(node))));
 
-    const auto refused = stage.natsctl({"upgrade", "--yes", stage.plan()});
+    const auto refused = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
     CAPTURE(refused.text);
     CHECK(refused.exit_code == 3);
     CHECK(refused.has("of domain leaf has its only replica there"));
     CHECK(refused.has("L: only server of its cluster"));
-    stage.change_plan("policy: {", "policy: { accept_interruption: true,");
+    testbed.change_plan("policy: {", "policy: { accept_interruption: true,");
 
-    const auto planned = stage.natsctl({"plan", stage.plan()});
+    const auto planned = testbed.natsctl({"plan", testbed.plan()});
     CAPTURE(planned.text);
     REQUIRE(planned.exit_code == 0);
-    const auto turns = turns_in(planned.text, script.members);
+    const auto turns = node_order_in(planned.text, options.members);
     std::vector<std::string> clusters;
     for (const auto& node : turns) {
-      const auto at = script.clusters.find(node);
-      clusters.push_back(at == script.clusters.end() ? node : at->second);
+      const auto at = options.clusters.find(node);
+      clusters.push_back(at == options.clusters.end() ? node : at->second);
     }
     clusters.erase(std::unique(clusters.begin(), clusters.end()), clusters.end());
     CHECK(clusters.size() == 3);  // no cluster is interrupted by another one
 
-    Lookout lookout(stage, script.members);
-    const auto said = stage.natsctl({"upgrade", "--yes", stage.plan()});
-    CAPTURE(said.text);
-    REQUIRE(said.exit_code == 0);
-    CHECK(lookout.pairs() == std::set<std::string>{});
-    for (const auto& node : script.members)
-      CHECK(stage.version(node) == script.to.version);
-    for (const auto& [node, cluster] : script.clusters) {
-      const auto gateways = support::http_get(stage.monitor_port(node), "/gatewayz").json();
+    OutageRecorder outage_recorder(testbed, options.members);
+    const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+    CAPTURE(result.text);
+    REQUIRE(result.exit_code == 0);
+    CHECK(outage_recorder.pairs() == std::set<std::string>{});
+    for (const auto& node : options.members)
+      CHECK(testbed.version(node) == options.to.version);
+    for (const auto& [node, cluster] : options.clusters) {
+      const auto gateways = support::http_get(testbed.monitor_port(node), "/gatewayz").json();
       CAPTURE(node);
       CHECK(gateways["outbound_gateways"].find(cluster == "EAST" ? "WEST" : "EAST") != nullptr);
     }
-    CHECK(support::http_get(stage.monitor_port("L"), "/leafz").json()["leafnodes"].integer() == 1);
-    const auto report = stage.natsctl({"report"}).text;
+    CHECK(support::http_get(testbed.monitor_port("L"), "/leafz").json()["leafnodes"].integer() ==
+          1);
+    const auto report = testbed.natsctl({"report"}).text;
     CAPTURE(report);
     CHECK(report.find("peers EA, EB, EC, WA, WB unchanged") != std::string::npos);
     CHECK(report.find("handover subscribers lost 0") != std::string::npos);

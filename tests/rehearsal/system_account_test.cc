@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "tests/rehearsal/stage.h"
+#include "tests/rehearsal/testbed.h"
 
 #include <doctest/doctest.h>
 
-using rehearsal::Script;
-using rehearsal::Stage;
+using rehearsal::Testbed;
+using rehearsal::TestbedOptions;
 using support::Release;
 
 namespace {
 
-Script without_http(const std::string& from, const std::string& to) {
-  Script script;
-  script.from = Release::real(from);
-  script.to = Release::real(to);
-  script.monitored = false;
-  script.users = rehearsal::two_accounts();
-  script.plan =
+TestbedOptions without_http(const std::string& from, const std::string& to) {
+  TestbedOptions options;
+  options.from = Release::real(from);
+  options.to = Release::real(to);
+  options.monitored = false;
+  options.users = rehearsal::two_accounts();
+  options.plan =
       "system_auth: { user: sys, password_file: sys.password }\n"
       "probe: { rate: 50, subscribers: 2, max_gap: 5s }\n";
-  return script;
+  return options;
 }
 
 }  // namespace
@@ -28,40 +28,40 @@ TEST_SUITE_BEGIN("rehearsal: system account");
 TEST_CASE("a cluster without any HTTP port is upgraded end to end, without a loss") {
   for (const auto& [from, to] : {std::pair("2.9", "2.10"), std::pair("2.10", "newest")}) {
     CAPTURE(from);
-    const auto script = without_http(from, to);
-    const Stage stage(script);
-    stage.file("sys.password", "sesame\n");
-    stage.up();
-    const auto checked = stage.natsctl({"check", stage.plan()});
+    const auto options = without_http(from, to);
+    const Testbed testbed(options);
+    testbed.file("sys.password", "sesame\n");
+    testbed.up();
+    const auto checked = testbed.natsctl({"check", testbed.plan()});
     CAPTURE(checked.text);
     CHECK(checked.exit_code == 0);
     CHECK(checked.has("A, B: monitored through the system account"));
-    const auto said = stage.natsctl({"upgrade", "--yes", stage.plan()});
-    CAPTURE(said.text);
-    CHECK(said.exit_code == 0);
-    for (const auto& node : script.members) {
-      CHECK(stage.starts(node, script.to.version) == 1);
-      CHECK(stage.starts("C", script.to.version) == 0);  // its directory is removed
+    const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 0);
+    for (const auto& node : options.members) {
+      CHECK(testbed.starts(node, options.to.version) == 1);
+      CHECK(testbed.starts("C", options.to.version) == 0);  // its directory is removed
     }
-    CHECK(stage.natsctl({"report"}).has("handover subscribers lost 0"));
-    CHECK_FALSE(said.has("sesame"));
-    CHECK_FALSE(stage.natsctl({"journal"}).has("sesame"));
+    CHECK(testbed.natsctl({"report"}).has("handover subscribers lost 0"));
+    CHECK_FALSE(result.has("sesame"));
+    CHECK_FALSE(testbed.natsctl({"journal"}).has("sesame"));
   }
 }
 
-TEST_CASE("a wrong password for the system account is told by check, and nothing is touched") {
-  const auto script = without_http("2.10", "newest");
-  const Stage stage(script);
-  stage.file("sys.password", "sesame\n");
-  stage.up();
-  stage.file("sys.password", "guess-me\n");
-  const auto said = stage.natsctl({"check", stage.plan()});
-  CAPTURE(said.text);
-  CHECK(said.exit_code == 3);
-  CHECK(said.has("the system account"));
-  CHECK_FALSE(said.has("the system account: the system account"));
-  CHECK_FALSE(said.has("guess-me"));
-  stage.file("sys.password", "sesame\n");
+TEST_CASE("check reports a wrong system account password") {
+  const auto options = without_http("2.10", "newest");
+  const Testbed testbed(options);
+  testbed.file("sys.password", "sesame\n");
+  testbed.up();
+  testbed.file("sys.password", "guess-me\n");
+  const auto result = testbed.natsctl({"check", testbed.plan()});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 3);
+  CHECK(result.has("the system account"));
+  CHECK_FALSE(result.has("the system account: the system account"));
+  CHECK_FALSE(result.has("guess-me"));
+  testbed.file("sys.password", "sesame\n");
 }
 
 TEST_SUITE_END();

@@ -21,10 +21,10 @@ void exchanges_messages(const Release& release,
   const int port = support::free_port();
   const support::ServerProcess server(
       {.release = release,
-       .conf = fmt::format("websocket {{ listen: 127.0.0.1:{}\n{} }}", port, settings)});
+       .config = fmt::format("websocket {{ listen: 127.0.0.1:{}\n{} }}", port, settings)});
   std::vector<std::string> argv = {
       "node",
-      (rehearsal::js_folder() / "websocket.mjs").string(),
+      (rehearsal::js_directory() / "websocket.mjs").string(),
       fmt::format("{}://127.0.0.1:{}", ca.empty() ? "ws" : "wss", port)};
   if (!ca.empty()) argv.push_back(ca);
   const auto done = exec::run_command({.argv = argv, .timeout = std::chrono::seconds(60)});
@@ -32,18 +32,18 @@ void exchanges_messages(const Release& release,
   CAPTURE(done->output);
   CAPTURE(server.log());
   REQUIRE(done->ok());
-  const auto said = base::Json::parse(done->output);
-  REQUIRE(said);
-  CHECK((*said)["received"].integer() == 100);
-  CHECK((*said)["intact"].boolean());
-  CHECK((*said)["answered"].integer() == 100);
-  CHECK((*said)["large"].integer() == 900'000);
+  const auto result = base::Json::parse(done->output);
+  REQUIRE(result);
+  CHECK((*result)["received"].integer() == 100);
+  CHECK((*result)["intact"].boolean());
+  CHECK((*result)["answered"].integer() == 100);
+  CHECK((*result)["large"].integer() == 900'000);
 }
 
 }  // namespace
 
 TEST_SUITE("rehearsal: websockets") {
-  TEST_CASE("the JavaScript client works over websockets, in clear and compressed") {
+  TEST_CASE("the JavaScript client works over websockets, in plaintext and compressed") {
     for (const Release& release : {Release::broker(), Release::real("2.10")}) {
       exchanges_messages(release, "no_tls: true", "");
       exchanges_messages(release, "no_tls: true, compression: true", "");

@@ -33,7 +33,7 @@ class FullDisk {
 // A journal in a temporary directory, with functions to damage its file.
 class JournalFixture {
  public:
-  JournalFixture() : file_(folder_ / "journal.jsonl") {}
+  JournalFixture() : file_(dir_ / "journal.jsonl") {}
 
   run::Journal create() { return *run::Journal::create(file_, "20260101-demo", clock_); }
 
@@ -75,14 +75,14 @@ class JournalFixture {
   std::size_t count() { return run::load_journal(file_)->size(); }
 
  protected:
-  support::TempDir folder_;
+  support::TempDir dir_;
   std::filesystem::path file_;
   support::FakeClock clock_;
 };
 
 TEST_SUITE_BEGIN("run: journal");
 
-TEST_CASE_FIXTURE(JournalFixture, "what was appended is read back, in order and whole") {
+TEST_CASE_FIXTURE(JournalFixture, "appended events are read back in order") {
   write(3);
   const auto events = *run::load_journal(file_);
   REQUIRE(events.size() == 3);
@@ -94,7 +94,7 @@ TEST_CASE_FIXTURE(JournalFixture, "what was appended is read back, in order and 
   CHECK(events[2].time == clock_.wall());
 }
 
-TEST_CASE_FIXTURE(JournalFixture, "a reopened journal goes on where it stopped") {
+TEST_CASE_FIXTURE(JournalFixture, "a reopened journal continues its sequence") {
   write(2);
   {
     auto journal = *reopen();
@@ -105,7 +105,8 @@ TEST_CASE_FIXTURE(JournalFixture, "a reopened journal goes on where it stopped")
   CHECK(run::load_journal(file_)->back().seq == 3);
 }
 
-TEST_CASE_FIXTURE(JournalFixture, "a last line torn at any byte is dropped, and the rest goes on") {
+TEST_CASE_FIXTURE(JournalFixture,
+                  "a last line truncated at any byte is dropped, and the journal continues") {
   write(3);
   const auto whole = text();
   const auto second_ends = whole.find('\n', whole.find('\n') + 1) + 1;
@@ -120,32 +121,32 @@ TEST_CASE_FIXTURE(JournalFixture, "a last line torn at any byte is dropped, and 
   }
 }
 
-TEST_CASE_FIXTURE(JournalFixture, "a changed line is refused by its number") {
+TEST_CASE_FIXTURE(JournalFixture, "a modified line is rejected with its number") {
   write(3);
   change("step 2", "step 9");
   CHECK(refusal().find("journal.jsonl:2: damaged line") != std::string::npos);
   CHECK_FALSE(reopen());
 }
 
-TEST_CASE_FIXTURE(JournalFixture, "a missing line is refused by the number of the one after it") {
+TEST_CASE_FIXTURE(JournalFixture, "a missing line is rejected with the number of the next one") {
   write(4);
   remove_line(2);
   CHECK(refusal().find("journal.jsonl:2: damaged journal") != std::string::npos);
 }
 
-TEST_CASE_FIXTURE(JournalFixture, "a line of another program's making is refused") {
+TEST_CASE_FIXTURE(JournalFixture, "a foreign line is rejected") {
   write(1);
   replace(text() + "hello\n");
   CHECK(refusal().find("journal.jsonl:2:") != std::string::npos);
 }
 
-TEST_CASE_FIXTURE(JournalFixture, "a journal is never begun over another one") {
+TEST_CASE_FIXTURE(JournalFixture, "an existing journal is never overwritten") {
   write(1);
   CHECK_FALSE(run::Journal::create(file_, "another", clock_));
 }
 
 TEST_CASE_FIXTURE(JournalFixture,
-                  "on a full disk nothing is appended, no half line stays, and it goes on later") {
+                  "a full disk leaves no partial line, and appending can continue later") {
   auto journal = create();
   REQUIRE(journal.append({}));
   const auto before = text();

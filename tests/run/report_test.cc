@@ -6,7 +6,7 @@
 #include "report/table.h"
 #include "report/views.h"
 #include "run/baseline.h"
-#include "tests/run/run_world.h"
+#include "tests/run/runner_fixture.h"
 
 #include <sstream>
 
@@ -26,16 +26,16 @@ std::string joined(const std::vector<std::string>& lines) {
 }
 
 std::vector<run::Event> upgraded() {
-  run_world::RunnerContext world;
-  world.upgrade();
-  return world.events();
+  runner_fixture::RunnerFixture fixture;
+  fixture.upgrade();
+  return fixture.events();
 }
 
 std::vector<run::Event> halted() {
-  run_world::RunnerContext world;
-  world.sick_release = "2.0";
-  world.upgrade();
-  return world.events();
+  runner_fixture::RunnerFixture fixture;
+  fixture.unhealthy_release = "2.0";
+  fixture.upgrade();
+  return fixture.events();
 }
 
 monitor::Sample sample(const std::string& node, const std::string& version, int clients) {
@@ -52,14 +52,14 @@ monitor::Sample sample(const std::string& node, const std::string& version, int 
 }
 
 // Captures the output of a printer in a file.
-class Written {
+class CapturedOutput {
  public:
-  Written() : file_(std::tmpfile()) {}
+  CapturedOutput() : file_(std::tmpfile()) {}
 
-  ~Written() { std::fclose(file_); }
+  ~CapturedOutput() { std::fclose(file_); }
 
-  Written(const Written&) = delete;
-  Written& operator=(const Written&) = delete;
+  CapturedOutput(const CapturedOutput&) = delete;
+  CapturedOutput& operator=(const CapturedOutput&) = delete;
 
   std::FILE* file() { return file_; }
 
@@ -79,7 +79,7 @@ class Written {
 
 TEST_SUITE_BEGIN("report");
 
-TEST_CASE("a clipped line keeps its width, its colours closed") {
+TEST_CASE("a clipped line keeps its width and resets its colors") {
   const report::Terminal terminal{.smart = true, .color = true, .width = 80};
   CHECK(report::clip("abcdef", 6) == "abcdef");
   CHECK(report::clip("abcdef", 4) == "abc…");
@@ -89,12 +89,12 @@ TEST_CASE("a clipped line keeps its width, its colours closed") {
   CHECK(clipped.ends_with("\x1b[0m"));
 }
 
-TEST_CASE("control characters of strangers do not reach the terminal, our colours do") {
+TEST_CASE("untrusted control characters are escaped, natsctl's colors are not") {
   const report::Terminal terminal{.smart = true, .color = true, .width = 200};
   const std::string name = "\x1b]0;title\x07\x1b[2J\x1b[8mA\xc2\x9bm";
   const auto shown = report::for_terminal(terminal.paint(report::Color::red, name) + "\tü\n");
   CHECK(shown == "\x1b[31m\\u001b]0;title\\u0007\\u001b[2J\\u001b[8mA\\u009bm\x1b[0m\tü\n");
-  Written out;
+  CapturedOutput out;
   report::LinePrinter printer(out.file(), terminal);
   printer.print(name);
   printer.show({name});
@@ -107,13 +107,13 @@ TEST_CASE("a table's columns are as wide as their widest cell") {
 }
 
 TEST_CASE("a terminal overprints the block, a pipe shows none") {
-  Written terminal;
+  CapturedOutput terminal;
   report::LinePrinter smart(terminal.file(), {.smart = true, .width = 20});
   smart.show({"one", "two"});
   smart.show({"three"});
   CHECK(terminal.text() == "one\ntwo\n\x1b[2A\r\x1b[Jthree\n");
 
-  Written pipe;
+  CapturedOutput pipe;
   report::LinePrinter plain(pipe.file(), {});
   plain.show({"one"});
   plain.print("stays");
@@ -142,25 +142,24 @@ TEST_CASE(
         "12s in batches");
 }
 
-TEST_CASE(
-    "the picture of a run names the step upgrading, its gate with values, and each server's turn") {
-  run_world::RunnerContext world;
-  report::ProgressState picture;
+TEST_CASE("the progress view shows the current step, its gate values and each node's state") {
+  runner_fixture::RunnerFixture fixture;
+  report::ProgressState progress;
   std::string seen;
-  world.when_waiting = [&](const std::string& step) {
+  fixture.when_waiting = [&](const std::string& step) {
     if (step != "B/lame-duck") return;
-    picture = {};
-    for (auto event : world.events()) {
+    progress = {};
+    for (auto event : fixture.events()) {
       if (event.kind == run::EventKind::run_started) {
         event.data.set("servers", base::Json(std::vector<std::string>{"A", "B"}));
         event.data.set("temp_node", "C");
       }
-      picture.apply(event);
+      progress.apply(event);
     }
-    picture.snapshot.nodes["A"] = sample("A", "2.0", 3);
-    seen = joined(report::render(picture, world.clock.wall(), {}));
+    progress.snapshot.nodes["A"] = sample("A", "2.0", 3);
+    seen = joined(report::render(progress, fixture.clock.wall(), {}));
   };
-  world.upgrade();
+  fixture.upgrade();
   CHECK(has(seen, "B/lame-duck"));
   CHECK(has(seen, "clients-drained"));
   CHECK(has(seen, "A     2.0      healthy  upgraded"));
@@ -168,24 +167,24 @@ TEST_CASE(
   CHECK(has(seen, "temporary"));
 }
 
-TEST_CASE("a narrow terminal clips every line of the picture") {
-  report::ProgressState picture;
+TEST_CASE("a narrow terminal clips every line of the progress view") {
+  report::ProgressState progress;
   for (const auto& event : upgraded())
-    picture.apply(event);
+    progress.apply(event);
   const report::Terminal narrow{.smart = true, .width = 30};
-  for (const auto& line : report::render(picture, {}, narrow))
+  for (const auto& line : report::render(progress, {}, narrow))
     CHECK(report::columns(line) <= 30);
 }
 
-TEST_CASE("an event is one line for people") {
+TEST_CASE("an event is formatted as one line of text") {
   const auto events = upgraded();
   CHECK(has(*report::format_event(events.front(), {}), "demo to 2.0"));
   CHECK(report::format_event(events.back(), {})->starts_with("00:0"));
   CHECK(has(*report::format_event(events.back(), {}), "every member runs 2.0"));
 }
 
-TEST_CASE("for machines every event is one line of JSON that reads back") {
-  Written out;
+TEST_CASE("an event round-trips as one line of JSON") {
+  CapturedOutput out;
   report::EventPrinter printer(out.file());
   const auto events = halted();
   for (const auto& event : events)
@@ -197,7 +196,7 @@ TEST_CASE("for machines every event is one line of JSON that reads back") {
   CHECK(read == events);
 }
 
-TEST_CASE("the text report says how it ended, step by step, and how to go on") {
+TEST_CASE("the text report has the result, each step and how to continue") {
   const auto good = report::text_report(upgraded());
   CHECK(has(good, "succeeded (exit code 0)"));
   CHECK_FALSE(has(good, "resume"));
@@ -209,7 +208,7 @@ TEST_CASE("the text report says how it ended, step by step, and how to go on") {
   CHECK(has(bad, "natsctl resume 20260101-demo"));
 }
 
-TEST_CASE("the JUnit report counts what failed and what was not begun") {
+TEST_CASE("the JUnit report counts failed and unstarted steps") {
   const auto good = report::junit_report(upgraded(), "rehearsal of demo");
   CHECK(has(good, "failures=\"0\""));
   CHECK(has(good, "name=\"A/start-node\""));
@@ -223,14 +222,14 @@ TEST_CASE("traffic that lost messages is a failed case, with the ledger in words
   auto events = upgraded();
   monitor::ProbeResult traffic;
   traffic.confirmed = 120;
-  traffic.careful.lost = 2;
+  traffic.handover.lost = 2;
   events.back().data.set("traffic", traffic.to_json());
   CHECK(
       has(report::junit_report(events, "s"), "<failure message=\"2 lost\">120 messages confirmed"));
   CHECK(has(report::text_report(events), "handover subscribers lost 2"));
 }
 
-TEST_CASE("traffic that proved nothing is a failed case, with the reason") {
+TEST_CASE("unconfirmed traffic is a failed case, with the reason") {
   auto events = upgraded();
   monitor::ProbeResult traffic;
   traffic.sent = 12;
@@ -254,7 +253,7 @@ TEST_CASE("the HTML report is one page that fetches nothing and escapes what it 
   CHECK(has(page, "recover/A/start-node"));
 }
 
-TEST_CASE("a report says whether JetStream holds what it held") {
+TEST_CASE("a report states whether JetStream data was preserved") {
   auto events = upgraded();
   monitor::Baseline baseline;
   auto& held = baseline[monitor::kWholeCluster].jetstream.emplace();

@@ -7,9 +7,9 @@
 #include <doctest/doctest.h>
 
 // Builds the events of a run with two members and a temporary node.
-class Story {
+class EventBuilder {
  public:
-  Story() {
+  EventBuilder() {
     playbook::Steps steps;
     steps.list = {step("cluster/preflight", "preflight", ""),
                   step("C/add", "add-temp-node", "C"),
@@ -40,23 +40,23 @@ class Story {
     return action != "preflight" && action != "wait";
   }
 
-  Story& started(const std::string& id) {
+  EventBuilder& started(const std::string& id) {
     run::Event event = of(run::EventKind::step_started, id);
     event.data = base::Json::object({{"changes", changes(state_.find(id)->action)}});
     return tell(event);
   }
 
-  Story& done(const std::string& id) {
+  EventBuilder& done(const std::string& id) {
     return started(id).tell(of(run::EventKind::step_finished, id));
   }
 
-  Story& failed(const std::string& id) {
+  EventBuilder& failed(const std::string& id) {
     auto event = of(run::EventKind::step_failed, id);
     event.text = "it did not work";
     return started(id).tell(event);
   }
 
-  Story& recovered(const std::string& node, bool worked) {
+  EventBuilder& recovered(const std::string& node, bool worked) {
     run::Event event;
     event.kind = run::EventKind::recovery_finished;
     event.node = node;
@@ -64,7 +64,7 @@ class Story {
     return tell(event);
   }
 
-  Story& tell(run::Event event) {
+  EventBuilder& tell(run::Event event) {
     events_.push_back(event);
     state_ = run::fold(events_);
     return *this;
@@ -95,78 +95,78 @@ monitor::NodeBaseline before(const std::string& server_id, int clients) {
 
 TEST_SUITE_BEGIN("run: state");
 
-TEST_CASE("a run that has begun has everything left") {
-  Story story;
-  CHECK(story.state().cluster == "demo");
-  CHECK(story.state().remaining_steps().size() == 9);
-  CHECK_FALSE(run::changed_the_cluster(story.state()));
+TEST_CASE("all steps of a new run remain") {
+  EventBuilder builder;
+  CHECK(builder.state().cluster == "demo");
+  CHECK(builder.state().remaining_steps().size() == 9);
+  CHECK_FALSE(run::changed_the_cluster(builder.state()));
 }
 
-TEST_CASE("what is done is not left") {
-  Story story;
-  story.done("cluster/preflight").done("C/add");
-  REQUIRE(story.state().remaining_steps().size() == 7);
-  CHECK(story.state().remaining_steps().front()->id == "A/wait");
+TEST_CASE("finished steps do not remain") {
+  EventBuilder builder;
+  builder.done("cluster/preflight").done("C/add");
+  REQUIRE(builder.state().remaining_steps().size() == 7);
+  CHECK(builder.state().remaining_steps().front()->id == "A/wait");
 }
 
-TEST_CASE("a node is in hand from its first change until its last step is done") {
-  Story story;
-  story.done("A/wait");
-  CHECK(story.state().node_in_progress().empty());
-  story.started("A/stop");
-  CHECK(story.state().node_in_progress() == "A");
-  story.done("A/stop");
-  CHECK(story.state().node_in_progress() == "A");
-  story.done("A/start");
-  CHECK(story.state().node_in_progress().empty());
+TEST_CASE("a node is in progress from its first change until its last step is done") {
+  EventBuilder builder;
+  builder.done("A/wait");
+  CHECK(builder.state().node_in_progress().empty());
+  builder.started("A/stop");
+  CHECK(builder.state().node_in_progress() == "A");
+  builder.done("A/stop");
+  CHECK(builder.state().node_in_progress() == "A");
+  builder.done("A/start");
+  CHECK(builder.state().node_in_progress().empty());
 }
 
 TEST_CASE("the temporary node counts as present from its intent until it is removed") {
-  Story story;
-  story.started("C/add");
-  CHECK(story.state().temp_node_present);
-  CHECK(run::changed_the_cluster(story.state()));
-  story.done("C/add").started("C/remove");
-  CHECK(story.state().temp_node_present);
-  story.done("C/remove");
-  CHECK_FALSE(story.state().temp_node_present);
+  EventBuilder builder;
+  builder.started("C/add");
+  CHECK(builder.state().temp_node_present);
+  CHECK(run::changed_the_cluster(builder.state()));
+  builder.done("C/add").started("C/remove");
+  CHECK(builder.state().temp_node_present);
+  builder.done("C/remove");
+  CHECK_FALSE(builder.state().temp_node_present);
 }
 
-TEST_CASE("a node that was taken back is to be done again, and no other") {
-  Story story;
-  story.done("A/wait").done("A/stop").done("A/start").done("B/wait").done("B/stop");
-  story.failed("B/start").recovered("B", true);
-  CHECK(story.state().node_in_progress().empty());
-  CHECK(story.state().remaining_steps().size() == 6);  // preflight, two steps of C and three of B
-  CHECK(story.state().has_recovered_node);
+TEST_CASE("only the steps of a recovered node are repeated") {
+  EventBuilder builder;
+  builder.done("A/wait").done("A/stop").done("A/start").done("B/wait").done("B/stop");
+  builder.failed("B/start").recovered("B", true);
+  CHECK(builder.state().node_in_progress().empty());
+  CHECK(builder.state().remaining_steps().size() == 6);  // preflight, two steps of C and three of B
+  CHECK(builder.state().has_recovered_node);
 }
 
-TEST_CASE("a recovery that failed leaves the node in hand") {
-  Story story;
-  story.done("A/wait").done("A/stop").failed("A/start").recovered("A", false);
-  CHECK(story.state().node_in_progress() == "A");
+TEST_CASE("a failed recovery leaves the node in progress") {
+  EventBuilder builder;
+  builder.done("A/wait").done("A/stop").failed("A/start").recovered("A", false);
+  CHECK(builder.state().node_in_progress() == "A");
 }
 
 TEST_CASE("a baseline of one node leaves those of the others as they were") {
-  Story story;
+  EventBuilder builder;
   run::Event first;
   first.kind = run::EventKind::baseline_recorded;
   first.data = run::to_json(monitor::Baseline{{"A", before("A1", 1)}, {"B", before("B1", 3)}});
   run::Event second;
   second.kind = run::EventKind::baseline_recorded;
   second.data = run::to_json(monitor::Baseline{{"B", before("B1", 5)}});
-  story.tell(first).tell(second);
-  CHECK(story.state().before.at("A").server_id == "A1");
-  CHECK(story.state().before.at("B").clients == 5);
+  builder.tell(first).tell(second);
+  CHECK(builder.state().before.at("A").server_id == "A1");
+  CHECK(builder.state().before.at("B").clients == 5);
 }
 
-TEST_CASE("members whose order was judged again are left in the new order") {
-  Story story;
+TEST_CASE("the remaining steps follow a changed node order") {
+  EventBuilder builder;
   run::Event event;
   event.kind = run::EventKind::order_changed;
-  event.data = base::Json::object({{"turns", base::Json(std::vector<std::string>{"B", "A"})}});
-  story.tell(event);
-  const auto state = story.state();
+  event.data = base::Json::object({{"order", base::Json(std::vector<std::string>{"B", "A"})}});
+  builder.tell(event);
+  const auto state = builder.state();
   const auto left = state.remaining_steps();
   const auto first = [&](const std::string& node) {
     return std::find_if(
@@ -176,7 +176,7 @@ TEST_CASE("members whose order was judged again are left in the new order") {
   CHECK(left.size() == state.steps.list.size());
 }
 
-TEST_CASE("what JetStream held is in the journal, with numbers above 2^53") {
+TEST_CASE("the JetStream baseline is journaled, with numbers above 2^53") {
   monitor::Baseline baseline;
   baseline["A"] = before("A1", 1);
   baseline["A"].has_jetstream = true;
@@ -193,7 +193,7 @@ TEST_CASE("what JetStream held is in the journal, with numbers above 2^53") {
   CHECK(run::baseline_from_json(*stored) == baseline);
 }
 
-TEST_CASE("clients that left while a run rested are not waited for") {
+TEST_CASE("clients that disconnected during a pause are not waited for") {
   const monitor::NodeBaseline noted{
       .server_id = "NA", .clients = 8, .cluster_clients = 20, .leafs = {{"APP", 2}, {"B", 1}}};
   const auto left =
@@ -208,31 +208,31 @@ TEST_CASE("clients that left while a run rested are not waited for") {
 
 TEST_SUITE_END();
 
-TEST_SUITE_BEGIN("run: undo");
+TEST_SUITE_BEGIN("run: rollback steps");
 
-TEST_CASE("a rollback takes the nodes back in reverse order, the temporary node last") {
-  Story story;
-  story.done("C/add").done("A/wait").done("A/stop").done("A/start").done("B/wait").done("B/stop");
-  CHECK(run::nodes_to_roll_back(story.state()) == std::vector<std::string>{"B", "A", "C"});
+TEST_CASE("a rollback handles nodes in reverse order, the temporary node last") {
+  EventBuilder builder;
+  builder.done("C/add").done("A/wait").done("A/stop").done("A/start").done("B/wait").done("B/stop");
+  CHECK(run::nodes_to_roll_back(builder.state()) == std::vector<std::string>{"B", "A", "C"});
 }
 
-TEST_CASE("a rollback leaves alone what was not touched") {
-  Story story;
-  story.done("A/wait").done("A/stop").done("A/start").done("B/wait");
-  CHECK(run::nodes_to_roll_back(story.state()) == std::vector<std::string>{"A"});
+TEST_CASE("a rollback skips unchanged nodes") {
+  EventBuilder builder;
+  builder.done("A/wait").done("A/stop").done("A/start").done("B/wait");
+  CHECK(run::nodes_to_roll_back(builder.state()) == std::vector<std::string>{"A"});
 }
 
-TEST_CASE("the temporary node is taken back by its own removal, without a gate") {
-  Story story;
-  const auto steps = run::recovery_steps(story.state().steps, "C");
+TEST_CASE("the temporary node is rolled back by its removal, without a gate") {
+  EventBuilder builder;
+  const auto steps = run::recovery_steps(builder.state().steps, "C");
   REQUIRE(steps.size() == 1);
   CHECK(steps[0].action == "remove-temp-node");
   CHECK_FALSE(steps[0].gate);
 }
 
-TEST_CASE("a member is taken back by the playbook's own steps") {
-  Story story;
-  CHECK(run::recovery_steps(story.state().steps, "A").front().id == "A/recover/start");
+TEST_CASE("a member is rolled back by the playbook's recovery steps") {
+  EventBuilder builder;
+  CHECK(run::recovery_steps(builder.state().steps, "A").front().id == "A/recover/start");
 }
 
 TEST_SUITE_END();

@@ -12,12 +12,13 @@ class StoreFixture {
  protected:
   std::string add(const std::string& cluster) { return *store_.add(cluster, clock_.wall()); }
 
-  support::TempDir folder_;
+  support::TempDir dir_;
   support::FakeClock clock_;
-  run::RunStore store_{folder_.path()};
+  run::RunStore store_{dir_.path()};
 };
 
-TEST_CASE_FIXTURE(StoreFixture, "a run's id tells when and where, and the newest sorts last") {
+TEST_CASE_FIXTURE(StoreFixture,
+                  "a run ID has the time and the cluster, and the newest sorts last") {
   const auto begins = [](const std::string& run, const std::string& with) {
     CAPTURE(run);
     CHECK(run.rfind(with, 0) == 0);
@@ -31,7 +32,7 @@ TEST_CASE_FIXTURE(StoreFixture, "a run's id tells when and where, and the newest
   CHECK(*store_.find("") == last);
 }
 
-TEST_CASE_FIXTURE(StoreFixture, "two machines that begin in the same second have two ids") {
+TEST_CASE_FIXTURE(StoreFixture, "runs started on two hosts in the same second have different IDs") {
   const support::TempDir elsewhere;
   CHECK(add("demo") != *run::RunStore(elsewhere.path()).add("demo", clock_.wall()));
 }
@@ -47,7 +48,7 @@ TEST_CASE_FIXTURE(StoreFixture, "no id means the newest run, and a part of one i
   CHECK_FALSE(store_.find("gamma"));
 }
 
-TEST_CASE_FIXTURE(StoreFixture, "the lock is held by one, and the other is told by whom") {
+TEST_CASE_FIXTURE(StoreFixture, "the state lock is exclusive, and the error names its holder") {
   {
     const auto mine = store_.lock({.who = "natsctl upgrade", .run = "run-1"});
     REQUIRE(mine);
@@ -62,8 +63,7 @@ TEST_CASE_FIXTURE(StoreFixture, "the lock is held by one, and the other is told 
   CHECK(store_.lock({.who = "natsctl resume", .run = "run-2"}));
 }
 
-TEST_CASE_FIXTURE(StoreFixture,
-                  "what is asked of a run is read at another terminal, and forgotten") {
+TEST_CASE_FIXTURE(StoreFixture, "a control request is stored, read and cleared") {
   const auto run = add("demo");
   CHECK_FALSE(store_.pending_request(run));
   REQUIRE(store_.send_request(run, run::ControlRequest::pause));

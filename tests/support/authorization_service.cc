@@ -16,8 +16,8 @@ AuthorizationService::AuthorizationService(Wire wire, KeyPair issuer, std::strin
 }
 
 // Parses "[H]MSG subject 1 reply [header size] size".
-AuthorizationService::Asked AuthorizationService::next() {
-  Asked asked;
+AuthorizationService::CalloutRequest AuthorizationService::next() {
+  CalloutRequest asked;
   const auto words = base::split(wire_.line_with("MSG $SYS.REQ.USER.AUTH"), ' ');
   asked.reply = words.at(3);
   if (words.front() == "HMSG") {
@@ -35,7 +35,7 @@ AuthorizationService::Asked AuthorizationService::next() {
   return asked;
 }
 
-std::string AuthorizationService::user_jwt(const Asked& asked, Json claims) const {
+std::string AuthorizationService::user_jwt(const CalloutRequest& asked, Json claims) const {
   Json body = claims["nats"].is_null() ? Json::object() : claims["nats"];
   for (const char* limit : {"subs", "data", "payload"})
     body.set(limit, -1);
@@ -46,15 +46,15 @@ std::string AuthorizationService::user_jwt(const Asked& asked, Json claims) cons
   return make_jwt(std::move(claims), issuer_);
 }
 
-void AuthorizationService::admit(const Asked& asked, Json claims) {
+void AuthorizationService::admit(const CalloutRequest& asked, Json claims) {
   answer(asked, Json::object({{"jwt", user_jwt(asked, std::move(claims))}}));
 }
 
-void AuthorizationService::refuse(const Asked& asked, const std::string& why) {
-  answer(asked, Json::object({{"error", why}}));
+void AuthorizationService::refuse(const CalloutRequest& asked, const std::string& reason) {
+  answer(asked, Json::object({{"error", reason}}));
 }
 
-void AuthorizationService::answer(const Asked& asked, Json body) {
+void AuthorizationService::answer(const CalloutRequest& asked, Json body) {
   body.set("type", "authorization_response");
   body.set("version", 2);
   std::string text = make_jwt(Json::object({{"sub", asked.claims["nats"]["user_nkey"]},
@@ -65,7 +65,7 @@ void AuthorizationService::answer(const Asked& asked, Json body) {
   answer_raw(asked, std::move(text));
 }
 
-void AuthorizationService::answer_raw(const Asked& asked, std::string bytes) {
+void AuthorizationService::answer_raw(const CalloutRequest& asked, std::string bytes) {
   wire_.send("PUB " + asked.reply + " " + std::to_string(bytes.size()) + "\r\n" + bytes);
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "tests/support/mint.h"
+#include "tests/support/jwt_issuer.h"
 #include "tests/support/wire.h"
 
 #include <string>
@@ -21,23 +21,23 @@ class AuthorizationService {
   // public key.
   AuthorizationService(Wire wire, KeyPair issuer, std::string curve = {});
 
-  struct Asked {
+  struct CalloutRequest {
     base::Json claims = {};
     std::string reply = {};
     std::string server_xkey = {};  // from the header; empty: none
   };
 
-  Asked next();
+  CalloutRequest next();
 
   // Returns a JWT for the user of the request, with these claims in addition to the required ones.
-  std::string user_jwt(const Asked& asked, base::Json claims) const;
+  std::string user_jwt(const CalloutRequest& asked, base::Json claims) const;
 
-  void admit(const Asked& asked, base::Json claims);
-  void refuse(const Asked& asked, const std::string& why);
+  void admit(const CalloutRequest& asked, base::Json claims);
+  void refuse(const CalloutRequest& asked, const std::string& reason);
 
   // Sends any response; `body` is its "nats" claim.
-  void answer(const Asked& asked, base::Json body);
-  void answer_raw(const Asked& asked, std::string bytes);
+  void answer(const CalloutRequest& asked, base::Json body);
+  void answer_raw(const CalloutRequest& asked, std::string bytes);
 
  private:
   Wire wire_;

@@ -21,9 +21,9 @@ class Authority {
  public:
   Authority();
 
-  std::filesystem::path file() const { return folder_ / "ca.pem"; }
+  std::filesystem::path file() const { return dir_ / "ca.pem"; }
 
-  std::filesystem::path key_file() const { return folder_ / "ca.key"; }
+  std::filesystem::path key_file() const { return dir_ / "ca.key"; }
 
   // Issues a certificate for 127.0.0.1 and, if set, `host`. `common_name` is that of the subject;
   // `emails` are alternative names; `responder` is the URL of the OCSP responder. An existing
@@ -46,7 +46,7 @@ class Authority {
  private:
   void sign_again(const Certificate& certificate, long validity, const char* digest) const;
 
-  TempDir folder_;
+  TempDir dir_;
 };
 
 }  // namespace support

@@ -20,9 +20,9 @@ plan::Address loopback() {
   return {"127.0.0.1", free_port()};
 }
 
-// The response contains the server's own ID regardless of `told`.
-nats::Jsz jsz_of(const FakeServer& server, const nats::Jsz& told) {
-  auto jsz = told;
+// The response contains the server's own ID regardless of `reported`.
+nats::Jsz jsz_of(const FakeServer& server, const nats::Jsz& reported) {
+  auto jsz = reported;
   jsz.server_id = server.id;
   return jsz;
 }
@@ -85,7 +85,7 @@ struct FakeCluster::Http {
     int listener = -1;
     std::vector<int> silent;  // connections without a response
     while (!stop.stop_requested()) {
-      const auto server = cluster.look_at(name);
+      const auto server = cluster.state_of(name);
       if (server.up && listener < 0) listener = listen_on(server.monitor);
       if (!server.up && listener >= 0) {
         ::close(listener);
@@ -166,7 +166,7 @@ void FakeCluster::change(const std::string& name, const std::function<void(FakeS
   how(servers_.at(name));
 }
 
-FakeServer FakeCluster::look_at(const std::string& name) const {
+FakeServer FakeCluster::state_of(const std::string& name) const {
   const std::lock_guard lock(mutex_);
   return servers_.at(name);
 }
@@ -182,7 +182,7 @@ nats::Varz FakeCluster::varz(const FakeServer& server) const {
   varz.server_name = server.name;
   varz.version = server.version;
   varz.cluster.name = server.cluster;
-  if (server.tells_names) varz.cluster.pool_size = 3;
+  if (server.reports_names) varz.cluster.pool_size = 3;
   varz.system_account = server.system_account;
   varz.max_connections = server.max_connections;
   varz.cluster.cluster_port = server.route.port;
@@ -197,8 +197,8 @@ nats::Varz FakeCluster::varz(const FakeServer& server) const {
   }
   if (server.advertises) varz.connect_urls.push_back(server.client.text());
   for (const auto& [name, other] : servers_) {
-    const bool told = server.advertises && other.advertises && linked(server, other);
-    if (told) varz.connect_urls.push_back(other.client.text());
+    const bool reported = server.advertises && other.advertises && linked(server, other);
+    if (reported) varz.connect_urls.push_back(other.client.text());
   }
   return varz;
 }
@@ -229,7 +229,7 @@ nats::Routez FakeCluster::routez(const FakeServer& server) const {
       route.remote_id = other.id;
       route.rid = server.newest_route;
       if (i == 3) route.account = "$SYS";
-      if (server.tells_names) route.remote_name = other.name;
+      if (server.reports_names) route.remote_name = other.name;
       routez.routes.push_back(route);
     }
   }
@@ -256,15 +256,15 @@ monitor::Sample FakeCluster::sample(const std::string& name, base::Time taken) c
   if (server.newest_route_before)
     sample.previous_poll.emplace().newest_route = *server.newest_route_before;
   sample.healthz->status = server.healthy ? "ok" : "unavailable";
-  if (!server.healthy) sample.healthz->error = server.ailment;
+  if (!server.healthy) sample.healthz->error = server.health_error;
   if (!server.jsz) return sample;
-  const auto sight = [&](const nats::Jsz& told, base::Time at) {
+  const auto earlier_sample = [&](const nats::Jsz& reported, base::Time at) {
     return std::make_shared<const monitor::JetStreamSample>(
-        monitor::JetStreamSample{at, at, jsz_of(server, told)});
+        monitor::JetStreamSample{at, at, jsz_of(server, reported)});
   };
-  sample.jetstream = sight(*server.jsz, taken);
-  sample.jetstream_before =
-      sight(server.jsz_before ? *server.jsz_before : *server.jsz, taken - std::chrono::seconds(1));
+  sample.jetstream = earlier_sample(*server.jsz, taken);
+  sample.jetstream_before = earlier_sample(server.jsz_before ? *server.jsz_before : *server.jsz,
+                                           taken - std::chrono::seconds(1));
   return sample;
 }
 

@@ -29,8 +29,8 @@ struct FakeServer {
   bool hangs = false;  // accepts connections and never responds
   bool healthy = true;
   // Error of /healthz if not healthy.
-  std::string ailment = "failed to be ready for connections after 1ms";
-  bool tells_names = true;         // false for 2.9, which does not report remote_name
+  std::string health_error = "failed to be ready for connections after 1ms";
+  bool reports_names = true;       // false for 2.9, which does not report remote_name
   int pool = 4;                    // routes to each peer; the last of four is for $SYS
   std::uint64_t newest_route = 9;  // rid
   // In the previous sample; not set: there was none.
@@ -72,7 +72,7 @@ class FakeCluster {
   plan::Plan plan() const;
 
   void change(const std::string& name, const std::function<void(FakeServer&)>& how);
-  FakeServer look_at(const std::string& name) const;
+  FakeServer state_of(const std::string& name) const;
 
   monitor::Sample sample(const std::string& name, base::Time taken) const;
   monitor::Snapshot snapshot(base::Time taken) const;

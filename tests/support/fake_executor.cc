@@ -36,7 +36,7 @@ Result<void> FakeExecutor::note(const std::string& verb, const std::string& what
   // Hosts that share a list are used concurrently.
   static std::mutex mutex;
   const std::lock_guard lock(mutex);
-  asked_->push_back(node_ + " " + verb + (what.empty() ? "" : " " + what));
+  requests_->push_back(node_ + " " + verb + (what.empty() ? "" : " " + what));
   const auto planned = fail.extract(verb);
   if (!planned.empty()) return Error(ErrorCode::io, planned.mapped());
   return {};

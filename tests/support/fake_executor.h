@@ -22,7 +22,7 @@ namespace support {
 class FakeExecutor final : public exec::Executor {
  public:
   FakeExecutor(std::string node, std::shared_ptr<std::vector<std::string>> asked)
-      : node_(std::move(node)), asked_(std::move(asked)) {
+      : node_(std::move(node)), requests_(std::move(asked)) {
     state.os = "linux";
     state.arch = "amd64";
     state.free_bytes = std::uint64_t{1} << 40U;
@@ -65,7 +65,7 @@ class FakeExecutor final : public exec::Executor {
   base::Result<void> note(const std::string& verb, const std::string& what = "");
 
   std::string node_;
-  std::shared_ptr<std::vector<std::string>> asked_;
+  std::shared_ptr<std::vector<std::string>> requests_;
   std::string previous_;
   int pids_ = 100;
 };

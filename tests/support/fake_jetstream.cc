@@ -73,7 +73,7 @@ RaftPeer& find(std::vector<RaftPeer>& peers, const std::string& name) {
 
 }  // namespace
 
-nats::Jsz FakeJetStream::told_by(const std::string& node) const {
+nats::Jsz FakeJetStream::reported_by(const std::string& node) const {
   nats::Jsz jsz;
   jsz.meta_cluster = nats::MetaCluster{.name = "demo", .leader = meta_leader};
   jsz.meta_cluster->cluster_size = static_cast<int>(peers.size());
@@ -90,7 +90,7 @@ nats::Jsz FakeJetStream::told_by(const std::string& node) const {
 void FakeJetStream::show(FakeCluster& cluster,
                          const std::function<void(const std::string&, nats::Jsz&)>& then) {
   for (const auto& node : servers) {
-    auto jsz = told_by(node);
+    auto jsz = reported_by(node);
     if (then) then(node, jsz);
     cluster.change(node, [&](auto& server) {
       server.jsz_before = server.jsz ? server.jsz : jsz;

@@ -43,7 +43,7 @@ struct FakeJetStream {
   std::string meta_leader = "A";
   std::vector<FakeStream> streams = {{}};
 
-  nats::Jsz told_by(const std::string& node) const;
+  nats::Jsz reported_by(const std::string& node) const;
 
   // Updates the current sample; the previous one becomes jsz_before.
   void show(FakeCluster& cluster,

@@ -77,7 +77,7 @@ std::string inflated(std::string_view bytes) {
   return out;
 }
 
-std::string FrameListener::hear(std::string_view bytes) {
+std::string FrameListener::receive(std::string_view bytes) {
   raw_.append(bytes);
   std::string text;
   while (take_frame(text))

@@ -26,7 +26,7 @@ class FrameListener {
   };
 
   // Returns the messages completed by `bytes`, concatenated.
-  std::string hear(std::string_view bytes);
+  std::string receive(std::string_view bytes);
 
   std::optional<Control> next_control();
 

@@ -53,7 +53,7 @@ OcspResponder::~OcspResponder() {
 
 // All requested certificates have the same status, signed by the authority itself.
 std::string OcspResponder::answer(const std::string& request) {
-  ++asked_;
+  ++requests_;
   silent_.wait(true);
   X509* signer = read_pem<X509>(authority_.file(), [](std::FILE* in) {
     return PEM_read_X509(in, nullptr, nullptr, nullptr);

@@ -22,7 +22,7 @@ class OcspResponder {
   // Reports every certificate as revoked from now on.
   void revoke() { revoked_ = true; }
 
-  int asked() const { return asked_; }
+  int asked() const { return requests_; }
 
   // Whether all requests in URLs were URL-encoded, as RFC 6960 A.1 demands. Those of nats-server
   // 2.10 are not; they are answered, too.
@@ -41,7 +41,7 @@ class OcspResponder {
 
   const Authority& authority_;
   std::atomic<bool> revoked_{false};
-  std::atomic<int> asked_{0};
+  std::atomic<int> requests_{0};
   std::atomic<bool> all_url_encoded_{true};
   std::atomic<bool> silent_{false};
   std::unique_ptr<Http> http_;

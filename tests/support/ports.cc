@@ -59,13 +59,13 @@ int free_port() {
       std::uniform_int_distribution(kFirst, kLast)(*std::make_unique<std::random_device>());
 
   const std::lock_guard guard(mutex);
-  const auto folder =
+  const auto dir =
       std::filesystem::temp_directory_path() / ("natsctl-test-ports." + std::to_string(::getuid()));
-  std::filesystem::create_directories(folder);
+  std::filesystem::create_directories(dir);
   for (int tries = kFirst; tries < kLast; ++tries) {
     const int port = next++;
     if (next > kLast) next = kFirst;
-    auto lock = base::FileLock::take(folder / std::to_string(port));
+    auto lock = base::FileLock::take(dir / std::to_string(port));
     if (lock && can_listen(port)) {
       HeldPorts::remove_lease(port);
       held.list.emplace_back(port, *std::move(lock));

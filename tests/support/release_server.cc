@@ -80,15 +80,15 @@ void ReleaseServer::publish(const std::string& version,
                             const std::string& platform,
                             const std::filesystem::path& binary) {
   const auto name = fmt::format("nats-server-v{}-{}", version, platform);
-  const TempDir folder;
-  folder.file(name + "/LICENSE", "Apache License\n");
-  std::filesystem::copy_file(binary, folder / name / "nats-server");
+  const TempDir dir;
+  dir.file(name + "/LICENSE", "Apache License\n");
+  std::filesystem::copy_file(binary, dir / name / "nats-server");
   const auto archive = file(fmt::format("v{}/{}.tar.gz", version, name));
   std::filesystem::create_directories(archive.parent_path());
   const auto packed = exec::run_command({{"tar",
                                           "--use-compress-program=gzip -1",
                                           "-C",
-                                          folder.path().string(),
+                                          dir.path().string(),
                                           "-cf",
                                           archive.string(),
                                           name + "/LICENSE",
@@ -106,8 +106,8 @@ void ReleaseServer::publish(const std::string& version,
 void ReleaseServer::publish_script(const std::string& version,
                                    const std::string& platform,
                                    const std::string& reported) {
-  const TempDir folder;
-  const auto script = folder.file(
+  const TempDir dir;
+  const auto script = dir.file(
       "nats-server",
       fmt::format("#!/bin/sh\necho 'nats-server: v{}'\n", reported.empty() ? version : reported));
   std::filesystem::permissions(script, std::filesystem::perms(0755));

@@ -41,7 +41,7 @@ class ReleaseServer {
   std::filesystem::path cached(const std::string& version) const;
 
   // From now on, connections break after half of a file.
-  void break_off(bool on) { breaks_off_ = on; }
+  void truncate_responses(bool on) { breaks_off_ = on; }
 
   int downloads() const { return downloads_; }
 

@@ -53,22 +53,22 @@ inline std::string check_fields(const base::Json& root,
                                 const base::Json& schema,
                                 const base::Json& value,
                                 const std::string& path) {
-  std::string told;
+  std::string reported;
   for (const auto& name : schema["required"].texts()) {
-    if (value.find(name) == nullptr) told += fmt::format("{}: no key {}\n", path, name);
+    if (value.find(name) == nullptr) reported += fmt::format("{}: no key {}\n", path, name);
   }
   for (const auto& [key, field] : value.fields()) {
     const auto inner = path.empty() ? key : path + "." + key;
     const auto& rest = schema["additionalProperties"];
     if (const auto* known = schema["properties"].find(key)) {
-      told += check(root, *known, field, inner);
+      reported += check(root, *known, field, inner);
     } else if (rest.is_object()) {
-      told += check(root, rest, field, inner);
+      reported += check(root, rest, field, inner);
     } else {
-      told += fmt::format("{}: unknown key {}\n", path, key);
+      reported += fmt::format("{}: unknown key {}\n", path, key);
     }
   }
-  return told;
+  return reported;
 }
 
 inline std::string check(const base::Json& root,
@@ -78,15 +78,15 @@ inline std::string check(const base::Json& root,
   if (schema.is_object() && schema.fields().empty()) return "";  // accepts everything
   if (schema.find("$ref") != nullptr) return check(root, root["$defs"]["step"], value, path);
   if (const auto* any = schema.find("anyOf")) {
-    std::string told;
+    std::string reported;
     for (const auto& one : any->items()) {
-      const auto mistakes = check(root, one, value, path);
-      if (mistakes.empty()) return "";
-      told += mistakes;
+      const auto errors = check(root, one, value, path);
+      if (errors.empty()) return "";
+      reported += errors;
     }
-    return told;
+    return reported;
   }
-  if (const auto* wanted = schema.find("const"); wanted != nullptr && *wanted != value)
+  if (const auto* expected = schema.find("const"); expected != nullptr && *expected != value)
     return path + ": other value\n";
   if (const auto* words = schema.find("enum")) {
     for (const auto& word : words->items()) {
@@ -96,18 +96,18 @@ inline std::string check(const base::Json& root,
   }
   const auto type = schema["type"].text();
   if (!type.empty() && !is_of_type(type, value)) return fmt::format("{}: no {}\n", path, type);
-  std::string told;
-  if (value.is_object()) told += check_fields(root, schema, value, path);
+  std::string reported;
+  if (value.is_object()) reported += check_fields(root, schema, value, path);
   for (std::size_t i = 0; i < value.items().size(); ++i) {
-    told += check(root, schema["items"], value.items()[i], fmt::format("{}[{}]", path, i));
+    reported += check(root, schema["items"], value.items()[i], fmt::format("{}[{}]", path, i));
   }
-  return told;
+  return reported;
 }
 
 }  // namespace internal
 
 // Returns the violations of the schema, one per line.
-inline std::string mistakes(const base::Json& schema, const base::Json& value) {
+inline std::string errors(const base::Json& schema, const base::Json& value) {
   return internal::check(schema, schema, value, "");
 }
 

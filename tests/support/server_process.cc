@@ -2,7 +2,7 @@
 #include "tests/support/server_process.h"
 
 #include "nats/version.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 #include "tests/support/eventually.h"
 #include "tests/support/ports.h"
 #include "tests/support/wire.h"
@@ -25,7 +25,7 @@ namespace fs = std::filesystem;
 
 namespace {
 
-fs::path servers_folder() {
+fs::path servers_directory() {
   if (const char* given = std::getenv("NATS_SERVERS")) return given;
   if (const char* cache = std::getenv("XDG_CACHE_HOME"); cache != nullptr && *cache != '\0')
     return fs::path(cache) / "natsctl/nats-servers";
@@ -38,7 +38,10 @@ std::string url(int port) {
 }
 
 // Runs between fork and exec; only async-signal-safe calls are allowed.
-[[noreturn]] void become(char* const* arguments, char* const* environment, int log, pid_t parent) {
+[[noreturn]] void exec_program(char* const* arguments,
+                               char* const* environment,
+                               int log,
+                               pid_t parent) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != parent) ::_exit(127);
   ::dup2(log, STDOUT_FILENO);
@@ -65,7 +68,7 @@ Release Release::broker_next() {
 Release Release::real(const std::string& line) {
   std::optional<nats::Version> best;
   std::error_code ignored;
-  for (const auto& entry : fs::directory_iterator(servers_folder(), ignored)) {
+  for (const auto& entry : fs::directory_iterator(servers_directory(), ignored)) {
     const std::string name = entry.path().filename();
     const auto version = nats::Version::parse(name);
     if (!version || !fs::exists(entry.path() / "nats-server")) continue;
@@ -73,17 +76,17 @@ Release Release::real(const std::string& line) {
     if (!best || *best < *version) best = *version;
   }
   if (!best) {
-    throw std::runtime_error("no nats-server " + line + " in " + servers_folder().string() +
+    throw std::runtime_error("no nats-server " + line + " in " + servers_directory().string() +
                              ": run tests/support/get-nats-servers");
   }
-  return {best->text(), servers_folder() / best->text() / "nats-server", false};
+  return {best->text(), servers_directory() / best->text() / "nats-server", false};
 }
 
 ServerProcess::ServerProcess(ServerSettings settings) : settings_(std::move(settings)) {
   if (settings_.port == 0) settings_.port = free_port();
   if (settings_.clustered && settings_.cluster_port == 0) settings_.cluster_port = free_port();
   if (settings_.monitored && settings_.monitor_port == 0) settings_.monitor_port = free_port();
-  if (!settings_.conf.empty()) folder_.file(settings_.name + ".conf", settings_.conf);
+  if (!settings_.config.empty()) dir_.file(settings_.name + ".conf", settings_.config);
   start();
 }
 
@@ -102,7 +105,7 @@ std::vector<std::string> ServerProcess::command() const {
   const auto add = [&](std::initializer_list<std::string> more) {
     words.insert(words.end(), more);
   };
-  if (!settings_.conf.empty()) add({"-c", config_file()});
+  if (!settings_.config.empty()) add({"-c", config_file()});
   if (settings_.clustered) add({"-cluster", url(settings_.cluster_port)});
   if (!settings_.cluster_name.empty()) add({"-cluster_name", settings_.cluster_name});
   if (settings_.monitored) add({"-m", std::to_string(settings_.monitor_port)});
@@ -134,13 +137,12 @@ void ServerProcess::start() {
   for (char** each = environ; *each != nullptr; ++each)
     environment.push_back(*each);
   environment.push_back(nullptr);
-  const int log = ::open((folder_ / (settings_.name + ".log")).c_str(),
-                         O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC,
-                         0644);
+  const int log = ::open(
+      (dir_ / (settings_.name + ".log")).c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
   const pid_t parent = ::getpid();
   exit_code_.reset();
   pid_ = ::fork();
-  if (pid_ == 0) become(arguments.data(), environment.data(), log, parent);
+  if (pid_ == 0) exec_program(arguments.data(), environment.data(), log, parent);
   ::close(log);
   if (pid_ < 0) throw std::runtime_error("cannot fork");
   if (!settings_.may_fail) wait_until_ready();
@@ -149,7 +151,7 @@ void ServerProcess::start() {
 void ServerProcess::wait_until_ready() {
   // A server counts a connection for a moment after it is closed, so servers with a connection
   // limit are not probed.
-  const bool takes_few = settings_.conf.find("max_connections") != std::string::npos;
+  const bool takes_few = settings_.config.find("max_connections") != std::string::npos;
   const auto answers = [&](int port) {
     if (takes_few) return log().find("Server is ready") != std::string::npos;
     try {
@@ -192,7 +194,7 @@ void ServerProcess::wait_until_ready() {
 
 std::string ServerProcess::log() const {
   std::ostringstream text;
-  text << std::ifstream(folder_ / (settings_.name + ".log")).rdbuf();
+  text << std::ifstream(dir_ / (settings_.name + ".log")).rdbuf();
   return text.str();
 }
 
@@ -210,7 +212,7 @@ void ServerProcess::signal(int number) const {
   if (pid_ > 0 && !exit_code_) ::kill(pid_, number);
 }
 
-int ServerProcess::wait_for_exit(std::chrono::milliseconds patience) {
+int ServerProcess::wait_for_exit(std::chrono::milliseconds timeout) {
   eventually(
       settings_.name + " ends",
       [&] {
@@ -220,7 +222,7 @@ int ServerProcess::wait_for_exit(std::chrono::milliseconds patience) {
         }
         return exit_code_.has_value();
       },
-      patience);
+      timeout);
   return *exit_code_;
 }
 

@@ -32,7 +32,7 @@ struct Release {
 struct ServerSettings {
   Release release = Release::broker();
   std::string name = "A";
-  std::string conf = {};  // content of the config file, if any
+  std::string config = {};  // content of the config file, if any
   bool clustered = false;
   std::string cluster_name = {};  // empty: none, as in the tutorial
   std::vector<int> routes = {};   // cluster ports to connect to
@@ -65,9 +65,9 @@ class ServerProcess {
 
   pid_t pid() const { return pid_; }
 
-  const TempDir& folder() const { return folder_; }
+  const TempDir& dir() const { return dir_; }
 
-  std::filesystem::path config_file() const { return folder_ / (settings_.name + ".conf"); }
+  std::filesystem::path config_file() const { return dir_ / (settings_.name + ".conf"); }
 
   std::string log() const;
 
@@ -75,7 +75,7 @@ class ServerProcess {
 
   // Returns the exit code, or 128 + the signal number. Throws if the server still runs at the
   // timeout.
-  int wait_for_exit(std::chrono::milliseconds patience = std::chrono::seconds(20));
+  int wait_for_exit(std::chrono::milliseconds timeout = std::chrono::seconds(20));
 
   void kill();                  // SIGKILL, to simulate a crash
   int stop();                   // sends SIGINT; returns the exit code
@@ -88,7 +88,7 @@ class ServerProcess {
   void wait_until_ready();
 
   ServerSettings settings_;
-  TempDir folder_;
+  TempDir dir_;
   pid_t pid_ = -1;
   std::optional<int> exit_code_;
 };

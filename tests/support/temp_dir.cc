@@ -62,7 +62,7 @@ TempDir::TempDir() {
 
 TempDir::~TempDir() {
   if (test_has_failed()) {
-    std::fprintf(stderr, "kept for a look: %s\n", path_.c_str());
+    std::fprintf(stderr, "kept for inspection: %s\n", path_.c_str());
     return;
   }
   std::error_code ignored;

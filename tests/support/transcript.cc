@@ -3,7 +3,7 @@
 
 #include "base/text.h"
 #include "nats/version.h"
-#include "tests/support/mint.h"
+#include "tests/support/jwt_issuer.h"
 #include "tests/support/ports.h"
 #include "tests/support/temp_dir.h"
 #include "tests/support/wire.h"
@@ -52,42 +52,42 @@ std::string unescaped(std::string_view text) {
   return bytes;
 }
 
-// Returns true if `said` contains all fields of `wanted`; see "INFO" in the header.
-bool has_fields(const base::Json& said, const base::Json& wanted) {
-  if (wanted.is_array() && said.is_array()) {
-    const auto& mine = said.items();
-    const auto& theirs = wanted.items();
+// Returns true if `result` contains all fields of `expected`; see "INFO" in the header.
+bool has_fields(const base::Json& result, const base::Json& expected) {
+  if (expected.is_array() && result.is_array()) {
+    const auto& mine = result.items();
+    const auto& theirs = expected.items();
     return std::equal(mine.begin(), mine.end(), theirs.begin(), theirs.end(), has_fields);
   }
-  if (!wanted.is_object()) return wanted.text() == "*" || said == wanted;
-  for (const auto& [name, value] : wanted.fields()) {
-    const base::Json* found = said.find(name);
+  if (!expected.is_object()) return expected.text() == "*" || result == expected;
+  for (const auto& [name, value] : expected.fields()) {
+    const base::Json* found = result.find(name);
     if (value.is_null() ? found != nullptr : found == nullptr || !has_fields(*found, value))
       return false;
   }
   return true;
 }
 
-bool matches(const std::string& said, const std::string& wanted) {
-  if (const auto at = wanted.find(" <or> "); at != std::string::npos) {
-    return matches(said, wanted.substr(0, at)) || matches(said, wanted.substr(at + 6));
+bool matches(const std::string& result, const std::string& expected) {
+  if (const auto at = expected.find(" <or> "); at != std::string::npos) {
+    return matches(result, expected.substr(0, at)) || matches(result, expected.substr(at + 6));
   }
-  if (wanted.size() > 1 && wanted.starts_with('/') && wanted.ends_with('/')) {
-    return std::regex_match(said, std::regex(wanted.substr(1, wanted.size() - 2)));
+  if (expected.size() > 1 && expected.starts_with('/') && expected.ends_with('/')) {
+    return std::regex_match(result, std::regex(expected.substr(1, expected.size() - 2)));
   }
-  if (wanted.starts_with("INFO {") && said.starts_with("INFO {")) {
-    const auto fields = base::Json::parse(wanted.substr(5));
+  if (expected.starts_with("INFO {") && result.starts_with("INFO {")) {
+    const auto fields = base::Json::parse(expected.substr(5));
     if (!fields) throw WireError("the transcript's own INFO: " + fields.error().what);
-    const auto info = base::Json::parse(said.substr(5));
+    const auto info = base::Json::parse(result.substr(5));
     return info && has_fields(*info, *fields);
   }
-  if (wanted.starts_with('{') && wanted.size() > 1) {
-    const auto fields = base::Json::parse(wanted);
+  if (expected.starts_with('{') && expected.size() > 1) {
+    const auto fields = base::Json::parse(expected);
     if (!fields) throw WireError("the transcript's own JSON: " + fields.error().what);
-    const auto json = base::Json::parse(said);
+    const auto json = base::Json::parse(result);
     return json && has_fields(*json, *fields);
   }
-  return said == wanted;
+  return result == expected;
 }
 
 int signal_number(const std::string& name) {
@@ -110,36 +110,36 @@ bool take_condition(std::string& line, const std::string& release) {
 }
 
 // A server and its connections.
-class Stage {
+class TranscriptRunner {
  public:
-  explicit Stage(const Release& release) : release_(release) {}
+  explicit TranscriptRunner(const Release& release) : release_(release) {}
 
   void define(const std::string& line) {
-    if (!mint_.define(line)) throw WireError("no line of a transcript: " + line);
+    if (!jwt_issuer_.define(line)) throw WireError("no line of a transcript: " + line);
   }
 
-  void end_scene() { people_.clear(); }
+  void end_part() { connections_.clear(); }
 
-  void new_server(const std::string& conf) {
-    people_.clear();
+  void new_server(const std::string& config) {
+    connections_.clear();
     server_.reset();
     ServerSettings settings;
     settings.release = release_;
     settings.port = free_port();
-    if (conf.find("@cluster@") != std::string::npos) settings.cluster_port = free_port();
-    doors_ = {{"", settings.port}, {"@cluster", settings.cluster_port}};
-    for (const std::string door : {"@gateway", "@leaf"}) {
-      if (conf.find(door + "@") != std::string::npos) doors_[door] = free_port();
+    if (config.find("@cluster@") != std::string::npos) settings.cluster_port = free_port();
+    listeners_ = {{"", settings.port}, {"@cluster", settings.cluster_port}};
+    for (const std::string listener : {"@gateway", "@leaf"}) {
+      if (config.find(listener + "@") != std::string::npos) listeners_[listener] = free_port();
     }
-    door_.reset();
-    if (conf.find("@far@") != std::string::npos) door_.emplace();
-    folder_.emplace();
+    listener_.reset();
+    if (config.find("@far@") != std::string::npos) listener_.emplace();
+    dir_.emplace();
     places_ = {{"@client@", std::to_string(settings.port)},
-               {"@far@", std::to_string(door_ ? door_->port() : 0)},
-               {"@folder@", folder_->path().string()}};
-    for (const auto& [door, port] : doors_)
-      if (!door.empty()) places_[door + "@"] = std::to_string(port);
-    settings.conf = filled(conf);
+               {"@far@", std::to_string(listener_ ? listener_->port() : 0)},
+               {"@folder@", dir_->path().string()}};
+    for (const auto& [listener, port] : listeners_)
+      if (!listener.empty()) places_[listener + "@"] = std::to_string(port);
+    settings.config = filled(config);
     server_.emplace(std::move(settings));
   }
 
@@ -152,7 +152,7 @@ class Stage {
     const std::string name = parts[1];
     const std::string verb = parts[3];
     if (name == "server") return signal_server(verb, filled(parts[4]));
-    Wire& wire = person(name, parts[2], verb.starts_with('>'));
+    Wire& wire = connection(name, parts[2], verb.starts_with('>'));
     // Expanded after INFO, which contains the nonce.
     const std::string text = filled(parts[4], nonces_[name]);
     if (verb == ">") return wire.send(text);
@@ -161,7 +161,7 @@ class Stage {
       return;
     }
     if (verb == "<!") {
-      if (const auto more = hear(wire, text))
+      if (const auto more = receive(wire, text))
         throw WireError("expected the end, got '" + *more + "'");
       return;
     }
@@ -173,7 +173,7 @@ class Stage {
   std::string filled(std::string text, const std::string& nonce = {}) const {
     for (const auto& [name, place] : places_)
       text = replaced(std::move(text), name, place);
-    return mint_.filled(text, nonce);
+    return jwt_issuer_.filled(text, nonce);
   }
 
   void remember_nonce(const std::string& name, const std::string& line) {
@@ -183,36 +183,36 @@ class Stage {
   }
 
   Wire meet(const std::string& place) {
-    return place == "@far" ? door_.value().accept() : Wire(doors_.at(place));
+    return place == "@far" ? listener_.value().accept() : Wire(listeners_.at(place));
   }
 
-  Wire& person(const std::string& name, const std::string& place, bool speaks_first) {
-    const auto known = people_.find(name);
-    if (known != people_.end()) return known->second;
-    Wire& wire = people_.emplace(name, meet(place)).first->second;
+  Wire& connection(const std::string& name, const std::string& place, bool speaks_first) {
+    const auto known = connections_.find(name);
+    if (known != connections_.end()) return known->second;
+    Wire& wire = connections_.emplace(name, meet(place)).first->second;
     if (speaks_first && place != "@far") nonces_[name] = wire.info()["nonce"].text();
     return wire;
   }
 
-  static std::optional<std::string> hear(Wire& wire, const std::string& wanted) {
+  static std::optional<std::string> receive(Wire& wire, const std::string& expected) {
     while (true) {
-      auto said = wire.next();
-      if (said != "PING" || wanted == "PING") return said;
+      auto result = wire.next();
+      if (result != "PING" || expected == "PING") return result;
       wire.send("PONG");
     }
   }
 
   // Returns the received line.
-  static std::string expect(Wire& wire, const std::string& wanted, bool skip) {
+  static std::string expect(Wire& wire, const std::string& expected, bool skip) {
     std::string last;
     while (true) {
-      const auto said = hear(wire, wanted);
-      if (!said)
-        throw WireError("expected '" + wanted + "', but the server has closed; before: '" + last +
+      const auto result = receive(wire, expected);
+      if (!result)
+        throw WireError("expected '" + expected + "', but the server has closed; before: '" + last +
                         "'");
-      if (matches(*said, wanted)) return *said;
-      if (!skip) throw WireError("expected '" + wanted + "', got '" + *said + "'");
-      last = *said;
+      if (matches(*result, expected)) return *result;
+      if (!skip) throw WireError("expected '" + expected + "', got '" + *result + "'");
+      last = *result;
     }
   }
 
@@ -226,13 +226,13 @@ class Stage {
 
   const Release& release_;
   std::optional<ServerProcess> server_;
-  std::map<std::string, Wire> people_;
+  std::map<std::string, Wire> connections_;
   std::map<std::string, std::string> places_;
-  std::optional<WireDoor> door_;      // the test's listener, for the server to connect to
-  std::map<std::string, int> doors_;  // from "@cluster" to its port; "" is the client port
-  std::optional<TempDir> folder_;     // the server's directory
+  std::optional<WireListener> listener_;  // the test's listener, for the server to connect to
+  std::map<std::string, int> listeners_;  // from "@cluster" to its port; "" is the client port
+  std::optional<TempDir> dir_;            // the server's directory
   std::map<std::string, std::string> nonces_;
-  Mint mint_;
+  JwtIssuer jwt_issuer_;
 };
 
 struct TranscriptPart {
@@ -243,59 +243,59 @@ struct TranscriptPart {
 
   std::string title;
   std::vector<std::string> definitions;
-  std::string conf;
+  std::string config;
   std::vector<Line> lines;
 };
 
 // Scenes are separated by blank lines.
-std::vector<TranscriptPart> read_scenes(const std::filesystem::path& file,
-                                        const std::string& release) {
-  std::vector<TranscriptPart> scenes(1);
+std::vector<TranscriptPart> read_parts(const std::filesystem::path& file,
+                                       const std::string& release) {
+  std::vector<TranscriptPart> sections(1);
   bool holds = true;
   std::ifstream input(file);
   int number = 0;
   for (std::string line; std::getline(input, line);) {
     ++number;
-    TranscriptPart& scene = scenes.back();
+    TranscriptPart& section = sections.back();
     if (line.empty()) {
-      if (!holds) scenes.pop_back();
-      scenes.emplace_back();
+      if (!holds) sections.pop_back();
+      sections.emplace_back();
       holds = true;
     } else if (line.starts_with('#')) {
-      if (scene.title.empty()) scene.title = line.substr(1);
+      if (section.title.empty()) section.title = line.substr(1);
     } else if (const bool here = take_condition(line, release); line.empty()) {
       holds = here;
     } else if (here && line.starts_with("conf|")) {
-      scene.conf += line.substr(5) + "\n";
+      section.config += line.substr(5) + "\n";
     } else if (here && (line.starts_with("key|") || line.starts_with("jwt"))) {
-      scene.definitions.push_back(line);
+      section.definitions.push_back(line);
     } else if (here) {
-      scene.lines.push_back({number, line});
+      section.lines.push_back({number, line});
     }
   }
-  if (!holds) scenes.pop_back();
-  return scenes;
+  if (!holds) sections.pop_back();
+  return sections;
 }
 
 }  // namespace
 
 std::vector<std::string> play(const std::filesystem::path& transcript, const Release& release) {
   std::vector<std::string> failures;
-  Stage stage(release);
-  for (const TranscriptPart& scene : read_scenes(transcript, release.version)) {
+  TranscriptRunner runner(release);
+  for (const TranscriptPart& section : read_parts(transcript, release.version)) {
     std::string where = transcript.filename();
     try {
-      for (const std::string& line : scene.definitions)
-        stage.define(line);
-      if (!scene.conf.empty()) stage.new_server(scene.conf);
-      for (const auto& [number, text] : scene.lines) {
+      for (const std::string& line : section.definitions)
+        runner.define(line);
+      if (!section.config.empty()) runner.new_server(section.config);
+      for (const auto& [number, text] : section.lines) {
         where = transcript.filename().string() + ":" + std::to_string(number);
-        stage.act(text);
+        runner.act(text);
       }
     } catch (const std::exception& error) {
-      failures.push_back(where + ":" + scene.title + ": " + error.what());
+      failures.push_back(where + ":" + section.title + ": " + error.what());
     }
-    stage.end_scene();
+    runner.end_part();
   }
   return failures;
 }

@@ -23,7 +23,7 @@
 //                                 @leaf@ are replaced with its ports, @far@ with a port of the
 //                                 test, @folder@ with an empty directory
 //   key| op operator              define a key and a JWT, and names for them; see
-//   jwt| acme by op {...}         tests/support/mint.h; also valid in the following scenes
+//   jwt| acme by op {...}         tests/support/jwt_issuer.h; also valid in the following scenes
 //   [>=2.12]                      restricts the scene (alone on a line) or the line (before it) to
 //   [<2.12] alice< ...            these releases; nats-broker counts as the version it reports
 //   alice> SUB a 1                alice sends a line; connects (and reads INFO) before the first

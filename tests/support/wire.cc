@@ -35,9 +35,9 @@ Wire::Wire(int port) : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0))
   address.sin_port = htons(static_cast<std::uint16_t>(port));
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
   if (::connect(socket_, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0) {
-    const std::string why = std::strerror(errno);
+    const std::string reason = std::strerror(errno);
     ::close(socket_);
-    throw WireError("port " + std::to_string(port) + ": " + why);
+    throw WireError("port " + std::to_string(port) + ": " + reason);
   }
   const int on = 1;
   ::setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
@@ -51,7 +51,7 @@ Wire Wire::on(int socket) {
   return {socket, {}};
 }
 
-WireDoor::WireDoor()
+WireListener::WireListener()
     : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)), port_(free_port()) {
   sockaddr_in address{};
   address.sin_family = AF_INET;
@@ -61,19 +61,19 @@ WireDoor::WireDoor()
   ::setsockopt(socket_, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
   if (::bind(socket_, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0 ||
       ::listen(socket_, SOMAXCONN) != 0) {
-    const std::string why = std::strerror(errno);
+    const std::string reason = std::strerror(errno);
     ::close(socket_);
-    throw WireError("a door on port " + std::to_string(port_) + ": " + why);
+    throw WireError("a door on port " + std::to_string(port_) + ": " + reason);
   }
 }
 
-WireDoor::~WireDoor() {
+WireListener::~WireListener() {
   ::close(socket_);
 }
 
-Wire WireDoor::accept(std::chrono::milliseconds patience) {
+Wire WireListener::accept(std::chrono::milliseconds timeout) {
   pollfd ready{socket_, POLLIN, 0};
-  if (::poll(&ready, 1, static_cast<int>(patience.count())) != 1)
+  if (::poll(&ready, 1, static_cast<int>(timeout.count())) != 1)
     throw WireError("nobody dialled port " + std::to_string(port_));
   return Wire::on(::accept4(socket_, nullptr, nullptr, SOCK_CLOEXEC));
 }
@@ -99,7 +99,7 @@ Wire Wire::client(int port, std::string_view connect) {
 std::string Wire::secure(const std::string& authority_file,
                          const std::string& cert_file,
                          const std::string& key_file,
-                         const TlsWish& wish) {
+                         const TlsOptions& options) {
   std::signal(SIGPIPE, SIG_IGN);  // OpenSSL cannot suppress SIGPIPE itself
   tls_ = std::make_unique<Tls>();
   SSL_CTX_load_verify_locations(tls_->context, authority_file.c_str(), nullptr);
@@ -111,24 +111,24 @@ std::string Wire::secure(const std::string& authority_file,
     SSL_CTX_use_PrivateKey_file(tls_->context, key_file.c_str(), SSL_FILETYPE_PEM);
   }
   tls_->ssl = SSL_new(tls_->context);
-  if (wish.only_1_2) SSL_set_max_proto_version(tls_->ssl, TLS1_2_VERSION);
-  if (wish.resumed != nullptr) {
-    SSL_SESSION* session = SSL_get1_session(wish.resumed->tls_->ssl);
+  if (options.only_1_2) SSL_set_max_proto_version(tls_->ssl, TLS1_2_VERSION);
+  if (options.resumed != nullptr) {
+    SSL_SESSION* session = SSL_get1_session(options.resumed->tls_->ssl);
     SSL_set_session(tls_->ssl, session);
     SSL_SESSION_free(session);
   }
-  if (wish.host.empty()) {
+  if (options.host.empty()) {
     X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(tls_->ssl), "127.0.0.1");
   } else {
-    SSL_set1_host(tls_->ssl, wish.host.c_str());
-    SSL_set_tlsext_host_name(tls_->ssl, wish.host.c_str());
+    SSL_set1_host(tls_->ssl, options.host.c_str());
+    SSL_set_tlsext_host_name(tls_->ssl, options.host.c_str());
   }
   SSL_set_tlsext_status_type(tls_->ssl, TLSEXT_STATUSTYPE_ocsp);
   SSL_set_fd(tls_->ssl, socket_);
   if (SSL_connect(tls_->ssl) != 1) {
     const unsigned long code = ERR_get_error();
-    const char* why = code == 0 ? nullptr : ERR_reason_error_string(code);
-    throw WireError(std::string("TLS handshake: ") + (why == nullptr ? "closed" : why));
+    const char* reason = code == 0 ? nullptr : ERR_reason_error_string(code);
+    throw WireError(std::string("TLS handshake: ") + (reason == nullptr ? "closed" : reason));
   }
   char name[256] = {};
   X509_NAME_get_text_by_NID(X509_get_subject_name(SSL_get0_peer_certificate(tls_->ssl)),
@@ -162,13 +162,13 @@ std::string Wire::upgrade(const std::string& headers, const std::string& path) {
              "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n" +
              headers + "\r\n");
   std::string head;
-  while (const auto said = next()) {
-    if (said->empty()) break;
-    head += *said + "\n";
+  while (const auto result = next()) {
+    if (result->empty()) break;
+    head += *result + "\n";
   }
   if (!head.starts_with("HTTP/1.1 101 ")) return head;
   frames_ = std::make_unique<FrameListener>();
-  unread_ = frames_->hear(std::exchange(unread_, {}));
+  unread_ = frames_->receive(std::exchange(unread_, {}));
   return head;
 }
 
@@ -181,7 +181,7 @@ std::string Wire::control() {
       const auto octet = [&](std::size_t at) { return static_cast<unsigned char>(payload[at]); };
       return "close " + std::to_string(octet(0) * 256 + octet(1)) + " " + payload.substr(2);
     }
-    if (!receive(kPatience)) return "closed";
+    if (!receive(kWaitTimeout)) return "closed";
   }
 }
 
@@ -200,8 +200,8 @@ bool Wire::send_bytes(std::string_view bytes) {
   return true;
 }
 
-std::optional<std::string> Wire::next(std::chrono::milliseconds patience) {
-  const auto end = std::chrono::steady_clock::now() + patience;
+std::optional<std::string> Wire::next(std::chrono::milliseconds timeout) {
+  const auto end = std::chrono::steady_clock::now() + timeout;
   while (true) {
     if (const auto at = unread_.find('\n'); at != std::string::npos) {
       std::string line = unread_.substr(0, at);
@@ -214,11 +214,10 @@ std::optional<std::string> Wire::next(std::chrono::milliseconds patience) {
   }
 }
 
-bool Wire::receive(std::chrono::milliseconds patience) {
+bool Wire::receive(std::chrono::milliseconds timeout) {
   pollfd ready{socket_, POLLIN, 0};
   const bool waits = tls_ == nullptr || SSL_pending(tls_->ssl) == 0;
-  if (waits &&
-      (patience.count() < 0 || ::poll(&ready, 1, static_cast<int>(patience.count())) == 0)) {
+  if (waits && (timeout.count() < 0 || ::poll(&ready, 1, static_cast<int>(timeout.count())) == 0)) {
     throw WireError("nothing came in time" + (unread_.empty() ? "" : " after '" + unread_ + "'"));
   }
   char bytes[65536];
@@ -227,7 +226,7 @@ bool Wire::receive(std::chrono::milliseconds patience) {
   if (count <= 0) return false;
   const std::string_view came(bytes, static_cast<std::size_t>(count));
   if (frames_ != nullptr) {
-    unread_ += frames_->hear(came);
+    unread_ += frames_->receive(came);
   } else {
     unread_ += came;
   }
@@ -235,7 +234,7 @@ bool Wire::receive(std::chrono::milliseconds patience) {
 }
 
 std::string Wire::rest() {
-  while (receive(kPatience))
+  while (receive(kWaitTimeout))
     continue;
   return std::move(unread_);
 }
@@ -248,7 +247,7 @@ std::string Wire::line() {
 
 std::string Wire::bytes(std::size_t count) {
   while (unread_.size() < count) {
-    if (!receive(kPatience)) throw WireError("the server has closed the connection");
+    if (!receive(kWaitTimeout)) throw WireError("the server has closed the connection");
   }
   std::string found = unread_.substr(0, count);
   unread_.erase(0, count);
@@ -303,14 +302,14 @@ void Wire::finish() {
 }
 
 // The kernel's default limit is up to 32 MiB.
-void Wire::keep_little() {
+void Wire::shrink_receive_buffer() {
   const int bytes = 64 * 1024;
   ::setsockopt(socket_, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof bytes);
 }
 
-bool Wire::closed(std::chrono::milliseconds patience) {
+bool Wire::closed(std::chrono::milliseconds timeout) {
   try {
-    while (next(patience))
+    while (next(timeout))
       continue;
     return true;
   } catch (const WireError&) {

@@ -20,7 +20,7 @@ struct WireError : std::runtime_error {
 };
 
 // TLS options of a client.
-struct TlsWish {
+struct TlsOptions {
   bool only_1_2 = false;
   std::string host = {};  // host name for SNI and verification; empty: 127.0.0.1
   // Connection whose TLS session is resumed, if the server permits.
@@ -35,7 +35,7 @@ struct TlsWish {
 //   CHECK(alice.line() == "MSG greetings 1 5");
 class Wire {
  public:
-  static constexpr std::chrono::milliseconds kPatience = std::chrono::seconds(10);
+  static constexpr std::chrono::milliseconds kWaitTimeout = std::chrono::seconds(10);
 
   explicit Wire(int port);
 
@@ -54,9 +54,9 @@ class Wire {
   std::string secure(const std::string& authority_file,
                      const std::string& cert_file = {},
                      const std::string& key_file = {},
-                     const TlsWish& wish = {});
+                     const TlsOptions& options = {});
 
-  bool is_resumed() const;  // see TlsWish::resumed
+  bool is_resumed() const;  // see TlsOptions::resumed
 
   // Returns true if the server stapled an OCSP response to its certificate.
   bool has_staple() const;
@@ -84,7 +84,7 @@ class Wire {
 
   // Returns the next line without its line end; nothing if the peer has closed the connection.
   // Throws WireError at the timeout.
-  std::optional<std::string> next(std::chrono::milliseconds patience = kPatience);
+  std::optional<std::string> next(std::chrono::milliseconds timeout = kWaitTimeout);
 
   std::string line();                            // throws if the peer has closed the connection
   std::string bytes(std::size_t count);          // the next bytes, of any content
@@ -94,15 +94,16 @@ class Wire {
   void sync();           // PING; skips lines until PONG
   int count_messages();  // number of MSGs received before the PONG to a PING
   void finish();         // closes the sending direction; reading is still possible
-  void keep_little();    // minimizes the receive buffer, so that unread data remains at the server
+  void
+  shrink_receive_buffer();  // minimizes the receive buffer, so that unread data remains at the server
   // Skips data; true if the peer closes the connection.
-  bool closed(std::chrono::milliseconds patience = kPatience);
+  bool closed(std::chrono::milliseconds timeout = kWaitTimeout);
 
   // Returns all data up to the end of the connection.
   std::string rest();
 
  private:
-  bool receive(std::chrono::milliseconds patience);  // false: closed by the peer
+  bool receive(std::chrono::milliseconds timeout);  // false: closed by the peer
 
   struct Tls;
   Wire(int socket, std::string unread);
@@ -114,17 +115,17 @@ class Wire {
 };
 
 // A listener on the loopback interface for connections from servers.
-class WireDoor {
+class WireListener {
  public:
-  WireDoor();
-  ~WireDoor();
-  WireDoor(const WireDoor&) = delete;
-  WireDoor& operator=(const WireDoor&) = delete;
+  WireListener();
+  ~WireListener();
+  WireListener(const WireListener&) = delete;
+  WireListener& operator=(const WireListener&) = delete;
 
   int port() const { return port_; }
 
   // Accepts the next connection; throws WireError at the timeout.
-  Wire accept(std::chrono::milliseconds patience = Wire::kPatience);
+  Wire accept(std::chrono::milliseconds timeout = Wire::kWaitTimeout);
 
  private:
   int socket_;

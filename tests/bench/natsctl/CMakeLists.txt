@@ -1,6 +1,6 @@
 # What natsctl itself costs: `make bench`. A quick run is one of the tests.
-add_executable(natsctl_bench main.cc cases.cc own_time.cc monitors.cc program.cc ../tables.cc ../verdict.cc ../numbers.cc
-               ../../rehearsal/stage.cc)
+add_executable(natsctl_bench main.cc cases.cc own_time.cc monitors.cc program.cc ../tables.cc ../goals.cc ../numbers.cc
+               ../../rehearsal/testbed.cc)
 target_link_libraries(natsctl_bench PRIVATE project_settings test_support run)
 target_precompile_headers(natsctl_bench REUSE_FROM standard_library)
 add_dependencies(natsctl_bench natsctl brokers)

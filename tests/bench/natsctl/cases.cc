@@ -5,7 +5,7 @@
 #include "tests/bench/natsctl/monitors.h"
 #include "tests/bench/natsctl/own_time.h"
 #include "tests/bench/natsctl/program.h"
-#include "tests/rehearsal/stage.h"
+#include "tests/rehearsal/testbed.h"
 
 #include <algorithm>
 #include <stdexcept>
@@ -21,17 +21,17 @@ constexpr int kMesh = 5;
 
 class Figures {
  public:
-  explicit Figures(const std::function<void(const Figure&)>& tell) : tell_(tell) {}
+  explicit Figures(const std::function<void(const Figure&)>& report) : report_(report) {}
 
   void add(Figure figure) {
-    tell_(figure);
+    report_(figure);
     all_.push_back(std::move(figure));
   }
 
   std::vector<Figure> take() { return std::move(all_); }
 
  private:
-  const std::function<void(const Figure&)>& tell_;
+  const std::function<void(const Figure&)>& report_;
   std::vector<Figure> all_;
 };
 
@@ -108,8 +108,8 @@ double children_cpu_seconds() {
   return seconds(children.ru_utime) + seconds(children.ru_stime);
 }
 
-std::vector<run::Event> journal_of(const rehearsal::Stage& stage) {
-  for (const auto& run : std::filesystem::directory_iterator(stage.path("natsctl-state/runs"))) {
+std::vector<run::Event> journal_of(const rehearsal::Testbed& testbed) {
+  for (const auto& run : std::filesystem::directory_iterator(testbed.path("natsctl-state/runs"))) {
     auto events = run::load_journal(run.path() / "journal.jsonl");
     if (!events) throw std::runtime_error(events.error().what);
     return *std::move(events);
@@ -127,21 +127,21 @@ void upgrade(Figures& figures, const std::vector<int>& counts) {
              .unit = "ms",
              .by_servers = {}};
   for (const int count : counts) {
-    rehearsal::Script script;
-    script.members.clear();
+    rehearsal::TestbedOptions options;
+    options.members.clear();
     for (int i = 0; i < count; ++i)
-      script.members.push_back(fmt::format("N{}", i));
-    const rehearsal::Stage stage(script);
-    stage.up();
+      options.members.push_back(fmt::format("N{}", i));
+    const rehearsal::Testbed testbed(options);
+    testbed.up();
     const auto before = children_cpu_seconds();
-    const auto running = stage.start_natsctl({"upgrade", "--yes", stage.plan()});
+    const auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
     while (!running->ended())
       std::this_thread::sleep_for(std::chrono::milliseconds(20));
-    const auto said = running->wait();
-    if (said.exit_code != 0) throw std::runtime_error("the upgrade fails: " + said.text);
+    const auto result = running->wait();
+    if (result.exit_code != 0) throw std::runtime_error("the upgrade fails: " + result.text);
     cpu.by_servers.emplace_back(count, (children_cpu_seconds() - before) / count * 1000);
     double longest = 0;
-    for (const auto& [node, seconds] : own_time(journal_of(stage)))
+    for (const auto& [node, seconds] : own_time(journal_of(testbed)))
       longest = std::max(longest, seconds);
     own.by_servers.emplace_back(count, longest * 1000);
   }
@@ -151,8 +151,8 @@ void upgrade(Figures& figures, const std::vector<int>& counts) {
 
 }  // namespace
 
-std::vector<Figure> own_cost(Extent extent, const std::function<void(const Figure&)>& tell) {
-  Figures figures(tell);
+std::vector<Figure> own_cost(Extent extent, const std::function<void(const Figure&)>& report) {
+  Figures figures(report);
   const bool quick = extent == Extent::quick;
   const std::vector<int> counts = quick ? std::vector{3, 10} : std::vector{3, 10, 30, 100};
   if (extent != Extent::watching) {

@@ -26,7 +26,7 @@ enum class Extent {
   quick,     // fewer and shorter runs, to check that each measurement works
 };
 
-// Calls `tell` for each result as soon as it is available.
-std::vector<Figure> own_cost(Extent extent, const std::function<void(const Figure&)>& tell);
+// Calls `report` for each result as soon as it is available.
+std::vector<Figure> own_cost(Extent extent, const std::function<void(const Figure&)>& report);
 
 }  // namespace bench

@@ -8,7 +8,7 @@
 //   natsctl_bench --quick     short: checks that each measurement works
 #include "tests/bench/natsctl/cases.h"
 #include "tests/bench/tables.h"
-#include "tests/places.h"
+#include "tests/project_paths.h"
 #include "tests/support/replace_part.h"
 
 #include <cstdio>
@@ -57,8 +57,8 @@ int main(int count, char** arguments) {
     return count > 1 && std::strcmp(arguments[1], word) == 0;
   };
   try {
-    const auto machine = "Measured on " + bench::machine() + ".\n\n";
-    std::printf("%s", machine.c_str());
+    const auto host = "Measured on " + bench::host() + ".\n\n";
+    std::printf("%s", host.c_str());
     const auto extent = asked("--quick")      ? bench::Extent::quick
                         : asked("--watching") ? bench::Extent::watching
                                               : bench::Extent::all;
@@ -67,7 +67,7 @@ int main(int count, char** arguments) {
       std::fflush(stdout);
     });
     const std::filesystem::path readme = support::in_project("tests/bench/README.md");
-    if (asked("--write")) support::replace_part(readme, "own cost", machine + table(figures));
+    if (asked("--write")) support::replace_part(readme, "own cost", host + table(figures));
     return 0;
   } catch (const std::exception& failed) {
     std::fprintf(stderr, "natsctl_bench: %s\n", failed.what());

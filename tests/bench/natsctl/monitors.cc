@@ -22,8 +22,8 @@ namespace bench {
 
 namespace {
 
-constexpr int kRoutesToAPeer = 4;  // a pool of three, and one for the system account
-constexpr int kClientsTold = 256;  // the limit in natsctl's requests
+constexpr int kRoutesToAPeer = 4;    // a pool of three, and one for the system account
+constexpr int kListedClients = 256;  // the limit in natsctl's requests
 
 std::string name_of(int server) {
   return fmt::format("N{}", server);
@@ -40,7 +40,7 @@ std::string response(const std::string& body) {
       body);
 }
 
-std::string routes_of(int server, const Monitors::MapSchema& shape) {
+std::string routes_of(int server, const Monitors::ServerShape& shape) {
   nats::Routez routez{.server_id = id_of(server), .server_name = name_of(server)};
   const int first = server / shape.mesh * shape.mesh;
   for (int peer = first; peer < std::min(first + shape.mesh, shape.count); ++peer) {
@@ -66,7 +66,7 @@ std::string routes_of(int server, const Monitors::MapSchema& shape) {
 // HTTP responses by path, without the query.
 using Answers = std::map<std::string, std::string>;
 
-Answers answers_of(int server, const Monitors::MapSchema& shape) {
+Answers answers_of(int server, const Monitors::ServerShape& shape) {
   nats::Varz varz;
   varz.server_id = id_of(server);
   varz.server_name = name_of(server);
@@ -75,9 +75,10 @@ Answers answers_of(int server, const Monitors::MapSchema& shape) {
   varz.connections = shape.clients;
   varz.total_connections = shape.clients;
   varz.connect_urls = {"127.0.0.1:4222"};
-  const int told = std::min(shape.clients, kClientsTold);
-  nats::Connz connz{.server_id = id_of(server), .num_connections = told, .total = shape.clients};
-  for (std::uint64_t cid = 1; cid <= static_cast<std::uint64_t>(told); ++cid) {
+  const int reported = std::min(shape.clients, kListedClients);
+  nats::Connz connz{
+      .server_id = id_of(server), .num_connections = reported, .total = shape.clients};
+  for (std::uint64_t cid = 1; cid <= static_cast<std::uint64_t>(reported); ++cid) {
     nats::ConnInfo client{.cid = cid, .kind = "Client", .type = "nats", .ip = "127.0.0.1"};
     client.name = "application";
     client.lang = "go";
@@ -175,14 +176,14 @@ std::string plan_text(const std::vector<int>& ports) {
 
 }  // namespace
 
-Monitors::Monitors(const MapSchema& shape) {
+Monitors::Monitors(const ServerShape& shape) {
   std::vector<Answers> answers;
   for (int i = 0; i < shape.count; ++i) {
     ports_.push_back(support::free_port());
     listeners_.push_back(listen_on(ports_.back()));
     answers.push_back(answers_of(i, shape));
   }
-  folder_.file("plan.yaml", plan_text(ports_));
+  dir_.file("plan.yaml", plan_text(ports_));
   process_ = ::fork();
   if (process_ < 0) throw std::runtime_error("no further process");
   if (process_ > 0) return;

@@ -17,23 +17,23 @@ namespace bench {
 // destructor stops the process.
 class Monitors {
  public:
-  struct MapSchema {
+  struct ServerShape {
     int count = 3;
     int mesh = 3;
     int clients = 10;                  // clients per server; the first 256 are listed
     std::chrono::milliseconds late{};  // response delay of the first server
   };
 
-  explicit Monitors(const MapSchema& shape);
+  explicit Monitors(const ServerShape& shape);
   ~Monitors();
   Monitors(const Monitors&) = delete;
   Monitors& operator=(const Monitors&) = delete;
 
   // Returns the path of a plan with all servers as nodes. The file exists as long as this object.
-  std::string plan() const { return folder_ / "plan.yaml"; }
+  std::string plan() const { return dir_ / "plan.yaml"; }
 
  private:
-  support::TempDir folder_;
+  support::TempDir dir_;
   std::vector<int> ports_;
   std::vector<int> listeners_;
   pid_t process_ = -1;

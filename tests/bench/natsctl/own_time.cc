@@ -32,16 +32,16 @@ double seconds(std::chrono::nanoseconds duration) {
 std::map<std::string, double> own_time(const std::vector<run::Event>& events) {
   std::map<std::string, double> own;
   const run::Event* ended = nullptr;
-  const run::Event* begun = nullptr;
+  const run::Event* started = nullptr;
   for (const auto& event : events) {
     if (event.node.empty()) continue;
     if (begins(event)) {
       if (ended && ended->node == event.node) own[event.node] += seconds(event.time - ended->time);
-      begun = &event;
+      started = &event;
     }
     if (ends(event)) {
-      if (begun && begun->step == event.step && waits_for_nothing(event.step))
-        own[event.node] += seconds(event.time - begun->time);
+      if (started && started->step == event.step && waits_for_nothing(event.step))
+        own[event.node] += seconds(event.time - started->time);
       ended = &event;
     }
   }

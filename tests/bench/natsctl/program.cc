@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/bench/natsctl/program.h"
 
-#include "tests/places.h"
+#include "tests/project_paths.h"
 
 #include <csignal>
 #include <stdexcept>
@@ -21,7 +21,7 @@ double seconds_of(const timeval& time) {
   return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
 }
 
-[[noreturn]] void become(std::vector<std::string> command) {
+[[noreturn]] void exec_program(std::vector<std::string> command) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   const int nowhere = ::open("/dev/null", O_RDWR);
   for (const int fd : {0, 1, 2})
@@ -42,7 +42,7 @@ Cost run_natsctl(const std::vector<std::string>& words, std::chrono::millisecond
   const auto begin = std::chrono::steady_clock::now();
   const pid_t pid = ::fork();
   if (pid < 0) throw std::runtime_error("no further process");
-  if (pid == 0) become(command);
+  if (pid == 0) exec_program(command);
   if (at_most.count() > 0) {
     std::this_thread::sleep_for(at_most);  // the duration of the measurement
     ::kill(pid, SIGINT);

@@ -3,7 +3,7 @@
 // Evidence that rehearsals with faults detect defects of natsctl: each planted defect
 // (natsctl_with_defects.cc) violates the expected invariant.
 #include "exec/process.h"
-#include "tests/rehearsal/stage.h"
+#include "tests/rehearsal/testbed.h"
 
 #include <string>
 #include <vector>
@@ -29,16 +29,16 @@ const std::vector<Defect> kDefects = {
 };
 
 exec::CommandResult rehearse(const std::string& defect, const std::vector<std::string>& options) {
-  rehearsal::Script script;
-  script.members = {"A", "B", "D"};
-  script.within = "10s";
-  const rehearsal::Stage stage(script);
-  stage.up();
+  rehearsal::TestbedOptions setup;
+  setup.members = {"A", "B", "D"};
+  setup.gate_timeout = "10s";
+  const rehearsal::Testbed testbed(setup);
+  testbed.up();
   std::vector<std::string> words = {PROGRAM_WITH_DEFECTS,
                                     "--state-dir",
-                                    stage.path("natsctl-state").string(),
+                                    testbed.path("natsctl-state").string(),
                                     "rehearse",
-                                    stage.plan()};
+                                    testbed.plan()};
   words.insert(words.end(), options.begin(), options.end());
   const auto result = exec::run_command({.argv = words,
                                          .timeout = std::chrono::minutes(20),
@@ -52,19 +52,19 @@ exec::CommandResult rehearse(const std::string& defect, const std::vector<std::s
 TEST_SUITE_BEGIN("faults: planted defects");
 
 TEST_CASE("without a defect, no invariant is violated") {
-  const auto said = rehearse("", {"--inject-faults", "--seed", "1", "--runs", "16"});
-  CAPTURE(said.output);
-  CHECK(said.status == 0);
+  const auto output = rehearse("", {"--inject-faults", "--seed", "1", "--runs", "16"});
+  CAPTURE(output.output);
+  CHECK(output.status == 0);
 }
 
 TEST_CASE("each planted defect is detected") {
   for (const auto& defect : kDefects) {
     CAPTURE(defect.name);
-    const auto said =
+    const auto output =
         rehearse(defect.name, {"--inject-faults=" + defect.fault, "--seed", defect.seed});
-    CAPTURE(said.output);
-    CHECK(said.status == 5);
-    CHECK(said.output.find(defect.violated) != std::string::npos);
+    CAPTURE(output.output);
+    CHECK(output.status == 5);
+    CHECK(output.output.find(defect.violated) != std::string::npos);
   }
 }
 

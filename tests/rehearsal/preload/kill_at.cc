@@ -20,7 +20,7 @@
 
 namespace {
 
-struct Place {
+struct KillPoint {
   std::string moment;
   std::string event;  // value of "event" in the line: "step_started"
   std::string where;  // "A/lame-duck"; empty: any
@@ -34,11 +34,11 @@ struct Place {
   }
 };
 
-Place read_place() {
-  Place place;
-  const char* wanted = std::getenv("NATSCTL_TEST_KILL");  // NOLINT(concurrency-mt-unsafe)
-  if (wanted == nullptr) return place;
-  const std::string text = wanted;
+KillPoint read_kill_point() {
+  KillPoint place;
+  const char* expected = std::getenv("NATSCTL_TEST_KILL");  // NOLINT(concurrency-mt-unsafe)
+  if (expected == nullptr) return place;
+  const std::string text = expected;
   const auto first = text.find(' ');
   const auto second = text.find(' ', first + 1);
   place.moment = text.substr(0, first);
@@ -50,8 +50,9 @@ Place read_place() {
   return place;
 }
 
-const Place place = read_place();  // initialized before main and before any other thread starts
-thread_local bool due = false;     // the line is written but not synced yet
+const KillPoint place =
+    read_kill_point();          // initialized before main and before any other thread starts
+thread_local bool due = false;  // the line is written but not synced yet
 
 bool is_journal(int descriptor) {
   std::array<char, 4096> name{};

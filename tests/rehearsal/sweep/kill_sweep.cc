@@ -9,45 +9,46 @@
 
 #include <doctest/doctest.h>
 
-using rehearsal::Script;
-using rehearsal::Stage;
+using rehearsal::Testbed;
+using rehearsal::TestbedOptions;
 using support::Release;
 
 namespace {
 
-std::vector<std::string> all_places(const Script& script) {
-  Stage stage(script);
-  stage.up();
-  REQUIRE(stage.natsctl({"upgrade", "--yes", stage.plan()}).exit_code == 0);
-  return rehearsal::places_of(rehearsal::steps_of(stage), {"before", "amid", "after"});
+std::vector<std::string> all_kill_points(const TestbedOptions& options) {
+  Testbed testbed(options);
+  testbed.up();
+  REQUIRE(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 0);
+  return rehearsal::kill_points_of(rehearsal::steps_of(testbed), {"before", "amid", "after"});
 }
 
-void sweep(const Script& script) {
+void sweep(const TestbedOptions& options) {
   int number = 0;
-  for (const auto& place : all_places(script)) {
+  for (const auto& place : all_kill_points(options)) {
     CAPTURE(place);
-    Stage stage(script);
-    stage.up();
+    Testbed testbed(options);
+    testbed.up();
     std::set<std::string> kinds;
-    const auto said = killed_at_each(stage, {"upgrade", "--yes", stage.plan()}, {place}, kinds);
-    CAPTURE(said.text);
-    CHECK(said.exit_code == 0);
-    check_same_end(stage, script);
+    const auto result =
+        killed_at_each(testbed, {"upgrade", "--yes", testbed.plan()}, {place}, kinds);
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 0);
+    check_same_end(testbed, options);
     std::printf("%3d  %s\n", ++number, place.c_str());
     std::fflush(stdout);
   }
 }
 
 // Kills at random moments, with other seeds than the regular test.
-void at_any_time(const Script& script) {
+void at_any_time(const TestbedOptions& options) {
   for (unsigned seed = 1; seed <= 20; ++seed) {
     CAPTURE(seed);
-    Stage stage(script);
-    stage.up();
-    const auto said = rehearsal::killed_at_any_time(stage, 8, seed);
-    CAPTURE(said.text);
-    CHECK(said.exit_code == 0);
-    check_same_end(stage, script);
+    Testbed testbed(options);
+    testbed.up();
+    const auto result = rehearsal::killed_at_any_time(testbed, 8, seed);
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 0);
+    check_same_end(testbed, options);
     std::printf("seed %u\n", seed);
     std::fflush(stdout);
   }
@@ -61,9 +62,9 @@ TEST_CASE("brokers") {
 }
 
 TEST_CASE("real servers") {
-  auto script = rehearsal::quick();
-  script.from = Release::real("2.9");
-  script.to = Release::real("2.10");
-  sweep(script);
-  at_any_time(script);
+  auto options = rehearsal::quick();
+  options.from = Release::real("2.9");
+  options.to = Release::real("2.10");
+  sweep(options);
+  at_any_time(options);
 }

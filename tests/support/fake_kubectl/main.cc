@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "exec/proc.h"
 #include "exec/process.h"
-#include "tests/support/fake_kubectl/world.h"
+#include "tests/support/fake_kubectl/fake_cluster.h"
 
 #include <csignal>
 #include <iostream>
@@ -34,16 +34,16 @@ std::string kind_of(std::string word) {
   return word.ends_with("s") ? word : word + "s";
 }
 
-Json found(FakeCluster& world, const std::string& kind, const std::string& name) {
-  auto object = world.find(kind, name);
+Json found(FakeCluster& cluster, const std::string& kind, const std::string& name) {
+  auto object = cluster.find(kind, name);
   if (!object) refuse("NotFound", fmt::format("{} \"{}\" not found", kind, name));
   return *object;
 }
 
-void must_be_as_seen(const Json& now, const Json& seen) {
+void check_unchanged(const Json& now, const Json& seen) {
   for (const auto* key : {"uid", "resourceVersion"}) {
-    const auto wanted = seen["metadata"][key].text();
-    if (!wanted.empty() && wanted != now["metadata"][key].text())
+    const auto expected = seen["metadata"][key].text();
+    if (!expected.empty() && expected != now["metadata"][key].text())
       refuse("Conflict", "the object has been modified");
   }
 }
@@ -64,13 +64,13 @@ Json input() {
   return *Json::parse(text);
 }
 
-void get(FakeCluster& world, const std::vector<std::string>& words) {
+void get(FakeCluster& cluster, const std::vector<std::string>& words) {
   const auto kind = kind_of(words[1]);
-  if (words[2] != "-o") return say(found(world, kind, words[2]));
+  if (words[2] != "-o") return say(found(cluster, kind, words[2]));
   auto items = Json::array();
-  const auto wanted = base::split(option(words, "-l"), ',');
-  for (const auto& object : world.all(kind)) {
-    const bool fits = std::all_of(wanted.begin(), wanted.end(), [&](const std::string& label) {
+  const auto expected = base::split(option(words, "-l"), ',');
+  for (const auto& object : cluster.all(kind)) {
+    const bool fits = std::all_of(expected.begin(), expected.end(), [&](const std::string& label) {
       const auto at = label.find('=');
       return object["metadata"]["labels"][label.substr(0, at)].text() == label.substr(at + 1);
     });
@@ -79,7 +79,7 @@ void get(FakeCluster& world, const std::vector<std::string>& words) {
   say(Json::object({{"kind", "List"}, {"items", items}}));
 }
 
-void create(FakeCluster& world) {
+void create(FakeCluster& cluster) {
   auto object = input();
   const auto kind = kind_of(object["kind"].text());
   if (kind == "selfsubjectrulesreviews") {
@@ -89,48 +89,48 @@ void create(FakeCluster& world) {
     return say(object);
   }
   const auto name = object["metadata"]["name"].text();
-  if (world.find(kind, name)) refuse("AlreadyExists", name);
-  say(world.write(kind, object));
+  if (cluster.find(kind, name)) refuse("AlreadyExists", name);
+  say(cluster.write(kind, object));
 }
 
-void replace(FakeCluster& world) {
+void replace(FakeCluster& cluster) {
   auto object = input();
   const auto kind = kind_of(object["kind"].text());
-  const auto now = found(world, kind, object["metadata"]["name"].text());
-  must_be_as_seen(now, object);
+  const auto now = found(cluster, kind, object["metadata"]["name"].text());
+  check_unchanged(now, object);
   auto meta = object["metadata"];
   meta.set("uid", now["metadata"]["uid"]);
   object.set("metadata", meta);
-  say(world.write(kind, object));
+  say(cluster.write(kind, object));
 }
 
-void patch(FakeCluster& world, const std::vector<std::string>& words) {
+void patch(FakeCluster& cluster, const std::vector<std::string>& words) {
   const auto kind = kind_of(words[1]);
-  const auto now = found(world, kind, words[2]);
+  const auto now = found(cluster, kind, words[2]);
   const auto change = *Json::parse(option(words, "-p"));
-  must_be_as_seen(now, change);
-  const auto changed = world.write(kind, merged(now, change));
-  world.work();
+  check_unchanged(now, change);
+  const auto changed = cluster.write(kind, merged(now, change));
+  cluster.work();
   say(changed);
 }
 
 // /api/v1/namespaces/NAMESPACE/pods/NAME
-void remove(FakeCluster& world, const std::vector<std::string>& words) {
+void remove(FakeCluster& cluster, const std::vector<std::string>& words) {
   const auto path = base::split(option(words, "--raw"), '/');
   const auto kind = path[path.size() - 2];
   const auto options = input();
-  const auto now = found(world, kind, path.back());
-  must_be_as_seen(now, Json::object({{"metadata", options["preconditions"]}}));
+  const auto now = found(cluster, kind, path.back());
+  check_unchanged(now, Json::object({{"metadata", options["preconditions"]}}));
   if (kind == "pods") {
-    world.end_pod(now, options["gracePeriodSeconds"]);
+    cluster.end_pod(now, options["gracePeriodSeconds"]);
   } else {
-    world.erase(kind, path.back());
+    cluster.erase(kind, path.back());
   }
-  world.work();
+  cluster.work();
 }
 
-void logs(FakeCluster& world, const std::vector<std::string>& words) {
-  const auto text = world.log_of(found(world, "pods", words[1]));
+void logs(FakeCluster& cluster, const std::vector<std::string>& words) {
+  const auto text = cluster.log_of(found(cluster, "pods", words[1]));
   auto lines = base::split(text, '\n');
   std::size_t most = lines.size();
   for (const auto& word : words) {
@@ -141,26 +141,26 @@ void logs(FakeCluster& world, const std::vector<std::string>& words) {
 }
 
 // exec POD -c CONTAINER -- nats-server --signal ldm=1
-void signal_server(FakeCluster& world, const std::vector<std::string>& words) {
-  const auto told = words.back().substr(0, words.back().find('='));
+void signal_server(FakeCluster& cluster, const std::vector<std::string>& words) {
+  const auto reported = words.back().substr(0, words.back().find('='));
   const std::map<std::string, int> numbers = {
       {"ldm", SIGUSR2}, {"quit", SIGINT}, {"reload", SIGHUP}, {"reopen", SIGUSR1}};
-  world.signal(found(world, "pods", words[1]), numbers.at(told));
+  cluster.signal(found(cluster, "pods", words[1]), numbers.at(reported));
 }
 
 }  // namespace
 
-void serve(FakeCluster& world, const std::vector<std::string>& words) {
-  world.work();
+void serve(FakeCluster& cluster, const std::vector<std::string>& words) {
+  cluster.work();
   const auto& verb = words.front();
-  if (verb == "get") return get(world, words);
-  if (verb == "create") return create(world);
-  if (verb == "replace") return replace(world);
-  if (verb == "patch") return patch(world, words);
-  if (verb == "delete") return remove(world, words);
-  if (verb == "logs") return logs(world, words);
-  if (verb == "exec") return signal_server(world, words);
-  if (verb == "end-all") return world.end_all();
+  if (verb == "get") return get(cluster, words);
+  if (verb == "create") return create(cluster);
+  if (verb == "replace") return replace(cluster);
+  if (verb == "patch") return patch(cluster, words);
+  if (verb == "delete") return remove(cluster, words);
+  if (verb == "logs") return logs(cluster, words);
+  if (verb == "exec") return signal_server(cluster, words);
+  if (verb == "end-all") return cluster.end_all();
   refuse("BadRequest", verb);
 }
 
@@ -168,12 +168,12 @@ void serve(FakeCluster& world, const std::vector<std::string>& words) {
 
 int main(int count, char** arguments) {
   std::vector<std::string> words(arguments + 1, arguments + count);
-  std::string folder;
+  std::string dir;
   while (words.size() > 2 && words.front().starts_with("--")) {
-    if (words.front() == "--kubeconfig") folder = words[1];
+    if (words.front() == "--kubeconfig") dir = words[1];
     words.erase(words.begin(), words.begin() + 2);
   }
-  fake::FakeCluster world(folder);
-  fake::serve(world, words);
+  fake::FakeCluster cluster(dir);
+  fake::serve(cluster, words);
   return 0;
 }

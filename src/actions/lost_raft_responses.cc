@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "actions/lost_raft_responses.h"
+
+#include "actions/server.h"
+#include "base/text.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+namespace actions {
+
+namespace {
+
+// Leaders send a heartbeat every second, which is answered immediately. Routes are dialed every
+// second.
+constexpr base::nanoseconds kContactTimeout = std::chrono::seconds(8);
+constexpr base::nanoseconds kContactPollInterval = std::chrono::milliseconds(250);
+
+struct RaftContact {
+  std::string leader = {};            // empty: no leader has the server among its peers
+  base::nanoseconds since_contact{};  // time since the leader's last contact with the server
+  bool knows_leader = false;          // whether the server knows the leader
+  bool has_all_samples = false;       // false: an unresponsive server may know the leader
+};
+
+RaftContact find_raft_contact(const monitor::Snapshot& now, const std::string& node) {
+  RaftContact contact;
+  const auto* own = now.find(node);
+  if (!own || !own->varz) return contact;
+  contact.has_all_samples = !monitor::has_jetstream(*own) ||
+                            std::all_of(now.nodes.begin(), now.nodes.end(), [](const auto& each) {
+                              return each.second.error.empty();
+                            });
+  for (const auto& [name, sample] : now.nodes) {
+    if (!sample.varz || !sample.jetstream || !sample.jetstream->jsz.meta_cluster) continue;
+    const auto& meta = *sample.jetstream->jsz.meta_cluster;
+    if (meta.leader != sample.varz->server_name) continue;
+    const auto peer =
+        std::find_if(meta.replicas.begin(), meta.replicas.end(), [&](const auto& each) {
+          return each.name == own->varz->server_name;
+        });
+    if (peer == meta.replicas.end()) continue;
+    contact.leader = meta.leader;
+    contact.since_contact = peer->active;
+  }
+  const bool knows = own->jetstream && own->jetstream->jsz.meta_cluster;
+  contact.knows_leader = knows && !contact.leader.empty() &&
+                         own->jetstream->jsz.meta_cluster->leader == contact.leader;
+  return contact;
+}
+
+}  // namespace
+
+base::Result<void> restart_if_raft_responses_lost(Context& context, const plan::Node& node) {
+  const auto started = context.clock.now();
+  for (;;) {
+    const auto contact = find_raft_contact(context.poller.poll_now(), node.name);
+    const auto waited = context.clock.now() - started;
+    if (contact.leader.empty() && contact.has_all_samples) return {};
+    if (!contact.leader.empty() && contact.since_contact <= waited) return {};
+    if (waited >= kContactTimeout && !contact.knows_leader) return {};
+    if (waited >= kContactTimeout) {
+      if (const auto dispensable = context.wait_until_dispensable(); !dispensable) {
+        context.add_note(
+            fmt::format("{}: restart required, because the JetStream meta leader {} receives no "
+                        "responses from it: {}",
+                        node.name,
+                        contact.leader,
+                        dispensable.error().what));
+        return {};
+      }
+      context.add_note(
+          fmt::format("{}: restarted once, because the JetStream meta leader {} had received no "
+                      "responses from it for {} (a startup bug of nats-server 2.10.23 to 2.10.29)",
+                      node.name,
+                      contact.leader,
+                      base::format_duration(contact.since_contact)));
+      return restart(context, node);
+    }
+    if (!context.clock.wait(kContactPollInterval, context.stop)) {
+      return base::Error(base::ErrorCode::canceled,
+                         node.name + ": stopped waiting for contact with its peers");
+    }
+  }
+}
+
+}  // namespace actions

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "actions/action_factories.h"
+#include "actions/manual_commands.h"
+#include "base/text.h"
+#include "base/units.h"
+#include "exec/process.h"
+#include "gates/conditions.h"
+
+#include <fmt/core.h>
+
+// The actions that do not change the cluster themselves: check, soak, verify, run-command.
+namespace actions {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
+
+// ---- soak: observes the upgraded nodes before the next change
+
+Result<base::nanoseconds> soak_time(const plan::Plan& plan, const playbook::Step& step) {
+  const auto argument = step.args.find("for");
+  if (argument == step.args.end()) return plan.policy.canary.soak.value_or(base::nanoseconds{});
+  return base::parse_duration(argument->second);
+}
+
+Result<void> wait_for_soak(Context& context) {
+  const auto time = TRY(soak_time(context.plan, context.step));
+  context.report_progress("waiting " + base::format_duration(time) + " before the next node");
+  if (!context.clock.wait(time, context.stop))
+    return Error(ErrorCode::canceled, "stopped on request");
+  return {};
+}
+
+// ---- verify: checks the guarantees of exit code 0 (I14)
+
+constexpr base::nanoseconds kVerifyPollInterval = std::chrono::milliseconds(250);
+
+// A node that already ran the release was not restarted and has its previous server ID.
+bool was_upgraded(const Context& context, const plan::Node& node) {
+  const auto before = context.before.find(node.name);
+  return before == context.before.end() || before->second.version != context.plan.release.version;
+}
+
+std::vector<gates::ConditionResult> evaluate_final_conditions(Context& context) {
+  const auto now = context.poller.poll_now();
+  const auto evaluate = [&](const std::vector<std::string>& conditions,
+                            const playbook::Step& step) {
+    return gates::evaluate(
+        conditions,
+        {context.plan, step, now, context.before, context.clock.now(), context.temp_node_expected});
+  };
+  auto results = evaluate({"on-target-version",
+                           "full-mesh",
+                           "healthz-ok",
+                           "gateways-connected",
+                           "leafnodes-connected",
+                           "jetstream-enabled",
+                           "meta-peers-match",
+                           "raft-groups-have-leader",
+                           "replicas-complete",
+                           "no-stream-data-lost",
+                           "no-consumer-state-lost"},
+                          context.step);
+  for (const auto& node : context.plan.nodes) {
+    if (!was_upgraded(context, node)) continue;
+    auto step = context.step;
+    step.node = node.name;
+    for (auto& result : evaluate({"new-server-id"}, step))
+      results.push_back(std::move(result));
+  }
+  return results;
+}
+
+// A sample may be late or inconsistent on a busy host, so conditions have the time of a gate to be
+// met.
+Result<void> wait_until_verified(Context& context) {
+  const auto end = context.clock.now() + context.plan.policy.gates.timeout;
+  for (;;) {
+    const auto results = evaluate_final_conditions(context);
+    if (gates::all_met(results)) return {};
+    std::vector<std::string> unmet;
+    for (const auto& result : results) {
+      if (result.status != gates::ConditionStatus::met) unmet.push_back(result.sentence());
+    }
+    Error error(ErrorCode::protocol, base::join(unmet, "; "));
+    if (context.clock.now() >= end) return error;
+    context.report_progress("verify: " + error.what);
+    if (!context.clock.wait(kVerifyPollInterval, context.stop)) return error;
+  }
+}
+
+std::vector<std::string> verification_commands(const plan::Plan& plan, const playbook::Step&) {
+  Lines lines;
+  for (const auto& node : plan.nodes) {
+    lines.push_back(curl(node, "/varz") + "   # version " + plan.release.version);
+    lines.push_back(curl(node, "/routez") +
+                    fmt::format("   # {} distinct remote_id",
+                                plan.nodes_of_cluster(plan.cluster_of(node.name)).size() - 1));
+    lines.push_back(curl(node, "/healthz") + "   # {\"status\":\"ok\"}");
+  }
+  return lines;
+}
+
+// ---- run-command: runs the operator's own command
+
+constexpr base::nanoseconds kHookTimeout = std::chrono::minutes(10);
+
+std::string read_command_line(const playbook::Step& step) {
+  const auto argument = step.args.find("command");
+  return argument == step.args.end() ? "" : argument->second;
+}
+
+Result<void> run_hook(Context& context) {
+  const auto text = read_command_line(context.step);
+  if (text.empty()) return Error(ErrorCode::invalid, "run-command has no `command`");
+  exec::Command command{{"/bin/sh", "-c", text}, kHookTimeout};
+  command.environment = {{"NATSCTL_NODE", context.step.node}, {"NATSCTL_RUN", context.run_id}};
+  const auto outcome = TRY(exec::run_command(command));
+  if (outcome.ok()) return {};
+  return Error(
+      ErrorCode::io,
+      fmt::format(
+          "`{}` exited with status {}: {}", text, outcome.status, base::trim(outcome.output)));
+}
+
+}  // namespace
+
+Action wait_for_gate() {
+  return {.name = "wait", .apply = [](Context&) { return Result<void>(); }};
+}
+
+Action soak() {
+  return {.name = "soak",
+          .apply = wait_for_soak,
+          .manual_commands = [](const plan::Plan& plan, const playbook::Step& step) {
+            const auto time = soak_time(plan, step);
+            const auto seconds =
+                std::chrono::ceil<std::chrono::seconds>(time ? *time : base::nanoseconds{});
+            return Lines{fmt::format("sleep {}", seconds.count())};
+          }};
+}
+
+Action verify() {
+  return {.name = "verify", .apply = wait_until_verified, .manual_commands = verification_commands};
+}
+
+Action run_command() {
+  return {.name = "run-command",
+          .apply = run_hook,
+          .manual_commands = [](const plan::Plan&, const playbook::Step& step) {
+            return Lines{"NATSCTL_NODE=" + quoted(step.node) + " sh -c " +
+                         quoted(read_command_line(step))};
+          }};
+}
+
+}  // namespace actions

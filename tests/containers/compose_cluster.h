@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "monitor/sample.h"
+#include "tests/containers/engine_lab.h"
+#include "tests/containers/natsctl.h"
+
+#include <filesystem>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace containers {
+
+// Three containers of a Compose project with a cluster of nats-server 2.9, in a network that
+// somebody made, with all that a container may have; and a natsctl beside them.
+class ComposeCluster {
+ public:
+  static const std::vector<std::string> kNames;  // of the servers
+
+  // An empty stop signal is the engine's default, SIGTERM.
+  ComposeCluster(const std::string& engine, std::string stop_signal);
+
+  static std::string container_of(const std::string& name);
+  static plan::Address address_of(const std::string& name, int port);
+
+  // An image of the release that the servers can run in.
+  std::filesystem::path archive_of(const support::Release& release) const;
+
+  // What discover writes, with what only the operator knows: the traffic, haste. Without an archive
+  // a registry has the image.
+  void write_plan(const std::filesystem::path& archive);
+
+  std::string plan() const { return (natsctl.dir() / "plan.yaml").string(); }
+
+  EngineLab& engine() { return engine_; }
+
+  // As somebody wrote it.
+  static std::string compose_with(const support::Release& release);
+
+  std::string compose_file() const { return compose_.string(); }
+
+  std::string compose() const;
+
+  // In the confs that the containers have from here: no server hears of it before its next start.
+  void remove_old_user() const;
+
+  std::string version(const std::string& name) const;  // empty: it does not answer
+  bool restarted(const std::string& name) const;       // since the shop was made
+
+  const base::Json& before(const std::string& name) const { return before_.at(name); }
+
+  bool all_run();  // each in a container of its name
+
+  Natsctl natsctl;
+
+ private:
+  void make_network();
+  void make(const std::string& name);
+  monitor::Sample fetch_sample(const std::string& name) const;
+
+  EngineLab engine_;
+  std::filesystem::path compose_;
+  std::string stop_signal_;
+  std::map<std::string, std::string> ids_;
+  std::map<std::string, base::Json> before_;
+};
+
+}  // namespace containers

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/containers/engine_lab.h"
+
+#include <atomic>
+#include <thread>
+
+#include <doctest/doctest.h>
+
+namespace {
+
+using containers::EngineAccess;
+
+// One engine for all promises: starting it takes longer than most of them.
+void check_contract(const std::string& type, EngineAccess access = EngineAccess::socket) {
+  containers::EngineLab engine(type, access);
+  for (const auto& server : {support::old_server(), support::new_server()})
+    engine.load(engine.archive_of(server, containers::image_of(server)));
+  for (const auto& promise : support::executor_contract()) {
+    CAPTURE(promise.sentence);
+    containers::ContainerHost host(engine);
+    promise.holds(host);
+  }
+}
+
+// Its containers run on meanwhile: Docker's with live-restore, Podman's always.
+void a_restart_is_waited_for(const std::string& type, EngineAccess access = EngineAccess::socket) {
+  containers::EngineLab engine(type, access);
+  engine.load(
+      engine.archive_of(support::old_server(), containers::image_of(support::old_server())));
+  containers::ContainerHost host(engine);
+  host.start_foreign();
+  const auto found = host.facts().running;
+  REQUIRE(found);
+  std::atomic<bool> over = false;
+  std::string error;
+  std::thread restart([&] {
+    try {
+      engine.restart();
+    } catch (const std::exception& failed) {
+      error = failed.what();
+    }
+    over = true;
+  });
+  int looks = 0;
+  while (!over) {
+    const auto facts = host.executor->facts();
+    if (!facts && facts.error().code == base::ErrorCode::timeout) continue;  // cut off in an answer
+    CHECK_MESSAGE((facts && facts->running && facts->running->id == found->id),
+                  (facts ? "it is another server" : facts.error().what));
+    ++looks;
+  }
+  restart.join();
+  REQUIRE(error == "");
+  CHECK(looks > 0);
+  CHECK(host.facts().running->id == found->id);
+}
+
+}  // namespace
+
+TEST_SUITE("exec: containers") {
+  TEST_CASE("a Docker container meets the executor contract") {
+    check_contract("docker");
+  }
+
+  TEST_CASE("a Podman container meets the executor contract") {
+    check_contract("podman");
+  }
+
+  TEST_CASE("a Docker container behind ssh meets the executor contract") {
+    check_contract("docker", EngineAccess::ssh);
+  }
+
+  TEST_CASE("the executor waits for a restart of Docker behind ssh") {
+    a_restart_is_waited_for("docker", EngineAccess::ssh);
+  }
+
+  TEST_CASE("the executor waits for a restart of Docker") {
+    a_restart_is_waited_for("docker");
+  }
+
+  TEST_CASE("the executor waits for a restart of Podman") {
+    a_restart_is_waited_for("podman");
+  }
+}

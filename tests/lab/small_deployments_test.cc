@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Servers on hosts as people run them without a platform team: watched from their own host only, or
+// not at all, and run by a user's own service manager.
+#include "base/files.h"
+#include "exec/process.h"
+#include "tests/lab/lab.h"
+#include "tests/project_paths.h"
+#include "tests/support/eventually.h"
+
+#include <doctest/doctest.h>
+#include <fmt/core.h>
+
+namespace {
+
+using support::new_server;
+
+std::string config(int host, const std::string& more) {
+  return fmt::format(
+      "server_name: {0}\nlisten: 0.0.0.0:4222\n{1}\nlame_duck_duration: 30s\n"
+      "lame_duck_grace_period: 1s\n"
+      "accounts {{ $SYS {{ users: [ {{ user: sys, password: secret }} ] }} }}\n"
+      "cluster {{ name: small, listen: 0.0.0.0:6222, routes: [ nats-route://10.78.0.1:6222, "
+      "nats-route://10.78.0.2:6222, nats-route://10.78.0.3:6222 ] }}\n",
+      static_cast<char>('a' + host - 1),
+      more);
+}
+
+class SmallHosts {
+ public:
+  SmallHosts() {
+    write_config(1, "http: 127.0.0.1:8222", "/etc/nats-server.conf");
+    write_config(2, "http: 127.0.0.1:8222", "/home/deploy/nats.conf");
+    write_config(3, "", "/etc/nats-server.conf");
+    for (const auto* host : {"h1", "h3"})
+      hosts.on(host, "systemctl enable --now nats-server");
+    hosts.on("h2",
+             "loginctl enable-linger deploy\n"
+             "install -d -o deploy /home/deploy/.config /home/deploy/.config/systemd "
+             "/home/deploy/.config/systemd/user\n"
+             "cat >/home/deploy/.config/systemd/user/nats.service <<'END'\n"
+             "[Service]\nExecStart=/usr/sbin/nats-server -c /home/deploy/nats.conf\n"
+             "Restart=always\n[Install]\nWantedBy=default.target\nEND\n"
+             "chown -R deploy: /home/deploy\n");
+    support::eventually("deploy's service manager is there", [&] {
+      return of_deploy("is-system-running || true").find("offline") == std::string::npos;
+    });
+    of_deploy("enable --now nats");
+  }
+
+  std::string of_deploy(const std::string& words) const {
+    return hosts.on("h2",
+                    "runuser -u deploy -- env XDG_RUNTIME_DIR=/run/user/$(id -u deploy) "
+                    "systemctl --user " +
+                        words + " 2>&1");
+  }
+
+  exec::CommandResult natsctl(std::vector<std::string> words) const {
+    words.insert(words.begin(),
+                 {support::in_build("natsctl"), "--state-dir", (dir / "state").string()});
+    auto outcome = exec::run_command({.argv = words,
+                                      .timeout = std::chrono::minutes(5),
+                                      .environment = {{"NATS_SYSTEM_PASSWORD", "secret"}}});
+    REQUIRE_MESSAGE(outcome, outcome.error().what);
+    return *outcome;
+  }
+
+  // The release that a host's server runs: the file of its process.
+  std::string release(const std::string& host) const {
+    return hosts.on(host, "readlink /proc/$(pgrep -o nats-server)/exe");
+  }
+
+  const lab::Lab hosts{3};
+  support::TempDir dir;
+
+ private:
+  void write_config(int host, const std::string& more, const std::string& file) const {
+    hosts.on(fmt::format("h{}", host), "cat >" + file + " <<'END'\n" + config(host, more) + "END");
+  }
+};
+
+}  // namespace
+
+TEST_SUITE("rehearsal: small deployments on hosts") {
+  TEST_CASE("discover handles local-only or disabled monitoring and user units") {
+    const SmallHosts cluster;
+    const auto plan = (cluster.dir / "plan.yaml").string();
+    const auto found = cluster.natsctl({"discover",
+                                        "--ssh",
+                                        "h1,h2,h3",
+                                        "--ssh-config",
+                                        (cluster.hosts.dir() / "ssh_config").string(),
+                                        "--sudo",
+                                        "--system-user",
+                                        "sys",
+                                        "--release",
+                                        new_server().version,
+                                        "--binary",
+                                        new_server().binary.string(),
+                                        "-o",
+                                        plan});
+    REQUIRE_MESSAGE(found.ok(), found.output);
+    auto text = *base::read_file(plan);
+    INFO(text);
+    const auto check = cluster.natsctl({"check", plan});
+    REQUIRE_MESSAGE(check.ok(), check.output);
+    text = text.substr(0, text.find("\npolicy:")) +
+           "\npolicy: { drain: { duration: 30s, grace: 1s }, gates: { stable_for: 500ms, timeout: "
+           "60s } }\n"
+           "system_auth: { user: sys, password_env: NATS_SYSTEM_PASSWORD }\n";
+    REQUIRE(base::write_file(plan, text));
+    const auto done = cluster.natsctl({"upgrade", plan, "--yes"});
+    REQUIRE_MESSAGE(done.ok(), done.output);
+    for (const auto* host : {"h1", "h2", "h3"}) {
+      CAPTURE(host);
+      CHECK(cluster.release(host).find(new_server().version) != std::string::npos);
+    }
+    CHECK(cluster.of_deploy("is-active nats") == "active\n");
+    // Nothing holds it any more: its service manager starts it again, and the new release.
+    cluster.hosts.on("h2", "pkill -9 nats-server");
+    support::eventually("deploy's service manager starts it again",
+                        [&] { return cluster.of_deploy("is-active nats || true") == "active\n"; });
+    CHECK(cluster.release("h2").find(new_server().version) != std::string::npos);
+  }
+}

@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "run/control_request.h"
+
+#include "tests/run/runner_fixture.h"
+
+#include <algorithm>
+
+#include <doctest/doctest.h>
+
+using run::ControlRequest;
+using runner_fixture::Killed;
+using runner_fixture::RunnerFixture;
+
+namespace {
+
+run::RunState stopped_run(run::Phase phase) {
+  run::RunState state;
+  state.run = "r1";
+  state.phase = phase;
+  state.reason = "it is so";
+  playbook::Step stop{.id = "A/lame-duck", .action = "lame-duck", .node = "A"};
+  state.steps.list = {stop};
+  return state;
+}
+
+// Sends a control request from another process while `step` waits at its gate.
+void request_during(RunnerFixture& fixture, const std::string& step, ControlRequest request) {
+  fixture.options.pending_request =
+      [&fixture, step, request, started = false]() mutable -> std::optional<ControlRequest> {
+    const auto steps = fixture.started_steps();
+    started = started || std::find(steps.begin(), steps.end(), step) != steps.end();
+    return started ? std::optional(request) : std::nullopt;
+  };
+}
+
+void check_as_before(RunnerFixture& fixture) {
+  for (const auto* node : {"A", "B"}) {
+    CAPTURE(node);
+    CHECK(fixture.servers[node].running);
+    CHECK(fixture.servers[node].version == "1.0");
+    CHECK(fixture.servers[node].starts["2.0"] <= 1);
+    CHECK(fixture.servers[node].starts["1.0"] <= 1);
+    CHECK_FALSE(fixture.executor(node).held);
+  }
+  CHECK_FALSE(fixture.servers["C"].running);
+}
+
+int despite_a_kill(RunnerFixture& fixture, ControlRequest request) {
+  try {
+    return fixture.handle_request(request).exit_code;
+  } catch (const Killed&) {
+  }
+  // If natsctl was killed before it recorded the request, the operator repeats it.
+  const auto state = run::fold(fixture.events());
+  return state.request ? fixture.resume().exit_code : fixture.handle_request(request).exit_code;
+}
+
+}  // namespace
+
+TEST_SUITE_BEGIN("run: control requests");
+
+TEST_CASE("control request names round-trip") {
+  for (const auto request :
+       {ControlRequest::pause, ControlRequest::abort, ControlRequest::rollback})
+    CHECK(run::parse_control_request(name_of(request)) == request);
+  CHECK_FALSE(run::parse_control_request("dance"));
+}
+
+TEST_CASE("an inapplicable request is rejected with an alternative") {
+  const auto refused = [](ControlRequest request, const run::RunState& state, bool at_work) {
+    return run::rejection_reason(request, state, at_work).value_or("");
+  };
+  CHECK(refused(ControlRequest::pause, stopped_run(run::Phase::finished), false) ==
+        "run r1 has already finished: it is so");
+  CHECK(refused(ControlRequest::abort, stopped_run(run::Phase::finished), false) ==
+        "run r1 has already finished: it is so");
+  CHECK(refused(ControlRequest::pause, stopped_run(run::Phase::paused), false) ==
+        "run r1 is already paused: it is so; resume it with: natsctl resume r1");
+  CHECK(
+      refused(ControlRequest::pause, stopped_run(run::Phase::running), false).find("was killed") !=
+      std::string::npos);
+  CHECK(refused(ControlRequest::rollback, stopped_run(run::Phase::paused), false)
+            .find("no upgraded nodes to roll back") != std::string::npos);
+  for (const auto request :
+       {ControlRequest::pause, ControlRequest::abort, ControlRequest::rollback})
+    CHECK(refused(request, stopped_run(run::Phase::running), true).empty());
+  auto changed = stopped_run(run::Phase::finished);
+  changed.touched.insert("A/lame-duck");
+  CHECK(refused(ControlRequest::rollback, changed, false).empty());
+}
+
+TEST_CASE("a pause request stops between two nodes and exits with 4") {
+  RunnerFixture fixture;
+  request_during(fixture, "A/lame-duck", ControlRequest::pause);
+  CHECK(fixture.upgrade().exit_code == run::kPaused);
+  CHECK(fixture.servers["A"].version == "2.0");
+  CHECK(fixture.servers["B"].starts.empty());
+  CHECK(fixture.servers["C"].running);
+  fixture.options.pending_request = nullptr;
+  CHECK(fixture.resume().exit_code == run::kSuccess);
+}
+
+TEST_CASE("an abort completes the node in progress, removes the temporary node and exits with 10") {
+  RunnerFixture fixture;
+  request_during(fixture, "A/lame-duck", ControlRequest::abort);
+  const auto outcome = fixture.upgrade();
+  CHECK(outcome.exit_code == run::kAborted);
+  CHECK(fixture.servers["A"].version == "2.0");
+  CHECK(fixture.servers["B"].starts.empty());
+  CHECK_FALSE(fixture.servers["C"].running);
+  CHECK(fixture.executor("C").forgotten);
+  CHECK_FALSE(fixture.executor("A").held);
+  CHECK(run::fold(fixture.events()).phase == run::Phase::finished);
+}
+
+TEST_CASE("an abort of a killed run recovers the node in progress") {
+  RunnerFixture fixture;
+  fixture.killed_after_effect = 5;  // after A is drained
+  CHECK_THROWS_AS(static_cast<void>(fixture.upgrade()), Killed);
+  REQUIRE_FALSE(fixture.servers["A"].running);
+  CHECK(fixture.handle_request(ControlRequest::abort).exit_code == run::kAborted);
+  check_as_before(fixture);
+}
+
+TEST_CASE("a rollback request reverts all nodes and exits with 6") {
+  RunnerFixture fixture;
+  request_during(fixture, "B/lame-duck", ControlRequest::rollback);
+  CHECK(fixture.upgrade().exit_code == run::kRolledBack);
+  check_as_before(fixture);
+}
+
+TEST_CASE("a successful run is rolled back in reverse order, draining each node first") {
+  RunnerFixture fixture;
+  REQUIRE(fixture.upgrade().exit_code == run::kSuccess);
+  const auto started = fixture.started_steps().size();
+  CHECK(fixture.handle_request(ControlRequest::rollback).exit_code == run::kRolledBack);
+  check_as_before(fixture);
+  auto steps = fixture.started_steps();
+  steps.erase(steps.begin(), steps.begin() + static_cast<std::ptrdiff_t>(started));
+  CHECK(steps == std::vector<std::string>{"C/add-temp-node",
+                                          "recover/B/wait",
+                                          "recover/B/lame-duck",
+                                          "recover/B/stop-node",
+                                          "recover/B/revert-release",
+                                          "recover/B/start-node",
+                                          "recover/A/wait",
+                                          "recover/A/lame-duck",
+                                          "recover/A/stop-node",
+                                          "recover/A/revert-release",
+                                          "recover/A/start-node",
+                                          "recover/C/remove-temp-node"});
+  CHECK(run::rejection_reason(ControlRequest::rollback, run::fold(fixture.events()), false));
+}
+
+TEST_CASE("killed after any event of a rollback, a resumed run reverts all nodes") {
+  RunnerFixture whole;
+  REQUIRE(whole.upgrade().exit_code == run::kSuccess);
+  const auto before = whole.events().size();
+  REQUIRE(whole.handle_request(ControlRequest::rollback).exit_code == run::kRolledBack);
+  const auto records = static_cast<int>(whole.events().size());
+  for (int record = static_cast<int>(before) + 1; record < records; ++record) {
+    CAPTURE(record);
+    RunnerFixture fixture;
+    REQUIRE(fixture.upgrade().exit_code == run::kSuccess);
+    fixture.killed_after_record = record;
+    REQUIRE(despite_a_kill(fixture, ControlRequest::rollback) == run::kRolledBack);
+    check_as_before(fixture);
+  }
+}
+
+TEST_CASE("killed after any event of an abort, a resumed run still ends it") {
+  for (int more = 1; more <= 5; ++more) {
+    CAPTURE(more);
+    RunnerFixture fixture;
+    request_during(fixture, "B/wait", ControlRequest::pause);
+    REQUIRE(fixture.upgrade().exit_code == run::kPaused);
+    fixture.options.pending_request = nullptr;
+    fixture.killed_after_record = static_cast<int>(fixture.events().size()) + more;
+    REQUIRE(despite_a_kill(fixture, ControlRequest::abort) == run::kAborted);
+    CHECK(fixture.servers["A"].version == "2.0");
+    CHECK(fixture.servers["B"].starts.empty());
+    CHECK_FALSE(fixture.servers["C"].running);
+  }
+}
+
+TEST_CASE("a rollback that fails at a node exits with 7, and can be tried again") {
+  RunnerFixture fixture;
+  REQUIRE(fixture.upgrade().exit_code == run::kSuccess);
+  fixture.failing_gates = {"recover/B/start-node"};
+  CHECK(fixture.handle_request(ControlRequest::rollback).exit_code == run::kManualIntervention);
+  CHECK(fixture.servers["A"].version == "2.0");
+  fixture.failing_gates.clear();
+  CHECK(fixture.resume().exit_code == run::kRolledBack);
+  CHECK(fixture.servers["A"].version == "1.0");
+  CHECK(fixture.servers["B"].version == "1.0");
+}
+
+TEST_CASE("a run that leaves servers on the old release fails and can be resumed") {
+  RunnerFixture fixture;
+  std::string left = "the cluster has E, which runs 1.0";
+  fixture.options.find_outdated_servers = [&] { return left; };
+  const auto outcome = fixture.upgrade();
+  CHECK(outcome.exit_code == run::kHalted);
+  CHECK(outcome.text == left);
+  left.clear();
+  CHECK(fixture.resume().exit_code == run::kSuccess);
+}
+
+TEST_CASE("an interrupted rollback pauses between two nodes and can be resumed") {
+  RunnerFixture fixture;
+  REQUIRE(fixture.upgrade().exit_code == run::kSuccess);
+  std::stop_source signal;
+  fixture.options.signal = signal.get_token();
+  fixture.when_waiting = [&](const std::string& step) {
+    if (step == "recover/B/start-node") signal.request_stop();
+  };
+  CHECK(fixture.handle_request(ControlRequest::rollback).exit_code == run::kInterrupted);
+  CHECK(fixture.servers["B"].version == "1.0");
+  CHECK(fixture.servers["A"].version == "2.0");
+  fixture.options.signal = {};
+  CHECK(fixture.resume().exit_code == run::kRolledBack);
+  check_as_before(fixture);
+}
+
+TEST_SUITE_END();

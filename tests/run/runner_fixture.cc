@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/run/runner_fixture.h"
+
+#include "actions/server.h"
+
+namespace runner_fixture {
+
+namespace {
+
+constexpr const char* kOld = "1.0";
+constexpr const char* kNew = "2.0";
+
+playbook::Step step(const std::string& node,
+                    const std::string& action,
+                    const std::string& gate = {}) {
+  playbook::Step result;
+  result.id = (node.empty() ? "cluster" : node) + "/" + action;
+  result.action = action;
+  result.node = node;
+  if (!gate.empty()) result.gate = playbook::Gate{.name = gate, .conditions = {gate}};
+  return result;
+}
+
+std::vector<playbook::Step> recovery(const std::string& node) {
+  std::vector<playbook::Step> list = {step(node, "stop-node"),
+                                      step(node, "revert-release"),
+                                      step(node, "start-node", "node-recovered")};
+  for (auto& each : list)
+    each.id = "recover/" + each.id;
+  return list;
+}
+
+}  // namespace
+
+RunnerFixture::RunnerFixture() : journal_(dir_ / "journal.jsonl") {
+  plan.cluster = "demo";
+  plan.release.version = kNew;
+  plan.nodes.resize(2);
+  plan.nodes[0].name = "A";
+  plan.nodes[1].name = "B";
+  plan.policy.gates.stable_for = std::chrono::seconds(10);
+  for (const auto* node : {"A", "B", "C"}) {
+    servers[node] = {};
+    executors_[node] = std::make_unique<FakeExecutor>(servers[node]);
+  }
+  servers["C"].running = false;
+  options.host = "here";
+  options.lease_owner_state = [](const std::string&) { return run::NodeLeases::Holder::alive; };
+  add_actions();
+  add_steps();
+}
+
+void RunnerFixture::add_action(const std::string& name, const Test& is_done, const Effect& effect) {
+  actions::Action action;
+  action.name = name;
+  if (is_done) {
+    action.probe = [this,
+                    is_done](actions::Context& context) -> base::Result<actions::ActionStatus> {
+      return is_done(servers[context.step.node]) ? actions::ActionStatus::yes
+                                                 : actions::ActionStatus::no;
+    };
+  }
+  action.apply = [this, effect](actions::Context& context) -> base::Result<void> {
+    context.add_note("a remark of " + context.step.action);
+    if (failing_steps.contains(context.step.id))
+      return base::Error(base::ErrorCode::io, "it did not work");
+    if (context.step.action == "lame-duck") TRY(actions::confirm_stop(context));
+    if (effect) effect(servers[context.step.node]);
+    if (++effects_ == killed_after_effect) throw Killed{};
+    return {};
+  };
+  action.afterwards = [this](actions::Context& context) { followed.insert(context.step.id); };
+  actions_.push_back(std::move(action));
+}
+
+void RunnerFixture::add_actions() {
+  const auto is_up = [](const Server& server) {
+    return server.running && server.version == server.installed;
+  };
+  const auto start = [](Server& server) {
+    server.running = true;
+    server.version = server.installed;
+    ++server.starts[server.version];
+  };
+  const auto stop = [](Server& server) { server.running = false; };
+  const auto is_down = [](const Server& server) { return !server.running; };
+  add_action("preflight", nullptr, nullptr);
+  add_action("wait", nullptr, nullptr);
+  add_action("verify", nullptr, nullptr);
+  add_action("stage-release", nullptr, nullptr);
+  add_action("add-temp-node", is_up, start);
+  add_action("remove-temp-node", is_down, stop);
+  add_action("lame-duck", is_down, stop);
+  add_action("stop-node", is_down, stop);
+  add_action(
+      "activate-release",
+      [](const Server& server) { return server.installed == kNew; },
+      [](Server& server) { server.installed = kNew; });
+  add_action(
+      "revert-release",
+      [](const Server& server) { return server.installed == kOld; },
+      [](Server& server) { server.installed = kOld; });
+  add_action("start-node", is_up, start);
+}
+
+void RunnerFixture::add_steps() {
+  steps.list = {step("", "preflight"),
+                step("", "stage-release"),
+                step("C", "add-temp-node", "temp-node-joined")};
+  for (const auto* node : {"A", "B"}) {
+    steps.list.push_back(step(node, "wait", "safe-to-stop"));
+    steps.list.push_back(step(node, "lame-duck", "clients-drained"));
+    steps.list.push_back(step(node, "activate-release"));
+    steps.list.push_back(step(node, "start-node", "node-healthy"));
+    steps.recovery[node] = recovery(node);
+  }
+  steps.list.push_back(step("C", "remove-temp-node", "cluster-healthy"));
+  steps.list.push_back(step("", "verify", "cluster-healthy"));
+}
+
+base::Result<void> RunnerFixture::wait(const gates::GateRequest& request) {
+  const auto& step = request.step;
+  const auto& gate = step.gate->name;
+  const bool is_of_step =
+      gate != "other-nodes-healthy" && (gate != "safe-to-stop" || step.action == "wait");
+  const auto place = is_of_step ? step.id : step.id + "/" + gate;
+  gates::ConditionResult condition_result;
+  condition_result.condition = gate;
+  condition_result.node = step.node;
+  clock.advance(std::chrono::seconds(2));
+  for (const auto& earlier_sample :
+       seen.contains(place) ? seen.at(place) : std::vector<std::string>{""}) {
+    condition_result.actual = earlier_sample;
+    request.on_results({condition_result});
+    clock.advance(std::chrono::milliseconds(500));
+  }
+  when_waiting(place);
+  if (request.stop.stop_requested()) return base::Error(base::ErrorCode::canceled, "stopped");
+  if (const auto reason = request.find_failure ? request.find_failure() : ""; !reason.empty())
+    return base::Error(base::ErrorCode::io, reason);
+  const bool unhealthy = gate == "node-healthy" && servers[step.node].version == unhealthy_release;
+  if (!unhealthy && !failing_gates.contains(place)) return {};
+  return base::Error(base::ErrorCode::timeout, gate + " stayed shut");
+}
+
+run::RunnerContext RunnerFixture::view() {
+  return {.plan = plan,
+          .actions = actions_,
+          .executors = executors_,
+          .poller = poller_,
+          .clock = clock,
+          .wait_at_gate = [this](const gates::GateRequest& request) { return wait(request); }};
+}
+
+void RunnerFixture::on_event(const run::Event&) {
+  if (++records_ == killed_after_record) throw Killed{};
+}
+
+run::Outcome RunnerFixture::upgrade() {
+  auto journal = *run::Journal::create(journal_, "20260101-demo", clock);
+  auto fixture = view();
+  run::Runner runner(fixture, options, journal, *this);
+  run::Event started;
+  started.data = base::Json::object(
+      {{"command", "upgrade"}, {"cluster", plan.cluster}, {"release", plan.release.version}});
+  started.data.set("verified", "every member runs 2.0");
+  started.data.set("steps", to_json(steps));
+  return *runner.begin(std::move(started));
+}
+
+run::Outcome RunnerFixture::resume() {
+  auto journal = *run::Journal::reopen(journal_, clock);
+  auto fixture = view();
+  run::Runner runner(fixture, options, journal, *this);
+  return *runner.resume();
+}
+
+run::Outcome RunnerFixture::handle_request(run::ControlRequest request) {
+  auto journal = *run::Journal::reopen(journal_, clock);
+  auto fixture = view();
+  run::Runner runner(fixture, options, journal, *this);
+  return *runner.handle_request(request);
+}
+
+std::vector<std::string> RunnerFixture::started_steps() const {
+  std::vector<std::string> ids;
+  for (const auto& event : events()) {
+    if (event.kind == run::EventKind::step_started) ids.push_back(event.step);
+  }
+  return ids;
+}
+
+}  // namespace runner_fixture

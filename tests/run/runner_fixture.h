@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "run/run_store.h"
+#include "run/runner.h"
+#include "tests/support/fake_clock.h"
+#include "tests/support/temp_dir.h"
+
+#include <filesystem>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+// An in-memory cluster with fake actions. Tests configure failures, execute runs and check the
+// resulting servers.
+namespace runner_fixture {
+
+// Thrown to simulate SIGKILL of natsctl: no cleanup runs.
+struct Killed {};
+
+struct Server {
+  bool running = true;
+  std::string version = "1.0";    // running version
+  std::string installed = "1.0";  // version of the binary that start-node starts
+  std::map<std::string, int> starts;
+};
+
+class FakeExecutor final : public exec::Executor {
+ public:
+  explicit FakeExecutor(const Server& server) : server_(server) {}
+
+  base::Result<exec::Facts> facts() override {
+    exec::Facts facts;
+    if (server_.running) facts.running = exec::RunningServer{};
+    return facts;
+  }
+
+  base::Result<void> stage(const plan::Release&) override { return {}; }
+
+  base::Result<void> adopt(const std::string&) override { return {}; }
+
+  base::Result<void> activate(const std::string&) override { return {}; }
+
+  base::Result<void> revert() override { return {}; }
+
+  base::Result<exec::ProcessId> start(const exec::StartSpec&) override { return exec::ProcessId{}; }
+
+  base::Result<void> signal(exec::Signal, const exec::ProcessId&) override { return {}; }
+
+  base::Result<bool> runs(const exec::ProcessId&) override { return server_.running; }
+
+  std::string last_output(int) override { return "panic: no such thing"; }
+
+  base::Result<exec::CommandResult> run(const exec::Command&) override {
+    return exec::CommandResult{};
+  }
+
+  base::Result<plan::fs::path> program(const std::string&) override { return plan::fs::path{}; }
+
+  base::Result<void> forget() override {
+    forgotten = true;
+    return {};
+  }
+
+  base::Result<std::string> read_file(const plan::fs::path&) override { return std::string(); }
+
+  base::Result<void> write_file(const plan::fs::path&, const std::string&, bool) override {
+    return {};
+  }
+
+  base::Result<void> remove_file(const plan::fs::path&) override { return {}; }
+
+  base::Result<void> take_lock(const Lock& lock, base::WallTime now) override {
+    if (lock_fails) return base::Error(base::ErrorCode::io, "no space left on device");
+    if (held && held->owner != lock.owner && held->expires > now) {
+      return base::Error(base::ErrorCode::refused, "locked by " + held->owner);
+    }
+    held = lock;
+    return {};
+  }
+
+  base::Result<std::optional<Lock>> lock() override { return held; }
+
+  base::Result<void> release_lock(const std::string& owner) override {
+    if (held && held->owner == owner) held.reset();
+    return {};
+  }
+
+  std::optional<Lock> held;
+  bool lock_fails = false;
+  bool forgotten = false;
+
+ private:
+  const Server& server_;
+};
+
+// Members A and B, and the temporary node C.
+class RunnerFixture : public run::Observer {
+ public:
+  RunnerFixture();
+
+  // Each call simulates a separate natsctl process: natsctl upgrade, natsctl resume.
+  run::Outcome upgrade();
+  run::Outcome resume();
+  run::Outcome handle_request(run::ControlRequest request);  // natsctl abort, natsctl rollback
+
+  std::vector<std::string> started_steps() const;  // step IDs in journal order
+
+  std::vector<run::Event> events() const { return *run::load_journal(journal_); }
+
+  FakeExecutor& executor(const std::string& node) {
+    return static_cast<FakeExecutor&>(*executors_.at(node));
+  }
+
+  std::map<std::string, Server> servers;
+  plan::Plan plan;
+  playbook::Steps steps;
+  run::RunnerOptions options;
+  support::FakeClock clock{support::FakeClock::Waits::jump};
+
+  std::set<std::string> followed;  // steps whose follow-up was executed
+
+  // Simulated failures.
+  std::set<std::string> failing_steps;  // steps whose action fails
+  // Steps whose gate never passes; "A/lame-duck/safe-to-stop": the check directly before A stops.
+  std::set<std::string> failing_gates;
+  // Node states at the gate of a step, two samples per second.
+  std::map<std::string, std::vector<std::string>> seen;
+  std::string unhealthy_release;  // members with this release never become healthy
+  int killed_after_record = 0;    // kills natsctl after that many journal records; 0: never
+  int killed_after_effect = 0;    // same, after that many effects
+  std::function<void(const std::string& step)> when_waiting = [](const std::string&) {};
+
+  void on_event(const run::Event& event) override;
+
+  void on_snapshot(const monitor::Snapshot&) override {}
+
+ private:
+  using Effect = std::function<void(Server&)>;
+  using Test = std::function<bool(const Server&)>;
+
+  void add_action(const std::string& name, const Test& is_done, const Effect& effect);
+  void add_actions();
+  void add_steps();
+  base::Result<void> wait(const gates::GateRequest& request);
+  run::RunnerContext view();
+
+  support::TempDir dir_;
+  std::filesystem::path journal_;
+  std::map<std::string, std::unique_ptr<exec::Executor>> executors_;
+  std::vector<actions::Action> actions_;
+  monitor::Poller poller_{clock};
+  int records_ = 0;
+  int effects_ = 0;
+};
+
+}  // namespace runner_fixture

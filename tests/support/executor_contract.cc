@@ -1,0 +1,256 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/support/executor_contract.h"
+
+#include "base/digest.h"
+#include "base/text.h"
+#include "exec/make_executor.h"
+#include "tests/support/eventually.h"
+#include "tests/support/other_shell.h"
+
+#include <doctest/doctest.h>
+
+using namespace std::chrono_literals;
+
+namespace support {
+
+namespace {
+
+using exec::Signal;
+
+void stages(TestHost& host) {
+  REQUIRE(host.executor->stage(host.to_stage(old_server())));
+  REQUIRE(host.executor->stage(host.to_stage(old_server())));
+  CHECK(host.facts().releases == std::vector{old_server().version});
+  CHECK(host.facts().active_release == "");
+  CHECK(host.executor->program(old_server().version));
+  CHECK_FALSE(host.executor->program("9.9.9"));
+  const auto refused = host.executor->stage(host.with_wrong_digest(host.to_stage(new_server())));
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().what.find("sha256") != std::string::npos);
+  CHECK(host.facts().releases == std::vector{old_server().version});
+}
+
+void switches(TestHost& host) {
+  REQUIRE(host.executor->stage(host.to_stage(old_server())));
+  REQUIRE(host.executor->stage(host.to_stage(new_server())));
+  CHECK_FALSE(host.executor->activate("9.9.9"));
+  CHECK_FALSE(host.executor->revert());
+  REQUIRE(host.executor->activate(old_server().version));
+  REQUIRE(host.executor->activate(new_server().version));
+  REQUIRE(host.executor->activate(new_server().version));
+  host.again();
+  CHECK(host.facts().active_release == new_server().version);
+  REQUIRE(host.executor->revert());
+  REQUIRE(host.executor->revert());
+  CHECK(host.facts().active_release == old_server().version);
+}
+
+void starts(TestHost& host) {
+  CHECK_FALSE(host.executor->start({host.args()}));  // no active release
+  REQUIRE(host.executor->stage(host.to_stage(new_server())));
+  REQUIRE(host.executor->activate(new_server().version));
+  const auto id = host.executor->start({host.args()});
+  REQUIRE_MESSAGE(id, (id ? "" : id.error().what));
+  CHECK_FALSE(host.executor->start({host.args()}));  // already running
+  host.until_listening();
+  host.again();
+  const auto running = host.facts().running;
+  REQUIRE(running);
+  CHECK(running->id == *id);
+  CHECK(running->release == new_server().version);
+  CHECK(running->listens == std::vector{host.node.client.port});
+  CHECK_FALSE(host.executor->forget());
+  REQUIRE(host.executor->signal(Signal::lame_duck, *id));
+  host.until_gone(*id);
+  const auto gone = host.executor->signal(Signal::kill, *id);
+  REQUIRE_FALSE(gone);
+  CHECK(gone.error().code == base::ErrorCode::not_found);
+  eventually("its last lines can be had", [&] {
+    return host.executor->last_output(5).find("Server Exiting") != std::string::npos;
+  });
+  REQUIRE(host.executor->forget());
+  CHECK(host.facts().releases.empty());
+}
+
+void another_process_is_left_alone(TestHost& host) {
+  host.start_foreign();
+  auto id = host.facts().running->id;
+  ++id.start_ticks;  // same process ID, different process
+  CHECK_FALSE(*host.executor->runs(id));
+  const auto refused = host.executor->signal(Signal::kill, id);
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().code == base::ErrorCode::not_found);
+  CHECK(host.facts().running);
+}
+
+void adopts(TestHost& host) {
+  host.start_foreign();
+  const auto found = host.facts().running;
+  REQUIRE(found);
+  CHECK(found->release == "");
+  CHECK(host.facts().active_release == "");
+  CHECK(found->listens == std::vector{host.node.client.port});
+  REQUIRE(host.executor->adopt(old_server().version));
+  REQUIRE(host.executor->adopt(old_server().version));
+  host.again();
+  CHECK(host.facts().active_release == old_server().version);
+  CHECK(host.facts().running->release == old_server().version);
+  CHECK(host.facts().running->id == found->id);  // still running
+  host.stop_foreign();
+  host.until_gone(found->id);
+  const auto id = host.executor->start({host.args()});
+  REQUIRE_MESSAGE(id, (id ? "" : id.error().what));
+  host.until_listening();
+  CHECK(host.facts().running->release == old_server().version);
+}
+
+exec::ServerContext context_of(TestHost& host) {
+  auto context = host.executor->context();
+  REQUIRE_MESSAGE(context, (context ? "" : context.error().what));
+  return *std::move(context);
+}
+
+void drained_is_not_revived(TestHost& host) {
+  host.start_foreign();
+  const auto found = host.facts().running;
+  REQUIRE(found);
+  const auto before = context_of(host);
+  const OtherShell other_shell;
+  REQUIRE(host.executor->adopt(old_server().version));
+  REQUIRE(host.executor->stage(host.to_stage(new_server())));
+  const auto reported = host.executor->signal(Signal::lame_duck, found->id);
+  REQUIRE_MESSAGE(reported, (reported ? "" : reported.error().what));
+  host.until_gone(found->id);
+  host.again();
+  REQUIRE(host.executor->activate(new_server().version));
+  CHECK_FALSE(host.facts().running);
+  const auto id = host.executor->start({host.args()});
+  REQUIRE_MESSAGE(id, (id ? "" : id.error().what));
+  host.until_listening();
+  CHECK(host.facts().running->release == new_server().version);
+  const auto after = context_of(host);
+  const auto lines_of = [](exec::ServerContext context) {
+    context.environment.erase("PWD");  // set by the shell that runs a start command
+    context.arguments.clear();         // those of the plan
+    auto text = context.text();
+    std::replace(text.begin(), text.end(), '\0', '\n');
+    auto lines = base::split(text, '\n');
+    // The first server may write to a pipe.
+    std::erase_if(lines, [](const auto& line) { return line.starts_with("output "); });
+    return base::join(lines, "\n");
+  };
+  CHECK(lines_of(after) == lines_of(before));
+}
+
+void keeps_files(TestHost& host) {
+  const auto file = host.node.executor.dir / "a b" / "it's.conf";
+  const auto missing = host.executor->read_file(file);
+  REQUIRE_FALSE(missing);
+  const std::string text = "one\n\ntwo 'three' $HOME\n";
+  REQUIRE(host.executor->write_file(file, text, true));
+  REQUIRE(host.executor->write_file(file, text, true));
+  host.again();
+  CHECK(*host.executor->read_file(file) == text);
+  REQUIRE(host.executor->remove_file(file));
+  REQUIRE(host.executor->remove_file(file));
+  CHECK_FALSE(host.executor->read_file(file));
+}
+
+void locks(TestHost& host) {
+  const auto now = base::WallTime(1h);
+  REQUIRE(host.executor->take_lock({"run-1", "here", now + 1min}, now));
+  REQUIRE(host.executor->take_lock({"run-1", "here", now + 2min}, now));
+  host.again();
+  const auto refused = host.executor->take_lock({"run-2", "there", now + 1min}, now);
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().code == base::ErrorCode::refused);
+  CHECK(refused.error().what.find("run-1") != std::string::npos);
+  // Another plan may give the same server another directory.
+  auto elsewhere = host.node;
+  elsewhere.executor.dir += "-of-another-plan";
+  CHECK_FALSE(exec::make_executor(elsewhere)->take_lock({"run-2", "there", now + 1min}, now));
+  REQUIRE(host.executor->release_lock("run-2"));
+  CHECK((*host.executor->lock())->owner == "run-1");
+  REQUIRE(host.executor->take_lock({"run-2", "there", now + 9min}, now + 3min));
+  REQUIRE(host.executor->release_lock("run-2"));
+  CHECK_FALSE(host.executor->lock()->has_value());
+}
+
+}  // namespace
+
+plan::Release TestHost::to_stage(const Release& release) const {
+  return support::to_stage(release);
+}
+
+plan::Release TestHost::with_wrong_digest(plan::Release release) const {
+  release.sha256.assign(64, '0');
+  return release;
+}
+
+void TestHost::again() {
+  executor = exec::make_executor(node);
+}
+
+exec::Facts TestHost::facts() {
+  auto facts = executor->facts();
+  REQUIRE_MESSAGE(facts, (facts ? "" : facts.error().what));
+  return *std::move(facts);
+}
+
+std::vector<std::string> TestHost::args() const {
+  return {"-a", "127.0.0.1", "-p", std::to_string(node.client.port)};
+}
+
+void TestHost::until_listening() {
+  eventually("the server listens", [&] {
+    const auto now = facts();
+    return now.running && now.running->listens == std::vector{node.client.port};
+  });
+}
+
+void TestHost::until_gone(const exec::ProcessId& id) {
+  eventually("the server ends", [&] { return !*executor->runs(id); });
+}
+
+void TestHost::end_server() {
+  const auto facts = executor->facts();
+  if (!facts || !facts->running || facts->running->release.empty()) return;
+  static_cast<void>(executor->signal(Signal::kill, facts->running->id));
+}
+
+const Release& old_server() {
+  static const auto server = Release::real("2.9");
+  return server;
+}
+
+const Release& new_server() {
+  static const auto server = Release::real("2.10");
+  return server;
+}
+
+plan::Release to_stage(const Release& release) {
+  return {release.version, release.binary, *base::sha256_of_file(release.binary)};
+}
+
+const std::vector<ContractTest>& executor_contract() {
+  static const std::vector<ContractTest> promises = {
+      {"staging changes nothing that is active, twice is once, a wrong checksum is refused",
+       stages},
+      {"the active release changes in one step and goes back, however often it is asked", switches},
+      {"a started server is known again, drained, and forgotten only when it has ended", starts},
+      {"a process with the same number that is another one is left alone",
+       another_process_is_left_alone},
+      {"a server of somebody else is taken into care as it runs, and started again from there",
+       adopts},
+      {"a drained server comes back with the new release, and not before; and with the user, "
+       "limits, "
+       "environment and directory that it had, whoever runs natsctl",
+       drained_is_not_revived},
+      {"files are written whole, twice is once, and a missing one is no error to remove",
+       keeps_files},
+      {"of two natsctl that want a node's lock, one gets it until it expires", locks},
+  };
+  return promises;
+}
+
+}  // namespace support

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/files.h"
+#include "base/json.h"
+
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <vector>
+
+// State of the fake Kubernetes cluster, as files of a directory: DIRECTORY/pods/nats-0.json.
+// DIRECTORY/images.json maps images to binaries. Must be used by one process at a time.
+namespace fake {
+
+class FakeCluster {
+ public:
+  explicit FakeCluster(std::filesystem::path dir);
+
+  std::optional<base::Json> find(const std::string& kind, const std::string& name) const;
+  std::vector<base::Json> all(const std::string& kind) const;
+  base::Json write(const std::string& kind, base::Json object);  // returned with its new version
+  void erase(const std::string& kind, const std::string& name);
+
+  // Runs the controllers and the kubelet: creates missing Pods, restarts exited ones, and removes
+  // deleted ones that have exited.
+  void work();
+
+  void end_pod(base::Json pod, const base::Json& grace);
+  void signal(const base::Json& pod, int number) const;
+  std::string log_of(const base::Json& pod) const;
+  void end_all();  // stops all servers; blocks until they have exited
+
+ private:
+  void work_on(const base::Json& set);
+  void reconcile_pod(base::Json pod);
+  void run(base::Json pod);
+  void mount_secrets(const base::Json& pod) const;
+  std::filesystem::path file_of(const std::string& kind, const std::string& name) const;
+  std::string program_of(const base::Json& pod) const;
+
+  std::filesystem::path dir_;
+  base::FileLock alone_;
+};
+
+// Applies a merge patch. Lists of named objects are merged by name.
+base::Json merged(const base::Json& object, const base::Json& change);
+
+}  // namespace fake
