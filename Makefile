@@ -1,5 +1,5 @@
 # natsctl: the words a person types. CMake (CMakePresets.json) does the work.
-.PHONY: all demo test test-faults test-lab test-containers test-kubernetes sweep bench sanitize lint format clean
+.PHONY: all demo test test-faults test-lab test-containers test-kubernetes sweep bench bench-disruption sanitize lint format clean
 
 # Both programs, in build/: natsctl, and releases/VERSION/nats-broker.
 all: build/build.ninja
@@ -66,6 +66,12 @@ bench: build/build.ninja
 	@cmake --build --preset release --target bench natsctl_bench
 	@build/tests/bench/bench --write
 	@build/tests/bench/natsctl/natsctl_bench --write
+
+# What clients notice of manual upgrades and of natsctl; writes the tables of tests/rehearsal/bench/README.md. Takes 45 minutes.
+bench-disruption: build/build.ninja
+	@tests/support/get-nats-servers
+	@cmake --build --preset release --target disruption_bench
+	@build/tests/rehearsal/disruption_bench $(if $(ONLY),-tc='$(ONLY)')
 
 # The tests again, with the compiler watching memory, undefined behaviour and threads.
 sanitize:

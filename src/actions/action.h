@@ -49,6 +49,8 @@ struct Context {
   std::function<base::Result<void>()> wait_until_dispensable = [] { return base::Result<void>(); };
   // Set by an action that failed before it changed the node, which then needs no recovery.
   bool changed_nothing = false;
+  // Set by an action that has a result for programs: the `data` of the `step_finished` event.
+  base::Json result = {};
 };
 
 struct Action {

@@ -26,6 +26,7 @@ Action soak();
 Action rebalance_leaders();
 Action compare_interest();
 Action rebalance_clients();
+Action test_reconnect();
 Action verify();
 
 }  // namespace actions

@@ -26,6 +26,7 @@ const std::vector<Action>& action_table() {
                                             rebalance_leaders(),
                                             compare_interest(),
                                             rebalance_clients(),
+                                            test_reconnect(),
                                             verify()};
   return table;
 }

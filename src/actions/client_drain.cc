@@ -4,6 +4,7 @@
 #include "actions/client_balance.h"
 #include "actions/pacing.h"
 #include "actions/reconnects.h"
+#include "actions/traffic_pause.h"
 #include "base/text.h"
 #include "monitor/client_library.h"
 #include "monitor/nats_connection.h"
@@ -24,7 +25,13 @@ using base::Result;
 constexpr base::nanoseconds kPollInterval = std::chrono::milliseconds(250);
 constexpr base::nanoseconds kAcceptTimeout =
     std::chrono::seconds(3);  // client libraries retry after 2 s
-constexpr base::nanoseconds kKickInterval = std::chrono::milliseconds(10);  // see close_batch()
+constexpr base::nanoseconds kKickInterval = std::chrono::milliseconds(10);    // see disconnect()
+constexpr base::nanoseconds kMaxKickSpread = std::chrono::milliseconds(500);  // of one batch
+// The grace period ends when no client has reacted to its notification for this long.
+constexpr base::nanoseconds kReactionTime = std::chrono::seconds(1);
+// A batch waits for pauses in its clients' traffic for at most this part of the drain's duration.
+constexpr int kPauseBudgetDivisor = 15;
+constexpr int kMaxTimingAttempts = 3;
 // Max number of consecutive batches without a client that reconnected elsewhere.
 constexpr int kMaxStalledBatches = 3;
 
@@ -54,8 +61,34 @@ bool another_is_healthy(const monitor::Snapshot& snapshot, const std::string& no
   });
 }
 
+bool moves_by_itself(const nats::ConnInfo& client) {
+  return monitor::is_handover_client(client) || client.kind == "Leafnode";
+}
+
 Error stop_requested_error() {
   return {ErrorCode::canceled, "stopped on request"};
+}
+
+// Returns when a request that is sent at once reaches the server at the start of a pause in the
+// client's traffic. The server's clock is only compared with itself.
+void wait_for_pause(const Context& context, const std::string& id, const nats::ConnInfo& client) {
+  const auto interval = message_interval(client);
+  for (int attempt = 1; interval; ++attempt) {
+    const auto requested = context.clock.now();
+    const auto response = context.poller.system()->request_server(
+        id, "CONNZ", base::Json::object({{"cid", client.cid}}));
+    if (!response) return;
+    const auto connz = nats::Connz::from_json(*response);
+    if (!connz || connz->connections.empty()) return;
+    const auto idle = connz->now - connz->connections.front().last_activity;
+    const auto round_trip = context.clock.now() - requested;
+    // While the server is busy, its timing is irregular and a reconnect is slow.
+    const bool is_irregular = round_trip > *interval / 4 || idle > *interval;
+    if (is_irregular && attempt < kMaxTimingAttempts) continue;
+    if (idle < 2 * *interval)  // else it is in a long pause already
+      context.clock.wait(delay_until_pause(*interval, idle + round_trip), context.stop);
+    return;
+  }
 }
 
 // Runs the batches of one drain.
@@ -74,8 +107,8 @@ class ClientDrain {
 
  private:
   Result<void> notify_and_close() {
-    TRY(notify_all());
-    TRY(wait_for_grace_period());
+    auto notified = TRY(notify_all());
+    TRY(wait_while_clients_leave(std::move(notified)));
     int batch = 0;
     while (context_.clock.now() < end_) {
       // Closes the clients that receive the most messages first, while batches are small.
@@ -116,26 +149,34 @@ class ClientDrain {
     return closed.next;
   }
 
-  // Notifies all clients, including natsctl's own, which move immediately.
-  Result<void> notify_all() {
+  // Notifies all clients, including natsctl's own, which move immediately. Returns them.
+  Result<std::vector<nats::ConnInfo>> notify_all() {
     const auto id = TRY(id_of(context_.poller.latest(), node_));
-    const auto all = TRY(context_.poller.clients(node_));
+    auto all = TRY(context_.poller.clients(node_));
     for (const auto& client : all)
       TRY(request_for_client(*context_.poller.system(), id, "LDM", client.cid));
     if (!all.empty()) {
       context_.report_progress(fmt::format(
           "{}: {} notified of the shutdown", node_, base::count_of(all.size(), "client")));
     }
-    return {};
+    return all;
   }
 
-  Result<void> wait_for_grace_period() {
-    const auto end = std::min(end_, context_.clock.now() + drain_.grace);
-    while (context_.clock.now() < end) {
-      if (TRY(clients_to_move(context_.poller, node_)).empty()) return {};
-      if (!context_.clock.wait(kPollInterval, context_.stop)) return stop_requested_error();
+  // Most applications ignore the notification, so the grace period lasts only while some react.
+  Result<void> wait_while_clients_leave(std::vector<nats::ConnInfo> notified) {
+    std::erase_if(notified, moves_by_itself);
+    Departures departures(notified);
+    auto last_reaction = context_.clock.now();
+    const auto end = std::min(end_, last_reaction + drain_.grace);
+    for (;;) {
+      const auto clients = TRY(clients_to_move(context_.poller, node_));
+      const auto now = context_.clock.now();
+      if (departures.update(clients)) last_reaction = now;
+      const auto left = std::min(end, last_reaction + kReactionTime) - now;
+      if (clients.empty() || left <= base::nanoseconds(0)) return {};
+      if (!context_.clock.wait(std::min(left, kPollInterval), context_.stop))
+        return stop_requested_error();
     }
-    return {};
   }
 
   const Context& context_;
@@ -158,10 +199,26 @@ std::string DrainResult::text() const {
 Result<std::vector<nats::ConnInfo>> clients_to_move(const monitor::Poller& poller,
                                                     const std::string& node) {
   auto clients = TRY(poller.clients(node));
-  std::erase_if(clients, [](const nats::ConnInfo& client) {
-    return monitor::is_handover_client(client) || client.kind == "Leafnode";
-  });
+  std::erase_if(clients, moves_by_itself);
   return clients;
+}
+
+Result<void> disconnect(const Context& context,
+                        const std::string& node,
+                        const std::vector<nats::ConnInfo>& clients) {
+  auto* system = context.poller.system();
+  if (!system) return Error(ErrorCode::refused, "natsctl has no access to the system account");
+  const auto id = TRY(id_of(context.poller.latest(), node));
+  const auto deadline =
+      context.clock.now() + context.plan.policy.drain.duration / kPauseBudgetDivisor;
+  for (const auto& client : clients) {
+    if (context.clock.now() < deadline) wait_for_pause(context, id, client);
+    TRY(request_for_client(*system, id, "KICK", client.cid));
+    // A reconnect takes several times as long if many happen at once.
+    const auto interval = std::min(kKickInterval, kMaxKickSpread / std::ssize(clients));
+    if (!context.clock.wait(interval, context.stop)) return stop_requested_error();
+  }
+  return {};
 }
 
 Result<Batch> close_batch(const Context& context,
@@ -169,19 +226,10 @@ Result<Batch> close_batch(const Context& context,
                           const std::vector<nats::ConnInfo>& clients,
                           int count) {
   const auto before = context.poller.poll_now();
-  const auto id = TRY(id_of(before, node));
   auto expected = count_clients_elsewhere(context.poller, node);
-  // A client misses the messages published while it reconnects. That takes a few milliseconds for a
-  // single client, and several times as long if many reconnect at once, so the requests are spread.
-  const auto interval = std::min(kKickInterval, kPollInterval / std::max(1, count));
-  std::vector<nats::ConnInfo> closed;
-  for (const auto& client : clients) {
-    if (static_cast<int>(closed.size()) == count) break;
-    if (!closed.empty() && !context.clock.wait(interval, context.stop))
-      return stop_requested_error();
-    TRY(request_for_client(*context.poller.system(), id, "KICK", client.cid));
-    closed.push_back(client);
-  }
+  const std::vector<nats::ConnInfo> closed(
+      clients.begin(), clients.begin() + std::min<std::ptrdiff_t>(count, std::ssize(clients)));
+  TRY(disconnect(context, node, closed));
   const auto closed_counts = count_clients(closed);
   if (expected) merge(*expected, closed_counts);
   const bool has_unmonitored_servers = context.plan.has_unwatched_servers();

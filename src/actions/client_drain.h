@@ -17,6 +17,12 @@ namespace actions {
 base::Result<std::vector<nats::ConnInfo>> clients_to_move(const monitor::Poller& poller,
                                                           const std::string& node);
 
+// Disconnects the clients of a node one after the other, each in a pause of its traffic if possible
+// (traffic_pause.h). ErrorCode::not_found: the server's release does not support it.
+base::Result<void> disconnect(const Context& context,
+                              const std::string& node,
+                              const std::vector<nats::ConnInfo>& clients);
+
 // Closes up to `count` clients and waits until the other servers have accepted them, or until the
 // missing ones have shown no activity for three seconds. Returns the backpressure observed
 // (pacing.h). ErrorCode::not_found: the server's release does not support it.
@@ -43,10 +49,10 @@ struct DrainResult {
   std::string text() const;  // "60 clients drained in 4 batches"
 };
 
-// Sends a lame duck notification to all clients of the node, waits for the grace period, then
-// closes them in batches that adapt to the backpressure of the other servers. Blocks for at most
-// the drain's duration. natsctl's own connections move first. Stops and returns the reason if the
-// state of the clients cannot be determined.
+// Sends a lame duck notification to all clients of the node and waits while some of them leave, at
+// most for the grace period. Then closes the others in batches that adapt to the backpressure of
+// the other servers. Blocks for at most the drain's duration. natsctl's own connections move first.
+// Stops and returns the reason if the state of the clients cannot be determined.
 DrainResult drain_server(const Context& context, const plan::Node& node);
 
 // Prepares a node for lame duck mode: moves natsctl's own connection to another server and, with an

@@ -2,6 +2,7 @@
 #include "actions/pacing.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace actions {
 
@@ -34,6 +35,24 @@ Backpressure measure_backpressure(const std::string& node,
     if (varz.slow_consumers.value_or(0) > slow) backpressure.slow_consumers = true;
   }
   return backpressure;
+}
+
+Departures::Departures(const std::vector<nats::ConnInfo>& notified) {
+  for (const auto& client : notified)
+    subscriptions_[client.cid] = client.subscriptions;
+}
+
+bool Departures::update(const std::vector<nats::ConnInfo>& connected) {
+  auto departed = std::exchange(subscriptions_, {});
+  bool is_draining = false;
+  for (const auto& client : connected) {
+    auto notified = departed.extract(client.cid);
+    if (!notified) continue;
+    // Libraries keep the inbox for responses until the end of a drain.
+    if (client.subscriptions <= 1 && client.subscriptions < notified.mapped()) is_draining = true;
+    subscriptions_.insert(std::move(notified));
+  }
+  return is_draining || !departed.empty();
 }
 
 int first_batch(int clients) {

@@ -3,9 +3,11 @@
 
 #include "monitor/sample.h"
 
+#include <map>
 #include <string>
+#include <vector>
 
-// Adapts the size of drain batches to the backpressure of the other servers. Pure.
+// Adapts a drain to the reaction of the clients and to the backpressure of the other servers. Pure.
 namespace actions {
 
 // The state of the other servers after a batch of clients was closed.
@@ -24,6 +26,19 @@ struct Backpressure {
 Backpressure measure_backpressure(const std::string& node,
                                   const monitor::Snapshot& before,
                                   const monitor::Snapshot& now);
+
+// Follows the clients that have received a lame duck notification.
+class Departures {
+ public:
+  explicit Departures(const std::vector<nats::ConnInfo>& notified);
+
+  // Returns whether one of them has disconnected since the last call, or is draining its
+  // connection: it has unsubscribed and completes its work. Ignores other clients.
+  bool update(const std::vector<nats::ConnInfo>& connected);
+
+ private:
+  std::map<std::uint64_t, std::int64_t> subscriptions_;  // at the notification, by client ID
+};
 
 // Returns a tenth of the clients, and at least 1.
 int first_batch(int clients);

@@ -63,6 +63,7 @@ Command plan_command();
 Command runbook_command();
 Command upgrade_command();
 Command rehearse_command();
+Command drill_command();
 Command resume_command();
 Command pause_command();
 Command abort_command();
@@ -90,6 +91,9 @@ Command version_command();
 void print_line(const std::string& line);
 void print_error(const std::string& line);
 void print(const std::string& text);
+
+// Prompts on the terminal. Returns 0 to continue, otherwise the exit code.
+int ask_to_confirm(const std::string& question);
 
 // Prints the error and returns `exit_code`.
 int fail(const base::Error& error, int exit_code);

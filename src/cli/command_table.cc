@@ -2,6 +2,9 @@
 #include "cli/command.h"
 
 #include <cstdio>
+#include <iostream>
+
+#include <unistd.h>
 
 namespace cli {
 
@@ -12,6 +15,7 @@ const std::vector<Command>& command_table() {
       check_command(),
       plan_command(),
       rehearse_command(),
+      drill_command(),
       upgrade_command(),
       status_command(),
       pause_command(),
@@ -52,6 +56,21 @@ void print_error(const std::string& line) {
   const auto text = "natsctl: " + report::for_terminal(line) + "\n";
   std::fflush(stdout);  // keeps the order of stdout and stderr when both go to one file
   std::fwrite(text.data(), 1, text.size(), stderr);
+}
+
+int ask_to_confirm(const std::string& question) {
+  if (::isatty(STDIN_FILENO) != 1) {
+    print_error(
+        "cannot ask for confirmation: stdin is not a terminal; pass --yes, or --dry-run to "
+        "preview");
+    return run::kUsageError;
+  }
+  print(question + " [y/N] ");
+  std::string reply;
+  std::getline(std::cin, reply);
+  if (reply == "y" || reply == "Y" || reply == "yes") return run::kSuccess;
+  print_line("nothing was changed");
+  return run::kAborted;
 }
 
 int fail(const base::Error& error, int exit_code) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // The add-temp-node and remove-temp-node commands: manage the temporary node for manual upgrades.
+#include "cli/temp_node.h"
+
 #include "cli/execute_run.h"
 
 #include <CLI/CLI.hpp>
@@ -19,6 +21,32 @@ playbook::Step make_step(const plan::Plan& plan, const std::string& action, play
   gate.timeout = plan.policy.gates.timeout;
   result.gate = std::move(gate);
   return result;
+}
+
+playbook::Step removal_step(const plan::Plan& plan) {
+  playbook::Gate gate;
+  gate.name = "cluster-healthy";
+  gate.conditions = {"temp-node-removed", "full-mesh", "gateways-connected", "healthz-ok"};
+  return make_step(plan, "remove-temp-node", std::move(gate));
+}
+
+// Returns the step that adds the node, and its recovery.
+playbook::Steps addition_steps(const plan::Plan& plan) {
+  playbook::Gate gate;
+  gate.name = "temp-node-joined";
+  gate.conditions = {"temp-node-joined",
+                     "temp-node-advertised",
+                     "same-auth-config",
+                     "full-mesh",
+                     "gateways-connected",
+                     "healthz-ok"};
+  playbook::Steps steps;
+  steps.list = {make_step(plan, "add-temp-node", std::move(gate))};
+  auto removal = removal_step(plan);
+  removal.id = "recover/" + removal.id;
+  removal.gate.reset();
+  steps.recovery[removal.node] = {removal};
+  return steps;
 }
 
 struct TempNodeOptions {
@@ -40,25 +68,10 @@ int change_temp_node(const Globals& globals, const TempNodeOptions& options, boo
   new_run.command = new_run.playbook;
   new_run.verified =
       fmt::format("{} {}", plan.temp_node->node.name, add ? "joined the cluster" : "removed");
-  playbook::Gate gate;
   if (add) {
-    gate.name = "temp-node-joined";
-    gate.conditions = {"temp-node-joined",
-                       "temp-node-advertised",
-                       "same-auth-config",
-                       "full-mesh",
-                       "gateways-connected",
-                       "healthz-ok"};
+    new_run.steps = addition_steps(plan);
   } else {
-    gate.name = "cluster-healthy";
-    gate.conditions = {"temp-node-removed", "full-mesh", "gateways-connected", "healthz-ok"};
-  }
-  new_run.steps.list = {make_step(plan, new_run.playbook, std::move(gate))};
-  if (add) {
-    auto removal = make_step(plan, "remove-temp-node", {});
-    removal.id = "recover/" + removal.id;
-    removal.gate.reset();
-    new_run.steps.recovery[removal.node] = {removal};
+    new_run.steps.list = {removal_step(plan)};
   }
   return execute_run(*session, new_run, options.run_options).exit_code;
 }
@@ -76,6 +89,15 @@ Command command(const std::string& name, const std::string& summary, bool add) {
 }
 
 }  // namespace
+
+playbook::Steps with_access_node(const plan::Plan& plan, const std::vector<playbook::Step>& steps) {
+  auto result = addition_steps(plan);
+  result.list.insert(result.list.end(), steps.begin(), steps.end());
+  result.list.push_back(removal_step(plan));
+  playbook::make_access_only(result.list.front());
+  playbook::make_access_only(result.list.back());
+  return result;
+}
 
 Command add_temp_node_command() {
   return command(

@@ -7,11 +7,9 @@
 #include "playbook/render.h"
 
 #include <algorithm>
-#include <iostream>
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
-#include <unistd.h>
 
 namespace cli {
 
@@ -38,23 +36,6 @@ std::string success_message(const plan::Plan& plan) {
   return fmt::format("{}; excluded by the plan: {}", text, base::join(plan.excluded_servers, ", "));
 }
 
-// Requests confirmation. Returns 0 to continue, otherwise the exit code.
-int confirm(const UpgradeOptions& options, const playbook::Steps& steps) {
-  if (options.yes || !changes_anything(steps)) return run::kSuccess;
-  if (::isatty(STDIN_FILENO) != 1) {
-    print_error(
-        "cannot ask for confirmation: stdin is not a terminal; pass --yes, or --dry-run to "
-        "preview");
-    return run::kUsageError;
-  }
-  print("Execute these steps? [y/N] ");
-  std::string reply;
-  std::getline(std::cin, reply);
-  if (reply == "y" || reply == "Y" || reply == "yes") return run::kSuccess;
-  print_line("nothing was changed");
-  return run::kAborted;
-}
-
 int upgrade(const Globals& globals, const UpgradeOptions& options) {
   if (!options.run_options.deadline.empty() &&
       !duration_option("--deadline", options.run_options.deadline))
@@ -70,8 +51,9 @@ int upgrade(const Globals& globals, const UpgradeOptions& options) {
     print(text);
   }
   if (options.dry_run) return run::kSuccess;
-  if (const int exit_code = confirm(options, preview.steps); exit_code != run::kSuccess)
-    return exit_code;
+  if (!options.yes && changes_anything(preview.steps)) {
+    if (const int exit_code = ask_to_confirm("Execute these steps?")) return exit_code;
+  }
   if (!session->complete_releases()) return run::kPreflightFailed;
   const NewRun new_run{.steps = preview.steps,
                        .forecast = preview.chosen,

@@ -16,8 +16,8 @@ namespace monitor {
 // Not thread-safe.
 class SampleHistory {
  public:
-  // Maximum age of `oldest_poll`: long enough to measure a rate, shorter than a gate's
-  // `stable_for`.
+  // Maximum age of `oldest_poll`: long enough to measure a rate, not longer than the default
+  // `stable_for` of a gate.
   static constexpr base::nanoseconds kRateWindow = std::chrono::seconds(5);
 
   // Returns whether the next JetStream request is due.

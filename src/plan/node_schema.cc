@@ -364,7 +364,7 @@ const MapSchema<TempNode>& temp_node_map() {
             &TempNode::use,
             choice_value<Use>(
                 {{"auto", Use::automatic}, {"always", Use::always}, {"never", Use::never}}),
-            "auto: natsctl decides by the forecast whether the temporary node takes clients, only "
+            "auto: natsctl decides by cluster size whether the temporary node takes clients, only "
             "gives access to the system account, or is not used, and reports why; always: it takes "
             "clients; never: it is not used"),
     };

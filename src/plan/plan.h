@@ -187,7 +187,7 @@ struct Policy {
   } drain;
 
   struct Gates {
-    base::nanoseconds stable_for = std::chrono::seconds(10);
+    base::nanoseconds stable_for = std::chrono::seconds(5);
     base::nanoseconds timeout = std::chrono::minutes(5);
     base::nanoseconds max_sample_age = std::chrono::seconds(2);
     bool operator==(const Gates&) const = default;

@@ -21,7 +21,8 @@ const MapSchema<Policy::Drain>& drain_map() {
                  &Drain::grace,
                  duration_value(),
                  "lame_duck_grace_period of the servers: the delay before the first client is "
-                 "disconnected; default 10s"),
+                 "disconnected. If natsctl drains the server, it waits only while clients leave; "
+                 "default 10s"),
       key<Drain>("adaptive",
                  &Drain::adaptive,
                  flag_value(),
@@ -37,7 +38,7 @@ const MapSchema<Policy::Gates>& gates_map() {
       key<Gates>("stable_for",
                  &Gates::stable_for,
                  duration_value(),
-                 "Duration for which all conditions of a gate must hold; default 10s"),
+                 "Duration for which all conditions of a gate must hold; default 5s"),
       key<Gates>("timeout",
                  &Gates::timeout,
                  duration_value(),

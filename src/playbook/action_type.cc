@@ -102,6 +102,13 @@ const std::vector<ActionType>& action_types() {
                   "`max_over_mean` times the mean (1.2); reports why if it cannot",
        .effect = balances_clients,
        .arguments = {"max_over_mean"}},
+      {.name = "test-reconnect",
+       .meaning = "disconnects one connection of an application after `interval` (1s), and reports "
+                  "whether it reconnects to another server within `timeout` (30s); the step of "
+                  "`natsctl drill`",
+       .effect = moves_clients,
+       .arguments = {"application", "library", "interval", "timeout"},
+       .duration = 1s},
       {.name = "verify",
        .meaning = "verifies that every member runs the release, was restarted, is healthy and has "
                   "a route to every other, and that JetStream has its servers and data",

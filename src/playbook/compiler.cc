@@ -86,9 +86,7 @@ class StepListBuilder {
 
   void add_temp_step(Step step) {
     if (!access_only_) return add(std::move(step));
-    step.args[kOnlyFor] = kWhenSystemAccount;
-    // Nothing depends on a server without clients, so a single sample suffices.
-    if (step.gate) step.gate->stable_for = {};
+    make_access_only(step);
     if (step.type().adds_temp_node()) return add(std::move(step));
     final_step_ = std::move(step);  // the steps until then need the access
   }

@@ -18,9 +18,12 @@ using base::nanoseconds;
 // Mean jitter factor: a pause takes 0.25 to 1 of the maximum, uniformly distributed.
 constexpr double kJitter = 0.625;
 constexpr double kFirstBatch = 0.1;  // fraction of the clients; see actions/pacing.h
-// Until a client library has reconnected and monitoring shows it.
-constexpr nanoseconds kBatchDuration = 500ms;
-constexpr nanoseconds kRebalance = 4s;  // about four batches; see actions/rebalance_clients.cc
+// See actions/client_drain.cc.
+constexpr nanoseconds kUnusedGrace = 1s;  // if no client reacts to the notification
+constexpr nanoseconds kPerClient = 10ms;
+constexpr nanoseconds kMaxPerBatch = 500ms;
+constexpr nanoseconds kBatchCheck = 100ms;  // until monitoring shows the clients elsewhere
+constexpr nanoseconds kRebalance = 2s;      // about four rounds; see actions/rebalance_clients.cc
 const nats::Version kMinKickVersion{2, 10, 0};
 
 nanoseconds soak_time(const Step& step) {
@@ -173,20 +176,22 @@ base::nanoseconds drain_time(const plan::Policy::Drain& drain, double clients) {
 
 base::nanoseconds batched_drain_time(const plan::Policy::Drain& drain, double clients) {
   if (clients < 0.5) return nanoseconds(0);
-  int batches = 0;
-  for (double left = clients, batch = std::max(1.0, clients * kFirstBatch); left > 0.5;
-       batch *= 2) {
-    left -= batch;
-    ++batches;
-  }
-  return std::min(drain.grace + batches * kBatchDuration, drain.duration);
+  auto total = std::min(drain.grace, kUnusedGrace);
+  auto batch = std::max(1L, std::lround(clients * kFirstBatch));
+  for (auto left = std::lround(clients); left > 0; left -= batch, batch *= 2)
+    total += std::min(kPerClient * std::min(batch, left), kMaxPerBatch) + kBatchCheck;
+  return std::min(total, drain.duration);
+}
+
+bool can_disconnect_clients(const std::string& version) {
+  const auto parsed = nats::Version::parse(version);
+  return parsed && !(*parsed < kMinKickVersion);
 }
 
 bool can_drain_in_batches(const plan::Policy::Drain& drain,
                           bool has_access,
                           const std::string& version) {
-  const auto parsed = nats::Version::parse(version);
-  return has_access && drain.adaptive && parsed && !(*parsed < kMinKickVersion);
+  return has_access && drain.adaptive && can_disconnect_clients(version);
 }
 
 base::nanoseconds drain_time(const plan::Policy::Drain& drain,

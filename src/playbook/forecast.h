@@ -45,8 +45,11 @@ struct Forecast {
 base::nanoseconds drain_time(const plan::Policy::Drain& drain, double clients);
 
 // Returns how long natsctl takes to drain a server in batches if the other servers are not
-// overloaded: the grace period, then batches that double in size.
+// overloaded and its clients ignore the lame duck notification.
 base::nanoseconds batched_drain_time(const plan::Policy::Drain& drain, double clients);
+
+// Returns whether a server of this version can disconnect single clients.
+bool can_disconnect_clients(const std::string& version);
 
 // Returns whether natsctl can close single clients of a server with that version. Requires access
 // to the system account, an adaptive drain policy and release 2.10 or later.

@@ -20,6 +20,12 @@ std::string release_change_name(ReleaseChange release) {
       ->first;
 }
 
+void make_access_only(Step& step) {
+  step.args[kOnlyFor] = kWhenSystemAccount;
+  // Nothing depends on a server without clients, so a single sample suffices.
+  if (step.gate) step.gate->stable_for = {};
+}
+
 bool is_access_only(const Step& step) {
   return step.args.contains(kOnlyFor);
 }

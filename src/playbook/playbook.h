@@ -26,6 +26,7 @@ inline constexpr const char* kOnlyFor = "only_for";
 
 // Returns whether the step adds or removes a temporary node that takes no clients.
 bool is_access_only(const Step& step);
+void make_access_only(Step& step);
 
 // A word that a playbook may use, and its description for documentation, schema and runbook.
 struct Word {

@@ -56,8 +56,8 @@ Preview make_preview(const plan::Plan& plan,
   }
   auto with = compile(plan, playbook, view, Temp::with);
   auto with_temp = forecast(plan, with, view);
-  const auto choice = all_done ? choose_temp_node_without_upgrades(plan, view)
-                               : choose_temp_node(plan, view, with_temp, result.chosen);
+  const auto choice =
+      all_done ? choose_temp_node_without_upgrades(plan, view) : choose_temp_node(plan, view);
   if (!all_done) {
     result.with_temp = with_temp;
     result.without_temp = result.chosen;

@@ -26,17 +26,38 @@ std::vector<NodeSteps> group_by_node(const std::vector<Step>& list) {
   return groups;
 }
 
-bool has_leader_last(const std::vector<std::string>& order) {
-  const auto end = std::find(order.begin(), order.end(), "plan-order");
-  return std::find(order.begin(), end, "meta-leader-last") != end;
+// A smaller difference does not justify a deviation from the order that the operator has seen.
+constexpr int kMinClientDifference = 10;
+
+bool is_ordered_by(const Steps& steps, const std::string& word) {
+  const auto end = std::find(steps.order.begin(), steps.order.end(), "plan-order");
+  return std::find(steps.order.begin(), end, word) != end;
+}
+
+// Moves the node with the fewest clients to the front, among those that no other word of an order
+// distinguishes from the first one. Returns whether the order has changed.
+bool put_fewest_clients_first(std::vector<std::string>& nodes, const plan::ClusterView& view) {
+  const auto& first = view.nodes.at(nodes.front());
+  const auto clients_of = [&](const std::string& name) {
+    const auto& node = view.nodes.at(name);
+    const bool is_comparable =
+        first.healthy && node.healthy && !node.meta_leader && node.cluster == first.cluster;
+    return is_comparable ? node.clients : first.clients;
+  };
+  const auto fewest =
+      std::min_element(nodes.begin(), nodes.end(), [&](const auto& one, const auto& other) {
+        return clients_of(one) < clients_of(other);
+      });
+  if (first.clients - clients_of(*fewest) < kMinClientDifference) return false;
+  std::rotate(nodes.begin(), fewest, fewest + 1);
+  return true;
 }
 
 }  // namespace
 
-std::optional<std::vector<std::string>> reorder_remaining(const Steps& steps,
-                                                          const std::set<std::string>& started,
-                                                          const plan::ClusterView& view) {
-  if (!has_leader_last(steps.order)) return std::nullopt;
+std::optional<NewOrder> reorder_remaining(const Steps& steps,
+                                          const std::set<std::string>& started,
+                                          const plan::ClusterView& view) {
   std::vector<std::string> remaining;
   for (const auto& node_steps : group_by_node(steps.list)) {
     if (!steps.recovery.contains(node_steps.node) || started.contains(node_steps.node)) continue;
@@ -44,13 +65,18 @@ std::optional<std::vector<std::string>> reorder_remaining(const Steps& steps,
       return std::nullopt;
     remaining.push_back(node_steps.node);
   }
-  auto reordered = remaining;
-  std::stable_partition(reordered.begin(), reordered.end(), [&](const std::string& node) {
-    const auto at = view.nodes.find(node);
-    return at == view.nodes.end() || !at->second.meta_leader;
-  });
-  if (reordered == remaining) return std::nullopt;
-  return reordered;
+  if (remaining.empty()) return std::nullopt;
+  auto nodes = remaining;
+  if (is_ordered_by(steps, "meta-leader-last")) {
+    std::stable_partition(nodes.begin(), nodes.end(), [&](const std::string& node) {
+      return !view.nodes.at(node).meta_leader;
+    });
+  }
+  if (nodes != remaining)
+    return NewOrder{nodes, nodes.back() + " is now the JetStream meta leader and is upgraded last"};
+  if (is_ordered_by(steps, "fewest-clients-first") && put_fewest_clients_first(nodes, view))
+    return NewOrder{nodes, nodes.front() + " now has the fewest clients and is upgraded next"};
+  return std::nullopt;
 }
 
 std::vector<Step> apply_node_order(const std::vector<Step>& list,

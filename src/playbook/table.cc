@@ -57,8 +57,7 @@ std::string describe_forecast(const Forecast& forecast) {
                      about(forecast.total));
 }
 
-// Formats "drains: 10s of grace, then at most 2m; A, B in rounds, as the others take the clients; C
-// by its own lame duck".
+// Describes the limits of the drains, and the method for each node.
 std::string drain_sentence(const plan::Plan& plan, const Forecast& forecast) {
   std::vector<std::string> in_batches;
   std::vector<std::string> by_lame_duck;
@@ -66,7 +65,7 @@ std::string drain_sentence(const plan::Plan& plan, const Forecast& forecast) {
     if (row.drained.empty()) continue;
     (row.in_batches ? in_batches : by_lame_duck).push_back(row.drained);
   }
-  auto text = fmt::format("drain: {} grace period, max {}",
+  auto text = fmt::format("drain: grace period of up to {}, max {}",
                           base::format_duration(plan.policy.drain.grace),
                           base::format_duration(plan.policy.drain.duration));
   if (!in_batches.empty())

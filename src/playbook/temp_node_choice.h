@@ -16,14 +16,14 @@ struct TempNodeChoice {
   std::string reason;
 };
 
-// Decides as the plan says; `auto` compares the forecasts. The temporary node is used if it clearly
-// reduces the max clients on one server, or if only one member would be left during a restart. It
-// is not used if no server advertises other servers, because clients would not discover it. A
-// temporary node that already runs is kept.
-TempNodeChoice choose_temp_node(const plan::Plan& plan,
-                                const plan::ClusterView& view,
-                                const Forecast& with,
-                                const Forecast& without);
+// Decides as the plan says. With `auto`, the temporary node takes clients only if at most one member
+// would be left during a restart: in larger clusters it causes more reconnects and lost messages
+// (tests/rehearsal/bench/README.md). It is not used if no server advertises other servers, because
+// clients would not discover it. A temporary node that already runs is kept.
+TempNodeChoice choose_temp_node(const plan::Plan& plan, const plan::ClusterView& view);
+
+// Returns whether the plan lacks `system_auth` and has a temporary node that could replace it.
+bool can_give_access(const plan::Plan& plan, const plan::ClusterView& view);
 
 // Returns whether the temporary node is used only for natsctl's access to the system account.
 // Without `system_auth`, and unless the plan says `always` or `never`, this is so in every cluster

@@ -73,14 +73,17 @@ Result<bool> Runner::update_node_order(const Step& next) {
     if (state().done.contains(step.id) || state().touched.contains(step.id))
       started.insert(step.node);
   }
-  if (started.contains(next.node)) return false;
-  const auto view = monitor::observe(run_.context.plan, run_.context.poller.poll_now());
+  // Also before a start: its gate then counts for the first gate of the node that really follows.
+  if (started.contains(next.node) && !next.type().starts_member()) return false;
+  auto& servers = run_.context.poller;
+  // A poll must not delay the start.
+  const auto view = monitor::observe(
+      run_.context.plan, started.contains(next.node) ? servers.latest() : servers.poll_now());
   const auto order = playbook::reorder_remaining(state().steps, started, view);
   if (!order) return false;
-  TRY(run_.recorder.record(
-      {.kind = EventKind::order_changed,
-       .text = order->back() + " is now the JetStream meta leader and is upgraded last",
-       .data = base::Json::object({{"order", base::Json(*order)}})}));
+  TRY(run_.recorder.record({.kind = EventKind::order_changed,
+                            .text = order->reason,
+                            .data = base::Json::object({{"order", base::Json(order->nodes)}})}));
   return true;
 }
 

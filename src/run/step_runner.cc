@@ -120,6 +120,7 @@ Result<void> StepRunner::apply(const playbook::Step& step, const std::stop_token
     auto applied = action->apply(context);
     changed_nothing_ = !applied && context.changed_nothing;
     TRY(applied);
+    result_ = std::move(context.result);
   }
   if (action->afterwards) action->afterwards(context);
   return {};
@@ -225,6 +226,7 @@ Result<void> StepRunner::wait_until_dispensable(const playbook::Step& step,
 
 Result<void> StepRunner::apply_and_wait(const playbook::Step& step, const std::stop_token& stop) {
   notes_.clear();
+  result_ = {};
   changed_nothing_ = false;
   const auto* node = context_.plan.find(step.node);
   if (node != nullptr && step.args.contains(playbook::kUnless)) {
@@ -267,7 +269,8 @@ Result<void> StepRunner::execute(const playbook::Step& step, const std::stop_tok
   return recorder_.record({.kind = EventKind::step_finished,
                            .step = step.id,
                            .node = step.node,
-                           .text = base::join(notes_, "; ")});
+                           .text = base::join(notes_, "; "),
+                           .data = result_});
 }
 
 }  // namespace run

@@ -63,6 +63,7 @@ class StepRunner {
   Recorder& recorder_;
   NodeLeases& leases_;
   std::vector<std::string> notes_;  // on the result of the current step
+  base::Json result_;               // of its action
   bool changed_nothing_ = false;
   std::map<std::string, actions::Clients> drained_clients_;  // by node
   std::string last_progress_;

@@ -88,7 +88,7 @@ TEST_SUITE("natsctl: forecast") {
     const plan::Policy::Drain drain{.duration = 30s, .grace = 10s};
     CHECK(playbook::batched_drain_time(drain, 0) == 0s);
     CHECK(playbook::batched_drain_time(drain, 20000) < playbook::drain_time(drain, 20));
-    CHECK(playbook::batched_drain_time(drain, 20000) == playbook::batched_drain_time(drain, 200));
+    CHECK(playbook::batched_drain_time(drain, 20000) == playbook::batched_drain_time(drain, 2000));
 
     CHECK_FALSE(playbook::can_drain_in_batches(drain, false, "2.10.27"));
     CHECK(playbook::can_drain_in_batches(drain, true, "2.10.27"));

@@ -258,8 +258,7 @@ TEST_SUITE("natsctl: order of nodes") {
 TEST_SUITE("natsctl: temporary node") {
   TEST_CASE("auto uses a temporary node if it clearly lowers the peak load") {
     const auto preview = Cluster({{"A", 50}, {"B", 50}}).make_preview();
-    CHECK(preview.steps.temp_node.starts_with(
-        "C is used: at the end, the busiest server has about 69 of 100"));
+    CHECK(preview.steps.temp_node.starts_with("C is used: without it only one server is left"));
     CHECK(preview.with_temp->max_clients_after() < preview.without_temp->max_clients_after());
   }
 
@@ -275,7 +274,8 @@ TEST_SUITE("natsctl: temporary node") {
 
   TEST_CASE("auto uses no temporary node without clients") {
     const auto steps = Cluster({{"A", 0}, {"B", 0}, {"D", 0}}).make_preview().steps;
-    CHECK(steps.temp_node == "C is not used: there are no clients");
+    CHECK(steps.temp_node ==
+          "C is not used: the members can share the clients, which then reconnect less often");
     CHECK(ids(steps).size() == 25);
   }
 
@@ -289,7 +289,7 @@ TEST_SUITE("natsctl: temporary node") {
           "C is used: it is the only server while A is down");
   }
 
-  TEST_CASE("an explicit temp_node.use overrides the forecast") {
+  TEST_CASE("an explicit temp_node.use overrides the automatic choice") {
     Cluster cluster({{"A", 50}, {"B", 50}});
     cluster.plan.temp_node->use = plan::TempNode::Use::never;
     CHECK(cluster.make_preview().steps.temp_node == "C is not used: the plan says never");

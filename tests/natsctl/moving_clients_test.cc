@@ -63,17 +63,19 @@ TEST_SUITE("actions: pacing") {
   TEST_CASE("without backpressure the number of batches matches the forecast") {
     for (const int clients : {1, 7, 60, 1000}) {
       CAPTURE(clients);
-      int rounds = 0;
-      for (int left = clients, batch = first_batch(clients); left > 0; ++rounds) {
+      using std::chrono::milliseconds;
+      milliseconds expected{};
+      for (int left = clients, batch = first_batch(clients); left > 0;) {
         const auto sent = std::min(batch, left);
         left -= sent;
+        expected += std::min(sent * milliseconds(10), milliseconds(500)) + milliseconds(100);
         batch = next_batch(sent, {.sent = sent, .accepted = sent});
       }
       const auto takes = [](double count) {
         const plan::Policy::Drain drain{.duration = std::chrono::minutes(2), .grace = {}};
         return playbook::batched_drain_time(drain, count);
       };
-      CHECK(takes(clients) == rounds * takes(1));
+      CHECK(takes(clients) == expected);
     }
   }
 }

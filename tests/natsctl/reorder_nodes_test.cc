@@ -45,8 +45,10 @@ Names ids(const std::vector<playbook::Step>& list) {
 
 TEST_SUITE("playbook: reordering nodes") {
   TEST_CASE("the current meta leader becomes the last of the remaining nodes") {
-    CHECK(playbook::reorder_remaining(upgrade(), {}, led_by("A")) == Names{"B", "D", "A"});
-    CHECK(playbook::reorder_remaining(upgrade(), {"A"}, led_by("B")) == Names{"D", "B"});
+    CHECK(playbook::reorder_remaining(upgrade(), {}, led_by("A")).value().nodes ==
+          Names{"B", "D", "A"});
+    CHECK(playbook::reorder_remaining(upgrade(), {"A"}, led_by("B")).value().nodes ==
+          Names{"D", "B"});
     CHECK_FALSE(playbook::reorder_remaining(upgrade(), {"A"}, led_by("D")));
     CHECK_FALSE(playbook::reorder_remaining(upgrade(), {"A"}, led_by("A")));
     CHECK_FALSE(playbook::reorder_remaining(upgrade(), {}, led_by("none")));
@@ -56,6 +58,24 @@ TEST_SUITE("playbook: reordering nodes") {
     CHECK_FALSE(playbook::reorder_remaining(upgrade({"fewest-clients-first"}), {}, led_by("A")));
     CHECK_FALSE(
         playbook::reorder_remaining(upgrade({"plan-order", "meta-leader-last"}), {}, led_by("A")));
+  }
+
+  TEST_CASE("the member that has received the clients of a drained one is not next") {
+    const auto steps = upgrade({"meta-leader-last", "fewest-clients-first"});
+    plan::ClusterView view;
+    view.nodes["B"] = {.clients = 60, .healthy = true};
+    auto& other = view.nodes["D"] = {.clients = 30, .healthy = true};
+    CHECK(playbook::reorder_remaining(steps, {"A"}, view).value().nodes == Names{"D", "B"});
+    SUBCASE("unless the other one is the meta leader") {
+      other.meta_leader = true;
+    }
+    SUBCASE("or in another cluster") {
+      other.cluster = "west";
+    }
+    SUBCASE("or has almost as many") {
+      other.clients = 57;
+    }
+    CHECK_FALSE(playbook::reorder_remaining(steps, {"A"}, view));
   }
 
   TEST_CASE("reordering moves nodes, but not the steps between them") {

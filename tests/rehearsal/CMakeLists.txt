@@ -1,6 +1,6 @@
 # Six servers one after the other take more than a minute, and longer beside other tests.
 tests(rehearsal_tests DEPENDS run actions monitor faults test_support PkgConfig::nats TIMEOUT 240
-      APART configs_test.cc deployments.cc moving_clients_test.cc recipes_test.cc)
+      APART configs_test.cc deployments.cc moving_clients_test.cc procedures_test.cc)
 # What kills natsctl at a record of its journal.
 add_library(kill_at MODULE preload/kill_at.cc)
 set_target_properties(kill_at PROPERTIES PREFIX "")
@@ -16,3 +16,9 @@ add_executable(kill_sweep EXCLUDE_FROM_ALL sweep/kill_sweep.cc kills.cc testbed.
 target_link_libraries(kill_sweep PRIVATE run actions monitor test_support test_main doctest::doctest)
 target_precompile_headers(kill_sweep REUSE_FROM standard_library)
 add_dependencies(kill_sweep natsctl brokers kill_at)
+
+# `make bench-disruption`
+add_executable(disruption_bench EXCLUDE_FROM_ALL bench/disruption.cc plain_load.cc procedures.cc testbed.cc)
+target_link_libraries(disruption_bench PRIVATE monitor test_support test_main doctest::doctest)
+target_precompile_headers(disruption_bench REUSE_FROM standard_library)
+add_dependencies(disruption_bench natsctl)

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "actions/action_factories.h"
+#include "actions/applications.h"
+#include "actions/client_drain.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+// test-reconnect: disconnects one connection of an application, and reports when and where it
+// reconnects. The verdict is the step's result: a bad one does not fail the run.
+namespace actions {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
+
+constexpr auto kReconnectPollInterval = std::chrono::milliseconds(100);
+// Libraries try the next server at once, and wait 2 s only when they have tried all that they know.
+constexpr auto kSlowReconnect = std::chrono::seconds(1);
+constexpr auto kDefaultReconnectTimeout = std::chrono::seconds(30);
+constexpr auto kDefaultTestInterval = std::chrono::seconds(1);
+// Behind a load balancer, a client may return to the same server by chance.
+constexpr int kMaxReconnectTests = 4;
+
+struct Verdict {
+  std::string result;  // "ok", "slow", "same-server", "no-reconnect" or "not-tested"
+  std::string detail;
+};
+
+struct Reconnect {
+  Connection connection;
+  base::nanoseconds absent_for;  // at least
+};
+
+class ReconnectTest {
+ public:
+  explicit ReconnectTest(const Context& context)
+      : context_(context), timeout_(duration_argument("timeout", kDefaultReconnectTimeout)) {}
+
+  Result<Verdict> run() const {
+    auto connection = TRY(choose_connection());
+    const auto from = connection.node;
+    const auto client = ClientKey{connection.client.name, connection.client.ip, {}}.text();
+    for (int test = 0; test < kMaxReconnectTests; ++test) {
+      TRY(wait(duration_argument("interval", kDefaultTestInterval)));
+      const auto reconnect = TRY(disconnect_and_follow(connection));
+      if (!reconnect) {
+        return Verdict{"no-reconnect",
+                       fmt::format("{} is not back with its subscriptions after {}",
+                                   client,
+                                   base::format_duration(timeout_))};
+      }
+      connection = reconnect->connection;
+      if (connection.node == from && has_alternative(from)) continue;
+      const auto way = fmt::format("from {} to {}", from, connection.node);
+      if (reconnect->absent_for < kSlowReconnect) return Verdict{"ok", way};
+      return Verdict{
+          "slow",
+          fmt::format(
+              "{} in {:.1f}s", way, std::chrono::duration<double>(reconnect->absent_for).count())};
+    }
+    return Verdict{"same-server",
+                   fmt::format("{} returned to {} {} times", client, from, kMaxReconnectTests)};
+  }
+
+ private:
+  std::string argument(const std::string& name) const {
+    const auto at = context_.step.args.find(name);
+    return at == context_.step.args.end() ? "" : at->second;
+  }
+
+  base::nanoseconds duration_argument(const std::string& name, base::nanoseconds otherwise) const {
+    const auto duration = base::parse_duration(argument(name));
+    return duration ? *duration : otherwise;
+  }
+
+  Result<void> wait(base::nanoseconds duration) const {
+    if (context_.clock.wait(duration, context_.stop)) return {};
+    return Error(ErrorCode::canceled, "stopped on request");
+  }
+
+  bool has_alternative(const std::string& node) const {
+    return context_.plan.nodes_of_cluster(context_.plan.cluster_of(node)).size() > 1;
+  }
+
+  // Returns the oldest connection on a member: a young one may be about to close anyway.
+  Result<Connection> choose_connection() const {
+    std::optional<Connection> oldest;
+    const auto library = argument("library");
+    const auto applications = TRY(list_applications(context_.poller, context_.plan));
+    for (const auto& [application, connections] : applications) {
+      if (application.name != argument("application")) continue;
+      if (!library.empty() && application.library != library) continue;
+      for (const auto& connection : connections) {
+        if (!context_.plan.is_member(connection.node)) continue;
+        if (!oldest || connection.client.start < oldest->client.start) oldest = connection;
+      }
+    }
+    if (!oldest) return Error(ErrorCode::not_found, "it has no connection to a member");
+    return *oldest;
+  }
+
+  // Fetches the connections that cannot be distinguished from this client after a reconnect.
+  Result<std::vector<Connection>> connections_like(const nats::ConnInfo& client) const {
+    auto applications = TRY(list_applications(context_.poller, context_.plan));
+    auto connections = std::move(applications[application_of(client)]);
+    std::erase_if(connections, [&](const Connection& other) {
+      return other.client.name != client.name ||
+             (client.subscriptions > 0 && other.client.subscriptions == 0);
+    });
+    return connections;
+  }
+
+  static bool contains(const std::vector<Connection>& connections, const Connection& connection) {
+    return std::any_of(connections.begin(), connections.end(), [&](const Connection& other) {
+      return other.node == connection.node && other.client.cid == connection.client.cid;
+    });
+  }
+
+  // Returns nothing if the client does not reconnect in time.
+  Result<std::optional<Reconnect>> disconnect_and_follow(const Connection& connection) const {
+    const auto before = TRY(connections_like(connection.client));
+    if (!contains(before, connection))
+      return Error(ErrorCode::not_found, "the connection closed by itself");
+    TRY(disconnect(context_, connection.node, {connection.client}));
+    const auto start = context_.clock.now();
+    for (base::nanoseconds absent_for{}; absent_for < timeout_;) {
+      const auto polled = context_.clock.now();
+      const auto now = TRY(connections_like(connection.client));
+      const auto added = std::find_if(
+          now.begin(), now.end(), [&](const auto& other) { return !contains(before, other); });
+      if (added != now.end() && now.size() >= before.size())
+        return std::optional(Reconnect{*added, absent_for});
+      absent_for = polled - start;
+      if (absent_for >= kSlowReconnect)
+        context_.report_progress("waiting for " + argument("application") + " to reconnect");
+      TRY(wait(kReconnectPollInterval));
+    }
+    if (context_.plan.has_unwatched_servers())
+      return Error(ErrorCode::not_found, "it may be on a server that the plan excludes");
+    return std::optional<Reconnect>();
+  }
+
+  const Context& context_;
+  const base::nanoseconds timeout_;
+};
+
+Result<void> run_reconnect_test(Context& context) {
+  const auto tested = ReconnectTest(context).run();
+  if (!tested && tested.error().code == ErrorCode::canceled) return tested.error();
+  const auto verdict = tested ? *tested : Verdict{"not-tested", tested.error().what};
+  context.add_note(fmt::format("{}: {}", verdict.result, verdict.detail));
+  context.result = base::Json::object({{"result", verdict.result}, {"detail", verdict.detail}});
+  return {};
+}
+
+}  // namespace
+
+Action test_reconnect() {
+  return {.name = "test-reconnect",
+          .apply = run_reconnect_test,
+          .manual_commands = [](const plan::Plan&, const playbook::Step&) {
+            return std::vector<std::string>{
+                "nats --context $SYSTEM server request kick CID ID   # one of its connections",
+                "nats --context $SYSTEM server report connections   # it is on another server"};
+          }};
+}
+
+}  // namespace actions

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "actions/traffic_pause.h"
+
+#include <algorithm>
+
+namespace actions {
+
+namespace {
+
+constexpr auto kMinMessageInterval = std::chrono::milliseconds(1);
+constexpr auto kMaxMessageInterval = std::chrono::milliseconds(100);
+
+}  // namespace
+
+std::optional<base::nanoseconds> message_interval(const nats::ConnInfo& client) {
+  const auto messages = std::max(client.in_msgs, client.out_msgs);
+  if (messages < 2) return std::nullopt;
+  const base::nanoseconds interval = (client.last_activity - client.start) / messages;
+  if (interval < kMinMessageInterval || interval > kMaxMessageInterval) return std::nullopt;
+  return interval;
+}
+
+base::nanoseconds delay_until_pause(base::nanoseconds interval, base::nanoseconds idle) {
+  // Measured with intervals of 5 ms: 0.04 lost messages per disconnect between 10 % and 40 % of the
+  // interval; 0.2 at its start, where the message may be late; up to 1 at its end.
+  const auto best = interval / 6;
+  return (interval + best - idle % interval) % interval;
+}
+
+}  // namespace actions
