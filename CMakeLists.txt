@@ -8,24 +8,22 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release CACHE STRING "" FORCE)
 endif()
-# -O2 rather than CMake's -O3: two cores build it sooner. GCC 12 warns of its own basic_string
-# (stringop-*, restrict, array-bounds) when it optimises; the debug build keeps these warnings.
+# -O2 builds faster than CMake's -O3. When optimizing, GCC 12 reports false warnings in basic_string (stringop-*, restrict, array-bounds); the debug build keeps these warnings.
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG -Wno-stringop-overflow -Wno-restrict -Wno-array-bounds -Wno-stringop-overread")
 set(SANITIZE "" CACHE STRING "address,undefined or thread")
-# Several files of a folder compiled as one: most of a file's time goes into headers, so a build from nothing takes less than
-# half as long (the presets but `debug` do it). So names are unique within a folder, those of anonymous namespaces too.
+# Unity builds (all presets but `debug`) halve the time of a clean build. They require that names are unique within a directory,
+# also in anonymous namespaces.
 option(UNITY "compile the files of a folder together" OFF)
 
-# The nats-server release whose behaviour the bundled broker follows, and a second one that differs
-# only in the number it reports, so that there is something to upgrade between.
+# The nats-server release whose behavior the bundled broker follows, and a second version number to upgrade to.
 set(BROKER_VERSION 2.10.27)
 set(BROKER_NEXT_VERSION 2.10.28)
 
-# Quick builds on small machines: a compiler cache and a quick linker where the machine has them.
+# Uses a compiler cache and a fast linker if they are installed.
 find_program(CCACHE ccache)
 if(CCACHE)
-  # Paths as seen from this folder, so that a second clone finds what the first one compiled. GCC never writes the same
-  # precompiled header twice: precompiled() says what counts of it.
+  # Relative paths let clones share the cache. GCC's precompiled headers are not reproducible, so precompiled() provides a
+  # checksum.
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros
       CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1 ${CCACHE})
 endif()
@@ -35,8 +33,8 @@ if(MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
 
-# Libraries, all from Debian 12. httplib and libnats come by pkg-config: the one ships no CMake files, the other a config that
-# names a static library the package lacks.
+# Libraries, all from Debian 12. httplib and libnats are found by pkg-config: the first has no CMake files, and those of the
+# second name a static library that the package lacks.
 find_package(Boost 1.81 REQUIRED)
 find_package(OpenSSL REQUIRED)
 set(ZLIB_USE_STATIC_LIBS ON)
@@ -49,12 +47,12 @@ find_package(doctest REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(httplib REQUIRED IMPORTED_TARGET cpp-httplib)
 pkg_check_modules(nats REQUIRED IMPORTED_TARGET libnats)
-# Into the programs whatever can be: a host that one of them is copied to then needs less, and a start has less to gather.
-# fmt and spdlog, which Debian has as shared libraries only, are compiled with src/base.
+# Static linking where possible: fewer dependencies on hosts, and a faster start. Debian has fmt and spdlog only as shared
+# libraries, so they are compiled with src/base.
 foreach(library yaml-cpp sodium crypt ssl crypto)
   find_library(STATIC_${library} lib${library}.a REQUIRED)
 endforeach()
-if(SANITIZE)  # stands in for crypt_r(), and looks for the true one in shared libraries only
+if(SANITIZE)  # intercepts crypt_r() and finds the real one only in a shared library
   set(STATIC_crypt crypt)
 endif()
 
@@ -64,15 +62,15 @@ target_include_directories(project_settings INTERFACE ${CMAKE_SOURCE_DIR} ${CMAK
 target_compile_options(project_settings INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wconversion
   -Wnon-virtual-dtor -Woverloaded-virtual)
 target_link_libraries(project_settings INTERFACE Threads::Threads)
-if(UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)  # what stands in an included file is not its alone, GCC thinks
+if(UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)  # GCC treats the included sources as headers
   target_compile_options(project_settings INTERFACE -Wno-subobject-linkage)
 endif()
 if(SANITIZE)
   target_compile_options(project_settings INTERFACE -fsanitize=${SANITIZE} -fno-omit-frame-pointer -g1)
   target_link_options(project_settings INTERFACE -fsanitize=${SANITIZE})
   target_compile_definitions(project_settings INTERFACE SANITIZED)
-  # A null or wrong pointer is the address sanitizer's to tell, and processors take what is not aligned. These checks looked at
-  # every pointer of every header: five sixths of what a program knew of its source, which each start had to read.
+  # The address sanitizer already reports invalid pointers, and the supported processors allow unaligned access. These checks made
+  # up five sixths of the instrumentation data, which slowed down every start.
   if(SANITIZE MATCHES undefined)
     target_compile_options(project_settings INTERFACE -fno-sanitize=null,alignment,object-size,vptr)
   endif()
@@ -87,8 +85,8 @@ set(STANDARD_HEADERS
   <fstream> <functional> <map> <memory> <mutex> <optional> <set> <span> <sstream> <string>
   <string_view> <thread> <unordered_map> <utility> <variant> <vector>)
 
-# precompiled(<library> <releases> headers...): others take its headers with REUSE_FROM. The compiler cache looks at the .sum
-# alone, so that names the releases of whatever the headers come from beside the compiler.
+# precompiled(<library> <releases> headers...): a precompiled header for REUSE_FROM. The compiler cache hashes only the .sum file,
+# which therefore contains the releases of the compiler and the libraries.
 function(precompiled library releases)
   target_precompile_headers(${library} PRIVATE ${ARGN})
   file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${library}.dir/cmake_pch.hxx.gch.sum
@@ -96,8 +94,8 @@ function(precompiled library releases)
 endfunction()
 precompiled(standard_library "" ${STANDARD_HEADERS})
 
-# together(<variable> <number> files...): `number` of these files are compiled as one, if UNITY is on. CMake's own way names them
-# by their whole path, which no compiler cache finds again in another clone.
+# together(<variable> <number> files...): with UNITY, combines `number` files into one translation unit. CMake's own unity builds
+# use absolute paths, which prevents cache hits in other clones.
 function(together variable number)
   if(NOT UNITY)
     set(${variable} ${ARGN} PARENT_SCOPE)
@@ -118,8 +116,8 @@ function(together variable number)
   set(${variable} ${parts} PARENT_SCOPE)
 endfunction()
 
-# module(<name> DEPENDS a b): this folder is one library; DEPENDS is the architecture. TOGETHER is how many files are compiled
-# as one, APART are files that never are. A folder that holds headers only becomes an interface library.
+# module(<name> DEPENDS a b): builds this directory as one library, or as an interface library if it has only headers. TOGETHER is
+# the number of files per translation unit; APART lists files that are compiled separately.
 function(module name)
   cmake_parse_arguments(M "" "TOGETHER" "DEPENDS;APART" ${ARGN})
   if(NOT M_TOGETHER)
@@ -141,16 +139,16 @@ endfunction()
 
 enable_testing()
 
-# What both programs share.
+# Libraries of both programs.
 add_subdirectory(src/base)
 add_subdirectory(src/nats)
 
-# nats-broker, in the order in which folders may include each other.
+# nats-broker, in dependency order.
 foreach(folder net ocsp websocket s2 protocol subjects claims accounts dispatch sessions cluster gateway leaf server monitor system main)
   add_subdirectory(broker/${folder})
 endforeach()
 
-# natsctl, likewise.
+# natsctl, in dependency order.
 foreach(folder rules plan playbook exec monitor gates actions run report rehearsal verify faults cli)
   add_subdirectory(src/${folder})
 endforeach()

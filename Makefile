@@ -1,4 +1,4 @@
-# natsctl: the words a person types. CMake (CMakePresets.json) does the work.
+# Entry points for developers. CMake (CMakePresets.json) does the work.
 .PHONY: all demo test test-faults test-lab test-containers test-kubernetes sweep bench bench-disruption sanitize lint format clean
 
 # Both programs, in build/: natsctl, and releases/VERSION/nats-broker.
@@ -14,14 +14,13 @@ demo: build/build.ninja
 	@cmake --build --preset release --target natsctl brokers
 	@examples/two-nodes-local/demo
 
-# Every test, those with real nats-servers and real clients too; four to a processor, since they mostly wait for servers.
+# All tests that need no root. Four run per processor, since they mostly wait for servers.
 test: all
 	@.ci/install-packages test
 	@tests/support/get-nats-servers
 	@ctest --preset release $(AGAIN) -j $$((4 * $$(nproc))) -LE 'lab|containers|kubernetes'
 
-# Whole upgrades of hosts with systemd behind ssh, and what befalls them. As root: it boots three hosts. ONLY='some|cases' has
-# those alone, here and below.
+# Upgrades and failures of systemd hosts behind ssh. Needs root. ONLY='some|cases' selects tests, here and below.
 test-lab: all
 	@.ci/install-packages test lab
 	@tests/support/get-nats-servers
@@ -29,7 +28,7 @@ test-lab: all
 	@tests/lab/fleet sweep
 	@ctest --preset release $(AGAIN) -L lab $(if $(ONLY),-R '$(ONLY)') --no-tests=error
 
-# The same of containers: it starts a Docker and a Podman of its own, as root.
+# Upgrades and failures of containers in a private Docker and Podman. Needs root.
 test-containers: all
 	@.ci/install-packages test containers lab
 	@tests/support/get-nats-servers
@@ -37,7 +36,7 @@ test-containers: all
 	@tests/containers/engine sweep
 	@ctest --preset release $(AGAIN) -L containers $(if $(ONLY),-R '$(ONLY)') --no-tests=error
 
-# The same of a StatefulSet: it starts a Kubernetes of its own, as root, and builds it before, once, in five minutes.
+# Upgrades and failures of a StatefulSet in a private Kubernetes, which is built once (five minutes). Needs root.
 test-kubernetes: all
 	@.ci/install-packages test kubernetes
 	@tests/support/get-nats-servers
@@ -51,15 +50,14 @@ test-faults: all
 	@cmake --build --preset release --target defects_tests
 	@build/tests/faults/defects_tests
 
-# natsctl killed at every record of its journal, each in an upgrade of its own. It takes half an hour.
+# Kills natsctl at every journal event, each in a separate upgrade. It takes half an hour.
 sweep: all
 	@.ci/install-packages test
 	@tests/support/get-nats-servers
 	@cmake --build --preset release --target kill_sweep
 	@build/tests/rehearsal/kill_sweep
 
-# nats-broker beside real nats-servers, and what natsctl itself costs; writes the tables of
-# tests/bench/README.md.
+# Compares nats-broker with nats-server, measures natsctl, and writes the tables of tests/bench/README.md.
 bench: build/build.ninja
 	@.ci/install-packages test
 	@tests/support/get-nats-servers
@@ -73,11 +71,11 @@ bench-disruption: build/build.ninja
 	@cmake --build --preset release --target disruption_bench
 	@build/tests/rehearsal/disruption_bench $(if $(ONLY),-tc='$(ONLY)')
 
-# The tests again, with the compiler watching memory, undefined behaviour and threads.
+# The tests with the address, undefined behavior and thread sanitizers.
 sanitize:
 	@.ci/sanitize
 
-# Style and static analysis; `make format` mends the first.
+# Checks formatting and runs static analysis; `make format` fixes the formatting.
 lint:
 	@.ci/lint
 

@@ -1,6 +1,6 @@
 include(doctest)
 
-# What every test includes, compiled once. Tests mostly wait for others, so they are built quickly rather than made quick.
+# The precompiled header of all tests. Tests mostly wait, so they are not optimized.
 set(TEST_OPTIONS -O0)
 file(WRITE ${CMAKE_BINARY_DIR}/generated/test_headers.cc "")
 add_library(test_headers STATIC ${CMAKE_BINARY_DIR}/generated/test_headers.cc)
@@ -9,23 +9,22 @@ target_compile_options(test_headers PRIVATE ${TEST_OPTIONS})
 precompiled(test_headers "doctest ${doctest_VERSION}, fmt ${fmt_VERSION}"
             ${STANDARD_HEADERS} <doctest/doctest.h> <fmt/format.h>)
 
-# tests(<name> DEPENDS a b): this folder's files, the *_test.cc and what they share, become one
-# program, each case a line of ctest. LABELS, RUN_SERIAL and TIMEOUT (in seconds) are ctest's. APART, as in module(), are
-# files whose names are others' too.
+# tests(<name> DEPENDS a b): builds the files of this directory as one program and registers each case with ctest. LABELS,
+# RUN_SERIAL and TIMEOUT (in seconds) are ctest properties. APART is as in module().
 function(tests name)
   cmake_parse_arguments(T "" "LABELS;RUN_SERIAL;TIMEOUT" "DEPENDS;APART" ${ARGN})
   file(GLOB sources CONFIGURE_DEPENDS *.cc)
   if(NOT sources)
     return()
   endif()
-  # None may be empty: CMake loses empty words on their way into ctest's file.
+  # No property may be empty: CMake drops empty arguments when it generates the ctest file.
   foreach(default IN ITEMS "LABELS=here" "RUN_SERIAL=FALSE" "TIMEOUT=120")
     string(REGEX MATCH "^([A-Z_]+)=(.*)$" _ ${default})
     if(NOT T_${CMAKE_MATCH_1})
       set(T_${CMAKE_MATCH_1} ${CMAKE_MATCH_2})
     endif()
   endforeach()
-  if(SANITIZE)  # every program takes longer then, above all to start
+  if(SANITIZE)  # instrumented programs are slower, especially at startup
     math(EXPR T_TIMEOUT "3 * ${T_TIMEOUT}")
   endif()
   list(TRANSFORM T_APART PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
@@ -35,8 +34,8 @@ function(tests name)
   target_link_libraries(${name} PRIVATE ${T_DEPENDS} test_main project_paths doctest::doctest)
   target_compile_options(${name} PRIVATE ${TEST_OPTIONS})
   target_precompile_headers(${name} REUSE_FROM test_headers)
-  # Servers have two threads for connections, whatever the machine is: what crosses threads is tested.
-  # A line of ctest that ran no case has failed: a ';' in a title, say, makes two titles of it.
+  # GOMAXPROCS gives servers two worker threads on any host, so that delivery across threads is tested. A test that runs no case
+  # fails, for example if CMake has split its title at a ';'.
   doctest_discover_tests(${name} TEST_PREFIX "${name}:"
     PROPERTIES TIMEOUT ${T_TIMEOUT} LABELS ${T_LABELS} RUN_SERIAL ${T_RUN_SERIAL} ENVIRONMENT GOMAXPROCS=2
                FAIL_REGULAR_EXPRESSION "cases:.0.[|]")

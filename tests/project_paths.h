@@ -5,8 +5,8 @@
 
 namespace support {
 
-// Where the repository lies and where it was built. Only project_paths.cc knows the folders, so that all
-// other files compile to the same in every clone and the compiler cache finds them.
+// Paths in the source and build directories. Only project_paths.cc contains these, so that all
+// other files compile identically in every clone and hit the compiler cache.
 std::string in_project(const std::string& path = "");
 std::string in_build(const std::string& path = "");
 

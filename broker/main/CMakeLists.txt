@@ -1,4 +1,4 @@
-# The command line, as a library of its own so that tests reach it.
+# The command line is a library so that tests can link it.
 add_library(broker_main STATIC flags.cc program.cc signal_command.cc usage.cc)
 target_link_libraries(broker_main PUBLIC project_settings broker_server broker_monitor broker_system)
 target_precompile_headers(broker_main REUSE_FROM standard_library)
@@ -10,7 +10,7 @@ foreach(version ${BROKER_VERSION} ${BROKER_NEXT_VERSION})
   add_executable(${target} main.cc)
   target_link_libraries(${target} PRIVATE broker_main)
   target_compile_definitions(${target} PRIVATE BROKER_RELEASE="${version}")
-  # Alone: a host that it is copied to needs nothing but a C library. natsctl has libraries that bring OpenSSL as a shared one.
+  # Linked statically except for the C library. natsctl cannot be: its libraries need the shared OpenSSL.
   if(NOT SANITIZE)
     target_link_libraries(${target} PRIVATE ${STATIC_ssl} ${STATIC_crypto})
     target_link_options(${target} PRIVATE -static-libstdc++ -static-libgcc -Wl,--as-needed)

@@ -1,6 +1,6 @@
 module(exec APART http_client.cc DEPENDS base nats plan Boost::headers PkgConfig::httplib OpenSSL::SSL ZLIB::ZLIB)
 
-# What runs on hosts becomes part of the program; a changed script configures again.
+# Embeds the host scripts in the binary; a change reruns CMake.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS launch.sh host_script.sh)
 file(READ launch.sh LAUNCH_SCRIPT)
 file(READ host_script.sh HOST_SCRIPT)

@@ -1,7 +1,6 @@
 module(playbook DEPENDS base plan)
 
-# The shipped playbooks become part of the program: it needs no folder of its own beside it. A changed
-# playbook configures again.
+# Embeds the built-in playbooks in the binary; a change reruns CMake.
 file(GLOB playbooks CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/playbooks/*.yaml)
 foreach(file ${playbooks})
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})

@@ -1,5 +1,5 @@
-# nats-broker beside real nats-servers: `make bench`. A quick run of every scenario is one of the
-# tests, so that the benchmark keeps working.
+# Compares nats-broker with nats-server: `make bench`. A quick run of every scenario is a test, so that the benchmark keeps
+# working.
 file(GLOB sources CONFIGURE_DEPENDS *.cc)
 add_executable(bench ${sources})
 target_link_libraries(bench PRIVATE project_settings test_support OpenSSL::SSL)

@@ -127,7 +127,7 @@ class StartUp final : public Trial {
 
 void add_connections(std::vector<Scenario>& list) {
   list.push_back({"churn",
-                  "SUB and UNSUB beside 10,000 subscriptions",
+                  "SUB and UNSUB with 10,000 subscriptions",
                   flow_goals(),
                   [](const auto& release, const auto& effort) {
                     return std::make_unique<Churn>(release, effort);
@@ -141,7 +141,7 @@ void add_connections(std::vector<Scenario>& list) {
                   }});
   list.push_back(
       {"start-up",
-       "start-up, and memory at rest",
+       "start-up and idle memory",
        {{Quantity::startup, Goal::Kind::below, 20},
         {Quantity::memory, Goal::Kind::below, 8.0 * 1024}},
        [](const auto& release, const auto&) { return std::make_unique<StartUp>(release); }});

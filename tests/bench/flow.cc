@@ -62,7 +62,7 @@ class Run {
     if (flow_.sinks.empty()) return;
     const std::size_t requests = received_ + behind - expected() - kLineBytes * flow_.sinks.size();
     if (requests % kLineBytes != 0 || requests > kLineBytes * flow_.sinks.size())
-      throw std::runtime_error("what came is not what was sent");
+      throw std::runtime_error("the received data differs from the sent data");
   }
 
   std::size_t published() const { return published_; }

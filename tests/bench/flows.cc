@@ -180,7 +180,7 @@ Scenario subjects(bool with_other_subscriptions) {
     goals.push_back({Quantity::server_cpu, Goal::Kind::like_scenario, 1.25, "subjects"});
   return {
       with_other_subscriptions ? "subjects-beside" : "subjects",
-      with_other_subscriptions ? "1,000 subjects beside 100,000 other subscriptions, 128 B"
+      with_other_subscriptions ? "1,000 subjects with 100,000 other subscriptions, 128 B"
                                : "1,000 subjects, 128 B",
       goals,
       [=](const auto& release, auto effort) {
@@ -200,7 +200,7 @@ Scenario with_idle_connections() {
   auto goals = flow_goals();
   goals.push_back({Quantity::server_cpu, Goal::Kind::like_scenario, 1.25, "one-to-one-128"});
   return {"one-to-one-beside",
-          "1 to 1 beside 10,000 idle connections, 128 B",
+          "1 to 1 with 10,000 idle connections, 128 B",
           goals,
           [](const auto& release, auto effort) {
             auto trial = fresh(release, effort);

@@ -27,7 +27,7 @@ GoalResult against_scenario(const Goal& goal,
     return each.scenario->name == goal.other;
   });
   GoalResult verdict{Met::unknown,
-                     fmt::format("{} at most {:.2f} of our own `{}`",
+                     fmt::format("{} at most {:.2f} of nats-broker's `{}`",
                                  shape_of(goal.quantity).name,
                                  goal.limit,
                                  goal.other),
@@ -57,9 +57,8 @@ GoalResult below(const Goal& goal, const Outcome& outcome) {
 std::string cpu_reason(const Outcome& outcome, const Comparison& comparison) {
   const auto part = ours(outcome, Quantity::kernel_part);
   if (!part) return {};
-  return fmt::format("the kernel's part of ours is {:.0f} %, {:.2f} of the ratio",
-                     *part,
-                     *part / 100 * comparison.ratio());
+  return fmt::format(
+      "kernel time is {:.0f} %, {:.2f} of the ratio", *part, *part / 100 * comparison.ratio());
 }
 
 // Returns the number of cores that a release kept busy.
@@ -76,17 +75,18 @@ std::string speed_reason(const Outcome& outcome) {
   for (std::size_t i = 0; i < outcome.releases.size(); ++i) {
     const auto busy = cores(outcome.releases[i]);
     if (busy)
-      text += fmt::format("{}{:.2f}", text.empty() ? "cores in use, ours first: " : ", ", *busy);
+      text +=
+          fmt::format("{}{:.2f}", text.empty() ? "cores in use, nats-broker first: " : ", ", *busy);
   }
   const auto part = ours(outcome, Quantity::kernel_part);
-  if (part) text += fmt::format("; of ours the kernel's {:.0f} %", *part);
+  if (part) text += fmt::format("; its kernel time is {:.0f} %", *part);
   return text;
 }
 
 std::string memory_reason(const Outcome& outcome) {
   const auto own = ours(outcome, Quantity::private_memory);
   return own ? fmt::format(
-                   "{:.0f} KiB are the broker's own, the rest is text of program and libraries",
+                   "{:.0f} KiB are anonymous memory, the rest is code of the binary and libraries",
                    *own)
              : std::string("see \"Where goals are missed\" in tests/bench/README.md");
 }

@@ -19,7 +19,7 @@ QuantityShape shape_of(Quantity quantity) {
     case Quantity::server_cpu:
       return {"server CPU", "ns each", true};
     case Quantity::kernel_part:
-      return {"of it the kernel's", "%", true};
+      return {"kernel share", "%", true};
     case Quantity::latency_p50:
       return {"latency p50", "µs", true};
     case Quantity::latency_p99:
@@ -29,7 +29,7 @@ QuantityShape shape_of(Quantity quantity) {
     case Quantity::memory:
       return {"memory", "KiB", true};
     case Quantity::private_memory:
-      return {"of it no file's", "KiB", true};
+      return {"anonymous memory", "KiB", true};
     case Quantity::startup:
       return {"start-up", "ms", true};
     case Quantity::generator_busy:
@@ -70,7 +70,7 @@ namespace {
 
 std::chrono::nanoseconds read_clock(clockid_t clock) {
   timespec time{};
-  if (::clock_gettime(clock, &time) != 0) throw std::runtime_error("a server has ended");
+  if (::clock_gettime(clock, &time) != 0) throw std::runtime_error("a server has exited");
   return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
 }
 
@@ -80,7 +80,8 @@ std::chrono::nanoseconds cpu_time(const std::vector<pid_t>& processes) {
   std::chrono::nanoseconds all{0};
   for (const pid_t process : processes) {
     clockid_t clock{};
-    if (::clock_getcpuclockid(process, &clock) != 0) throw std::runtime_error("a server has ended");
+    if (::clock_getcpuclockid(process, &clock) != 0)
+      throw std::runtime_error("a server has exited");
     all += read_clock(clock);
   }
   return all;
@@ -101,7 +102,7 @@ std::chrono::nanoseconds kernel_time(const std::vector<pid_t>& processes) {
     for (int i = 0; i < kFieldsBefore; ++i)
       fields >> skipped;
     long ticks = 0;
-    if (!(fields >> ticks)) throw std::runtime_error("a server has ended");
+    if (!(fields >> ticks)) throw std::runtime_error("a server has exited");
     all += ticks * std::chrono::nanoseconds(std::chrono::seconds(1)) / ticks_a_second;
   }
   return all;
@@ -115,7 +116,7 @@ double status_kib(pid_t process, std::string_view key) {
     double kib = 0;
     if (word == key && status >> kib) return kib;
   }
-  throw std::runtime_error("a server has ended");
+  throw std::runtime_error("a server has exited");
 }
 
 }  // namespace

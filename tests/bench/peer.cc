@@ -59,7 +59,7 @@ Peer Peer::client(int port) {
 
 void Peer::wait(short events) const {
   pollfd poll{fd_, events, 0};
-  if (::poll(&poll, 1, kIoTimeoutMs) <= 0) throw std::runtime_error("the server says nothing");
+  if (::poll(&poll, 1, kIoTimeoutMs) <= 0) throw std::runtime_error("no response from the server");
 }
 
 void Peer::send_all(std::string_view bytes) {
@@ -77,7 +77,8 @@ std::string Peer::await(std::string_view end) {
     const std::size_t bytes = read(some.data(), some.size());
     text.append(some.data(), bytes);
     if (bytes == 0) wait(POLLIN);
-    if (text.find("-ERR") != std::string::npos) throw std::runtime_error("the server says " + text);
+    if (text.find("-ERR") != std::string::npos)
+      throw std::runtime_error("unexpected response: " + text);
   }
   return text;
 }

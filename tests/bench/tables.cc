@@ -81,7 +81,7 @@ std::string plain_text(const Outcome& outcome, const Names& names) {
 }
 
 std::string ratio_table(const std::vector<Outcome>& outcomes) {
-  std::string text = "| scenario | wanted, as a ratio to the better nats-server | seen | |\n";
+  std::string text = "| scenario | goal, as a ratio to the better nats-server | measured | |\n";
   text += "|---|---|---|---|\n";
   for (const Outcome& outcome : outcomes) {
     std::string title = outcome.scenario->title;
@@ -135,13 +135,13 @@ std::string host() {
   const double gib =
       static_cast<double>(memory.totalram) * static_cast<double>(memory.mem_unit) / kGiB;
   const unsigned cores = std::thread::hardware_concurrency();
-  return fmt::format("{} cores of {}, {:.0f} GiB, Linux {}; load average {:.1f} when it began{}",
+  return fmt::format("{} cores of {}, {:.0f} GiB, Linux {}; load average {:.1f} at the start{}",
                      cores,
                      cpu_model(),
                      gib,
                      kernel.release,
                      load,
-                     load > cores / 2.0 ? ": other programs used them too" : "");
+                     load > cores / 2.0 ? ": the host was busy" : "");
 }
 
 }  // namespace bench

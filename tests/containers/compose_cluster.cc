@@ -22,7 +22,7 @@ using base::Json;
 using support::new_server;
 using support::old_server;
 
-constexpr const char* kLogDirectory = "logs";  // where the servers write, in their image
+constexpr const char* kLogDirectory = "logs";  // inside the image
 const std::string kOldUser = "{ user: old, password: old }, ";
 
 std::string own_address(const std::string& name) {

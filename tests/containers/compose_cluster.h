@@ -12,8 +12,8 @@
 
 namespace containers {
 
-// Three containers of a Compose project with a cluster of nats-server 2.9, in a network that
-// somebody made, with all that a container may have; and a natsctl beside them.
+// A Compose project with three nats-server 2.9 containers in a user-defined network, using many
+// container settings, and a natsctl for it.
 class ComposeCluster {
  public:
   static const std::vector<std::string> kNames;  // of the servers
@@ -27,26 +27,26 @@ class ComposeCluster {
   // An image of the release that the servers can run in.
   std::filesystem::path archive_of(const support::Release& release) const;
 
-  // What discover writes, with what only the operator knows: the traffic, haste. Without an archive
-  // a registry has the image.
+  // Writes the discovered plan with a traffic probe and short gate times. Without an archive, the
+  // image is pulled from a registry.
   void write_plan(const std::filesystem::path& archive);
 
   std::string plan() const { return (natsctl.dir() / "plan.yaml").string(); }
 
   EngineLab& engine() { return engine_; }
 
-  // As somebody wrote it.
+  // Returns the Compose file for a release.
   static std::string compose_with(const support::Release& release);
 
   std::string compose_file() const { return compose_.string(); }
 
   std::string compose() const;
 
-  // In the confs that the containers have from here: no server hears of it before its next start.
+  // Edits the mounted configs; the change takes effect at each server's next start.
   void remove_old_user() const;
 
   std::string version(const std::string& name) const;  // empty: it does not answer
-  bool restarted(const std::string& name) const;       // since the shop was made
+  bool restarted(const std::string& name) const;       // since construction
 
   const base::Json& before(const std::string& name) const { return before_.at(name); }
 

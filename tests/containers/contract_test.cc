@@ -10,19 +10,19 @@ namespace {
 
 using containers::EngineAccess;
 
-// One engine for all promises: starting it takes longer than most of them.
+// All contract tests share one engine, since starting it takes longer than most of them.
 void check_contract(const std::string& type, EngineAccess access = EngineAccess::socket) {
   containers::EngineLab engine(type, access);
   for (const auto& server : {support::old_server(), support::new_server()})
     engine.load(engine.archive_of(server, containers::image_of(server)));
-  for (const auto& promise : support::executor_contract()) {
-    CAPTURE(promise.sentence);
+  for (const auto& test : support::executor_contract()) {
+    CAPTURE(test.sentence);
     containers::ContainerHost host(engine);
-    promise.holds(host);
+    test.holds(host);
   }
 }
 
-// Its containers run on meanwhile: Docker's with live-restore, Podman's always.
+// Containers keep running during the restart: Docker's with live-restore, Podman's always.
 void a_restart_is_waited_for(const std::string& type, EngineAccess access = EngineAccess::socket) {
   containers::EngineLab engine(type, access);
   engine.load(
@@ -44,7 +44,8 @@ void a_restart_is_waited_for(const std::string& type, EngineAccess access = Engi
   int looks = 0;
   while (!over) {
     const auto facts = host.executor->facts();
-    if (!facts && facts.error().code == base::ErrorCode::timeout) continue;  // cut off in an answer
+    if (!facts && facts.error().code == base::ErrorCode::timeout)
+      continue;  // interrupted during a response
     CHECK_MESSAGE((facts && facts->running && facts->running->id == found->id),
                   (facts ? "it is another server" : facts.error().what));
     ++looks;

@@ -129,7 +129,7 @@ ContainerHost::ContainerHost(EngineLab& lab) : engine(lab) {
   node.name = "A";
   node.client = {"127.0.0.1", kClientPort};
   node.executor = lab.container(kName, temp_dir / "A");
-  // Made by somebody, and not started yet.
+  // Created outside natsctl and not started yet.
   lab.post(
       "/containers/create?name=" + kName,
       base::Json::object(

@@ -12,15 +12,14 @@
 
 namespace containers {
 
-// How natsctl gets to the engine: by its socket, as on its machine, or by ssh, as from another one.
+// How natsctl reaches the engine: through a local socket or over ssh.
 enum class EngineAccess { socket, ssh };
 
-// A private Docker or Podman (the script tests/containers/engine), gone with this object and with
-// all of its containers. From its making on the test's own network is that where their ports are
-// published.
+// A private Docker or Podman (the script tests/containers/engine); the destructor removes it with
+// its containers. The constructor moves the test into the network of their published ports.
 class EngineLab {
  public:
-  // "docker", "podman"; in a network of its own, or as a guest in one of that name.
+  // `type` is "docker" or "podman". `network` is an existing namespace; empty: a new one.
   explicit EngineLab(std::string type,
                      EngineAccess access = EngineAccess::socket,
                      const std::string& network = "");
@@ -33,16 +32,16 @@ class EngineLab {
   std::filesystem::path socket() const;
   plan::ExecutorSpec container(const std::string& name, const std::filesystem::path& dir) const;
 
-  // An image of a server, as a file of `docker save`; and at the engine. Folders are made in it.
+  // Creates a server image with these directories, as an archive or in the engine.
   std::filesystem::path archive_of(const support::Release& release,
                                    const std::string& name,
                                    const std::vector<std::string>& directories = {}) const;
   void load(const std::filesystem::path& archive);
 
-  // The engine's own answers; they throw when it says no.
+  // Direct engine requests; they throw on errors.
   base::Json get(const std::string& path);
   base::Json post(const std::string& path, const base::Json& body = {});
-  void remove(const std::string& container);  // also when it runs, or is not there
+  void remove(const std::string& container);  // also if it is running or missing
   base::Json inspect(const std::string& container);
 
   void restart() const;  // of the engine, not of its containers
@@ -56,7 +55,7 @@ class EngineLab {
   std::string network_;
   support::TempDir dir_;
   std::unique_ptr<exec::Engine> engine_;
-  int own_network_;  // the test's, to go back to
+  int own_network_;  // the test's original namespace
 };
 
 std::string image_of(const support::Release& release);  // "natsctl-lab:2.9.10"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// One cluster on all kinds of machines at once, upgraded under traffic by one plan.
+// One plan upgrades a cluster with different executors, under traffic.
 #include "base/files.h"
 #include "exec/process.h"
 #include "monitor/http_monitoring_client.h"
@@ -23,9 +23,9 @@ using support::new_server;
 using support::old_server;
 
 constexpr const char* kHost = "10.78.0.1";    // behind ssh
-constexpr const char* kHere = "10.78.0.254";  // where natsctl is, and an engine, behind ssh too
+constexpr const char* kHere = "10.78.0.254";  // natsctl's host, and an engine behind ssh
 
-// Where each member's ports begin.
+// The first port of each node.
 const std::map<std::string, plan::Address> kMembers = {
     {"A", {kHost, 4000}}, {"B", {kHere, 4000}}, {"D", {kHere, 5000}}};
 
@@ -34,7 +34,7 @@ std::string at(const std::string& member, int port) {
   return plan::Address{host, base + port}.text();
 }
 
-// A on a host with systemd, B in a container, D a process beside natsctl.
+// A runs on a systemd host, B in a container, D as a local process.
 class MixedCluster {
  public:
   MixedCluster() : engine_("docker", containers::EngineAccess::ssh, hosts_.network()) {

@@ -10,8 +10,7 @@
 
 namespace containers {
 
-// natsctl as its users have it, with a state folder of its own; what a test leaves running is
-// ended with this object.
+// Runs the natsctl binary with its own state directory. The destructor stops what is still running.
 class Natsctl {
  public:
   struct CommandOutput {
@@ -26,7 +25,7 @@ class Natsctl {
   Natsctl(const Natsctl&) = delete;
   Natsctl& operator=(const Natsctl&) = delete;
 
-  CommandOutput run(const std::vector<std::string>& words);  // to its end
+  CommandOutput run(const std::vector<std::string>& words);  // waits for its exit
 
   void start(const std::vector<std::string>& words);
   void kill();  // as kill -9 does

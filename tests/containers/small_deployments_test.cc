@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Small deployments in containers, as people write them: discover writes a plan that check passes,
-// and the upgrade works.
+// Typical small container deployments: the discovered plan passes check, and the upgrade works.
 #include "base/files.h"
 #include "tests/containers/engine_lab.h"
 #include "tests/containers/natsctl.h"
@@ -20,7 +19,7 @@ using containers::Natsctl;
 using support::new_server;
 using support::old_server;
 
-// What discover wrote, checked as it is; then with haste, as tests want it.
+// Checks the discovered plan unchanged, then shortens its gate times.
 void discover_and_check(Natsctl& natsctl, std::vector<std::string> words) {
   const auto plan = (natsctl.dir() / "plan.yaml").string();
   words.insert(words.end(),
@@ -43,8 +42,8 @@ void upgrade(Natsctl& natsctl) {
   REQUIRE_MESSAGE(done.exit_code == 0, done.text);
 }
 
-// A Compose project as its documentation begins: services that know each other by name, and nothing
-// more. Its network is the engine's own choice, and so are the addresses in it.
+// A minimal Compose project: the services know each other by name, and the engine assigns the
+// network and the addresses.
 class PlainProject {
  public:
   PlainProject() {
@@ -52,7 +51,7 @@ class PlainProject {
       engine.load(engine.archive_of(*release, image_of(*release)));
     engine.post("/networks/create",
                 Json::object({{"Name", "plain_default"}, {"CheckDuplicate", true}}));
-    // It has the first address, and ends: the next container that starts gets that one.
+    // This container frees the first address for the next container that starts.
     make("init", {"-c", "/etc/nats.conf"}, "init");
     for (const std::string name : {"a", "b"})
       make(name, {"-c", "/etc/nats.conf"}, name);
@@ -103,8 +102,7 @@ class PlainProject {
   }
 };
 
-// Two servers on a host with Podman, each in a container that its systemd unit makes at every
-// start.
+// Two servers on a host with Podman; a systemd unit recreates each container at every start.
 class PodmanUnits {
  public:
   PodmanUnits() {
@@ -152,7 +150,7 @@ TEST_SUITE("rehearsal: small deployments in containers") {
     upgrade(project.natsctl);
     for (const std::string service : {"a", "b"})
       CHECK(project.image_now(service) == image_of(new_server()));
-    CHECK(project.address_of("a") != before);  // what the test is about
+    CHECK(project.address_of("a") != before);  // precondition of the test
   }
 
   TEST_CASE("containers created by systemd units are upgraded through their units") {
@@ -171,7 +169,7 @@ TEST_SUITE("rehearsal: small deployments in containers") {
       CAPTURE(name);
       CHECK(cluster.image_now(name).find(image_of(new_server())) != std::string::npos);
       CHECK(cluster.hosts.on("h1", "systemctl is-active " + name) == "active\n");
-      // It is the unit's own still: a crash, and a restart by hand, bring the new release.
+      // The unit still owns the container: a crash and a manual restart start the new release.
       cluster.hosts.on("h1", "systemctl restart " + name);
       CHECK(cluster.image_now(name).find(image_of(new_server())) != std::string::npos);
     }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Three containers of a Compose project, upgraded under traffic: natsctl as its users have it.
+// End-to-end upgrades of three containers of a Compose project, under traffic.
 #include "exec/container_set.h"
 #include "tests/containers/compose_cluster.h"
 #include "tests/support/eventually.h"
@@ -21,7 +21,7 @@ using support::new_server;
 using support::old_server;
 using CommandOutput = containers::Natsctl::CommandOutput;
 
-// Podman gives it in any order, and adds the container's own id.
+// Podman reports these in any order, and adds the container's ID.
 std::set<std::string> environment(const Json& reported) {
   std::set<std::string> result;
   for (const auto& entry : reported["Config"]["Env"].texts()) {
@@ -30,7 +30,7 @@ std::set<std::string> environment(const Json& reported) {
   return result;
 }
 
-// What a user of the container sees of it.
+// The container settings that an upgrade must preserve.
 void check_is_like(const Json& now, const Json& before) {
   CHECK(environment(now) == environment(before));
   for (const auto* key : {"Cmd", "User", "StopSignal", "ExposedPorts"}) {
@@ -52,7 +52,7 @@ void check_is_like(const Json& now, const Json& before) {
     }
     return std::string("none");
   };
-  CHECK(data(now) == data(before));  // a volume without a name has the data
+  CHECK(data(now) == data(before));  // the data is in an anonymous volume
 }
 
 void upgrade_and_be_killed(const std::string& type) {
@@ -60,7 +60,7 @@ void upgrade_and_be_killed(const std::string& type) {
   cluster.write_plan(cluster.archive_of(new_server()));
   const auto check = cluster.natsctl.run({"check", cluster.plan()});
   CHECK_MESSAGE(check.exit_code == 0, check.text);
-  const bool by_natsctl = type == "docker";  // as the plan says; else it is left to people
+  const bool by_natsctl = type == "docker";  // only if the plan requests it
   CHECK(check.has(cluster.compose_file()) != by_natsctl);
   cluster.natsctl.start({"upgrade", cluster.plan(), "--yes"});
   support::eventually(
@@ -92,7 +92,7 @@ void upgrade_and_be_killed(const std::string& type) {
   }
   CHECK(cluster.engine().get("/containers/json?all=1").items().size() ==
         2 * ComposeCluster::kNames.size());
-  // The way back is the containers that there were.
+  // A rollback restores the original containers.
   const auto back = cluster.natsctl.run({"rollback"});
   CHECK_MESSAGE(back.exit_code == 6, back.text);
   CHECK(cluster.compose() == ComposeCluster::compose_with(old_server()));
@@ -112,7 +112,7 @@ void refuse(const ComposeCluster& cluster, const CommandOutput& output, const st
     CHECK_FALSE(cluster.restarted(name));
 }
 
-// Three of them, at each server again and again, by their old user.
+// Three clients that keep connecting to each server with the old user.
 std::jthread old_clients() {
   return std::jthread([](const std::stop_token& stop) {
     for (std::size_t i = 0; !stop.stop_requested(); ++i) {
@@ -128,7 +128,7 @@ std::jthread old_clients() {
         client.next();
       } catch (const std::exception&) {  // it is down, or refuses
       }
-      std::this_thread::sleep_for(std::chrono::milliseconds(50));  // how often one comes
+      std::this_thread::sleep_for(std::chrono::milliseconds(50));  // connection interval
     }
   });
 }
@@ -149,7 +149,7 @@ void check_one_recovered(ComposeCluster& cluster) {
 
 void fail_and_recover(const std::string& type) {
   ComposeCluster cluster(type, "");
-  // It takes the conf, and cannot run with it: the folder of its log is not in this image.
+  // The config is valid, but the server exits: this image lacks its log directory.
   cluster.write_plan(cluster.engine().archive_of(new_server(), containers::image_of(new_server())));
   const auto failed = cluster.natsctl.run({"upgrade", cluster.plan(), "--yes"});
   CHECK_MESSAGE(failed.exit_code == 5, failed.text);

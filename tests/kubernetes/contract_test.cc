@@ -7,8 +7,8 @@
 
 namespace {
 
-// A StatefulSet of one Pod in the network of the cluster's machine, so that the address stays;
-// scaled to nothing by whoever made it.
+// A StatefulSet of one Pod on the host network, so that its address is stable; initially scaled to
+// zero.
 struct PodHost : support::TestHost {
   PodHost(kubernetes::KubeLab& cluster, bool with_hook, int number)
       : lab(cluster), name(fmt::format("nats{}", number)) {
@@ -106,19 +106,19 @@ TEST_SUITE("exec: kubernetes") {
     kubernetes::KubeLab lab;
     REQUIRE(lab.exec({"kubectl", "create", "namespace", "shop"}).exit_code == 0);
     int number = 0;
-    for (const auto& promise : support::executor_contract()) {
-      CAPTURE(promise.sentence);
+    for (const auto& test : support::executor_contract()) {
+      CAPTURE(test.sentence);
       PodHost host(lab, true, ++number);
-      promise.holds(host);
+      test.holds(host);
     }
-    for (const auto& promise : support::executor_contract()) {
-      if (std::string(promise.sentence).find("drained server") == std::string::npos) continue;
+    for (const auto& test : support::executor_contract()) {
+      if (std::string(test.sentence).find("drained server") == std::string::npos) continue;
       PodHost host(lab, false, ++number);
-      promise.holds(host);
+      test.holds(host);
     }
   }
 
-  // Its kubelet starts again, within a second, whatever ends in a Pod that nobody has deleted.
+  // The kubelet restarts an exited container within a second, unless its Pod was deleted.
   TEST_CASE("a Pod without a preStop does not serve again between its drain and the next release") {
     kubernetes::KubeLab lab;
     REQUIRE(lab.exec({"kubectl", "create", "namespace", "shop"}).exit_code == 0);

@@ -11,7 +11,7 @@
 
 namespace kubernetes {
 
-// How a command ended, and what it wrote.
+// Exit code and output of a command.
 struct CommandOutput {
   int exit_code = -1;
   std::string text;
@@ -19,9 +19,8 @@ struct CommandOutput {
   bool has(const std::string& part) const { return text.find(part) != std::string::npos; }
 };
 
-// A private Kubernetes (the script tests/kubernetes/cluster), gone with this object. From its
-// making on the test's own network is that of its Pods; their names are known where exec() and
-// start() run.
+// A private Kubernetes (the script tests/kubernetes/cluster); the destructor removes it. The
+// constructor moves the test into the Pod network. Pod names resolve only for exec() and start().
 class KubeLab {
  public:
   KubeLab();
@@ -29,18 +28,18 @@ class KubeLab {
   KubeLab(const KubeLab&) = delete;
   KubeLab& operator=(const KubeLab&) = delete;
 
-  // With folders that are made in it.
+  // Loads a server image with these directories.
   void image(const std::filesystem::path& binary,
              const std::string& name,
              const std::vector<std::string>& directories = {}) const;
-  CommandOutput exec(const std::vector<std::string>& words) const;   // to its end, there
-  std::string kubectl(const std::vector<std::string>& words) const;  // throws when it says no
+  CommandOutput exec(const std::vector<std::string>& words) const;   // waits for its exit
+  std::string kubectl(const std::vector<std::string>& words) const;  // throws on errors
   base::Json get(const std::string& kind, const std::string& name) const;
   void apply(const std::string& yaml) const;
-  std::string user() const;  // a kubeconfig of the user natsctl, who has no right by himself
+  std::string user() const;  // kubeconfig of the user natsctl, initially without permissions
   void api(const std::string& what) const;  // "stop", "start"
 
-  // Starts it there; its pid is that of the program itself.
+  // Starts a program in the cluster's namespaces and returns its PID.
   int start(const std::vector<std::string>& words, const std::filesystem::path& log) const;
 
   std::filesystem::path kubeconfig() const;

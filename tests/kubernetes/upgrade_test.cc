@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// A StatefulSet as the official Helm chart makes it, upgraded under traffic: natsctl as its users
-// have it, in the cluster's network.
+// End-to-end upgrades of a StatefulSet like that of the official Helm chart, under traffic. natsctl
+// runs in the cluster's network.
 #include "base/files.h"
 #include "tests/kubernetes/kube_lab.h"
 #include "tests/project_paths.h"
@@ -33,14 +33,14 @@ std::string replaced(std::string text, const std::string& from, const std::strin
   return text.replace(at, from.size(), to);
 }
 
-// How the StatefulSet differs from what the chart makes.
+// Differences from the chart's StatefulSet.
 struct Differences {
   std::string further_config = {};
   bool with_temp_node = false;
   bool with_jetstream = true;
 };
 
-// Three servers, and a natsctl with a state folder of its own.
+// Three servers, and a natsctl with its own state directory.
 class Cluster {
  public:
   explicit Cluster(const Differences& differences = {}) {
@@ -63,7 +63,7 @@ class Cluster {
       uids_[pod] = lab.get("pod", pod)["metadata"]["uid"].text();
   }
 
-  // What discover writes, with what only the operator knows: the traffic, haste.
+  // Writes the discovered plan with a traffic probe and short gate times.
   void write_plan(const std::string& image,
                   const std::string& how = "policy: { playbook: rolling, ") {
     const auto found = natsctl({"discover",
@@ -94,7 +94,7 @@ class Cluster {
 
   std::vector<std::string> command(const std::vector<std::string>& words,
                                    const std::vector<std::string>& variables = {}) const {
-    // With the rights of examples/statefulset/rbac.yml, and no others.
+    // Runs with only the permissions of examples/statefulset/rbac.yml.
     std::vector<std::string> all = {"env", "KUBECONFIG=" + lab.user()};
     all.insert(all.end(), variables.begin(), variables.end());
     all.insert(all.end(), {support::in_build("natsctl"), "--state-dir", (dir_ / "state").string()});
@@ -118,7 +118,7 @@ class Cluster {
     return {WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status), text ? *text : ""};
   }
 
-  // Until it has said so.
+  // Waits until natsctl's output contains the text.
   void wait_for(const std::string& words) const {
     support::eventually(
         "natsctl says " + words,
@@ -141,7 +141,7 @@ class Cluster {
     return lab.get("pod", pod)["metadata"]["uid"].text() != uids_.at(pod);
   }
 
-  // As it was: what natsctl changed for the run is taken back.
+  // Checks that natsctl has reverted its temporary changes.
   void check_strategy() const {
     CHECK(lab.get("statefulset", "nats")["spec"]["updateStrategy"] == strategy_);
     for (const auto& pod : kPods)
@@ -189,7 +189,7 @@ class Cluster {
   std::map<std::string, std::string> uids_;
 };
 
-// A place in the run, at one of these steps, drawn by a seed.
+// Selects a kill point at one of these steps from a seed.
 std::string random_kill_point(const std::vector<std::string>& steps) {
   const auto seed = support::number_from("NATSCTL_TEST_SEED", std::random_device{}());
   MESSAGE("NATSCTL_TEST_SEED=" << seed);
@@ -211,7 +211,7 @@ std::vector<std::string> steps_of_members() {
   return steps;
 }
 
-// Killed there, and resumed.
+// Kills natsctl there and resumes the run.
 void upgrade_killed_at(Cluster& cluster, const std::string& place) {
   CAPTURE(place);
   const auto killed =
@@ -238,7 +238,7 @@ TEST_SUITE("rehearsal: kubernetes") {
     CHECK_MESSAGE(check.exit_code == 0, check.text);
     cluster.check_nothing_changed();
     upgrade_killed_at(cluster, random_kill_point(steps_of_members()));
-    // 2.9 cannot read what 2.10 has written: there is no way back, and everything stays.
+    // 2.9 cannot read a store of 2.10, so the rollback is rejected and changes nothing.
     const auto back = cluster.natsctl({"rollback"});
     CHECK_MESSAGE(back.exit_code == 7, back.text);
     CHECK(back.text.find("2.9.10 cannot read the store that 2.10.27 writes") != std::string::npos);
@@ -289,7 +289,7 @@ TEST_SUITE("rehearsal: kubernetes") {
     CAPTURE(evicted);
     cluster.lab.kubectl({"delete", "pod", evicted, "--wait=false"});
     auto done = cluster.wait();
-    // Two servers away at once may be more than a gate bears: then it rests, and goes on.
+    // Two unavailable servers may fail a gate; the run then halts and is resumed.
     if (done.exit_code != 0) done = cluster.natsctl({"resume"});
     CHECK_MESSAGE(done.exit_code == 0, done.text);
     for (const auto& pod : kPods)
@@ -335,7 +335,7 @@ TEST_SUITE("rehearsal: kubernetes") {
 
   TEST_CASE("a Pod is recovered if the new image does not start") {
     Cluster cluster({.further_config = "log_file: \"/logs/nats.log\"\n    "});
-    // It takes the conf, and cannot run with it: it has no folder for the log.
+    // The config is valid, but the server exits: this image lacks its log directory.
     cluster.lab.image(new_server().binary, "localhost/nats:no-log");
     cluster.write_plan("localhost/nats:no-log");
     const auto failed = cluster.natsctl({"upgrade", cluster.plan(), "--yes"});
@@ -344,7 +344,7 @@ TEST_SUITE("rehearsal: kubernetes") {
     cluster.check_all_old();
   }
 
-  // The server before may not have the store back that the next one might have written to.
+  // The old release must not open a store that the new one may have written.
   TEST_CASE(
       "an unschedulable Pod is reported with the scheduler's message, and the run can be resumed") {
     Cluster cluster;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// natsctl beside what people write with Ansible, on the same three hosts under the same traffic.
+// Compares natsctl with a typical Ansible playbook, on the same hosts under the same traffic.
 #include "base/files.h"
 #include "monitor/traffic_probe.h"
 #include "tests/lab/cluster.h"
@@ -33,7 +33,7 @@ struct Outcome {
   }
 };
 
-// Under the traffic of a probe of the test's own.
+// Runs with the test's own traffic probe.
 Outcome under_traffic(const lab::Cluster& cluster,
                       const std::string& way,
                       const std::function<lab::CommandOutput()>& upgrade) {
@@ -91,14 +91,14 @@ void write_table(const std::string& table) {
 }  // namespace
 
 TEST_SUITE("rehearsal: hosts behind ssh") {
-  // The times are written down, not checked: both spend most of theirs in the same lame ducks, and
-  // what else the machine does meets one of them.
+  // Durations are recorded, not checked: lame duck mode dominates both, and other load on the host
+  // may affect only one.
   TEST_CASE("natsctl loses no more messages than an Ansible playbook") {
     const auto ansible = by_ansible();
     const auto natsctl = by_natsctl();
     const auto table =
-        "| three hosts from 2.9.10 to 2.10.27 | took | messages lost by ordinary clients, by "
-        "careful ones | requests that failed, ordinary and careful |\n|---|--:|--:|--:|\n" +
+        "| three hosts from 2.9.10 to 2.10.27 | duration | messages lost by plain clients, by "
+        "handover clients | failed requests, plain and handover |\n|---|--:|--:|--:|\n" +
         ansible.row() + natsctl.row();
     MESSAGE(table);
     CHECK(natsctl.traffic.handover.lost == 0);

@@ -13,13 +13,13 @@
 
 namespace lab {
 
-// Three hosts with a cluster of Debian's nats-server (2.9) under Debian's unit, and a natsctl
-// beside them that upgrades it to 2.10 over ssh.
+// Three hosts with a cluster of Debian's nats-server 2.9 and its unit, and a natsctl that upgrades
+// them to 2.10 over ssh.
 class Cluster {
  public:
   Cluster();
 
-  // A program beside the test, in the network of the hosts; its exit code and what it said.
+  // Runs a program concurrently with the test, in the network of the hosts.
   CommandOutput run(const std::vector<std::string>& argv) const;
   pid_t start(const std::vector<std::string>& argv) const;
   CommandOutput natsctl(const std::vector<std::string>& words) const;
@@ -31,20 +31,20 @@ class Cluster {
   // Writes a plan with `natsctl discover`; `where` names the servers.
   CommandOutput discover(const std::vector<std::string>& where, const std::string& file) const;
 
-  // Writes the plan: what discover finds, with what only the operator knows: haste, C's place, and
-  // unless the test has traffic of its own, natsctl's, with C in any case.
+  // Writes the discovered plan with short gate times and the location of the temporary node. Unless
+  // the test has its own traffic, the plan has a traffic probe and always uses that node.
   void write_plan(Traffic traffic = Traffic::of_natsctl);
 
   std::string plan() const { return (dir_ / "plan.yaml").string(); }
 
-  // Until the journal of the run says that a step of this action has begun at any member but the
-  // first `after`; that member's place.
+  // Waits until the journal shows that this action has started on a node other than the first
+  // `after` ones; returns that node's index.
   std::size_t wait_for_step(const std::string& action, std::size_t after, pid_t natsctl) const;
 
   std::size_t size() const;
   plan::Address client(std::size_t at) const;
   std::string version(std::size_t at) const;  // empty: it does not answer
-  bool restarted(std::size_t at) const;       // since the cluster was made
+  bool restarted(std::size_t at) const;       // since construction
 
   // How often the unit's server was started with the new release, by its journal.
   int starts(std::size_t at) const;
@@ -53,8 +53,8 @@ class Cluster {
   void cut_power(std::size_t at) const;
   void boot(std::size_t at) const;
 
-  // Every member serves the new release, once started with it unless its host was; no hold and no
-  // lock is left.
+  // Checks that every node serves the new release and was started once, unless its host rebooted,
+  // and that no hold or lease remains.
   void check_upgraded() const;
 
   const Lab& hosts() const { return hosts_; }

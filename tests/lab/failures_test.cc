@@ -124,7 +124,7 @@ TEST_SUITE("exec: host failures") {
       REQUIRE_FALSE(staged);
       CHECK(message(staged.error(), "free disk space"));
       CHECK(host.facts().releases.empty());
-      CHECK(host.facts().free_bytes > 7'000'000);  // what was sent does not stay
+      CHECK(host.facts().free_bytes > 7'000'000);  // the partial upload is removed
       hosts.on("h1", "umount /var/lib/natsctl");
       REQUIRE(host.executor->stage(support::to_stage(support::new_server())));
       CHECK(host.facts().releases == std::vector{support::new_server().version});
@@ -137,7 +137,7 @@ TEST_SUITE("exec: host failures") {
     REQUIRE(host.executor->stage(support::to_stage(support::new_server())));
     REQUIRE(host.executor->activate(support::new_server().version));
     const auto id = host.executor->start({{"-c", "/nowhere.conf"}});
-    if (id) host.until_gone(*id);  // systemd may have seen the process before its end
+    if (id) host.until_gone(*id);  // systemd may have seen the process before it exited
     support::eventually("the journal has its last words", [&] {
       return host.executor->last_output(5).find("/nowhere.conf: no such file") != std::string::npos;
     });
@@ -180,7 +180,8 @@ TEST_SUITE("exec: host failures") {
     });
     hosts.cut_power("h1");
     natsctl.join();
-    if (!staged) CHECK(message(staged.error(), ""));  // it may have been quicker than the cut
+    if (!staged)
+      CHECK(message(staged.error(), ""));  // it may have finished before the power failure
     hosts.boot("h1");
     host.again();
     const auto facts = host.facts();

@@ -39,7 +39,7 @@ Lab::Lab(int hosts)
 }
 
 Lab::~Lab() {
-  ::setns(own_network_, CLONE_NEWNET);  // what is left in the lab's network ends with it
+  ::setns(own_network_, CLONE_NEWNET);  // also stops the processes in the lab's network
   ::close(own_network_);
   try {
     script({"down"});

@@ -17,8 +17,8 @@ struct CommandOutput {
   bool has(const std::string& part) const { return text.find(part) != std::string::npos; }
 };
 
-// Hosts h1..hN with systemd and sshd (the script tests/lab/lab), gone with this object. From its
-// making on the test's own network is that of the hosts: 10.78.0.254.
+// Hosts h1..hN with systemd and sshd (the script tests/lab/lab); the destructor removes them. The
+// constructor moves the test into their network, at 10.78.0.254.
 class Lab {
  public:
   explicit Lab(int hosts);
@@ -32,16 +32,18 @@ class Lab {
   void cut_power(const std::string& host) const;
   void boot(const std::string& host) const;
 
-  // This machine's Podman, there, with its socket; and an image of a server for it.
+  // Installs Podman on a host; loads a server image into it.
   void put_podman(const std::string& host) const;
   void load_image(const std::string& host,
                   const support::Release& release,
                   const std::string& name) const;
 
-  // No ssh connection is shared with those made so far.
+  // Later ssh commands do not reuse existing connections.
   void forget_connections();
 
-  std::string network() const { return id_ + "-ctl"; }  // where the test is now, by name
+  std::string network() const {
+    return id_ + "-ctl";
+  }  // name of the test's current network namespace
 
   std::filesystem::path dir() const;
   plan::ExecutorSpec ssh(const std::string& host) const;
@@ -51,11 +53,11 @@ class Lab {
 
   support::TempDir sockets_;
   std::string id_;
-  int own_network_;  // the test's, to go back to
+  int own_network_;  // the test's original namespace
   int connections_ = 0;
 };
 
-// A node on a host, its server a plain process of the user natsctl comes as.
+// A node whose server is a plain process of natsctl's ssh user.
 struct SshHost : support::TestHost {
   SshHost(const Lab& hosts, std::string on_host);
   ~SshHost() override;
@@ -67,7 +69,7 @@ struct SshHost : support::TestHost {
   std::string host;
 };
 
-// The same with Debian's own unit of nats-server, made to revive its server always.
+// A node with Debian's nats-server unit, changed to always restart its server.
 struct UnitHost : SshHost {
   UnitHost(const Lab& hosts, const std::string& on_host);
 

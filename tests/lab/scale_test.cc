@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What many hosts behind ssh cost, beside four. NATSCTL_TEST_HOSTS=200 has as many as are promised,
-// and both processors of a small machine for a minute.
+// Compares the cost of many ssh hosts with that of four. NATSCTL_TEST_HOSTS=200 tests the supported
+// maximum, which uses two processors for a minute.
 #include "base/files.h"
 #include "exec/process.h"
 #include "tests/project_paths.h"
@@ -29,7 +29,7 @@ struct Cost {
   std::string result;
 };
 
-// Hosts of the script tests/lab/fleet, gone with this object.
+// Hosts of the script tests/lab/fleet; the destructor removes them.
 class Fleet {
  public:
   explicit Fleet(int count) : id_(fmt::format("natsctl-fleet-{}", ::getpid())) {
@@ -55,8 +55,8 @@ class Fleet {
   Fleet(const Fleet&) = delete;
   Fleet& operator=(const Fleet&) = delete;
 
-  // The first `count` hosts are checked, in their network. `ip netns exec` and `env` become
-  // natsctl: what the kernel counts is its memory, not that of ssh.
+  // Checks the first `count` hosts from their network. `ip netns exec` and `env` exec natsctl, so
+  // the kernel reports natsctl's memory, not that of ssh.
   Cost measure_check(int count) const {
     const auto started = std::chrono::steady_clock::now();
     const int pid = *exec::start_detached({.argv = {"ip",
@@ -134,9 +134,8 @@ TEST_SUITE("rehearsal: hosts behind ssh") {
     CHECK_MESSAGE(few.exit_code == 0, few.result);
     CHECK_MESSAGE(many.exit_code == 0, many.result.substr(0, 3000));
     CHECK(many.peak_mib < 100);
-    // A few side by side take as long as one; one after the other, all of them `most` times that.
-    // The hosts are all this machine, whose processors do the work of both ends: hence a fifth of
-    // it, and not less.
+    // A few hosts in parallel take as long as one; all hosts in sequence would take `most` times as
+    // long. The limit is only a fifth of that, because both ends share the local processors.
     CHECK(many.seconds < few.seconds * most / 5);
   }
 }

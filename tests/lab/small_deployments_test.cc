@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Servers on hosts as people run them without a platform team: watched from their own host only, or
-// not at all, and run by a user's own service manager.
+// Small deployments on hosts: monitoring that is local-only or disabled, and user units.
 #include "base/files.h"
 #include "exec/process.h"
 #include "tests/lab/lab.h"
@@ -65,7 +64,7 @@ class SmallHosts {
     return *outcome;
   }
 
-  // The release that a host's server runs: the file of its process.
+  // Returns the binary of the host's running server.
   std::string release(const std::string& host) const {
     return hosts.on(host, "readlink /proc/$(pgrep -o nats-server)/exe");
   }
@@ -116,7 +115,7 @@ TEST_SUITE("rehearsal: small deployments on hosts") {
       CHECK(cluster.release(host).find(new_server().version) != std::string::npos);
     }
     CHECK(cluster.of_deploy("is-active nats") == "active\n");
-    // Nothing holds it any more: its service manager starts it again, and the new release.
+    // The hold is released: the service manager restarts the server, with the new release.
     cluster.hosts.on("h2", "pkill -9 nats-server");
     support::eventually("deploy's service manager starts it again",
                         [&] { return cluster.of_deploy("is-active nats || true") == "active\n"; });

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Three hosts with systemd, upgraded over ssh under traffic: natsctl as its users have it.
+// End-to-end upgrades of three systemd hosts over ssh, under traffic.
 #include "tests/lab/cluster.h"
 #include "tests/support/environment.h"
 #include "tests/support/eventually.h"
@@ -16,7 +16,7 @@
 
 namespace {
 
-// Which place, so that a failure can be repeated: NATSCTL_TEST_SEED.
+// NATSCTL_TEST_SEED repeats the kill point of a failure.
 unsigned seed() {
   return support::number_from("NATSCTL_TEST_SEED", std::random_device{}());
 }
@@ -63,7 +63,7 @@ TEST_SUITE("rehearsal: hosts behind ssh") {
     const auto again = cluster.natsctl({"upgrade", cluster.plan(), "--yes"});
     CHECK_MESSAGE(again.exit_code == 0, again.text);
     for (std::size_t i = 0; i < cluster.size(); ++i)
-      CHECK(cluster.starts(i) == 1);  // what is done is not done again
+      CHECK(cluster.starts(i) == 1);  // a completed upgrade is not repeated
   }
 
   TEST_CASE(

@@ -58,19 +58,19 @@ struct LocalCommandHost : LocalHost {
 
 TEST_SUITE("exec: process executor") {
   TEST_CASE("a local process meets the executor contract") {
-    for (const auto& promise : support::executor_contract()) {
-      SUBCASE(promise.sentence) {
+    for (const auto& test : support::executor_contract()) {
+      SUBCASE(test.sentence) {
         LocalHost host;
-        promise.holds(host);
+        test.holds(host);
       }
     }
   }
 
   TEST_CASE("a local start command meets the executor contract") {
-    for (const auto& promise : support::executor_contract()) {
-      SUBCASE(promise.sentence) {
+    for (const auto& test : support::executor_contract()) {
+      SUBCASE(test.sentence) {
         LocalCommandHost host;
-        promise.holds(host);
+        test.holds(host);
       }
     }
   }

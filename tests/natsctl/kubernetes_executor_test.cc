@@ -123,20 +123,20 @@ std::string template_image(const Json& set) {
 
 TEST_SUITE("exec: kubernetes executor") {
   TEST_CASE("a Pod of a StatefulSet meets the executor contract") {
-    for (const auto& promise : support::executor_contract()) {
-      SUBCASE(promise.sentence) {
+    for (const auto& test : support::executor_contract()) {
+      SUBCASE(test.sentence) {
         Pods host;
-        promise.holds(host);
+        test.holds(host);
       }
     }
   }
 
   TEST_CASE("a Pod without a preStop is drained all the same") {
-    for (const auto& promise : support::executor_contract()) {
-      if (std::string(promise.sentence).find("drained") == std::string::npos) continue;
-      SUBCASE(promise.sentence) {
+    for (const auto& test : support::executor_contract()) {
+      if (std::string(test.sentence).find("drained") == std::string::npos) continue;
+      SUBCASE(test.sentence) {
         Pods host(false);
-        promise.holds(host);
+        test.holds(host);
       }
     }
   }

@@ -1,4 +1,4 @@
-# Each transcript is four lines of ctest: against our broker and against three real servers.
+# Each transcript is four tests: against nats-broker and against three real servers.
 file(GLOB transcripts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.transcript)
 set(cases "")
 foreach(transcript ${transcripts})

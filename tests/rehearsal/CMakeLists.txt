@@ -1,7 +1,7 @@
-# Six servers one after the other take more than a minute, and longer beside other tests.
+# Upgrading six servers takes more than a minute, and longer while other tests run.
 tests(rehearsal_tests DEPENDS run actions monitor faults test_support PkgConfig::nats TIMEOUT 240
       APART configs_test.cc deployments.cc moving_clients_test.cc procedures_test.cc)
-# What kills natsctl at a record of its journal.
+# The preloaded library that kills natsctl at a journal event.
 add_library(kill_at MODULE preload/kill_at.cc)
 set_target_properties(kill_at PROPERTIES PREFIX "")
 target_link_libraries(kill_at PRIVATE project_settings)
@@ -10,8 +10,7 @@ if(TARGET rehearsal_tests)
   add_dependencies(rehearsal_tests natsctl brokers kill_at)
 endif()
 
-# Not a test of ctest, since it takes half an hour: natsctl killed at each record, each in an upgrade
-# of its own (tests/README.md).
+# Not registered with ctest, since it takes half an hour: `make sweep` (tests/README.md).
 add_executable(kill_sweep EXCLUDE_FROM_ALL sweep/kill_sweep.cc kills.cc testbed.cc)
 target_link_libraries(kill_sweep PRIVATE run actions monitor test_support test_main doctest::doctest)
 target_precompile_headers(kill_sweep REUSE_FROM standard_library)

@@ -233,24 +233,18 @@ plan::Release to_stage(const Release& release) {
 }
 
 const std::vector<ContractTest>& executor_contract() {
-  static const std::vector<ContractTest> promises = {
-      {"staging changes nothing that is active, twice is once, a wrong checksum is refused",
-       stages},
-      {"the active release changes in one step and goes back, however often it is asked", switches},
-      {"a started server is known again, drained, and forgotten only when it has ended", starts},
-      {"a process with the same number that is another one is left alone",
-       another_process_is_left_alone},
-      {"a server of somebody else is taken into care as it runs, and started again from there",
-       adopts},
-      {"a drained server comes back with the new release, and not before; and with the user, "
-       "limits, "
-       "environment and directory that it had, whoever runs natsctl",
+  static const std::vector<ContractTest> tests = {
+      {"staging is idempotent, keeps the active release, and rejects a wrong checksum", stages},
+      {"activation and revert are atomic and idempotent", switches},
+      {"a started server is found, drained, and forgotten only after it has exited", starts},
+      {"another process with the same PID is not signaled", another_process_is_left_alone},
+      {"a manually started server is adopted and can be restarted", adopts},
+      {"a drained server restarts only with the new release, and keeps its process context",
        drained_is_not_revived},
-      {"files are written whole, twice is once, and a missing one is no error to remove",
-       keeps_files},
-      {"of two natsctl that want a node's lock, one gets it until it expires", locks},
+      {"writing and removing files is atomic and idempotent", keeps_files},
+      {"a node's lease is exclusive until it expires", locks},
   };
-  return promises;
+  return tests;
 }
 
 }  // namespace support

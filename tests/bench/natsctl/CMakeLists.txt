@@ -1,4 +1,4 @@
-# What natsctl itself costs: `make bench`. A quick run is one of the tests.
+# Measures the cost of natsctl: `make bench`. A quick run is a test.
 add_executable(natsctl_bench main.cc cases.cc own_time.cc monitors.cc program.cc ../tables.cc ../goals.cc ../numbers.cc
                ../../rehearsal/testbed.cc)
 target_link_libraries(natsctl_bench PRIVATE project_settings test_support run)

@@ -90,7 +90,7 @@ void check(Figures& figures, const std::vector<int>& counts, bool quick) {
     });
   };
   const auto alone = take(1);
-  Figure figure{.what = "`natsctl check`, in times of the slowest server alone",
+  Figure figure{.what = "`natsctl check`, relative to the slowest server alone",
                 .unit = fmt::format("× {:.2f} s", alone),
                 .by_servers = {},
                 .at_most = 1.5};
@@ -119,11 +119,11 @@ std::vector<run::Event> journal_of(const rehearsal::Testbed& testbed) {
 
 // A complete upgrade of bundled brokers.
 void upgrade(Figures& figures, const std::vector<int>& counts) {
-  Figure own{.what = "an upgrade: natsctl's own time, the node that took longest",
+  Figure own{.what = "an upgrade: natsctl's own time, slowest node",
              .unit = "ms",
              .by_servers = {},
              .at_most = 100};
-  Figure cpu{.what = "an upgrade: CPU time a node, watching all of them included",
+  Figure cpu{.what = "an upgrade: CPU time per node, including monitoring",
              .unit = "ms",
              .by_servers = {}};
   for (const int count : counts) {
@@ -159,16 +159,18 @@ std::vector<Figure> own_cost(Extent extent, const std::function<void(const Figur
     figures.add(version(quick));
     upgrade(figures, quick ? std::vector{2} : std::vector{3, 10});
   }
-  watch(figures, counts, {.what = fmt::format("watching servers in clusters of {}", kMesh)}, quick);
+  watch(
+      figures, counts, {.what = fmt::format("monitoring servers in clusters of {}", kMesh)}, quick);
   if (!quick) {
     watch(figures,
           counts,
-          {.what = "watching servers that are all one mesh", .mesh = 0, .has_cpu_goal = false},
+          {.what = "monitoring servers in one mesh", .mesh = 0, .has_cpu_goal = false},
           quick);
-    watch(figures,
-          counts,
-          {.what = "watching servers of 1000 clients each", .clients = 1000, .has_cpu_goal = false},
-          quick);
+    watch(
+        figures,
+        counts,
+        {.what = "monitoring servers of 1000 clients each", .clients = 1000, .has_cpu_goal = false},
+        quick);
   }
   if (extent != Extent::watching) check(figures, counts, quick);
   return figures.take();

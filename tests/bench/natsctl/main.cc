@@ -44,7 +44,7 @@ std::string row(const bench::Figure& figure) {
 
 std::string table(const std::vector<bench::Figure>& figures) {
   std::string text =
-      "| figure | unit | goal | seen, by the number of servers | |\n|---|---|--:|---|---|\n";
+      "| figure | unit | goal | measured, by the number of servers | |\n|---|---|--:|---|---|\n";
   for (const auto& figure : figures)
     text += row(figure);
   return text;

@@ -185,7 +185,7 @@ Monitors::Monitors(const ServerShape& shape) {
   }
   dir_.file("plan.yaml", plan_text(ports_));
   process_ = ::fork();
-  if (process_ < 0) throw std::runtime_error("no further process");
+  if (process_ < 0) throw std::runtime_error("cannot create a process");
   if (process_ > 0) return;
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   std::vector<int> quick = listeners_;

@@ -41,7 +41,7 @@ Cost run_natsctl(const std::vector<std::string>& words, std::chrono::millisecond
   command.insert(command.end(), words.begin(), words.end());
   const auto begin = std::chrono::steady_clock::now();
   const pid_t pid = ::fork();
-  if (pid < 0) throw std::runtime_error("no further process");
+  if (pid < 0) throw std::runtime_error("cannot create a process");
   if (pid == 0) exec_program(command);
   if (at_most.count() > 0) {
     std::this_thread::sleep_for(at_most);  // the duration of the measurement

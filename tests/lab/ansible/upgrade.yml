@@ -1,4 +1,4 @@
-# The upgrade that people write with Ansible: one host after the other, lame duck, the new program, /healthz.
+# A typical Ansible upgrade: one host at a time, lame duck mode, the new binary, /healthz.
 - hosts: all
   serial: 1
   become: true
