@@ -61,7 +61,8 @@ std::vector<gates::ConditionResult> evaluate_final_conditions(Context& context) 
                            "raft-groups-have-leader",
                            "replicas-complete",
                            "no-stream-data-lost",
-                           "no-consumer-state-lost"},
+                           "no-consumer-state-lost",
+                           "sources-followed"},
                           context.step);
   for (const auto& node : context.plan.nodes) {
     if (!was_upgraded(context, node)) continue;

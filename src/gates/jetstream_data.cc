@@ -160,6 +160,14 @@ std::string find_unexpected_change(const GroupReplica& leader,
                        baseline.messages,
                        now.messages);
   }
+  // New messages may have made up for the lost ones.
+  if (baseline.messages > 0 && now.first_seq > baseline.first_seq &&
+      has_no_limits(leader.stream->config)) {
+    return fmt::format(
+        "started at sequence {} and now starts at {}, but none of its limits removes messages",
+        baseline.first_seq,
+        now.first_seq);
+  }
   return {};
 }
 

@@ -151,7 +151,7 @@ class StepListBuilder {
               .args = {},
               .gate = {}};
     // Preflight compares the plan's release with this.
-    if (from.action == "preflight" && playbook_.release != ReleaseChange::any)
+    if (from.action == kPreflight && playbook_.release != ReleaseChange::any)
       step.args["release"] = release_change_name(playbook_.release);
     for (const auto& [name, value] : from.args)
       step.args[name] = expand_variables(value, node);

@@ -10,6 +10,10 @@
 // An upgrade strategy: ordered steps with gates. Read from playbooks/*.yaml (playbook_reader.h).
 namespace playbook {
 
+// The actions that every playbook has: before its first change, and after its last one.
+inline constexpr const char* kPreflight = "preflight";
+inline constexpr const char* kVerify = "verify";
+
 // Values of a step's `when`: only in a cluster with JetStream; only if natsctl has access to the
 // system account, by the plan's `system_auth` or through the temporary node.
 inline constexpr const char* kWhenJetStream = "jetstream";

@@ -63,6 +63,30 @@ class StoppedServerCheck {
   bool stopped_ = false;
 };
 
+// Returns whether the action runs for every cluster before the first phase that changes anything.
+template <class Iterator>
+bool precedes_changes(const char* action, Iterator phase, Iterator end) {
+  for (; phase != end && !phase->each_node; ++phase) {
+    const auto& step = phase->steps.front();
+    if (step.action == action && step.when.empty()) return true;
+    if (step.type().changes() && step.type().effect != Effect::runs_command) break;
+  }
+  return false;
+}
+
+// Exit code 0 means the same with every playbook (I5, I14).
+void add_mandatory_steps(std::vector<Phase>& phases) {
+  const auto phase_of = [](const char* action) {
+    StepTemplate step;
+    step.action = action;
+    return Phase{{step}, false};
+  };
+  if (!precedes_changes(kPreflight, phases.begin(), phases.end()))
+    phases.insert(phases.begin(), phase_of(kPreflight));
+  if (!precedes_changes(kVerify, phases.rbegin(), phases.rend()))
+    phases.push_back(phase_of(kVerify));
+}
+
 // Position of a step; some actions are valid in only one.
 enum class Position { cluster, each_node, recover };
 
@@ -83,6 +107,7 @@ class Reader {
     read_list(map.optional("canary"), Position::cluster, playbook_.canary);
     read_list(map.optional("recover"), Position::recover, playbook_.recover);
     map.finish();
+    add_mandatory_steps(playbook_.phases);
     return std::move(playbook_);
   }
 

@@ -204,6 +204,15 @@ ConditionResult minor_differs(const ConditionInput& input) {
   return {minor(input.from) != minor(input.to) ? Status::yes : Status::no, {}};
 }
 
+ConditionResult three_releases(const ConditionInput& input) {
+  std::set<std::string> releases = {input.to.text()};
+  for (const auto& server : input.facts.servers) {
+    if (const auto version = nats::Version::parse(server.version)) releases.insert(version->text());
+  }
+  if (releases.size() < 3) return {};
+  return make_result({releases.begin(), releases.end()});
+}
+
 // Matches -RC.1, -dev, -preview.2 and -beta, but not a packager's suffix, as in 2.11.1-binary.
 ConditionResult is_prerelease(const ConditionInput& input) {
   const auto suffix = base::lower(input.to.suffix);
@@ -237,6 +246,7 @@ const std::vector<Condition>& conditions() {
       {"consumers_over", "a stream has more consumers than this", consumers_over},
       {"store_index", "newer: the store's index has a later version", index_is_newer},
       {"minor", "differs: the releases have different minor versions", minor_differs},
+      {"releases", "three: the running releases and the target are more than two", three_releases},
       {"suffix", "prerelease: the release is a prerelease", is_prerelease},
   };
   return table;

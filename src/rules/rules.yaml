@@ -62,6 +62,15 @@ rules:
     hint: remove the flag from feature_flags until no server is older than 2.14
     source: nats-server PR 8045
 
+  - id: three-releases
+    kind: mixed-mesh
+    when: { releases: three }
+    severity: error
+    acceptable: true
+    message: "more than two releases would run at the same time: {who}"
+    hint: first bring every server to one of the running releases, then to {to}
+    source: invariant I15 of natsctl; its rules cover pairs of releases
+
   - id: routes-of-2.9
     kind: mixed-mesh
     from: "<2.10"

@@ -26,17 +26,19 @@ Result<bool> Recovery::recover(const std::string& node,
   Event finished{.kind = EventKind::recovery_finished, .node = node};
   bool succeeded = !steps.empty();
   if (!succeeded) finished.text = "the playbook has no recovery steps for this node";
-  auto next = steps.begin();
+  const auto necessary = necessary_steps(node, steps);
+  auto next = necessary.begin();
   if (is_recovered(node)) {
-    const auto last_stop = std::find_if(
-        steps.rbegin(), steps.rend(), [](const Step& step) { return step.type().stops_server(); });
+    const auto last_stop = std::find_if(necessary.rbegin(), necessary.rend(), [](const Step& step) {
+      return step.type().stops_server();
+    });
     next = last_stop.base();
   } else if (const auto reason = blocker(node); !reason.empty()) {
     // A server with the new release, or a stopped one, is better than data loss.
     succeeded = false;
     finished.text = fmt::format("{} was not recovered: {}", node, reason);
   }
-  for (; succeeded && next != steps.end(); ++next) {
+  for (; succeeded && next != necessary.end(); ++next) {
     if (run_.state().done.contains(next->id)) continue;
     const auto done = run_.steps.execute(*next, run_.options.immediate);
     if (done) continue;
@@ -49,6 +51,33 @@ Result<bool> Recovery::recover(const std::string& node,
       base::Json::object({{"recovered", succeeded}, {"member", run_.context.plan.is_member(node)}});
   TRY(run_.recorder.record(std::move(finished)));
   return succeeded;
+}
+
+// Without monitoring data, a running server that this run did not stop counts as the original one.
+bool Recovery::runs_original_process(const std::string& node) const {
+  const auto& state = run_.state();
+  if (!run_.context.plan.is_member(node) || state.has_started_to_stop(node)) return false;
+  const auto snapshot = run_.context.poller.poll_now();
+  const auto* sample = snapshot.find(node);
+  const auto before = state.before.find(node);
+  if (sample != nullptr && sample->varz && before != state.before.end())
+    return sample->varz->server_id == before->second.server_id;
+  const auto facts = run_.context.executors.at(node)->facts();
+  return facts && facts->running;
+}
+
+// A node can fail before its stop, for example after a hook, because the cluster cannot do without
+// it. Its recovery must not restart the server then (I1, I3).
+std::vector<Step> Recovery::necessary_steps(const std::string& node,
+                                            std::vector<Step> steps) const {
+  const auto stops = [](const Step& step) { return step.type().stops_server(); };
+  if (std::none_of(steps.begin(), steps.end(), stops) || !runs_original_process(node)) return steps;
+  const bool was_activated = run_.state().has_started(node, playbook::Effect::selects_release);
+  std::erase_if(steps, [&](const Step& step) {
+    return stops(step) || step.type().starts_member() ||
+           (step.type().effect == playbook::Effect::selects_release && !was_activated);
+  });
+  return steps;
 }
 
 bool Recovery::is_recovered(const std::string& node) const {

@@ -37,6 +37,9 @@ class Recovery {
   base::Result<void> restart_stopped_server(const std::string& cause);
 
  private:
+  bool runs_original_process(const std::string& node) const;
+  std::vector<playbook::Step> necessary_steps(const std::string& node,
+                                              std::vector<playbook::Step> steps) const;
   std::string start_installed_release(const std::string& node,
                                       const std::vector<playbook::Step>& steps);
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/run_state.h"
 
+#include "monitor/message_ledger.h"
 #include "playbook/reorder_nodes.h"
 #include "run/baseline.h"
 #include "run/control_request.h"
@@ -59,6 +60,8 @@ void stop(RunState& state, const Event& event, Phase phase) {
   state.phase = phase;
   state.reason = event.text;
   state.exit_code = static_cast<int>(event.data["exit_code"].integer());
+  if (state.exit_code == kPaused || state.exit_code == kMessagesLost || phase == Phase::interrupted)
+    state.lost_messages += monitor::ProbeResult::from_json(event.data["traffic"]).handover.lost;
 }
 
 }  // namespace
@@ -82,6 +85,17 @@ bool RunState::has_started(const std::string& node) const {
   return std::any_of(steps.list.begin(), steps.list.end(), [&](const Step& step) {
     return step.node == node && touched.contains(step.id);
   });
+}
+
+bool RunState::has_started(const std::string& node, playbook::Effect effect) const {
+  return std::any_of(steps.list.begin(), steps.list.end(), [&](const Step& step) {
+    return step.node == node && step.type().effect == effect && touched.contains(step.id);
+  });
+}
+
+bool RunState::has_started_to_stop(const std::string& node) const {
+  return has_started(node, playbook::Effect::drains_server) ||
+         has_started(node, playbook::Effect::stops_server);
 }
 
 bool RunState::all_done(const std::string& node) const {

@@ -42,6 +42,9 @@ struct RunState {
   bool has_recovered_node = false;        // since the run was started or resumed
   std::optional<ControlRequest> request;  // pending abort or rollback
   bool temp_node_present = false;         // also while it is being added or removed
+  // Probe messages that handover subscribers lost before earlier pauses. Excludes periods that
+  // ended with a failure: a failed server takes the messages in flight with it (I12).
+  std::int64_t lost_messages = 0;
 
   base::WallTime started;
   base::WallTime ended;  // time of the last event
@@ -52,6 +55,8 @@ struct RunState {
   // Empty: none.
   std::string node_in_progress() const;
   bool has_started(const std::string& node) const;  // a changing step of the node has an intent
+  bool has_started(const std::string& node, playbook::Effect effect) const;  // one with this effect
+  bool has_started_to_stop(const std::string& node) const;
   bool all_done(const std::string& node) const;
 };
 

@@ -23,8 +23,6 @@ using playbook::Step;
 // The command whose result applies to the whole cluster.
 constexpr std::string_view kUpgrade = "upgrade";
 
-constexpr std::string_view kPreflight = "preflight";
-
 Result<Outcome> Runner::begin(Event started) {
   started.kind = EventKind::run_started;
   TRY(run_.recorder.record(std::move(started)));
@@ -120,6 +118,10 @@ Result<void> Runner::execute(const Step& step) {
   const bool changes = step.type().changes();
   const bool is_member = run_.context.plan.is_member(step.node);
   if (changes && is_member && !state().has_started(step.node)) TRY(prepare_change(step));
+  // A hook may have edited the config since then (I5).
+  if (is_member && step.type().stops_server() && !state().has_started_to_stop(step.node) &&
+      state().has_started(step.node, playbook::Effect::runs_command))
+    TRY(check_config(step.node));
   // A node in progress is completed before a graceful stop takes effect; elsewhere the run stops at
   // the first request.
   const bool completes_node = (changes && is_member) || !state().node_in_progress().empty();
@@ -162,8 +164,9 @@ Result<void> Runner::check_accepts_clients(const std::string& node) const {
 Result<void> Runner::check_config(const std::string& node) const {
   const auto& context = run_.context;
   const auto& steps = state().steps.list;
-  const auto preflight = std::find_if(
-      steps.begin(), steps.end(), [](const Step& step) { return step.action == kPreflight; });
+  const auto preflight = std::find_if(steps.begin(), steps.end(), [](const Step& step) {
+    return step.action == playbook::kPreflight;
+  });
   if (preflight == steps.end()) return {};
   std::vector<std::string> errors;
   for (const auto& finding : actions::check_next_config(context.plan,
@@ -178,15 +181,54 @@ Result<void> Runner::check_config(const std::string& node) const {
   return Error(ErrorCode::refused, base::join(errors, "\n"));
 }
 
+// The verification of an earlier process says nothing about the cluster now (I14).
+Result<EarlyOutcome> Runner::repeat_verification() {
+  const auto& list = state().steps.list;
+  const auto verify = std::find_if(list.rbegin(), list.rend(), [](const Step& step) {
+    return step.action == playbook::kVerify;
+  });
+  if (verify == list.rend() || executed_.contains(verify->id)) return EarlyOutcome();
+  return rollback_.repeat(Step(*verify));
+}
+
+// Each process has its own traffic probe, but a resume does not bring messages back (I12).
+std::optional<std::string> Runner::find_lost_messages() const {
+  if (auto loss = run_.options.loss ? run_.options.loss(Count::final) : std::nullopt) return loss;
+  const auto& probe = run_.context.plan.probe;
+  if (!probe || state().lost_messages <= probe->max_lost) return std::nullopt;
+  return fmt::format(
+      "{}, but the traffic probe lost {} before the run was resumed",
+      state().verified,
+      base::count_of(static_cast<std::size_t>(state().lost_messages), "confirmed message"));
+}
+
+// Returns a suffix for the result if the playbook has not removed the temporary node (I16).
+std::string Runner::describe_running_temp_node() const {
+  const auto& temp = run_.context.plan.temp_node;
+  if (!temp || state().command != kUpgrade) return {};
+  const auto now = run_.context.poller.poll_now();
+  const auto* sample = now.find(temp->node.name);
+  if (sample == nullptr || !sample->varz || sample->varz->server_name != temp->node.name) return {};
+  return fmt::format(
+      "; the temporary node {} still runs {}; remove it with: natsctl remove-temp-node {}",
+      temp->node.name,
+      sample->varz->version,
+      state().plan_file);
+}
+
 // The outcome after the last step.
-Outcome Runner::final_outcome() {
+Result<Outcome> Runner::final_outcome() {
+  if (auto early = TRY(repeat_verification())) return *std::move(early);
   const auto& options = run_.options;
-  if (const auto loss = options.loss ? options.loss(Count::final) : std::nullopt)
-    return {EventKind::run_finished, kMessagesLost, *loss};
+  if (const auto loss = find_lost_messages())
+    return Outcome{EventKind::run_finished, kMessagesLost, *loss};
   const bool is_upgrade = options.find_outdated_servers && state().command == kUpgrade;
   if (auto servers = is_upgrade ? options.find_outdated_servers() : std::string(); !servers.empty())
-    return {.exit_code = kHalted, .text = std::move(servers)};
-  return {EventKind::run_finished, kSuccess, state().verified + run_.remove_temp_node_files()};
+    return Outcome{.exit_code = kHalted, .text = std::move(servers)};
+  const auto temp_node = describe_running_temp_node();
+  return Outcome{EventKind::run_finished,
+                 kSuccess,
+                 state().verified + temp_node + run_.remove_temp_node_files()};
 }
 
 // Records the outcome, with the traffic ledger and the final state of JetStream.

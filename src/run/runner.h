@@ -55,7 +55,10 @@ class Runner {
   base::Result<void> prepare_change(const playbook::Step& step);
   base::Result<void> check_accepts_clients(const std::string& node) const;
   base::Result<void> check_config(const std::string& node) const;
-  Outcome final_outcome();
+  base::Result<EarlyOutcome> repeat_verification();
+  std::optional<std::string> find_lost_messages() const;
+  std::string describe_running_temp_node() const;
+  base::Result<Outcome> final_outcome();
   base::Result<Outcome> end(Outcome outcome);
 
   Execution run_;

@@ -7,6 +7,8 @@
 #include "exec/last_output.h"
 #include "playbook/playbook.h"
 
+#include <algorithm>
+#include <array>
 #include <regex>
 
 #include <fmt/format.h>
@@ -30,6 +32,10 @@ constexpr auto kServerCheckInterval = std::chrono::seconds(1);
 
 // The condition that evaluates all nodes except the step's own.
 constexpr const char* kOtherNodesHealthy = "other-nodes-healthy";
+
+// The conditions of I3. They apply to every stop of a member, whatever its playbook's gates are.
+constexpr std::array kQuorumConditions = {
+    "meta-quorum-without-node", "raft-quorum-without-node", "offline-accepted", "loss-accepted"};
 
 base::Json to_json(const std::vector<gates::ConditionResult>& results) {
   auto json = base::Json::array();
@@ -205,6 +211,9 @@ Result<void> StepRunner::wait_until_dispensable(const playbook::Step& step,
                 .stable_for = {},
                 .timeout = context_.plan.policy.gates.timeout};
   auto& gate = *check.gate;
+  if (context_.plan.is_member(step.node))
+    gate.conditions.insert(
+        gate.conditions.end(), kQuorumConditions.begin(), kQuorumConditions.end());
   for (const auto& earlier : state.steps.list) {
     if (earlier.node != step.node) continue;
     if (earlier.action == step.action) break;
@@ -212,7 +221,8 @@ Result<void> StepRunner::wait_until_dispensable(const playbook::Step& step,
     gate.name = earlier.gate->name;
     gate.timeout = earlier.gate->timeout;
     for (const auto& condition : earlier.gate->conditions) {
-      if (condition != kOtherNodesHealthy) gate.conditions.push_back(condition);
+      if (std::count(gate.conditions.begin(), gate.conditions.end(), condition) == 0)
+        gate.conditions.push_back(condition);
     }
   }
   const auto renew_data = [this] {

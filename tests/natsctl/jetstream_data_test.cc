@@ -127,6 +127,10 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.stream().messages = 1;
     fixture.show_twice();
     CHECK(has(fixture.unmet("no-stream-data-lost"), "had 100 messages and now has 1"));
+    fixture.stream().last = 349;  // publishers have refilled it
+    fixture.stream().messages = 200;
+    fixture.show_twice();
+    CHECK(has(fixture.unmet("no-stream-data-lost"), "started at sequence 1 and now starts at 150"));
     fixture.jetstream.streams.clear();
     fixture.show_twice();
     CHECK(has(fixture.unmet("no-stream-data-lost"), "is not available on any server"));

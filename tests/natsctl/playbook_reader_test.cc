@@ -55,6 +55,25 @@ TEST_SUITE("natsctl: playbook reader") {
     CHECK(playbook->gates.at("gone").stable_for == std::chrono::seconds(3));
   }
 
+  TEST_CASE("preflight and verify are added unless they enclose all changes") {
+    const auto actions = [](const std::string& text) {
+      base::Problems problems;
+      const auto read =
+          playbook::parse_playbook("mine.yaml", text, gates::condition_words(), problems);
+      REQUIRE_MESSAGE(read, base::to_text(problems));
+      std::string names;
+      for (const auto& phase : read->phases)
+        names += phase.steps.front().action + " ";
+      return names;
+    };
+    CHECK(actions(with("  - preflight\n", "")) == "preflight drain verify ");
+    CHECK(actions(with("  - verify\n", "")) == "preflight drain verify ");
+    CHECK(actions(with("- verify", "- verify: { when: jetstream }")) ==
+          "preflight drain verify verify ");
+    CHECK(actions(with("- verify", "- verify\n  - each-node: [stop-node]")) ==
+          "preflight drain verify stop-node verify ");
+  }
+
   TEST_CASE("a step can depend only on JetStream or a system account") {
     const auto for_when = [](const std::string& when) {
       return with("  - verify\n", "  - verify: { when: " + when + " }\n");

@@ -43,6 +43,16 @@ TEST_CASE("following the hint about delete ranges clears the finding") {
   CHECK(hint.find("accept conf-of-2.14") != std::string::npos);
 }
 
+TEST_CASE("a third release is blocked unless the plan accepts it") {
+  auto facts = core("2.10.25", "2.10.27");
+  facts.servers[2].version = "2.10.27";
+  CHECK(verdict(facts, "three-releases") == "");
+  facts.servers[2].version = "2.10.26";
+  CHECK(verdict(facts, "three-releases") == "error");
+  facts.accepted = {"three-releases"};
+  CHECK(verdict(facts, "three-releases") == "warning");
+}
+
 TEST_CASE("enabling the flag in 2.14 has the same risk") {
   const auto on =
       with_config(cluster("2.12.4", "2.14.8"), "feature_flags { js_raft_delete_range: on }\n");

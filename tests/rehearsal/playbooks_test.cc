@@ -99,6 +99,48 @@ TEST_CASE("config: reloads if possible, restarts otherwise, and never applies an
   }
 }
 
+TEST_CASE("a custom playbook that upgrades nothing does not succeed") {
+  auto options = rehearsal::quick();
+  options.gate_timeout = "3s";
+  Testbed testbed(options);
+  testbed.up();
+  const auto playbook = testbed.file(
+      "mine.yaml",
+      "{ apiVersion: natsctl/v1, kind: Playbook, name: mine, steps: [stage-release] }");
+  const auto result = play(testbed, playbook, testbed.plan());
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 3);
+  CHECK(result.has("on-target-version"));
+}
+
+TEST_CASE("a hook that fails or makes the config harmful restarts no server") {
+  Testbed testbed(rehearsal::quick());
+  testbed.up();
+  const auto ids = testbed.server_ids();
+  const auto hook = testbed.file("hook", "exit 1\n");
+  testbed.change_plan("policy:", "hooks: { before_node: 'sh " + hook + "' }\npolicy:");
+  const auto failed = play(testbed, "rolling", testbed.plan());
+  CHECK_MESSAGE(failed.exit_code == 5, failed.text);
+  CHECK(testbed.server_ids() == ids);
+
+  testbed.file("hook", "echo 'max_payload: 64' >>\"${0%/*}/$NATSCTL_NODE.conf\"\n");
+  const auto edited = testbed.natsctl({"resume"});
+  CAPTURE(edited.text);
+  CHECK(edited.exit_code == 5);
+  CHECK(edited.has("the next start changes max_payload"));
+  CHECK(testbed.server_ids() == ids);
+}
+
+TEST_CASE("the result names a temporary node that the playbook does not remove") {
+  Testbed testbed(rehearsal::quick());
+  testbed.up();
+  REQUIRE(testbed.natsctl({"add-temp-node", testbed.plan()}).exit_code == 0);
+  const auto result = play(testbed, "rolling", testbed.plan());
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 0);
+  CHECK(testbed.is_reported(result, "the temporary node C still runs"));
+}
+
 TEST_CASE("canary: the other nodes are upgraded only after a successful soak") {
   TestbedOptions options;
   options.members = {"A", "B", "D"};

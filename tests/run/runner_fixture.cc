@@ -85,6 +85,7 @@ void RunnerFixture::add_actions() {
   const auto stop = [](Server& server) { server.running = false; };
   const auto is_down = [](const Server& server) { return !server.running; };
   add_action("preflight", nullptr, nullptr);
+  add_action("run-command", nullptr, nullptr);
   add_action("wait", nullptr, nullptr);
   add_action("verify", nullptr, nullptr);
   add_action("stage-release", nullptr, nullptr);
@@ -128,9 +129,8 @@ base::Result<void> RunnerFixture::wait(const gates::GateRequest& request) {
   condition_result.condition = gate;
   condition_result.node = step.node;
   clock.advance(std::chrono::seconds(2));
-  for (const auto& earlier_sample :
-       seen.contains(place) ? seen.at(place) : std::vector<std::string>{""}) {
-    condition_result.actual = earlier_sample;
+  for (const auto& actual : seen.contains(place) ? seen.at(place) : std::vector<std::string>{""}) {
+    condition_result.actual = actual;
     request.on_results({condition_result});
     clock.advance(std::chrono::milliseconds(500));
   }
@@ -139,7 +139,9 @@ base::Result<void> RunnerFixture::wait(const gates::GateRequest& request) {
   if (const auto reason = request.find_failure ? request.find_failure() : ""; !reason.empty())
     return base::Error(base::ErrorCode::io, reason);
   const bool unhealthy = gate == "node-healthy" && servers[step.node].version == unhealthy_release;
-  if (!unhealthy && !failing_gates.contains(place)) return {};
+  const auto& conditions = step.gate->conditions;
+  const bool is_unmet = std::count(conditions.begin(), conditions.end(), unmet_condition) > 0;
+  if (!unhealthy && !is_unmet && !failing_gates.contains(place)) return {};
   return base::Error(base::ErrorCode::timeout, gate + " stayed shut");
 }
 
@@ -158,8 +160,8 @@ void RunnerFixture::on_event(const run::Event&) {
 
 run::Outcome RunnerFixture::upgrade() {
   auto journal = *run::Journal::create(journal_, "20260101-demo", clock);
-  auto fixture = view();
-  run::Runner runner(fixture, options, journal, *this);
+  auto context = view();
+  run::Runner runner(context, options, journal, *this);
   run::Event started;
   started.data = base::Json::object(
       {{"command", "upgrade"}, {"cluster", plan.cluster}, {"release", plan.release.version}});
@@ -170,15 +172,15 @@ run::Outcome RunnerFixture::upgrade() {
 
 run::Outcome RunnerFixture::resume() {
   auto journal = *run::Journal::reopen(journal_, clock);
-  auto fixture = view();
-  run::Runner runner(fixture, options, journal, *this);
+  auto context = view();
+  run::Runner runner(context, options, journal, *this);
   return *runner.resume();
 }
 
 run::Outcome RunnerFixture::handle_request(run::ControlRequest request) {
   auto journal = *run::Journal::reopen(journal_, clock);
-  auto fixture = view();
-  run::Runner runner(fixture, options, journal, *this);
+  auto context = view();
+  run::Runner runner(context, options, journal, *this);
   return *runner.handle_request(request);
 }
 

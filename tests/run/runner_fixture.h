@@ -128,6 +128,7 @@ class RunnerFixture : public run::Observer {
   std::set<std::string> failing_steps;  // steps whose action fails
   // Steps whose gate never passes; "A/lame-duck/safe-to-stop": the check directly before A stops.
   std::set<std::string> failing_gates;
+  std::string unmet_condition;  // gates with this condition never pass
   // Node states at the gate of a step, two samples per second.
   std::map<std::string, std::vector<std::string>> seen;
   std::string unhealthy_release;  // members with this release never become healthy

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/runner.h"
 
+#include "monitor/message_ledger.h"
 #include "tests/run/runner_fixture.h"
 
 #include <doctest/doctest.h>
@@ -384,6 +385,62 @@ TEST_CASE("a lost message stops the run before the next node") {
   CHECK(fixture.upgrade().exit_code == run::kMessagesLost);
   CHECK(fixture.servers["A"].running);
   CHECK(fixture.servers["B"].starts.empty());
+}
+
+TEST_CASE("a run that lost messages does not succeed by being resumed") {
+  RunnerFixture fixture;
+  fixture.plan.probe.emplace();
+  monitor::ProbeResult ledger;
+  fixture.options.traffic = [&] { return std::exchange(ledger, {}).to_json(); };
+  fixture.options.loss = [&](run::Count) {
+    return ledger.handover.lost > 0 ? std::optional<std::string>("lost") : std::nullopt;
+  };
+  fixture.when_waiting = [&](const std::string& step) {
+    if (step == "A/start-node") ledger.handover.lost = 2;
+  };
+  REQUIRE(fixture.upgrade().exit_code == run::kMessagesLost);
+  const auto resumed = fixture.resume();
+  CHECK(resumed.exit_code == run::kMessagesLost);
+  CHECK(resumed.text.find("lost 2 confirmed messages") != std::string::npos);
+  CHECK(fixture.servers["B"].version == "2.0");
+}
+
+TEST_CASE("a run that is resumed after its verification verifies again") {
+  RunnerFixture fixture;
+  fixture.options.find_outdated_servers = [] { return "E runs 1.0"; };
+  REQUIRE(fixture.upgrade().exit_code == run::kHalted);
+  fixture.options.find_outdated_servers = nullptr;
+  fixture.failing_steps = {"cluster/verify"};
+  CHECK(fixture.resume().exit_code == run::kHalted);
+  fixture.failing_steps.clear();
+  CHECK(fixture.resume().exit_code == run::kSuccess);
+}
+
+TEST_CASE("the quorum is checked before a stop although no gate of the playbook has it") {
+  RunnerFixture fixture;
+  fixture.unmet_condition = "raft-quorum-without-node";
+  CHECK(fixture.upgrade().exit_code == run::kHalted);
+  CHECK(fixture.servers["A"].running);
+  CHECK(fixture.servers["A"].starts.empty());
+}
+
+TEST_CASE("a server that is not safe to stop after a hook is not restarted by its recovery") {
+  RunnerFixture fixture;
+  auto& list = fixture.steps.list;
+  list.insert(
+      std::find_if(list.begin(), list.end(), [](const auto& step) { return step.node == "A"; }),
+      {.id = "A/before-1", .action = "run-command", .node = "A", .args = {}, .gate = {}});
+  SUBCASE("at its gate") {
+    fixture.failing_gates = {"A/wait"};
+  }
+  SUBCASE("directly before the stop") {
+    fixture.failing_gates = {"A/lame-duck/safe-to-stop"};
+  }
+  CHECK(fixture.upgrade().exit_code == run::kHalted);
+  CHECK(fixture.servers["A"].running);
+  CHECK(fixture.servers["A"].starts.empty());
+  fixture.failing_gates.clear();
+  CHECK(fixture.resume().exit_code == run::kSuccess);
 }
 
 // Pauses an upgrade while A starts.
