@@ -64,7 +64,7 @@ fs::path ComposeCluster::archive_of(const support::Release& release) const {
   return engine_.archive_of(release, image_of(release), {kLogDirectory});
 }
 
-void ComposeCluster::write_plan(const fs::path& archive) {
+void ComposeCluster::write_plan(const fs::path& archive, bool with_temp_node) {
   fs::remove(plan());
   std::vector<std::string> words = {"discover",
                                     "--compose",
@@ -78,6 +78,7 @@ void ComposeCluster::write_plan(const fs::path& archive) {
                                     "-o",
                                     plan()};
   words.emplace_back(engine_.type() == "podman" ? "--podman" : "--update-compose");
+  if (with_temp_node) words.insert(words.end(), {"--binary", new_server().binary.string()});
   const auto found = natsctl.run(words);
   REQUIRE_MESSAGE(found.exit_code == 0, found.text);
   auto text = *base::read_file(plan());
@@ -87,9 +88,7 @@ void ComposeCluster::write_plan(const fs::path& archive) {
   REQUIRE_MESSAGE(at != std::string::npos, text);
   if (!archive.empty()) text.insert(at, "image_archive: " + archive.string() + "\n  ");
   text +=
-      "\npolicy: { playbook: rolling, drain: { duration: 30s, grace: 1s }, gates: { stable_for: "
-      "1s, "
-      "timeout: 90s } }\n"
+      "\npolicy: { drain: { duration: 30s, grace: 1s }, gates: { stable_for: 1s, timeout: 90s } }\n"
       "probe: { rate: 50, subscribers: 3, max_lost: 0, max_gap: 30s }\n";
   REQUIRE(base::write_file(plan(), text));
 }

@@ -29,7 +29,7 @@ class ComposeCluster {
 
   // Writes the discovered plan with a traffic probe and short gate times. Without an archive, the
   // image is pulled from a registry.
-  void write_plan(const std::filesystem::path& archive);
+  void write_plan(const std::filesystem::path& archive, bool with_temp_node = false);
 
   std::string plan() const { return (natsctl.dir() / "plan.yaml").string(); }
 

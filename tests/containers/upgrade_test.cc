@@ -2,6 +2,8 @@
 
 // End-to-end upgrades of three containers of a Compose project, under traffic.
 #include "exec/container_set.h"
+#include "monitor/nats_connection.h"
+#include "monitor/probe_connection.h"
 #include "tests/containers/compose_cluster.h"
 #include "tests/support/eventually.h"
 #include "tests/support/wire.h"
@@ -170,6 +172,25 @@ TEST_SUITE("rehearsal: containers") {
     upgrade_and_be_killed("podman");
   }
 
+  TEST_CASE("a temporary process next to containers gives access to the system account") {
+    for (const std::string engine : {"docker", "podman"}) {
+      CAPTURE(engine);
+      ComposeCluster cluster(engine, "SIGUSR2");
+      cluster.write_plan(cluster.archive_of(new_server()), true);
+      monitor::ConnectSettings settings;
+      settings.servers = {
+          monitor::client_url(ComposeCluster::address_of(ComposeCluster::kNames[0], 4222))};
+      settings.reconnect = monitor::ConnectSettings::Reconnect::forever;
+      const auto client = monitor::NatsConnection::open(settings);
+      REQUIRE(client);
+      const auto done = cluster.natsctl.run({"upgrade", cluster.plan(), "--yes"});
+      CAPTURE(done.text);
+      CHECK(done.exit_code == 0);
+      CHECK(done.has("it gives natsctl access to the system account"));
+      CHECK_FALSE(done.has("no access to the system account"));
+    }
+  }
+
   TEST_CASE("an image that is missing, or of another architecture: no container is touched") {
     ComposeCluster cluster("docker", "SIGUSR2");
     const auto image = containers::image_of(new_server());
@@ -197,7 +218,7 @@ TEST_SUITE("rehearsal: containers") {
     cluster.remove_old_user();
     const auto failed = cluster.natsctl.run({"upgrade", cluster.plan(), "--yes"});
     CHECK_MESSAGE(failed.exit_code == 5, failed.text);
-    CHECK_MESSAGE(failed.has("refuses 3 clients that nobody refused before"), failed.text);
+    CHECK_MESSAGE(failed.has("new authentication failures of 3 clients"), failed.text);
     check_one_recovered(cluster);
   }
 }

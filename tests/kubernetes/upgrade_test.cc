@@ -193,13 +193,13 @@ class Cluster {
 std::string random_kill_point(const std::vector<std::string>& steps) {
   const auto seed = support::number_from("NATSCTL_TEST_SEED", std::random_device{}());
   MESSAGE("NATSCTL_TEST_SEED=" << seed);
-  std::mt19937_64 render(seed);
+  std::mt19937_64 random(seed);
   const std::vector<std::string> when = {"before", "amid", "after"};
   const std::vector<std::string> what = {"step_started", "step_finished"};
   return fmt::format("{} {} {}",
-                     when[render() % when.size()],
-                     what[render() % what.size()],
-                     steps[render() % steps.size()]);
+                     when[random() % when.size()],
+                     what[random() % what.size()],
+                     steps[random() % steps.size()]);
 }
 
 std::vector<std::string> steps_of_members() {
@@ -209,6 +209,15 @@ std::vector<std::string> steps_of_members() {
       steps.push_back(pod + "/" + step);
   }
   return steps;
+}
+
+// Returns the argument of Cluster::write_plan() for a plan with a temporary node.
+std::string with_temporary_pod(const std::string& use) {
+  return fmt::format(
+      "temp_node: {{ use: {0}, name: C, client: {1}:4222, route: {1}:6222, "
+      "executor: {{ type: kubernetes }} }}\npolicy: {{ playbook: temp-node, ",
+      use,
+      "natsctl-c.shop.svc.cluster.local");
 }
 
 // Kills natsctl there and resumes the run.
@@ -259,12 +268,7 @@ TEST_SUITE("rehearsal: kubernetes") {
 
   TEST_CASE("the temporary Pod is removed at the end, also if natsctl was killed") {
     Cluster cluster({.with_temp_node = true});
-    const std::string domain = ".shop.svc.cluster.local:";
-    cluster.write_plan(image_of(new_server()),
-                       "temp_node: { use: always, name: C, client: natsctl-c" + domain +
-                           "4222, route: natsctl-c" + domain +
-                           "6222, executor: { type: kubernetes } }\n"
-                           "policy: { playbook: temp-node, ");
+    cluster.write_plan(image_of(new_server()), with_temporary_pod("always"));
     const auto check = cluster.natsctl({"check", cluster.plan()});
     CHECK_MESSAGE(check.exit_code == 0, check.text);
     CHECK_FALSE(cluster.has("secrets", "natsctl-c"));
@@ -273,6 +277,18 @@ TEST_SUITE("rehearsal: kubernetes") {
       CAPTURE(kind);
       CHECK_FALSE(cluster.has(kind, "natsctl-c"));
     }
+  }
+
+  TEST_CASE("a temporary Pod gives access to the system account") {
+    Cluster cluster({.with_temp_node = true});
+    cluster.write_plan(image_of(new_server()), with_temporary_pod("auto"));
+    const auto done = cluster.natsctl({"upgrade", cluster.plan(), "--yes"});
+    CAPTURE(done.text);
+    CHECK(done.exit_code == 0);
+    CHECK(done.text.find("it gives natsctl access to the system account") != std::string::npos);
+    CHECK(done.text.find("no access to the system account") == std::string::npos);
+    cluster.check_all_new();
+    CHECK_FALSE(cluster.has("secrets", "natsctl-c"));
   }
 
   TEST_CASE(

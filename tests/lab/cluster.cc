@@ -113,9 +113,15 @@ CommandOutput Cluster::discover(const std::vector<std::string>& where,
   return natsctl(words);
 }
 
-void Cluster::write_plan(Traffic traffic) {
+void Cluster::write_discovered_plan() {
   const auto found = discover({"--ssh", base::join(kHosts, ",")}, plan());
   REQUIRE_MESSAGE(found.exit_code == 0, found.text);
+  const auto text = *base::read_file(plan());
+  dir_.file("plan.yaml", text.substr(0, text.find("\npolicy:")) + "\n" + kPolicy);
+}
+
+void Cluster::write_plan(Traffic traffic) {
+  write_discovered_plan();
   auto text = *base::read_file(plan());
   text = text.substr(0, text.find("\ntemp_node:"));
   text = text.substr(0, text.find("\npolicy:"));

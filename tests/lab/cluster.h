@@ -31,6 +31,8 @@ class Cluster {
   // Writes a plan with `natsctl discover`; `where` names the servers.
   CommandOutput discover(const std::vector<std::string>& where, const std::string& file) const;
 
+  void write_discovered_plan();  // unchanged except for short gate times
+
   // Writes the discovered plan with short gate times and the location of the temporary node. Unless
   // the test has its own traffic, the plan has a traffic probe and always uses that node.
   void write_plan(Traffic traffic = Traffic::of_natsctl);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // End-to-end upgrades of three systemd hosts over ssh, under traffic.
+#include "monitor/nats_connection.h"
+#include "monitor/probe_connection.h"
 #include "tests/lab/cluster.h"
 #include "tests/support/environment.h"
 #include "tests/support/eventually.h"
@@ -64,6 +66,23 @@ TEST_SUITE("rehearsal: hosts behind ssh") {
     CHECK_MESSAGE(again.exit_code == 0, again.text);
     for (std::size_t i = 0; i < cluster.size(); ++i)
       CHECK(cluster.starts(i) == 1);  // a completed upgrade is not repeated
+  }
+
+  TEST_CASE("a temporary node behind ssh gives access to the system account") {
+    lab::Cluster cluster;
+    cluster.write_discovered_plan();
+    monitor::ConnectSettings settings;
+    settings.servers = {monitor::client_url(cluster.client(0))};
+    settings.reconnect = monitor::ConnectSettings::Reconnect::forever;
+    const auto client = monitor::NatsConnection::open(settings);
+    REQUIRE(client);
+    const auto done = cluster.natsctl({"upgrade", cluster.plan(), "--yes"});
+    CAPTURE(done.text);
+    CHECK(done.exit_code == 0);
+    CHECK(done.has("it gives natsctl access to the system account"));
+    CHECK_FALSE(done.has("no access to the system account"));
+    cluster.check_upgraded();
+    CHECK(cluster.on(0, "pgrep -c nats-server") == "1\n");
   }
 
   TEST_CASE(
