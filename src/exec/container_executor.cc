@@ -102,10 +102,7 @@ std::optional<std::vector<int>> ContainerExecutor::listening_ports(const Contain
 }
 
 Result<std::optional<Container>> ContainerExecutor::find(const std::string& name) {
-  auto response = engine_->get(container_path(name) + "/json");
-  if (response) return std::optional(read_container(*response));
-  if (response.error().code == ErrorCode::not_found) return std::optional<Container>();
-  return std::move(response).error();
+  return inspect_container(*engine_, name);
 }
 
 Result<ContainerSet> ContainerExecutor::container_set() {

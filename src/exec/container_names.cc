@@ -44,9 +44,8 @@ Names& names() {
 }
 
 Result<ResolvedHost> query_engine(const plan::ExecutorSpec& spec) {
-  const auto response = make_engine(spec)->get(container_path(spec.container) + "/json");
-  if (!response && response.error().code != ErrorCode::not_found) return response.error();
-  const auto container = response ? read_container(*response) : Container();
+  const auto engine = make_engine(spec);
+  const auto container = TRY(inspect_container(*engine, spec.container)).value_or(Container());
   const auto addresses = addresses_of(container);
   if (!container.running)
     return Error(ErrorCode::refused, "container " + spec.container + " is not running");
@@ -81,6 +80,22 @@ Result<ResolvedHost> resolve_host(const std::string& host) {
 plan::Address resolved(const plan::Address& address) {
   const auto host_address = resolve_host(address.host);
   return host_address ? plan::Address{host_address->host, address.port} : address;
+}
+
+Result<std::optional<Container>> inspect_container(Engine& engine, const std::string& name) {
+  const auto response = engine.get(container_path(name) + "/json");
+  if (response) {
+    auto container = read_container(*response);
+    if (container.name != name && container.id != name) return std::optional<Container>();
+    return std::optional(std::move(container));
+  }
+  // The errors of Docker and Podman for a name that is only a prefix of several IDs.
+  const auto& error = response.error();
+  const bool is_ambiguous =
+      error.what.find("IDs found with provided prefix") != std::string::npos ||
+      error.what.find("more than one result for") != std::string::npos;
+  if (error.code != ErrorCode::not_found && !is_ambiguous) return error;
+  return std::optional<Container>();
 }
 
 }  // namespace exec

@@ -2,8 +2,11 @@
 #pragma once
 
 #include "base/result.h"
+#include "exec/container.h"
+#include "exec/engine.h"
 #include "plan/plan.h"
 
+#include <optional>
 #include <string>
 
 // Resolves container names in plan addresses: "shop-a-1:4222" is that port of the container
@@ -28,5 +31,9 @@ base::Result<ResolvedHost> resolve_host(const std::string& host);
 
 // Resolves the host of an address. Returns the address unchanged on failure.
 plan::Address resolved(const plan::Address& address);
+
+// Returns the container with exactly this name or ID; nothing if there is none. Engines also accept
+// a prefix of an ID, so while "a" or "db" is being replaced they may respond with any other container.
+base::Result<std::optional<Container>> inspect_container(Engine& engine, const std::string& name);
 
 }  // namespace exec

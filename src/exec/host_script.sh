@@ -179,7 +179,8 @@ hold() { # UNIT SECONDS
   [ -e "$at" ] || printf '%s\n' '# natsctl is changing this server.' '[Unit]' "ConditionPathExists=!$at" '[Service]' 'Restart=no' |
     $root install -D -m 0644 /dev/stdin "$at" || exit 1
   $root systemctl stop "$timer.timer" 2>/dev/null
-  $root systemd-run $scope --quiet --collect --unit="$timer" --on-active="$2" /bin/sh -c "rm -f $at; systemctl${scope:+ $scope} daemon-reload" ||
+  # No ';' in the command: systemd 252 reads it back as '\;' after a daemon-reload.
+  $root systemd-run $scope --quiet --collect --unit="$timer" --on-active="$2" /bin/sh -c "rm -f $at && systemctl${scope:+ $scope} daemon-reload" ||
     { $root rm -f "$at"; exit 1; }
   $root systemctl daemon-reload || exit 1
 }

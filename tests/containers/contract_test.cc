@@ -16,7 +16,7 @@ void check_contract(const std::string& type, EngineAccess access = EngineAccess:
   for (const auto& server : {support::old_server(), support::new_server()})
     engine.load(engine.archive_of(server, containers::image_of(server)));
   for (const auto& test : support::executor_contract()) {
-    CAPTURE(test.sentence);
+    INFO(std::string(test.sentence));
     containers::ContainerHost host(engine);
     test.holds(host);
   }

@@ -107,7 +107,7 @@ TEST_SUITE("exec: kubernetes") {
     REQUIRE(lab.exec({"kubectl", "create", "namespace", "shop"}).exit_code == 0);
     int number = 0;
     for (const auto& test : support::executor_contract()) {
-      CAPTURE(test.sentence);
+      INFO(std::string(test.sentence));
       PodHost host(lab, true, ++number);
       test.holds(host);
     }

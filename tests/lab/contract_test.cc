@@ -10,7 +10,7 @@ TEST_SUITE("exec: hosts behind ssh") {
   TEST_CASE("a plain process and a systemd unit meet the executor contract") {
     const lab::Lab hosts(1);
     for (const auto& test : support::executor_contract()) {
-      CAPTURE(test.sentence);
+      INFO(std::string(test.sentence));
       lab::SshHost host(hosts, "h1");
       test.holds(host);
     }
@@ -20,7 +20,7 @@ TEST_SUITE("exec: hosts behind ssh") {
                  *base::read_file(support::in_project("examples/ssh-systemd/sudoers")) +
                  "END\nchmod 440 /etc/sudoers.d/deploy && visudo -c");
     for (const auto& test : support::executor_contract()) {
-      CAPTURE(test.sentence);
+      INFO(std::string(test.sentence));
       lab::UnitHost host(hosts, "h1");
       test.holds(host);
     }

@@ -143,6 +143,22 @@ TEST_SUITE("exec: host failures") {
     });
   }
 
+  TEST_CASE("the timer of an abandoned hold lets the unit start again") {
+    lab::Lab hosts(1);
+    lab::UnitHost host(hosts, "h1");
+    host.start_foreign();
+    const auto found = host.facts().running;
+    REQUIRE(found);
+    REQUIRE(host.executor->signal(exec::Signal::lame_duck, found->id));
+    host.until_gone(found->id);
+    hosts.on("h1", "systemctl start nats-server");
+    REQUIRE_FALSE(host.facts().running);
+    hosts.on("h1",
+             "systemctl start --wait natsctl-unhold-nats-server.service");  // as its timer does
+    hosts.on("h1", "systemctl start nats-server");
+    host.until_listening();
+  }
+
   TEST_CASE("a reboot clears an abandoned hold and starts the old release") {
     lab::Lab hosts(1);
     lab::UnitHost host(hosts, "h1");

@@ -109,11 +109,17 @@ SshHost::~SshHost() {
            "systemctl daemon-reload; systemctl reset-failed; true");
 }
 
+// In a login session, like an operator: a process of Lab::on() is outside the host's control groups.
 void SshHost::start_foreign() {
-  hosts.on(host,
-           fmt::format("cd /home/deploy && runuser -u deploy -- setsid /usr/sbin/nats-server -a "
-                       "127.0.0.1 -p {} >/dev/null 2>&1 </dev/null &",
-                       kClientPort));
+  const auto started = exec::run_command(
+      {{"ssh",
+        "-F",
+        node.executor.ssh_config.string(),
+        host,
+        fmt::format("setsid /usr/sbin/nats-server -a 127.0.0.1 -p {} >/dev/null 2>&1 </dev/null &",
+                    kClientPort)},
+       std::chrono::minutes(1)});
+  if (!started) throw std::runtime_error(started.error().what);
   until_listening();
 }
 

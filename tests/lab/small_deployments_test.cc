@@ -42,7 +42,7 @@ class SmallHosts {
              "Restart=always\n[Install]\nWantedBy=default.target\nEND\n"
              "chown -R deploy: /home/deploy\n");
     support::eventually("deploy's service manager is there", [&] {
-      return of_deploy("is-system-running || true").find("offline") == std::string::npos;
+      return of_deploy("is-active default.target || true") == "active\n";
     });
     of_deploy("enable --now nats");
   }

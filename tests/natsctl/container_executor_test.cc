@@ -3,6 +3,7 @@
 
 #include "base/files.h"
 #include "base/text.h"
+#include "exec/container_names.h"
 #include "tests/project_paths.h"
 #include "tests/support/temp_dir.h"
 
@@ -17,18 +18,18 @@ using base::Json;
 
 // A fake engine with prepared responses by request prefix ("GET /version"; the longest match wins).
 // Records all requests.
-class ReadyEngine final : public exec::Engine {
+class FakeEngine final : public exec::Engine {
  public:
   std::map<std::string, base::Result<std::string>> answers;
-  std::vector<std::string> asked;
+  std::vector<std::string> requests;
 
   base::Result<std::string> request(const exec::EngineRequest& request) override {
-    const auto question = request.method + " " + request.path;
-    asked.push_back(question);
-    base::Result<std::string> answer = base::Error(ErrorCode::not_found, "no such " + question);
+    const auto line = request.method + " " + request.path;
+    requests.push_back(line);
+    base::Result<std::string> answer = base::Error(ErrorCode::not_found, "no such " + line);
     std::size_t longest = 0;
     for (const auto& [beginning, ready] : answers) {
-      if (!question.starts_with(beginning) || beginning.size() < longest) continue;
+      if (!line.starts_with(beginning) || beginning.size() < longest) continue;
       longest = beginning.size();
       answer = ready;
     }
@@ -36,8 +37,8 @@ class ReadyEngine final : public exec::Engine {
   }
 
   bool was_requested(const std::string& beginning) const {
-    return std::any_of(asked.begin(), asked.end(), [&](const std::string& question) {
-      return question.starts_with(beginning);
+    return std::any_of(requests.begin(), requests.end(), [&](const std::string& line) {
+      return line.starts_with(beginning);
     });
   }
 };
@@ -49,7 +50,7 @@ std::string recorded(const std::string& what) {
 // A running container on an engine that has only its image.
 struct ContainerFixture {
   support::TempDir dir;
-  ReadyEngine* engine = new ReadyEngine;
+  FakeEngine* engine = new FakeEngine;
   plan::Node node;
   std::unique_ptr<exec::ContainerExecutor> executor;
   plan::Release release{.version = "2.9.10", .binary = {}, .sha256 = {}};
@@ -75,8 +76,8 @@ struct ContainerFixture {
         node, std::unique_ptr<exec::Engine>(engine), exec::engine_host_executor(node));
   }
 
-  void message(const std::string& question, base::Result<std::string> answer) {
-    engine->answers.insert_or_assign(question, std::move(answer));
+  void respond(const std::string& line, base::Result<std::string> answer) {
+    engine->answers.insert_or_assign(line, std::move(answer));
   }
 
   base::Error refusal() {
@@ -99,40 +100,40 @@ bool has(const base::Error& error, const std::string& part) {
 
 TEST_SUITE("exec: images are staged") {
   TEST_CASE("a local image with the right platform and version is staged") {
-    ContainerFixture setting;
-    const auto staged = setting.executor->stage(setting.release);
+    ContainerFixture fixture;
+    const auto staged = fixture.executor->stage(fixture.release);
     REQUIRE_MESSAGE(staged, (staged ? "" : staged.error().what));
-    CHECK(setting.executor->facts()->releases == std::vector<std::string>{"2.9.10"});
-    CHECK_FALSE(setting.engine->was_requested("POST /images"));
+    CHECK(fixture.executor->facts()->releases == std::vector<std::string>{"2.9.10"});
+    CHECK_FALSE(fixture.engine->was_requested("POST /images"));
     // No container remains.
-    CHECK(setting.engine->was_requested("DELETE /containers/shop-a.natsctl-trial"));
+    CHECK(fixture.engine->was_requested("DELETE /containers/shop-a.natsctl-trial"));
   }
 
   TEST_CASE("a plan without an image is rejected with a hint") {
-    ContainerFixture setting;
-    setting.release.image.clear();
-    CHECK(has(setting.refusal(), "release.image"));
+    ContainerFixture fixture;
+    fixture.release.image.clear();
+    CHECK(has(fixture.refusal(), "release.image"));
   }
 
   TEST_CASE("an image for another platform is rejected and never run") {
-    ContainerFixture setting;
+    ContainerFixture fixture;
     auto image = *Json::parse(recorded("image"));
     image.set("Architecture", "arm64");
-    setting.message("GET /images/nats:2.9.10/json", image.dump());
-    CHECK(has(setting.refusal(), "is built for linux/arm64, but the engine runs on linux/amd64"));
-    CHECK_FALSE(setting.engine->was_requested("POST /containers/create"));
+    fixture.respond("GET /images/nats:2.9.10/json", image.dump());
+    CHECK(has(fixture.refusal(), "is built for linux/arm64, but the engine runs on linux/amd64"));
+    CHECK_FALSE(fixture.engine->was_requested("POST /containers/create"));
   }
 
   TEST_CASE("an image whose binary reports another version is rejected") {
-    ContainerFixture setting;
-    setting.release.version = "2.10.27";
-    CHECK(has(setting.refusal(), "reports the version 'nats-server: v2.9.10', expected 2.10.27"));
+    ContainerFixture fixture;
+    fixture.release.version = "2.10.27";
+    CHECK(has(fixture.refusal(), "reports the version 'nats-server: v2.9.10', expected 2.10.27"));
   }
 
   TEST_CASE("an image with another ID than planned is rejected") {
-    ContainerFixture setting;
-    setting.release.image_id.assign(64, '0');
-    CHECK(has(setting.refusal(), "expected sha256:000"));
+    ContainerFixture fixture;
+    fixture.release.image_id.assign(64, '0');
+    CHECK(has(fixture.refusal(), "expected sha256:000"));
   }
 
   TEST_CASE("a missing image is pulled by its exact name, and registry errors are reported") {
@@ -142,41 +143,57 @@ TEST_SUITE("exec: images are staged") {
              {"nats:2.10", "nats%3A2.10"},
              {"nats@sha256:ab", "nats%40sha256%3Aab"}}) {
       CAPTURE(image);
-      ContainerFixture setting;
-      setting.release.image = image;
-      setting.message(
+      ContainerFixture fixture;
+      fixture.release.image = image;
+      fixture.respond(
           "POST /images/create",
           std::string("{\"status\":\"Pulling\"}\r\n{\"errorDetail\":{},\"error\":\"no such "
                       "manifest\"}\r\n"));
-      const auto error = setting.refusal();
+      const auto error = fixture.refusal();
       CHECK(has(error, "no such manifest"));
       CHECK(has(error, "image_archive"));
-      CHECK(setting.engine->was_requested("POST /images/create?fromImage=" + name));
+      CHECK(fixture.engine->was_requested("POST /images/create?fromImage=" + name));
     }
   }
 
   TEST_CASE("an archive is loaded instead, and must hold the image") {
-    ContainerFixture setting;
-    setting.release.image = "nats:9";
-    setting.release.image_archive = setting.dir.file("nats.tar", "");
-    setting.message("POST /images/load", std::string("{\"stream\":\"Loaded image: other:1\"}"));
-    CHECK(has(setting.refusal(), "nats:9"));
-    CHECK_FALSE(setting.engine->was_requested("POST /images/create"));
+    ContainerFixture fixture;
+    fixture.release.image = "nats:9";
+    fixture.release.image_archive = fixture.dir.file("nats.tar", "");
+    fixture.respond("POST /images/load", std::string("{\"stream\":\"Loaded image: other:1\"}"));
+    CHECK(has(fixture.refusal(), "nats:9"));
+    CHECK_FALSE(fixture.engine->was_requested("POST /images/create"));
   }
 
   TEST_CASE("an unavailable engine is not reported as a stopped server") {
-    ContainerFixture setting;
+    ContainerFixture fixture;
     const base::Error away(ErrorCode::refused, "no container engine responds");
-    setting.message("GET /containers/shop-a/json", away);
-    CHECK(has(setting.executor->facts().error(), "no container engine"));
-    CHECK_FALSE(setting.executor->runs({1, 1}));
-    CHECK_FALSE(setting.executor->start({}));
+    fixture.respond("GET /containers/shop-a/json", away);
+    CHECK(has(fixture.executor->facts().error(), "no container engine"));
+    CHECK_FALSE(fixture.executor->runs({1, 1}));
+    CHECK_FALSE(fixture.executor->start({}));
+  }
+
+  TEST_CASE("a container whose ID starts with the name of a missing one is not taken for it") {
+    ContainerFixture fixture;
+    const auto id = (*Json::parse(recorded("container")))["Id"].text();
+    const auto is_found = [&](const std::string& name, const base::Result<std::string>& response) {
+      fixture.respond("GET /containers/" + name + "/json", response);
+      const auto found = exec::inspect_container(*fixture.engine, name);
+      REQUIRE(found);
+      return found->has_value();
+    };
+    CHECK(is_found("shop-a", recorded("container")));
+    CHECK(is_found(id, recorded("container")));
+    CHECK_FALSE(is_found(id.substr(0, 2), recorded("container")));
+    CHECK_FALSE(
+        is_found("a", base::Error(ErrorCode::io, "more than one result for container ID a")));
   }
 
   TEST_CASE("the error for a missing container names it") {
-    ContainerFixture setting;
-    setting.engine->answers.erase("GET /containers/shop-a/json");
-    const auto facts = setting.executor->facts();
+    ContainerFixture fixture;
+    fixture.engine->answers.erase("GET /containers/shop-a/json");
+    const auto facts = fixture.executor->facts();
     REQUIRE_FALSE(facts);
     CHECK(facts.error().code == ErrorCode::not_found);
     CHECK(has(facts.error(), "container shop-a not found"));

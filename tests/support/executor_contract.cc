@@ -7,6 +7,8 @@
 #include "tests/support/eventually.h"
 #include "tests/support/other_shell.h"
 
+#include <regex>
+
 #include <doctest/doctest.h>
 
 using namespace std::chrono_literals;
@@ -132,7 +134,10 @@ void drained_is_not_revived(TestHost& host) {
   const auto lines_of = [](exec::ServerContext context) {
     context.environment.erase("PWD");  // set by the shell that runs a start command
     context.arguments.clear();         // those of the plan
-    auto text = context.text();
+    for (const auto* of_each_start : {"INVOCATION_ID", "JOURNAL_STREAM", "SYSTEMD_EXEC_PID"})
+      context.environment.erase(of_each_start);  // set by systemd
+    // Another login session of the same user is equivalent (launch.sh).
+    auto text = std::regex_replace(context.text(), std::regex(R"(session-\w+\.scope)"), "session");
     std::replace(text.begin(), text.end(), '\0', '\n');
     auto lines = base::split(text, '\n');
     // The first server may write to a pipe.
