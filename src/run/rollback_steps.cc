@@ -81,10 +81,13 @@ bool was_stopped(const RunState& state, const std::string& node) {
 
 bool is_final_check(const RunState& state, const playbook::Step& step) {
   const auto& list = state.steps.list;
+  // Hooks that follow the server's start are no reason to stop it again.
+  const bool was_started = state.has_started(step.node, Effect::starts_server);
   return !step.type().changes() &&
          std::all_of(list.begin(), list.end(), [&](const playbook::Step& other) {
            return other.node != step.node || !other.type().changes() ||
-                  state.done.contains(other.id);
+                  state.done.contains(other.id) ||
+                  (was_started && other.type().effect == Effect::runs_command);
          });
 }
 

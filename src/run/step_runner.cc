@@ -204,7 +204,11 @@ Result<void> StepRunner::wait_for_other_nodes(const playbook::Step& step,
 Result<void> StepRunner::wait_until_dispensable(const playbook::Step& step,
                                                 const std::stop_token& stop) {
   const auto& state = recorder_.state();
-  if (state.find(step.id) == nullptr && !state.all_done(step.node)) return {};
+  const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
+  // After a failed hook, the server itself still serves.
+  const bool hook_failed =
+      failed != nullptr && failed->type().effect == playbook::Effect::runs_command;
+  if (state.find(step.id) == nullptr && !state.all_done(step.node) && !hook_failed) return {};
   auto check = step;
   check.gate = {.name = kOtherNodesHealthy,
                 .conditions = {kOtherNodesHealthy},

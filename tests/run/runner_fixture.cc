@@ -64,7 +64,8 @@ void RunnerFixture::add_action(const std::string& name, const Test& is_done, con
     context.add_note("a remark of " + context.step.action);
     if (failing_steps.contains(context.step.id))
       return base::Error(base::ErrorCode::io, "it did not work");
-    if (context.step.action == "lame-duck") TRY(actions::confirm_stop(context));
+    if (context.step.action == "lame-duck" || context.step.action == "stop-node")
+      TRY(actions::confirm_stop(context));
     if (effect) effect(servers[context.step.node]);
     if (++effects_ == killed_after_effect) throw Killed{};
     return {};

@@ -443,6 +443,28 @@ TEST_CASE("a server that is not safe to stop after a hook is not restarted by it
   CHECK(fixture.resume().exit_code == run::kSuccess);
 }
 
+TEST_CASE("a hook after the start does not cause the stop of a server that the cluster needs") {
+  RunnerFixture fixture;
+  auto& list = fixture.steps.list;
+  list.insert(
+      std::find_if(list.begin(), list.end(), [](const auto& step) { return step.node == "B"; }),
+      {{.id = "A/wait-2", .action = "wait", .node = "A", .args = {}, .gate = {}},
+       {.id = "A/after-1", .action = "run-command", .node = "A", .args = {}, .gate = {}}});
+  fixture.when_waiting = [&](const std::string& step) {
+    if (step == "A/start-node") fixture.unmet_condition = "raft-quorum-without-node";
+  };
+  SUBCASE("a check before the hook fails") {
+    fixture.failing_steps = {"A/wait-2"};
+    CHECK(fixture.upgrade().exit_code == run::kHalted);
+  }
+  SUBCASE("the hook fails") {
+    fixture.failing_steps = {"A/after-1"};
+    CHECK(fixture.upgrade().exit_code == run::kManualIntervention);
+  }
+  CHECK(fixture.servers["A"].running);
+  CHECK(fixture.servers["A"].version == "2.0");
+}
+
 // Pauses an upgrade while A starts.
 void interrupt_after_a(RunnerFixture& fixture) {
   std::stop_source graceful;
