@@ -248,7 +248,7 @@ case $verb in
       limits=$limits,Limit$limit,Limit${limit}Soft
     done
     systemctl show -p "LoadState,ActiveState,SubState,UnitFileState,FragmentPath,DropInPaths,ExecStart,ExecStop,KillSignal,\
-TimeoutStopUSec,Restart,NeedDaemonReload,ProtectHome,User,Type,WorkingDirectory,DynamicUser$limits" -- "$1" | sed 's/^/property /'
+TimeoutStopUSec,Restart,NeedDaemonReload,ProtectHome,User,Type,WorkingDirectory,DynamicUser,UMask,Nice$limits" -- "$1" | sed 's/^/property /'
     user=$(systemctl show -p User -- "$1")
     echo "property UserId=$(id -u "${user#User=}" 2>/dev/null)"
     pid=$(main_pid "$1")

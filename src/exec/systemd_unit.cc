@@ -168,7 +168,7 @@ void check_running_context(std::vector<AuditFinding>& findings, const SystemdUni
                                     now,
                                     next,
                                     unit.name),
-                        fmt::format("systemctl edit {}: [Service] {}={}", unit.name, key, now)});
+                        unit.change({key + "=" + now})});
   };
   for (const auto& line : base::split(unit.running_context.attributes, '\n')) {
     const auto equals = line.find('=');
@@ -190,9 +190,15 @@ void check_running_context(std::vector<AuditFinding>& findings, const SystemdUni
     if (is_less) report_change(key, soft + ":" + hard, next_soft + ":" + next_hard);
   }
   const auto user = unit.running_context.attribute("user");
-  const auto next_user = unit["User"].empty() ? "0" : unit["UserId"];
+  // Without User=, a service runs as the user of its service manager.
+  const auto default_user = unit.is_user_unit ? user : "0";
+  const auto next_user = unit["User"].empty() ? default_user : unit["UserId"];
   if (unit["DynamicUser"] != "yes" && !user.empty() && !next_user.empty() && user != next_user)
     report_change("User", user, next_user);
+  for (const std::string key : {"UMask", "Nice"}) {
+    const auto now = unit.running_context.attribute(base::lower(key));
+    if (!now.empty() && !unit[key].empty() && now != unit[key]) report_change(key, now, unit[key]);
+  }
   const auto next_directory = unit["WorkingDirectory"].empty() ? "/" : unit["WorkingDirectory"];
   const auto directory = unit.running_context.directory.string();
   if (!directory.empty() && next_directory.front() == '/' && directory != next_directory)

@@ -225,5 +225,12 @@ TEST_SUITE("exec: hosts") {
     CHECK(found("user 102\n", "its User from 102 to 101"));
     CHECK(found("user 101\ndirectory /srv/nats\n", "its WorkingDirectory from /srv/nats to /"));
     CHECK_FALSE(found("user 101\ndirectory /\n", "a restart changes"));
+
+    unit = exec::SystemdUnit::read("nats.service", {"LoadState=loaded", "UMask=0022", "Nice=0"});
+    CHECK(found("nice -5\n", "its Nice from -5 to 0"));
+    CHECK(found("umask 0077\n", "its UMask from 0077 to 0022"));
+    CHECK(found("user 1000\n", "its User from 1000 to 0"));
+    unit.is_user_unit = true;
+    CHECK_FALSE(found("user 1000\numask 0022\nnice 0\n", "a restart changes"));
   }
 }
