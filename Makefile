@@ -1,5 +1,5 @@
 # Entry points for developers. CMake (CMakePresets.json) does the work.
-.PHONY: all demo test test-faults test-lab test-containers test-kubernetes sweep bench bench-disruption sanitize lint format clean
+.PHONY: all demo test test-faults test-seeds test-lab test-containers test-kubernetes sweep bench bench-disruption bench-rehearsal sanitize lint format clean
 
 # Both programs, in build/: natsctl, and releases/VERSION/nats-broker.
 all: build/build.ninja
@@ -47,8 +47,24 @@ test-kubernetes: all
 # Rehearsals with faults: natsctl keeps its invariants, and planted defects are detected. It takes a quarter of an hour.
 test-faults: all
 	@.ci/install-packages test
+	@tests/support/get-nats-servers
 	@cmake --build --preset release --target defects_tests
 	@build/tests/faults/defects_tests
+
+# 500 rehearsals with faults on nats-broker and 50 on real servers. It takes an hour and a half.
+test-seeds: all
+	@.ci/install-packages test
+	@tests/support/get-nats-servers
+	@tests/faults/seeds build broker 1 250
+	@tests/faults/seeds build broker-temp 251 250
+	@tests/faults/seeds build 2.9 1 25
+	@tests/faults/seeds build 2.10 26 25
+
+# What rehearsals of NODESxCLIENTS cost; writes the table of src/rehearsal/README.md.
+SIZES = $(foreach nodes,3 9 27 81,$(nodes)x100 $(nodes)x1000 $(nodes)x10000) 100x5000
+bench-rehearsal: build/build.ninja
+	@cmake --build --preset release --target rehearsal_scale
+	@build/tests/rehearsal/rehearsal_scale $(SIZES)
 
 # Kills natsctl at every journal event, each in a separate upgrade. It takes half an hour.
 sweep: all

@@ -115,15 +115,8 @@ void check_disk_space(std::vector<Finding>& findings,
                         "change its owner to the user that natsctl uses on that host: " +
                             own_directory_command(node)});
   }
-  const auto required =
-      release_bytes(plan.release_of(node)) / 2 * 3 + kSpareBytes;  // plus a copy in progress
-  if (facts.free_bytes >= required) return;
-  findings.push_back({node.name,
-                      fmt::format("{} free at {}, {} required",
-                                  base::format_bytes(facts.free_bytes),
-                                  node.executor.dir.string(),
-                                  base::format_bytes(required)),
-                      "free disk space"});
+  if (auto finding = check_free_space(plan, node, facts.free_bytes))
+    findings.push_back(*std::move(finding));
 }
 
 void check_drain_time(std::vector<Finding>& findings,
@@ -304,6 +297,20 @@ void check_staging(std::vector<Finding>& findings,
 }
 
 }  // namespace
+
+std::optional<Finding> check_free_space(const plan::Plan& plan,
+                                        const plan::Node& node,
+                                        std::uint64_t free_bytes) {
+  const auto required =
+      release_bytes(plan.release_of(node)) / 2 * 3 + kSpareBytes;  // plus a copy in progress
+  if (free_bytes >= required) return std::nullopt;
+  return Finding{node.name,
+                 fmt::format("{} free at {}, {} required",
+                             base::format_bytes(free_bytes),
+                             node.executor.dir.string(),
+                             base::format_bytes(required)),
+                 "free disk space"};
+}
 
 std::vector<Finding> check_hosts(const plan::Plan& plan,
                                  const monitor::Snapshot& now,

@@ -143,8 +143,10 @@ Result<void> stop_server(LocalCluster& cluster, const plan::Node& node) {
 }  // namespace
 
 Result<void> up(LocalCluster& cluster) {
-  for (const auto& node : cluster.plan.nodes)
+  for (const auto& node : cluster.plan.nodes) {
+    if (cluster.stop.stop_requested()) return Error(ErrorCode::canceled, "interrupted");
     TRY(start_member(cluster, node));
+  }
   TRY(wait_for_mesh(cluster));
   const auto clusters = cluster.plan.clusters().size();
   cluster.report_progress(fmt::format(

@@ -122,6 +122,11 @@ std::vector<Finding> check_hosts(const plan::Plan& plan,
                                  Executors& executors,
                                  const gates::ServerConfigs& configs);
 
+// Checks that the disk of the node's directory has room for the releases.
+std::optional<Finding> check_free_space(const plan::Plan& plan,
+                                        const plan::Node& node,
+                                        std::uint64_t free_bytes);
+
 // Checks that the node's JetStream data is stored outside its container or Pod. Pure.
 std::vector<Finding> check_store(const plan::Plan& plan,
                                  const plan::Node& node,

@@ -170,6 +170,8 @@ class Observers final : public run::Observer {
 
   void on_event(const run::Event& event) override {
     view_.on_event(event);
+    if (options_.step_ledger && event.kind == run::EventKind::step_started)
+      options_.step_ledger->begin_step(event.step);
     if (options_.await_acknowledgment) std::getchar();
   }
 
@@ -198,7 +200,7 @@ RunSummary run_steps(Session& session,
   std::optional<base::nanoseconds> time_limit;
   if (!options.deadline.empty()) time_limit = duration_option("--deadline", options.deadline);
   const bool is_required = options.traffic == RunOptions::Traffic::counts;
-  auto traffic = Traffic::start(session, execution.steps);
+  auto traffic = Traffic::start(session, execution.steps, options.step_ledger);
   if (!traffic) {
     // The probe tries all servers and reports only the last one.
     std::vector<std::string> login_errors;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cli/session.h"
+#include "monitor/step_ledger.h"
 
 #include <functional>
 #include <optional>
@@ -32,6 +33,7 @@ struct RunOptions {
   // Whether to wait for a byte on stdin after each event, so that a rehearsal can inject faults at
   // exactly that event. Continues without waiting at the end of stdin.
   bool await_acknowledgment = false;
+  monitor::StepLedger* step_ledger = nullptr;  // if set, records the steps and the probe's traffic
 };
 
 struct RunSummary {

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "faults/fault_kinds.h"
 #include "faults/fault_run.h"
+#include "monitor/raft_groups.h"
 
 #include <algorithm>
 #include <atomic>
@@ -47,6 +48,17 @@ void adapt(plan::Plan& plan) {
   plan.probe->max_lost = kAnyLoss;
 }
 
+std::vector<verify::ReplicatedStream> replicated_streams(const monitor::Snapshot& now) {
+  std::vector<verify::ReplicatedStream> streams;
+  for (const auto& [key, group] : monitor::raft_groups(now)) {
+    if (!group.consumer.empty() || group.replicas.size() < 3) continue;
+    streams.push_back({.name = group.account + " > " + group.stream, .nodes = {}});
+    for (const auto& replica : group.replicas)
+      streams.back().nodes.insert(replica.node);
+  }
+  return streams;
+}
+
 class Rehearsals {
  public:
   Rehearsals(const Globals& globals,
@@ -60,28 +72,34 @@ class Rehearsals {
         playbook_(playbook),
         start_(start) {}
 
-  int run(const Numbers& numbers) {
+  FaultResults run(const Numbers& numbers) {
     const auto started_at = std::chrono::steady_clock::now();
     const auto processors = std::max(1U, std::thread::hardware_concurrency());
-    const auto workers =
-        std::min(static_cast<unsigned>(options_.runs), processors * kRunsPerProcessor);
+    const auto workers = std::min<std::uint64_t>({static_cast<unsigned>(options_.runs),
+                                                  processors * kRunsPerProcessor,
+                                                  options_.max_sandboxes});
     {
       std::vector<std::jthread> threads;
-      for (unsigned worker = 0; worker < workers; ++worker)
+      for (std::uint64_t worker = 0; worker < workers; ++worker)
         threads.emplace_back([&] {
           for (int at = next_++; at < options_.runs && !stopped(); at = next_++)
             rehearse(options_.seed + static_cast<std::uint64_t>(at), numbers);
         });
     }
-    if (globals_.graceful().stop_requested()) return run::kInterrupted;
+    std::vector<report::ExtraCheck> seeds;
+    for (const auto& [seed, check] : finished_)
+      seeds.push_back(check);
+    if (globals_.graceful().stop_requested()) return {run::kInterrupted, seeds};
+    const auto failed =
+        std::count_if(seeds.begin(), seeds.end(), [](const auto& seed) { return !seed.passed; });
     const std::chrono::duration<double, std::ratio<60>> minutes =
         std::chrono::steady_clock::now() - started_at;
     print_line(fmt::format("{} with faults, {} violated invariants; {:.1f} per minute",
-                           base::count_of(static_cast<std::size_t>(finished_.load()), "run"),
-                           failed_.load(),
-                           finished_ / minutes.count()));
-    if (not_started_) return run::kPreflightFailed;
-    return failed_ == 0 ? run::kSuccess : run::kHalted;
+                           base::count_of(seeds.size(), "run"),
+                           failed,
+                           static_cast<double>(seeds.size()) / minutes.count()));
+    if (failed > 0) return {run::kHalted, seeds};
+    return {not_started_ ? run::kPreflightFailed : run::kSuccess, seeds};
   }
 
  private:
@@ -96,20 +114,18 @@ class Rehearsals {
   std::optional<FaultRunResult> run_once(std::uint64_t seed,
                                          const Numbers& numbers,
                                          std::vector<Fault>& list) {
-    std::optional<StartedSandbox> started;
-    {
-      const std::lock_guard lock(starting_);
-      if (!stopped()) started = start_();
-    }
+    auto started = stopped() ? std::nullopt : start_();
     if (!started) {
       not_started_ = !globals_.graceful().stop_requested();
       return std::nullopt;
     }
     adapt(started->plan);
+    std::vector<verify::ReplicatedStream> streams;
     {
       Session session(globals_, started->plan);
       const auto preview = playbook::make_preview(session.plan, playbook_, session.view());
       list = faults::draw_faults(seed, session.plan, preview.steps);
+      streams = replicated_streams(session.poller->latest());
     }
     std::vector<Fault> chosen;
     for (std::size_t at = 0; at < list.size(); ++at) {
@@ -118,11 +134,17 @@ class Rehearsals {
     faults::Sandbox sandbox{.plan = std::move(started->plan),
                             .directory = started->directory,
                             .natsctl = globals_.program,
-                            .playbook = playbook_name_};
+                            .playbook = playbook_name_,
+                            .streams = std::move(streams)};
     auto result = faults::run_with_faults(sandbox, chosen, globals_.graceful());
-    if (result.canceled) return std::nullopt;
+    if (result.canceled) {
+      if (!stopped()) print_error(result.notes.back());
+      not_started_ = true;
+      return std::nullopt;
+    }
     for (auto& lost : started->find_lost_data())
       result.violations.push_back({11, std::move(lost), "JetStream clients of the rehearsal"});
+    if (globals_.graceful().stop_requested()) return std::nullopt;
     // That of the first run, not of the repetitions with fewer faults.
     std::error_code failed;
     if (!result.violations.empty() && !run::fs::exists(evidence_of(seed), failed))
@@ -136,7 +158,7 @@ class Rehearsals {
     std::vector<Fault> list;
     const auto result = run_once(seed, numbers, list);
     if (!result) return;
-    std::string text = fmt::format("\nseed {}\n", seed);
+    std::string text;
     for (std::size_t at = 0; at < list.size(); ++at) {
       const bool chosen = numbers.empty() || numbers.contains(at + 1);
       text += fmt::format("  {}. {}: {}{}\n",
@@ -150,17 +172,18 @@ class Rehearsals {
     for (const auto& violation : result->violations)
       text += fmt::format("  VIOLATED {}\n", violation.text());
     if (result->violations.empty()) text += "  all verified invariants hold\n";
-    ++finished_;
     if (!result->violations.empty()) {
-      ++failed_;
       const auto fewest = minimize(seed, numbers, list.size());
       text += fmt::format("  repeat it with: natsctl rehearse PLAN --seed {} --inject-faults={}\n",
                           seed,
                           text_of(fewest));
       text += fmt::format("  journals and logs: {}\n", evidence_of(seed).string());
     }
-    const std::lock_guard lock(printing_);
-    print(text);
+    const std::lock_guard lock(mutex_);
+    print(fmt::format("\nseed {}\n{}", seed, text));
+    finished_[seed] = {.name = fmt::format("seed {}", seed),
+                       .passed = result->violations.empty(),
+                       .details = text};
   }
 
   // Returns the fewest faults with which an invariant is still violated: leaves out one after the
@@ -185,11 +208,9 @@ class Rehearsals {
   const std::string& playbook_name_;
   const playbook::Playbook& playbook_;
   const StartSandbox& start_;
-  std::mutex starting_;  // free ports are free only until another sandbox has chosen them
-  std::mutex printing_;
+  std::mutex mutex_;  // of the output and of finished_
+  std::map<std::uint64_t, report::ExtraCheck> finished_;
   std::atomic<int> next_ = 0;
-  std::atomic<int> finished_ = 0;
-  std::atomic<int> failed_ = 0;
   std::atomic<bool> not_started_ = false;
 };
 
@@ -212,13 +233,13 @@ std::optional<Numbers> parse_numbers(const std::string& text) {
 
 }  // namespace
 
-int rehearse_faults(const Globals& globals,
-                    const FaultOptions& options,
-                    const std::string& playbook_name,
-                    const playbook::Playbook& playbook,
-                    const StartSandbox& start) {
+FaultResults rehearse_faults(const Globals& globals,
+                             const FaultOptions& options,
+                             const std::string& playbook_name,
+                             const playbook::Playbook& playbook,
+                             const StartSandbox& start) {
   const auto numbers = parse_numbers(options.numbers);
-  if (!numbers) return run::kUsageError;
+  if (!numbers) return {run::kUsageError};
   auto seeded = options;
   if (seeded.seed == 0) seeded.seed = std::random_device()();
   return Rehearsals(globals, seeded, playbook_name, playbook, start).run(*numbers);

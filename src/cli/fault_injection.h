@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cli/session.h"
+#include "report/reports.h"
 
 #include <cstdint>
 #include <functional>
@@ -17,6 +18,12 @@ struct FaultOptions {
   std::string numbers;     // "1,3": injects only these faults of the seed; empty: all
   std::uint64_t seed = 0;  // of the first run; each further run uses the next one. 0: random
   int runs = 1;
+  std::uint64_t max_sandboxes = 1;  // that fit on this host at the same time
+};
+
+struct FaultResults {
+  int exit_code = run::kInternalError;
+  std::vector<report::ExtraCheck> seeds = {};  // one for each finished run, by seed
 };
 
 // A sandbox cluster that runs the old release.
@@ -28,18 +35,17 @@ struct StartedSandbox {
   std::function<std::vector<std::string>()> find_lost_data;
 };
 
-// Starts another sandbox cluster; nothing after an error, which it has printed. Never called
-// concurrently.
+// Starts another sandbox cluster; nothing after an error, which it has printed. Thread-safe.
 using StartSandbox = std::function<std::optional<StartedSandbox>()>;
 
 // Runs on as many sandbox clusters as the options say, several at a time. If invariants are
-// violated, looks for fewer faults with the same result. Returns the exit code.
+// violated, looks for fewer faults with the same result.
 //
 // `playbook_name`: as on the command line; empty: that of the plan.
-int rehearse_faults(const Globals& globals,
-                    const FaultOptions& options,
-                    const std::string& playbook_name,
-                    const playbook::Playbook& playbook,
-                    const StartSandbox& start);
+FaultResults rehearse_faults(const Globals& globals,
+                             const FaultOptions& options,
+                             const std::string& playbook_name,
+                             const playbook::Playbook& playbook,
+                             const StartSandbox& start);
 
 }  // namespace cli

@@ -2,13 +2,17 @@
 
 // The rehearse command: runs the compiled steps on a local sandbox cluster under traffic.
 #include "actions/local_cluster.h"
+#include "base/text.h"
 #include "cli/checks.h"
 #include "cli/execute_run.h"
 #include "cli/fault_injection.h"
+#include "monitor/snapshot_summary.h"
 #include "plan/plan_reader.h"
 #include "playbook/render.h"
+#include "rehearsal/client_load.h"
 #include "rehearsal/host_capacity.h"
 #include "rehearsal/jetstream_load.h"
+#include "rehearsal/result_tables.h"
 #include "rehearsal/sandbox_plan.h"
 #include "rehearsal/snapshot_checks.h"
 #include "report/reports.h"
@@ -16,6 +20,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <limits>
 #include <set>
 #include <system_error>
 
@@ -33,6 +38,7 @@ struct RehearseOptions {
   std::string snapshot;
   bool bundled_broker = false;
   std::uint64_t max_bytes = 200'000'000;
+  std::int64_t max_clients = 1000;
   std::string junit;
   std::string summary;
   bool with_faults = false;
@@ -47,7 +53,13 @@ struct RehearseOptions {
 class SandboxDirectory {
  public:
   static base::Result<std::unique_ptr<SandboxDirectory>> create() {
-    auto name = (run::fs::temp_directory_path() / "natsctl-rehearsal-XXXXXX").string();
+    std::error_code failure;
+    auto name = (run::fs::temp_directory_path(failure) / "natsctl-rehearsal-XXXXXX").string();
+    if (failure) {
+      return base::Error(base::ErrorCode::io,
+                         fmt::format("TMPDIR: {}; set it to a directory for the sandbox",
+                                     base::reason_of(failure.value())));
+    }
     if (::mkdtemp(name.data()) == nullptr) {
       return base::Error(
           base::ErrorCode::io,
@@ -79,69 +91,6 @@ NewRun order_of(const plan::Plan& after,
           .verified = fmt::format("every server of the sandbox runs {}", after.release.version)};
 }
 
-// Writes the reports that a CI system shows.
-int write_reports(const RehearseOptions& options,
-                  const std::string& cluster,
-                  const RunSummary& run,
-                  const std::vector<report::ExtraCheck>& checks) {
-  const auto title = "Rehearsal of " + (cluster.empty() ? "the cluster" : cluster);
-  const auto write = [&](const std::string& file, const std::string& text) {
-    if (file.empty()) return true;
-    const auto written = base::write_file(file, text);
-    if (!written) print_error(written.error().what);
-    return static_cast<bool>(written);
-  };
-  const bool done =
-      write(options.junit, report::junit_report(run.events, title, checks)) &&
-      write(options.summary, report::markdown_summary(run.events, title, run.exit_code, checks));
-  return done ? run.exit_code : run::kInternalError;
-}
-
-// Compares the data after the upgrade, and adjusts the exit code.
-report::ExtraCheck compare_data(Session& session, rehearsal::JetStreamLoad& load, RunSummary& run) {
-  const auto data = load.finish(*session.poller, session.globals.graceful());
-  const bool passed = data && data->violations.empty();
-  if (run.exit_code == run::kSuccess && !passed) run.exit_code = run::kMessagesLost;
-  return {.name = "JetStream data",
-          .passed = passed,
-          .details = data ? data->sentence() : data.error().what};
-}
-
-int run_once(const Globals& globals,
-             const RehearseOptions& options,
-             const rehearsal::Sandbox& sandbox,
-             const playbook::Playbook& playbook,
-             rehearsal::JetStreamLoad* load) {
-  const auto& plan = sandbox.plan;
-  Session session(globals, plan);
-  const auto preview = playbook::make_preview(session.plan, playbook, session.view());
-  if (globals.output == report::Output::text) print(playbook::to_text(session.plan, preview));
-  auto carried = execute_run(session, order_of(plan, playbook, preview), options.carry);
-  const auto result = report::make_run_result(carried.events);
-  std::vector<report::ExtraCheck> checks;
-  // An interrupted run says nothing about the data.
-  if (load && carried.exit_code != run::kInterrupted)
-    checks.push_back(compare_data(session, *load, carried));
-  if (options.bundled_broker) {
-    checks.insert(checks.begin(),
-                  {.name = "releases",
-                   .passed = false,
-                   .details = "neither the releases nor JetStream were tested: the bundled broker "
-                              "stood in for nats-server"});
-    if (carried.exit_code == run::kSuccess) carried.exit_code = run::kOtherReleases;
-  }
-  for (const auto& part : sandbox.left_out)
-    checks.push_back({.name = "not rehearsed", .passed = true, .details = part});
-  if (globals.output == report::Output::text) {
-    for (const auto& check : checks)
-      print_line(fmt::format("{}: {}", check.name, check.details));
-    print_line(fmt::format("traffic: {}", report::traffic_sentence(result.traffic)));
-    print_line(fmt::format(
-        "rehearsal: {} (exit code {})", report::describe_result(result.state), carried.exit_code));
-  }
-  return write_reports(options, plan.cluster, carried, checks);
-}
-
 // What every sandbox of a rehearsal is made from.
 struct Model {
   const plan::Plan& plan;
@@ -149,6 +98,75 @@ struct Model {
   const rehearsal::ClusterSnapshot& cluster;
   const rehearsal::Releases& releases;
 };
+
+// The result of a rehearsal.
+struct Verdict {
+  RunSummary run;
+  std::vector<report::ExtraCheck> checks = {};
+  std::vector<report::Table> tables = {};
+};
+
+// Writes the reports that a CI system shows, and returns the exit code.
+int write_reports(const RehearseOptions& options,
+                  const std::string& cluster,
+                  const Verdict& verdict) {
+  const auto& [run, checks, tables] = verdict;
+  const auto title = "Rehearsal of " + (cluster.empty() ? "the cluster" : cluster);
+  const auto write = [&](const std::string& file, const std::string& text) {
+    if (file.empty()) return true;
+    const auto written = base::write_file(file, text);
+    if (!written) print_error(written.error().what);
+    return static_cast<bool>(written);
+  };
+  auto summary = report::markdown_summary(run.events, title, run.exit_code, checks);
+  for (const auto& table : tables)
+    summary += "\n" + report::markdown_table(table);
+  const bool done = write(options.junit, report::junit_report(run.events, title, checks)) &&
+                    write(options.summary, summary);
+  return done ? run.exit_code : run::kInternalError;
+}
+
+// Compares the data after the upgrade, and adjusts the exit code.
+void compare_data(Session& session, rehearsal::JetStreamLoad& load, Verdict& verdict) {
+  const auto data = load.finish(*session.poller, session.globals.graceful());
+  const bool passed = data && data->violations.empty();
+  auto& code = verdict.run.exit_code;
+  if (code == run::kSuccess && !passed)
+    code = session.globals.graceful().stop_requested() ? run::kInterrupted : run::kMessagesLost;
+  verdict.checks.push_back({.name = "JetStream data",
+                            .passed = passed,
+                            .details = data ? data->sentence() : data.error().what});
+}
+
+constexpr const char* kReleasesNotTested =
+    "neither the releases nor JetStream were tested: the bundled broker stood in for nats-server";
+
+void note_bundled_broker(Verdict& verdict) {
+  verdict.checks.insert(verdict.checks.begin(),
+                        {.name = "releases", .passed = false, .details = kReleasesNotTested});
+  if (verdict.run.exit_code == run::kSuccess) verdict.run.exit_code = run::kOtherReleases;
+}
+
+void print_verdict(const Globals& globals, const Verdict& verdict) {
+  for (const auto& check : verdict.checks)
+    print_line(fmt::format("{}: {}", check.name, check.details));
+  auto terminal = globals.terminal();
+  terminal.width = std::numeric_limits<int>::max();  // figures must not be clipped
+  for (const auto& table : verdict.tables)
+    print("\n" + base::join(report::format_table(table, terminal), "\n") + "\n");
+  auto result = report::make_run_result(verdict.run.events);
+  result.state.exit_code = verdict.run.exit_code;
+  if (result.traffic)
+    print(fmt::format("\ntraffic: {}\n", report::traffic_sentence(result.traffic)));
+  print_line(fmt::format("rehearsal: {} (exit code {})",
+                         report::describe_result(result.state),
+                         verdict.run.exit_code));
+}
+
+playbook::Forecast production_forecast(const Model& model) {
+  const auto view = monitor::observe(model.plan, rehearsal::monitoring_of(model.cluster));
+  return playbook::make_preview(model.plan, model.playbook, view).chosen;
+}
 
 // A sandbox with running servers, or the exit code if they could not be started.
 struct Started {
@@ -203,10 +221,7 @@ Started start_sandbox(const Globals& globals, const RehearseOptions& options, co
         globals.graceful()));
     return {};
   };
-  if (auto done = start(); !done) {
-    const bool canceled = done.error().code == base::ErrorCode::canceled;
-    started.failed = fail(done.error(), canceled ? run::kInterrupted : run::kPreflightFailed);
-  }
+  if (auto done = start(); !done) started.failed = fail(done.error(), run::kPreflightFailed);
   return started;
 }
 
@@ -220,7 +235,8 @@ std::vector<std::string> find_lost_data(const Started& started) {
 
 int rehearse_with_faults(const Globals& globals,
                          const RehearseOptions& options,
-                         const Model& model) {
+                         const Model& model,
+                         std::uint64_t max_sandboxes) {
   auto quiet = globals;
   quiet.output = report::Output::jsonl;  // without the progress of each sandbox
   const auto start = [&]() -> std::optional<StartedSandbox> {
@@ -230,15 +246,66 @@ int rehearse_with_faults(const Globals& globals,
                           .directory = started->directory->path(),
                           .find_lost_data = [started] { return find_lost_data(*started); }};
   };
-  const int result =
-      rehearse_faults(globals, options.faults, options.playbook, model.playbook, start);
-  return result == run::kSuccess && options.bundled_broker ? run::kOtherReleases : result;
+  if (options.bundled_broker) print_line(fmt::format("releases: {}", kReleasesNotTested));
+  auto faults = options.faults;
+  faults.max_sandboxes = max_sandboxes;
+  auto [exit_code, seeds] =
+      rehearse_faults(globals, faults, options.playbook, model.playbook, start);
+  Verdict verdict{.run = {.exit_code = exit_code, .run = {}, .events = {}},
+                  .checks = std::move(seeds)};
+  if (options.bundled_broker) note_bundled_broker(verdict);
+  return write_reports(options, model.plan.cluster, verdict);
 }
 
 int rehearse_once(const Globals& globals, const RehearseOptions& options, const Model& model) {
   const auto started = start_sandbox(globals, options, model);
   if (started.failed != run::kSuccess) return started.failed;
-  return run_once(started.globals, options, *started.sandbox, model.playbook, started.load.get());
+  const auto& plan = started.sandbox->plan;
+  monitor::StepLedger ledger;
+  const auto clients = rehearsal::ClientLoad::start(
+      plan, model.cluster, options.max_clients, ledger, globals.graceful());
+  if (!clients) return fail(clients.error(), run::kPreflightFailed);
+  Session session(started.globals, plan);
+  const auto preview = playbook::make_preview(session.plan, model.playbook, session.view());
+  if (globals.output == report::Output::text) print(playbook::to_text(session.plan, preview));
+  auto run_options = options.carry;
+  run_options.step_ledger = &ledger;
+  Verdict verdict{.run =
+                      execute_run(session, order_of(plan, model.playbook, preview), run_options)};
+  const int exit_code = verdict.run.exit_code;
+  // Otherwise the run says nothing about the clients and the data.
+  if (exit_code != run::kInterrupted && exit_code != run::kPreflightFailed) {
+    verdict.checks.push_back({.name = "clients", .passed = true, .details = (*clients)->finish()});
+    verdict.tables.push_back(rehearsal::traffic_table(ledger.result(session.clock->now())));
+    if (started.load) compare_data(session, *started.load, verdict);
+  }
+  if (exit_code == run::kSuccess) {
+    verdict.tables.push_back(rehearsal::forecast_table(preview.chosen,
+                                                       report::make_run_result(verdict.run.events),
+                                                       session.view(),
+                                                       production_forecast(model)));
+  }
+  if (options.bundled_broker) note_bundled_broker(verdict);
+  for (const auto& part : started.sandbox->left_out)
+    verdict.checks.push_back({.name = "not rehearsed", .passed = true, .details = part});
+  if (globals.output == report::Output::text) print_verdict(globals, verdict);
+  return write_reports(options, plan.cluster, verdict);
+}
+
+// Returns how many sandboxes fit on this host at the same time; an error if none does.
+base::Result<std::uint64_t> check_capacity(const RehearseOptions& options,
+                                           const Model& model,
+                                           const run::fs::path& directory) {
+  std::uint64_t data = 0;
+  for (const auto& stream : model.cluster.streams)
+    data += options.bundled_broker ? 0 : stream.bytes;
+  const auto clients =
+      options.with_faults ? 0 : std::min(model.cluster.clients().connections, options.max_clients);
+  const auto host = TRY(rehearsal::read_host_capacity(directory));
+  return rehearsal::sandboxes_that_fit(
+      rehearsal::sandbox_size(
+          model.releases, static_cast<std::uint64_t>(clients), std::min(data, options.max_bytes)),
+      host);
 }
 
 // The plan, its cluster and the access to it, or the exit code if the rehearsal must not start.
@@ -262,7 +329,7 @@ int report_findings(const Globals& globals,
       checks.push_back({.name = "preflight", .passed = false, .details = finding.sentence()});
   }
   const RunSummary rejected{.exit_code = report_checks(globals, findings), .run = {}, .events = {}};
-  return write_reports(options, plan.cluster, rejected, checks);
+  return write_reports(options, plan.cluster, {.run = rejected, .checks = checks});
 }
 
 Input read_running_cluster(const Globals& globals, const RehearseOptions& options) {
@@ -334,18 +401,32 @@ int rehearse(const Globals& globals, const RehearseOptions& options) {
                                       .directory = (*binaries)->path()});
   if (!releases) return fail(releases.error(), run::kPreflightFailed);
   input.session.reset();  // stops polling the real cluster
-  std::uint64_t data = 0;
-  for (const auto& stream : input.cluster.streams)
-    data += options.bundled_broker ? 0 : stream.bytes;
-  const auto capacity =
-      rehearsal::check_capacity(*releases, std::min(data, options.max_bytes), (*binaries)->path());
-  if (!capacity) return fail(capacity.error(), run::kPreflightFailed);
   const Model model{.plan = input.plan,
                     .playbook = input.playbook,
                     .cluster = input.cluster,
                     .releases = *releases};
-  return options.with_faults ? rehearse_with_faults(globals, options, model)
+  const auto sandboxes = check_capacity(options, model, (*binaries)->path().parent_path());
+  if (!sandboxes) return fail(sandboxes.error(), run::kPreflightFailed);
+  return options.with_faults ? rehearse_with_faults(globals, options, model, *sandboxes)
                              : rehearse_once(globals, options, model);
+}
+
+// Returns --inject-faults.
+CLI::Option* add_fault_options(CLI::App& app, FaultOptions& options) {
+  auto* faults = app.add_option("--inject-faults",
+                                options.numbers,
+                                "inject faults into servers, monitoring and natsctl, and "
+                                "verify the invariants; NUMBERS: only these of the seed")
+                     ->expected(0, 1)
+                     ->type_name("NUMBERS");
+  app.add_option("--seed", options.seed, "selects the faults; default: random")
+      ->type_name("NUMBER")
+      ->needs(faults);
+  app.add_option("--runs", options.runs, "number of runs with successive seeds")
+      ->check(CLI::PositiveNumber)
+      ->type_name("NUMBER")
+      ->needs(faults);
+  return faults;
 }
 
 }  // namespace
@@ -377,9 +458,15 @@ Command rehearse_command() {
                "limit for the generated JetStream messages, without replicas; default: 200MB")
             ->transform(CLI::AsSizeValue(true))
             ->type_name("SIZE");
-        auto* junit =
-            app.add_option("--junit", options->junit, "write the result as JUnit XML to this file")
-                ->type_name("FILE");
+        auto* clients =
+            app.add_option(
+                   "--clients",
+                   options->max_clients,
+                   "limit for the clients that stand in for those of the cluster; default: 1000")
+                ->check(CLI::NonNegativeNumber.description(""))
+                ->type_name("NUMBER");
+        app.add_option("--junit", options->junit, "write the result as JUnit XML to this file")
+            ->type_name("FILE");
         app.add_option("--summary",
                        options->summary,
                        "write the result as Markdown to this file; default: $GITHUB_STEP_SUMMARY")
@@ -390,23 +477,14 @@ Command rehearse_command() {
         app.add_option(
                "--deadline", options->carry.deadline, "stop after this time, for example 10m")
             ->type_name("DURATION");
-        auto* faults = app.add_option("--inject-faults",
-                                      options->faults.numbers,
-                                      "inject faults into servers, monitoring and natsctl, and "
-                                      "verify the invariants; NUMBERS: only these of the seed")
-                           ->expected(0, 1)
-                           ->type_name("NUMBERS")
-                           ->excludes(junit);
-        app.add_option("--seed", options->faults.seed, "selects the faults; default: random")
-            ->type_name("NUMBER")
-            ->needs(faults);
-        app.add_option("--runs", options->faults.runs, "number of runs with successive seeds")
-            ->check(CLI::PositiveNumber)
-            ->type_name("NUMBER")
-            ->needs(faults);
+        auto* faults = add_fault_options(app, options->faults)->excludes(clients);
         return [options, faults](const Globals& globals) {
           options->with_faults = faults->count() > 0;
-          return rehearse(globals, *options);
+          const int code = rehearse(globals, *options);
+          // Whatever is being prepared fails when it is interrupted.
+          const bool interrupted =
+              code == run::kPreflightFailed && globals.graceful().stop_requested();
+          return interrupted ? int{run::kInterrupted} : code;
         };
       }};
 }

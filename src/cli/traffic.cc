@@ -19,12 +19,14 @@ bool has_temp_node_for_clients(const plan::Plan& plan, const playbook::Steps& st
 }  // namespace
 
 base::Result<std::unique_ptr<Traffic>> Traffic::start(Session& session,
-                                                      const playbook::Steps& steps) {
+                                                      const playbook::Steps& steps,
+                                                      monitor::StepLedger* step_ledger) {
   auto traffic = std::make_unique<Traffic>();
   if (!session.plan.probe) return traffic;
   auto plan = session.plan;
   if (!has_temp_node_for_clients(plan, steps)) plan.temp_node.reset();
-  for (const auto& settings : monitor::probe_settings(plan)) {
+  for (auto& settings : monitor::probe_settings(plan)) {
+    settings.steps = step_ledger;
     auto probe = monitor::TrafficProbe::start(settings, *session.clock);
     if (!probe) return std::move(probe).error().in("traffic probe");
     traffic->probes_.push_back(*std::move(probe));

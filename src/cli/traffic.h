@@ -17,7 +17,8 @@ class Traffic {
   // Connects the probe clients; fails if they cannot connect. Without `probe:` in the plan there is
   // no traffic. The clients use the temporary node if the steps have one that takes clients.
   static base::Result<std::unique_ptr<Traffic>> start(Session& session,
-                                                      const playbook::Steps& steps);
+                                                      const playbook::Steps& steps,
+                                                      monitor::StepLedger* step_ledger);
 
   bool flows() const { return !probes_.empty(); }
 

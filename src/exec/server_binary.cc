@@ -3,8 +3,13 @@
 
 #include "base/base64.h"
 #include "base/files.h"
+#include "base/text.h"
+#include "exec/kubectl.h"
 #include "exec/proc.h"
 
+#include <functional>
+
+#include <elf.h>
 #include <fmt/format.h>
 
 namespace exec {
@@ -19,50 +24,63 @@ using base::Result;
 constexpr std::size_t kPart = 512 * 1024;
 constexpr std::string_view kMarker = "natsctl-part\n";  // after the output of a login shell
 
-Result<std::string> read_part(Executor& executor,
-                              const plan::Node& node,
-                              const std::string& file,
-                              std::size_t part) {
-  const auto script =
-      fmt::format("echo natsctl-part; {}dd if={} bs={} skip={} count=1 2>/dev/null | base64 -w0",
-                  node.executor.sudo ? "sudo -n " : "",
-                  file,
-                  kPart,
-                  part);
-  const auto result = TRY(executor.run({.argv = {"sh", "-c", script}, .separate_stderr = true}));
-  const auto at = result.output.find(kMarker);
-  if (!result.ok() || at == std::string::npos)
-    return Error(ErrorCode::io, fmt::format("{}: cannot be read: {}", file, result.output));
-  return base::from_base64(std::string_view(result.output).substr(at + kMarker.size()));
-}
+// Runs a shell script where the server's files are, and returns its standard output.
+using RunScript = std::function<Result<std::string>(const std::string&)>;
 
-Result<std::string> read_in_parts(Executor& executor, const plan::Node& node, int pid) {
-  const auto file = fmt::format("/proc/{}/exe", pid);
+// `cat`: a command that prints the file. It is the one that the documented sudoers file permits.
+Result<std::string> read_in_parts(const RunScript& run, const std::string& cat) {
   std::string binary;
-  for (std::size_t part = 0;; ++part) {
-    const auto bytes = TRY(read_part(executor, node, file, part));
-    binary += bytes;
-    if (bytes.size() < kPart) break;
+  for (std::size_t offset = 0; binary.size() == offset; offset += kPart) {
+    const auto output =
+        TRY(run(fmt::format("echo {}{} | tail -c +{} | head -c {} | base64 | tr -d '\\n'; echo",
+                            kMarker,
+                            cat,
+                            offset + 1,
+                            kPart)));
+    const auto at = output.find(kMarker);
+    if (at == std::string::npos) return Error(ErrorCode::io, fmt::format("{}: {}", cat, output));
+    const auto rest = std::string_view(output).substr(at + kMarker.size());
+    binary += TRY(base::from_base64(rest.substr(0, rest.find('\n'))));
   }
   if (binary.empty())
-    return Error(ErrorCode::refused, fmt::format("{}: cannot be read by this user", file));
+    return Error(ErrorCode::refused, cat + ": the file is missing or not readable");
   return binary;
 }
 
-// Reads the binary from the container's file system. Its command line names it, but not always with
-// its directory.
+Result<std::string> read_from_host(Executor& executor, const plan::ExecutorSpec& spec, int pid) {
+  const auto run = [&](const std::string& script) -> Result<std::string> {
+    auto result = TRY(executor.run({.argv = {"sh", "-c", script}, .separate_stderr = true}));
+    if (!result.ok()) return Error(ErrorCode::io, result.errors);
+    return std::move(result.output);
+  };
+  return read_in_parts(run, fmt::format("{}cat /proc/{}/exe", spec.sudo ? "sudo -n " : "", pid));
+}
+
+// Not by its process ID: the containers of the official Helm chart share their processes.
+Result<std::string> read_from_pod(const plan::ExecutorSpec& spec) {
+  Kubectl kubectl(spec);
+  const auto run = [&](const std::string& script) {
+    return kubectl.run({"exec", spec.pod, "-c", spec.container, "--", "sh", "-c", script});
+  };
+  return read_in_parts(run, "cat \"$(command -v nats-server || echo /nats-server)\"");
+}
+
+// The command line of a container names the binary, but not always with its directory, and may name
+// files such as /etc/nats/nats-server.conf.
 Result<std::string> read_from_container(Executor& executor,
                                         const std::vector<std::string>& command) {
-  std::vector<plan::fs::path> files;
+  std::vector<std::string> files;
   for (const auto& word : command) {
-    if (word.starts_with('/') && word.find("nats-") != std::string::npos) files.emplace_back(word);
+    if (word.starts_with('/') && word.find("nats-") != std::string::npos) files.push_back(word);
   }
   // Official images: from scratch, and with Alpine Linux.
   files.insert(files.end(), {"/nats-server", "/usr/local/bin/nats-server", "/usr/bin/nats-server"});
-  auto binary = executor.read_file(files.front());
-  for (std::size_t i = 1; !binary && i < files.size(); ++i)
-    binary = executor.read_file(files[i]);
-  return binary;
+  for (const auto& file : files) {
+    auto content = executor.read_file(file);
+    if (content ? content->starts_with(ELFMAG) : content.error().code != ErrorCode::not_found)
+      return content;
+  }
+  return Error(ErrorCode::refused, "the container has no binary at " + base::join(files, ", "));
 }
 
 }  // namespace
@@ -71,13 +89,13 @@ Result<void> copy_server_binary(Executor& executor,
                                 const plan::Node& node,
                                 const plan::fs::path& to) {
   const auto& spec = node.executor;
-  if (spec.is_pod()) return Error(ErrorCode::refused, "binaries cannot be copied out of Pods");
   const auto facts = TRY(executor.facts());
   if (!facts.running) return Error(ErrorCode::not_found, "no server is running");
   const auto& server = *facts.running;
   if (spec.is_plain_process()) return copy_binary(server.id.pid, to);
-  const auto binary = spec.is_container() ? TRY(read_from_container(executor, server.command))
-                                          : TRY(read_in_parts(executor, node, server.id.pid));
+  const auto binary = TRY(spec.is_pod()         ? read_from_pod(spec)
+                          : spec.is_container() ? read_from_container(executor, server.command)
+                                                : read_from_host(executor, spec, server.id.pid));
   return base::write_file(to, binary, base::FileMode::executable);
 }
 

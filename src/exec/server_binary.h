@@ -6,11 +6,10 @@
 namespace exec {
 
 // Copies the binary of the node's running server to a file on this host: from its process, also if
-// the file was replaced or deleted since; from a host behind ssh in parts; from a container as a
-// file of its image. Read-only for the node.
+// the file was replaced or deleted since; from a container or a Pod as a file of its image. Read-only
+// for the node.
 //
-// ErrorCode::not_found if no server is running, refused if the executor cannot copy files of that
-// size (Kubernetes).
+// ErrorCode::not_found if no server is running. A host and a Pod need a shell and base64.
 base::Result<void> copy_server_binary(Executor& executor,
                                       const plan::Node& node,
                                       const plan::fs::path& to);

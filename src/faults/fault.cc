@@ -22,8 +22,13 @@ bool is_down_during(const playbook::Step& step) {
 
 class Draw {
  public:
-  Draw(std::uint64_t seed, const plan::Plan& plan, const playbook::Steps& steps)
-      : random_(seed), plan_(plan), steps_(steps) {}
+  Draw(std::uint64_t seed, const plan::Plan& plan, playbook::Steps steps)
+      : random_(seed), plan_(plan), steps_(std::move(steps)) {
+    // The order of the nodes depends on elections in the sandbox, and a seed must not.
+    std::sort(steps_.list.begin(), steps_.list.end(), [](const auto& a, const auto& b) {
+      return a.id < b.id;
+    });
+  }
 
   std::vector<Fault> faults() {
     std::vector<Fault> result;
@@ -88,7 +93,7 @@ class Draw {
 
   std::mt19937_64 random_;
   const plan::Plan& plan_;
-  const playbook::Steps& steps_;
+  playbook::Steps steps_;
   std::vector<std::string> used_;
 };
 

@@ -24,7 +24,7 @@ struct Fault {
   bool operator==(const Fault&) const = default;
 };
 
-// Chooses the faults of a run, between one and three. The same seed and steps result in the same
+// Chooses the faults of a run, between one and three. The same seed and steps, in any order, result in the same
 // faults. At most one of them takes a server away, and never the last one of a cluster. Pure.
 std::vector<Fault> draw_faults(std::uint64_t seed,
                                const plan::Plan& plan,

@@ -355,6 +355,7 @@ class FaultRun {
                               .runs = journals_in(sandbox_.state_directory()),
                               .processes = recorder_->processes(),
                               .disturbances = disturbances_,
+                              .streams = sandbox_.streams,
                               .contexts = recorder_->contexts(),
                               .unsynced = unsynced_};
     for (auto& journal : journals_in(sandbox_.second_state_directory()))

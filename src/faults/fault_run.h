@@ -15,7 +15,7 @@ struct FaultRunResult {
   std::vector<verify::Violation> violations;
   // What the reader should know: exit codes of natsctl, faults that could not be injected.
   std::vector<std::string> notes;
-  bool canceled = false;
+  bool canceled = false;  // by `stop`, or by the error in the last note
 };
 
 // Upgrades the sandbox cluster with real natsctl processes while the faults are injected, and

@@ -5,6 +5,7 @@
 #include "faults/monitoring_proxy.h"
 #include "faults/small_disk.h"
 #include "plan/plan.h"
+#include "verify/evidence.h"
 
 #include <filesystem>
 #include <map>
@@ -24,6 +25,7 @@ struct Sandbox {
   fs::path natsctl;              // binary
   std::string playbook = {};     // empty: that of the plan
   std::string search_path = {};  // of natsctl's commands, before $PATH; empty: none
+  std::vector<verify::ReplicatedStream> streams = {};
 
   std::map<std::string, std::unique_ptr<MonitoringProxy>> proxies = {};  // by node
   std::unique_ptr<SmallDisk> disk = {};  // of natsctl's state directory; usually none

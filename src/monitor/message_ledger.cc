@@ -100,13 +100,22 @@ ProbeResult ProbeResult::from_json(const Json& json) {
 int MessageLedger::add_subscriber(Kind kind) {
   const std::lock_guard lock(mutex_);
   subscribers_.push_back({.kind = kind, .from = static_cast<std::int64_t>(sent_messages_.size())});
+  if (steps_) {
+    subscribers_.back().step_receiver = steps_->add_receiver(
+        kind == Kind::plain ? "probe: plain subscribers" : "probe: handover subscribers");
+  }
   return static_cast<int>(subscribers_.size()) - 1;
 }
 
 std::int64_t MessageLedger::next_number(base::Time now) {
   const std::lock_guard lock(mutex_);
+  const auto number = static_cast<std::int64_t>(sent_messages_.size());
   sent_messages_.push_back({.sent = now});
-  return static_cast<std::int64_t>(sent_messages_.size()) - 1;
+  if (steps_) {
+    for (const auto& subscriber : subscribers_)
+      steps_->sent(subscriber.step_receiver, number, now);
+  }
+  return number;
 }
 
 void MessageLedger::resent(std::int64_t count) {
@@ -130,6 +139,7 @@ void MessageLedger::received(int subscriber, int connection, std::int64_t number
   auto& receiver = subscribers_[static_cast<std::size_t>(subscriber)];
   if (!mark(receiver.by_connection[connection], number)) ++receiver.duplicated;
   if (!mark(receiver.has, number)) return;
+  if (steps_) steps_->received(receiver.step_receiver, number, now);
   const auto& first = sent_messages_[static_cast<std::size_t>(receiver.from)];
   if (++receiver.received == 1) receiver.last = first.sent;
   if (const base::nanoseconds gap = now - receiver.last; gap > receiver.longest_gap) {

@@ -61,6 +61,9 @@ class MessageLedger {
   // running.
   static constexpr base::nanoseconds kArrivalTimeout = std::chrono::seconds(5);
 
+  // `steps`, if any, is told about every message and must outlive the ledger.
+  explicit MessageLedger(StepLedger* steps = nullptr) : steps_(steps) {}
+
   // Returns its number; it is expected to receive all later messages.
   int add_subscriber(Kind kind);
   std::int64_t next_number(base::Time now);  // starts at 0
@@ -90,8 +93,9 @@ class MessageLedger {
 
   struct Subscriber {
     Kind kind;
-    std::int64_t from = 0;       // first number that it is expected to receive
-    std::vector<bool> has = {};  // by number
+    std::size_t step_receiver = 0;  // its ID in the step ledger
+    std::int64_t from = 0;          // first number that it is expected to receive
+    std::vector<bool> has = {};     // by number
     std::map<int, std::vector<bool>> by_connection = {};  // by connection and number
     std::int64_t received = 0;
     std::int64_t duplicated = 0;
@@ -101,6 +105,7 @@ class MessageLedger {
     base::nanoseconds slowest{};
   };
 
+  StepLedger* steps_;
   mutable std::mutex mutex_;
   std::vector<SentMessage> sent_messages_;
   std::vector<Subscriber> subscribers_;

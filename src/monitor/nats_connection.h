@@ -41,6 +41,9 @@ struct ConnectSettings {
   Reconnect reconnect = Reconnect::library;
   base::nanoseconds timeout = std::chrono::seconds(2);  // connect timeout
   ConnectionEvents events;
+  // For thousands of connections in one process: publish() writes to the socket itself, and the
+  // handlers of all such connections share one thread, so that they must not block.
+  bool few_threads = false;
 };
 
 // Thread-safe.

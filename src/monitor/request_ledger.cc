@@ -44,6 +44,10 @@ RequestStats RequestStats::from_json(const Json& json) {
 int RequestLedger::add_requester(Kind kind) {
   const std::lock_guard lock(mutex_);
   requesters_.push_back({.kind = kind});
+  if (steps_) {
+    requesters_.back().step_receiver = steps_->add_receiver(
+        kind == Kind::plain ? "probe: plain requesters" : "probe: handover requesters");
+  }
   return static_cast<int>(requesters_.size()) - 1;
 }
 
@@ -51,6 +55,7 @@ void RequestLedger::sent(int requester, base::Time now) {
   const std::lock_guard lock(mutex_);
   auto& sender = requesters_[static_cast<std::size_t>(requester)];
   if (++sender.stats.sent == 1) sender.first = sender.last = now;
+  if (steps_) steps_->sent(sender.step_receiver, sender.stats.sent, now);
 }
 
 void RequestLedger::answered(int requester, base::Time sent, base::Time now) {
@@ -61,6 +66,7 @@ void RequestLedger::answered(int requester, base::Time sent, base::Time now) {
     sender.gap_start = sender.last;
   }
   sender.last = now;
+  if (steps_) steps_->received(sender.step_receiver, sender.stats.sent, now);
   sender.stats.slowest = std::max<base::nanoseconds>(sender.stats.slowest, now - sent);
 }
 

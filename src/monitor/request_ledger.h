@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/json.h"
+#include "monitor/step_ledger.h"
 
 #include <cstdint>
 #include <mutex>
@@ -36,6 +37,9 @@ class RequestLedger {
  public:
   enum class Kind { handover, plain };
 
+  // `steps`, if any, is told about every request and must outlive the ledger.
+  explicit RequestLedger(StepLedger* steps = nullptr) : steps_(steps) {}
+
   int add_requester(Kind kind);  // returns its number
   void sent(int requester, base::Time now);
   void answered(int requester, base::Time sent, base::Time now);
@@ -46,12 +50,14 @@ class RequestLedger {
  private:
   struct Requester {
     Kind kind = Kind::handover;
+    std::size_t step_receiver = 0;  // its ID in the step ledger
     RequestStats stats = {};
     base::Time first = {};
     base::Time last = {};  // the last response; before the first one, the first request
     base::Time gap_start = {};
   };
 
+  StepLedger* steps_;
   mutable std::mutex mutex_;
   std::vector<Requester> requesters_;
 };

@@ -38,7 +38,8 @@ struct Schedule {
 }  // namespace
 
 struct TrafficProbe::State {
-  State(ProbeSettings s, base::Clock& c) : settings(std::move(s)), clock(c) {}
+  State(ProbeSettings s, base::Clock& c)
+      : settings(std::move(s)), clock(c), ledger(settings.steps), requests(settings.steps) {}
 
   ProbeSettings settings;
   base::Clock& clock;

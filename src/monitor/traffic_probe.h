@@ -33,10 +33,11 @@ namespace monitor {
 struct ProbeSettings {
   std::vector<plan::Address> servers;
   plan::Auth auth;
-  int rate = 50;        // messages per second, total of all publishers
-  int subscribers = 0;  // also the number of each other kind of client; 0: one per server
-  int requests = 10;    // per second, total of each kind of requester
-  std::string subject;  // empty: a unique subject
+  int rate = 50;                // messages per second, total of all publishers
+  int subscribers = 0;          // also the number of each other kind of client; 0: one per server
+  int requests = 10;            // per second, total of each kind of requester
+  std::string subject;          // empty: a unique subject
+  StepLedger* steps = nullptr;  // also records the traffic, if set; must outlive the probe
 };
 
 // Returns the probes for a plan: one for each cluster that has another server available while one

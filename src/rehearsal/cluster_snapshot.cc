@@ -74,8 +74,13 @@ constexpr auto kVolatileNumbers =
     std::to_array<std::string_view>({"active", "errors", "inflight", "memory", "storage", "total"});
 
 // Counters that are rounded, so that a file changes only with the size of a cluster.
-constexpr auto kRounded = std::to_array<std::string_view>(
-    {"messages", "bytes", "connections", "subscriptions", "num_subjects"});
+constexpr auto kRounded = std::to_array<std::string_view>({"messages",
+                                                           "bytes",
+                                                           "connections",
+                                                           "subscriptions",
+                                                           "num_subjects",
+                                                           "messages_per_second",
+                                                           "message_bytes"});
 
 template <class Names>
 bool contains(const Names& names, std::string_view name) {
@@ -166,6 +171,7 @@ Result<NodeSnapshot> read_node(const plan::Node& node,
     else if (question == MonitoringEndpoint::varz)
       return std::move(answer).error();
   }
+  snapshot.clients = TRY(read_clients(poller, node.name));
   if (const auto facts = executor.facts()) {
     snapshot.os = facts->os;
     snapshot.arch = facts->arch;
@@ -183,12 +189,13 @@ Json lines_of(const nats::ConfigValue& config) {
 }
 
 Json to_json(const NodeSnapshot& node) {
+  const auto clients = stable(node.clients.to_json());
   auto monitoring = Json::object();
   for (const auto& [name, answer] : node.monitoring) {
     auto kept = stable(answer);
     if (name == "connz") {
-      kept = Json::object(
-          {{"server_id", answer["server_id"]}, {"total", rounded(answer["total"].integer())}});
+      kept = Json::object({{"server_id", answer["server_id"]},
+                           {"total", ClientModel::from_json(clients).total().connections}});
     }
     monitoring.set(name, std::move(kept));
   }
@@ -201,6 +208,7 @@ Json to_json(const NodeSnapshot& node) {
         Json::object({{"os", node.os},
                       {"arch", node.arch},
                       {"free_bytes", rounded(static_cast<std::int64_t>(node.free_bytes))}})},
+       {"clients", clients},
        {"config", lines_of(node.config)},
        {"certificates", std::move(certificates)},
        {"monitoring", std::move(monitoring)}});
@@ -214,6 +222,7 @@ Result<NodeSnapshot> node_from_json(const Json& json) {
     node.certificates[file] = pem.text();
   for (const auto& [name, answer] : json["monitoring"].fields())
     node.monitoring[name] = answer;
+  node.clients = ClientModel::from_json(json["clients"]);
   node.os = json["host"]["os"].text();
   node.arch = json["host"]["arch"].text();
   node.free_bytes = static_cast<std::uint64_t>(json["host"]["free_bytes"].integer());
@@ -261,6 +270,18 @@ Json any_map(const char* description) {
       {{"type", "object"}, {"description", description}, {"additionalProperties", Json::object()}});
 }
 
+Json clients_schema() {
+  auto properties = Json::object(
+      {{"queue_groups", schema_of("integer", "Queue groups with a member on this server")},
+       {"message_bytes", schema_of("integer", "Mean size of a payload, rounded")}});
+  const auto counts = Json::object(
+      {{"connections", schema_of("integer", "Clients of this type, rounded")},
+       {"messages_per_second", schema_of("integer", "What they receive together, rounded")}});
+  for (const auto type : kClientTypes)
+    properties.set(key_of(type), map_of(counts, {"connections"}));
+  return map_of(std::move(properties), {});
+}
+
 }  // namespace
 
 std::string NodeSnapshot::version() const {
@@ -272,6 +293,13 @@ const NodeSnapshot* ClusterSnapshot::find(const std::string& node) const {
   const auto at = std::find_if(
       nodes.begin(), nodes.end(), [&](const NodeSnapshot& each) { return each.name == node; });
   return at == nodes.end() ? nullptr : &*at;
+}
+
+ClientCounts ClusterSnapshot::clients() const {
+  ClientCounts sum;
+  for (const auto& node : nodes)
+    sum += node.clients.total();
+  return sum;
 }
 
 Result<ClusterSnapshot> read_cluster(const plan::Plan& plan,
@@ -347,6 +375,7 @@ Json snapshot_schema() {
   const auto node =
       map_of(Json::object({{"name", schema_of("string", "The node's name in the plan")},
                            {"host", host},
+                           {"clients", clients_schema()},
                            {"config", list_of(text)},
                            {"certificates", any_map("Certificates as PEM, by path; no keys")},
                            {"monitoring", any_map("Responses of the monitoring endpoints")}}),

@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "monitor/poller.h"
 #include "nats/config_value.h"
+#include "rehearsal/client_model.h"
 #include "rehearsal/jetstream_contents.h"
 
 #include <filesystem>
@@ -23,6 +24,7 @@ struct NodeSnapshot {
   std::map<std::string, std::string> certificates = {};
   // Responses of the monitoring endpoints, by endpoint: "varz", "routez", "jsz".
   std::map<std::string, base::Json> monitoring = {};
+  ClientModel clients = {};
   // Platform and free disk space of its host; empty if unknown.
   std::string os = {};
   std::string arch = {};
@@ -38,6 +40,7 @@ struct ClusterSnapshot {
   std::vector<StreamModel> streams = {};
 
   const NodeSnapshot* find(const std::string& node) const;
+  ClientCounts clients() const;  // of all nodes
 };
 
 // Reads everything from the running cluster. The result contains the secrets of the configs.

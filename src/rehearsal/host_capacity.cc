@@ -4,12 +4,17 @@
 #include "base/files.h"
 #include "base/text.h"
 #include "exec/host_response.h"
+#include "exec/resources.h"
 
+#include <algorithm>
 #include <fstream>
+#include <limits>
 
 #include <elf.h>
 #include <fmt/format.h>
+#include <sys/resource.h>
 #include <sys/utsname.h>
+#include <unistd.h>
 
 namespace rehearsal {
 
@@ -20,9 +25,11 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-// A nats-server with few clients, observed with 2.10 and 2.15; and natsctl with its traffic.
-constexpr std::uint64_t kServerMemory = 48ULL << 20U;
+// The least that they need: a nats-server with JetStream; both ends of a connection; natsctl.
+constexpr std::uint64_t kServerMemory = 24ULL << 20U;
+constexpr std::uint64_t kClientMemory = 128ULL << 10U;
 constexpr std::uint64_t kOwnMemory = 64ULL << 20U;
+constexpr std::uint64_t kFilesPerServer = 16;  // monitoring, probe clients, reserved ports
 constexpr std::uint64_t kReplicas = 3;
 constexpr std::uint64_t kSpare = 64ULL << 20U;  // Raft logs, journal, server logs
 
@@ -33,7 +40,7 @@ std::uint64_t available_memory() {
   for (std::string unit; file >> name >> kibibytes && std::getline(file, unit);) {
     if (name == "MemAvailable:") return kibibytes << 10U;
   }
-  return 0;
+  return std::numeric_limits<std::uint64_t>::max();
 }
 
 // The names of releases; empty for others.
@@ -54,32 +61,59 @@ std::string architecture_name(std::uint16_t machine) {
 
 }  // namespace
 
-Result<void> check_capacity(const Releases& releases,
-                            std::uint64_t data,
-                            const fs::path& directory) {
-  std::uint64_t disk = kSpare + data * kReplicas;
+SandboxSize sandbox_size(const Releases& releases,
+                         std::uint64_t clients,
+                         std::uint64_t data_bytes) {
+  SandboxSize size{.servers = releases.before.size(), .clients = clients, .data_bytes = data_bytes};
   std::error_code failure;
   for (const auto& [node, release] : releases.before)
-    disk += fs::file_size(release.binary, failure) + fs::file_size(releases.after.binary, failure);
-  const auto free = TRY(base::free_space(directory));
-  if (free < disk) {
+    size.binary_bytes +=
+        fs::file_size(release.binary, failure) + fs::file_size(releases.after.binary, failure);
+  return size;
+}
+
+Result<HostCapacity> read_host_capacity(const fs::path& directory) {
+  HostCapacity host{.directory = directory, .memory_bytes = available_memory()};
+  host.free_bytes = TRY(base::free_space(directory));
+  // The command searches the directory that it is given; only the control group matters here.
+  const auto own = TRY(exec::run_command(exec::resources_command(::getpid(), "/dev/null", "/")));
+  if (const auto limit = exec::read_resources(own.output).max_memory)
+    host.memory_bytes = std::min(host.memory_bytes, *limit);
+  rlimit files{};
+  ::getrlimit(RLIMIT_NOFILE, &files);
+  const rlimit raised{.rlim_cur = files.rlim_max, .rlim_max = files.rlim_max};
+  host.open_files = ::setrlimit(RLIMIT_NOFILE, &raised) == 0 ? raised.rlim_cur : files.rlim_cur;
+  return host;
+}
+
+Result<std::uint64_t> sandboxes_that_fit(const SandboxSize& size, const HostCapacity& host) {
+  const auto disk = kSpare + size.binary_bytes + size.data_bytes * kReplicas;
+  if (host.free_bytes < disk) {
     return Error(
         ErrorCode::refused,
         fmt::format("{}: {} free, the sandbox needs {}; make room, set TMPDIR, or limit the "
                     "data with --data",
-                    directory.string(),
-                    base::format_bytes(free),
+                    host.directory.string(),
+                    base::format_bytes(host.free_bytes),
                     base::format_bytes(disk)));
   }
-  const auto memory = kOwnMemory + releases.before.size() * kServerMemory;
-  const auto available = available_memory();
-  if (available != 0 && available < memory) {
+  const auto memory = kOwnMemory + size.servers * kServerMemory + size.clients * kClientMemory;
+  if (host.memory_bytes < memory) {
     return Error(ErrorCode::refused,
-                 fmt::format("this host has {} of memory available, the sandbox needs {}",
-                             base::format_bytes(available),
+                 fmt::format("memory: {} available, the sandbox needs {}; use a larger host, or "
+                             "limit the clients with --clients",
+                             base::format_bytes(host.memory_bytes),
                              base::format_bytes(memory)));
   }
-  return {};
+  const auto files = size.clients + (size.servers + 1) * kFilesPerServer;
+  if (host.open_files < files) {
+    return Error(ErrorCode::refused,
+                 fmt::format("open files: the limit is {}, the sandbox needs {}; raise it (ulimit "
+                             "-n), or limit the clients with --clients",
+                             host.open_files,
+                             files));
+  }
+  return std::min({host.free_bytes / disk, host.memory_bytes / memory, host.open_files / files});
 }
 
 Result<void> check_architecture(const fs::path& binary) {

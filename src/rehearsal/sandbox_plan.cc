@@ -2,7 +2,6 @@
 #include "rehearsal/sandbox_plan.h"
 
 #include "base/files.h"
-#include "exec/listeners.h"
 #include "exec/proc.h"
 #include "nats/config_writer.h"
 #include "rehearsal/sandbox_certificates.h"
@@ -11,7 +10,6 @@
 #include "rehearsal/sandbox_operator.h"
 
 #include <csignal>
-#include <random>
 #include <set>
 #include <thread>
 #include <tuple>
@@ -27,37 +25,8 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-constexpr std::size_t kPortsOfAServer = 7;
-
-// Below the kernel's ephemeral port range, and above the ports that tests use (support/ports.cc).
-constexpr int kFirstPort = 25000;
-constexpr int kLastPort = 32767;
-
-Result<std::vector<int>> free_ports(std::size_t count) {
-  std::set<int> used;
-  for (const auto& listener : exec::all_listeners())
-    used.insert(listener.port);
-  std::vector<int> ports;
-  for (int port = kFirstPort; port <= kLastPort; ++port) {
-    if (!used.contains(port)) ports.push_back(port);
-  }
-  if (ports.size() < count) {
-    return Error(
-        ErrorCode::refused,
-        fmt::format("the sandbox needs {} free ports between {} and {}, and this host has {}",
-                    count,
-                    kFirstPort,
-                    kLastPort,
-                    ports.size()));
-  }
-  // Random, because another rehearsal may be choosing its ports now.
-  std::shuffle(ports.begin(), ports.end(), std::mt19937(std::random_device()()));
-  ports.resize(count);
-  return ports;
-}
-
 // Gives a server its addresses and its directory.
-SandboxServer place(const plan::Node& original, const fs::path& directory, const int* ports) {
+SandboxServer place(const plan::Node& original, const fs::path& directory, const PortBlock& ports) {
   SandboxServer server;
   server.original = original;
   server.node.name = original.name;
@@ -87,11 +56,11 @@ void shorten(plan::Policy& policy) {
 }
 
 Result<std::vector<SandboxServer>> place_servers(const SandboxSource& source,
-                                                 const std::vector<int>& ports,
+                                                 const std::vector<PortBlock>& ports,
                                                  const fs::path& directory) {
   std::vector<SandboxServer> servers;
   for (const auto& node : source.plan.nodes) {
-    auto server = place(node, directory, &ports[servers.size() * kPortsOfAServer]);
+    auto server = place(node, directory, ports[servers.size()]);
     server.node.config = directory / (node.name + ".conf");
     server.cluster = source.plan.cluster_of(node.name);
     const auto* original = source.cluster.find(node.name);
@@ -166,9 +135,9 @@ std::vector<int> processes_of(const fs::path& directory) {
 }  // namespace
 
 Result<Sandbox> make_sandbox(const SandboxSource& source, const fs::path& directory) {
-  const auto ports = TRY(free_ports((source.plan.nodes.size() + 1) * kPortsOfAServer));
+  auto ports = TRY(PortBlock::reserve(source.plan.nodes.size() + 1));
   auto servers = TRY(place_servers(source, ports, directory));
-  Sandbox sandbox{.plan = source.plan, .before = source.releases.before};
+  Sandbox sandbox{.plan = source.plan, .before = source.releases.before, .ports = std::move(ports)};
   auto& plan = sandbox.plan;
   plan.file = directory / "plan.yaml";
   plan.release = source.releases.after;
@@ -180,8 +149,7 @@ Result<Sandbox> make_sandbox(const SandboxSource& source, const fs::path& direct
   for (std::size_t i = 0; i < servers.size(); ++i)
     plan.nodes[i] = servers[i].node;
   if (plan.temp_node) {
-    const auto* last = &ports[servers.size() * kPortsOfAServer];
-    plan.temp_node->node = place(source.plan.temp_node->node, directory, last).node;
+    plan.temp_node->node = place(source.plan.temp_node->node, directory, sandbox.ports.back()).node;
     if (source.bundled_broker) plan.temp_node->binary.clear();
   }
   TRY(log_in(source, servers, sandbox, directory));

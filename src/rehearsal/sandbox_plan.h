@@ -4,6 +4,7 @@
 #include "base/result.h"
 #include "plan/plan.h"
 #include "rehearsal/cluster_snapshot.h"
+#include "rehearsal/port_block.h"
 #include "rehearsal/releases.h"
 
 #include <filesystem>
@@ -19,6 +20,7 @@ namespace rehearsal {
 struct Sandbox {
   plan::Plan plan;                              // the plan to rehearse
   std::map<std::string, plan::Release> before;  // the releases that the nodes start with, by name
+  std::vector<PortBlock> ports;
   // Logins for the requested accounts, by account. An empty login is that of a server
   // that requires none.
   std::map<std::string, plan::Auth> logins;

@@ -23,10 +23,16 @@ std::vector<Finding> check_snapshot(const plan::Plan& plan,
                            actions::check_configs(plan, configs),
                            actions::check_versions(plan, now, none, configs)})
     findings.insert(findings.end(), more.begin(), more.end());
+  for (const auto& node : plan.nodes) {
+    const auto* recorded = snapshot.find(node.name);
+    if (!recorded || recorded->os.empty()) continue;
+    if (auto finding = actions::check_free_space(plan, node, recorded->free_bytes))
+      findings.push_back(*std::move(finding));
+  }
   findings.push_back(
       {.node = {},
        .what = fmt::format("the cluster is that of {}; not checked without access to "
-                           "it: hosts, disk space, services, free ports, pending "
+                           "it: processes, current disk space, services, free ports, pending "
                            "config changes, unlisted servers, clients, logins",
                            base::format_time(snapshot.taken)),
        .hint = "run natsctl check before the upgrade",

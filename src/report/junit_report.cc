@@ -98,9 +98,12 @@ std::string junit_report(const std::vector<run::Event>& events,
   text += traffic_case(result, suite);
   for (const auto& check : checks)
     text += check_case(check, suite);
-  return text + fmt::format("    <system-out>{}</system-out>\n  </testsuite>\n</testsuites>\n",
-                            escaped(fmt::format(
-                                "{}: {}", describe_result(result.state), result.state.reason)));
+  if (!events.empty()) {
+    text += fmt::format("    <system-out>{}: {}</system-out>\n",
+                        escaped(describe_result(result.state)),
+                        escaped(result.state.reason));
+  }
+  return text + "  </testsuite>\n</testsuites>\n";
 }
 
 }  // namespace report

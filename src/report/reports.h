@@ -2,6 +2,7 @@
 #pragma once
 
 #include "report/run_result.h"
+#include "report/table.h"
 
 #include <string>
 #include <vector>
@@ -34,6 +35,8 @@ std::string markdown_summary(const std::vector<run::Event>& events,
                              const std::string& title,
                              int exit_code,
                              const std::vector<ExtraCheck>& checks);
+
+std::string markdown_table(const Table& table);
 
 // Escapes & < > " ' for HTML and XML and removes control characters.
 std::string escaped(const std::string& text);

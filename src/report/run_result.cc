@@ -130,6 +130,8 @@ std::string describe_result(const run::RunState& state) {
       return "cluster drift";
     case run::kDeadlineExceeded:
       return "deadline exceeded";
+    case run::kOtherReleases:
+      return "succeeded, but not with the plan's releases";
     case run::kInterrupted:
       return "interrupted at a safe point";
     default:

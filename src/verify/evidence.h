@@ -6,6 +6,7 @@
 #include "verify/server_log.h"
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,12 @@ struct Disturbance {
   base::WallTime until;
 };
 
+// A stream with three or more replicas, which no upgrade needs to take offline.
+struct ReplicatedStream {
+  std::string name;             // as in the servers' logs: "APP > ORDERS"
+  std::set<std::string> nodes;  // of its replicas, before the first run
+};
+
 // Everything that is known about one or more runs of natsctl on one cluster.
 struct Evidence {
   plan::Plan plan;
@@ -36,6 +43,7 @@ struct Evidence {
   std::vector<std::vector<run::Event>> runs;
   std::vector<ServerProcess> processes;  // of all nodes and the temporary node; by node and time
   std::vector<Disturbance> disturbances;
+  std::vector<ReplicatedStream> streams = {};
   // Execution context of server processes (user, groups, limits, environment, directory) by PID: a
   // line for each attribute.
   std::map<int, std::string> contexts = {};

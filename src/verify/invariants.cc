@@ -150,14 +150,40 @@ Violations signals_reach_the_right_server(const Timeline& timeline) {
   return result;
 }
 
+// Finds stops that left a stream without a majority of its servers, as natsctl had to know.
+Violations stops_without_quorum(const Timeline& timeline) {
+  Violations result;
+  for (const auto& stop : stops_of_members(timeline)) {
+    if (!takes_down_a_healthy_server(timeline, stop)) continue;
+    const auto& stopped = stop.process->node;
+    const auto remains = [&](const std::string& node) {
+      return node != stopped &&
+             unhealthy_reason(timeline, *timeline.plan().find(node), stop.time).empty();
+    };
+    for (const auto& [name, nodes] : timeline.evidence().streams) {
+      const auto left = std::count_if(nodes.begin(), nodes.end(), remains);
+      if (!nodes.contains(stopped) || 2 * left > std::ssize(nodes)) continue;
+      result.push_back(found(
+          fmt::format("stream {} was left with {} of its {} replicas", name, left, nodes.size()),
+          describe(stop)));
+    }
+  }
+  return result;
+}
+
 Violations quorum_is_kept(const Timeline& timeline) {
   // Source: nats-server server/raft.go, lostQuorumIntervalDefault; a server reports it that late.
   constexpr auto kReportedAfter = std::chrono::seconds(20);
   const auto& accepted = timeline.plan().policy.jetstream;
-  Violations result;
+  const auto& streams = timeline.evidence().streams;
+  auto result = stops_without_quorum(timeline);
   for (const auto& process : timeline.evidence().processes) {
     for (const auto& line : process.lost_quorum) {
-      const bool is_accepted = accepted.accept_api_offline || !accepted.accept_offline.empty();
+      const bool is_replicated = std::any_of(streams.begin(), streams.end(), [&](const auto& one) {
+        return line.text.find("'" + one.name + "'") != std::string::npos;
+      });
+      const bool is_accepted =
+          !is_replicated && (accepted.accept_api_offline || !accepted.accept_offline.empty());
       if (is_accepted || timeline.lost_servers(line.time - kReportedAfter, line.time)) continue;
       result.push_back(
           found(process.node + " lost the quorum of a Raft group",
@@ -563,7 +589,10 @@ const std::vector<Invariant>& invariants() {
        "a signal reaches only the server that it is meant for",
        "each stopped server against the step in progress",
        signals_reach_the_right_server},
-      {3, "each Raft group keeps its quorum", "lost quorums that servers report", quorum_is_kept},
+      {3,
+       "each Raft group keeps its quorum",
+       "the servers of each stream at each stop, and lost quorums that servers report",
+       quorum_is_kept},
       {4,
        "the meta group has the same peers; the temporary node has no JetStream",
        "recorded peers, and the temporary node's log",

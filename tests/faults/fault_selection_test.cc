@@ -30,10 +30,11 @@ TEST_SUITE_BEGIN("faults: selection");
 TEST_CASE("a seed always selects the same faults, and all kinds occur") {
   const auto plan = plan_of({"A", "B", "C"});
   const auto steps = steps_of(plan);
+  const auto reordered = steps_of(plan_of({"C", "A", "B"}));
   std::set<std::string> kinds;
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     const auto faults = faults::draw_faults(seed, plan, steps);
-    CHECK(faults == faults::draw_faults(seed, plan, steps));
+    CHECK(faults == faults::draw_faults(seed, plan, reordered));
     CHECK(!faults.empty());
     std::set<std::string> nodes;
     for (const auto& fault : faults) {

@@ -78,6 +78,20 @@ TEST_CASE("a Raft group loses its quorum: I3, unless a fault took a server away"
   CHECK(scenario.violated() == Numbers{});
 }
 
+TEST_CASE("a stop leaves a stream without a majority: I3, whatever else may be offline") {
+  auto scenario = two_upgraded();
+  scenario.evidence.plan.policy.jetstream.accept_offline = {"SINGLE"};
+  scenario.evidence.streams = {{"$G > ORDERS", {"A", "B", "C"}}};
+  scenario.log("C", 116, "JetStream cluster stream '$G > SINGLE' has NO quorum, stalled");
+  CHECK(scenario.violated() == Numbers{});
+  auto reported = scenario;
+  reported.log("C", 116, "JetStream cluster stream '$G > ORDERS' has NO quorum, stalled");
+  CHECK(reported.violated() == Numbers{3});
+  scenario.disturb(Disturbance::Effect::server_down, "A", 117, 200);
+  scenario.upgrade("C", 122);
+  CHECK(scenario.violated() == Numbers{1, 3});
+}
+
 TEST_CASE("the temporary node runs JetStream, or the meta group has another peer: I4") {
   Scenario scenario;
   scenario.begin_run(100);

@@ -41,6 +41,7 @@ ClusterSnapshot snapshot() {
                                 {"connz",
                                  json(R"({"server_id":"NA","total":17,)"
                                       R"("connections":[{"name":"orders"}]})")}},
+                 .clients = {.types = {{{1234, 1987}}}, .queue_groups = 2},
                  .os = "linux",
                  .arch = "amd64",
                  .free_bytes = 5'123'456'789}},
@@ -89,6 +90,7 @@ TEST_CASE("a snapshot file follows its schema, contains no clients, and reads ba
   REQUIRE_MESSAGE(read, (read ? "" : read.error().what));
   CHECK(rehearsal::to_text(*read) == text);
   CHECK(read->streams.front().config["storage"].text() == "file");
+  CHECK(read->clients() == rehearsal::ClientCounts{1000, 2000});
   const auto now = rehearsal::monitoring_of(*read);
   REQUIRE(now.find("A"));
   REQUIRE(now.find("A")->varz);

@@ -21,3 +21,9 @@ add_executable(disruption_bench EXCLUDE_FROM_ALL bench/disruption.cc plain_load.
 target_link_libraries(disruption_bench PRIVATE monitor test_support test_main doctest::doctest)
 target_precompile_headers(disruption_bench REUSE_FROM standard_library)
 add_dependencies(disruption_bench natsctl)
+
+# What rehearsals of large clusters cost: `make bench-rehearsal`.
+add_executable(rehearsal_scale EXCLUDE_FROM_ALL scale/main.cc testbed.cc)
+target_link_libraries(rehearsal_scale PRIVATE rehearsal test_support)
+target_precompile_headers(rehearsal_scale REUSE_FROM standard_library)
+add_dependencies(rehearsal_scale natsctl brokers)

@@ -5,8 +5,10 @@
 #include "tests/project_paths.h"
 #include "tests/rehearsal/jetstream_client.h"
 #include "tests/rehearsal/testbed.h"
+#include "tests/support/environment.h"
 
 #include <doctest/doctest.h>
+#include <elf.h>
 
 using rehearsal::JetStreamClient;
 using rehearsal::Testbed;
@@ -25,14 +27,14 @@ std::string command_in(const std::string& file) {
 }
 
 TestbedOptions three_servers_with_jetstream() {
-  TestbedOptions options;
-  options.members = {"A", "B", "D"};
-  options.from = Release::real("2.10");
-  options.to = Release::real("newest");
-  options.jetstream = true;
-  options.users = rehearsal::two_accounts("jetstream: enabled, ");
-  options.gate_timeout = "60s";
-  return options;
+  TestbedOptions setup;
+  setup.members = {"A", "B", "D"};
+  setup.from = Release::real("2.10");
+  setup.to = Release::real("newest");
+  setup.jetstream = true;
+  setup.users = rehearsal::two_accounts("jetstream: enabled, ");
+  setup.gate_timeout = "60s";
+  return setup;
 }
 
 void fill(const Testbed& testbed) {
@@ -46,13 +48,76 @@ void fill(const Testbed& testbed) {
   client.publish_many("WORK.1", 100, 200);
 }
 
+// Checks that a rehearsal refuses with the words, and leaves nothing behind.
+void check_refused(const Testbed& testbed,
+                   std::vector<std::string> options,
+                   const std::vector<std::string>& words) {
+  std::filesystem::create_directories(testbed.path("tmp"));
+  const support::ScopedVariable temporary("TMPDIR", testbed.path("tmp"));
+  options.insert(options.begin(), {"rehearse", testbed.plan()});
+  const auto result = testbed.natsctl(options);
+  CAPTURE(result.text);
+  CHECK((result.exit_code == 2 || result.exit_code == 3));
+  for (const auto& word : words)
+    CHECK_MESSAGE(result.has(word), word);
+  CHECK(std::filesystem::is_empty(testbed.path("tmp")));
+}
+
+// The same, with access to the cluster and with its snapshot.
+void check_detected(const Testbed& testbed, const std::vector<std::string>& words) {
+  check_refused(testbed, {}, words);
+  const std::string snapshot = testbed.path("cluster.json");
+  REQUIRE(testbed.natsctl({"discover", testbed.plan(), "--snapshot", snapshot}).exit_code == 0);
+  check_refused(
+      testbed,
+      {"--snapshot", snapshot, "--from-binary", testbed.path("state/A/current/nats-server")},
+      words);
+}
+
 }  // namespace
 
 TEST_SUITE("rehearsal: rehearse") {
+  TEST_CASE("a mirror with gaps, and a single replica that the plan does not mention, are found") {
+    const Testbed testbed(three_servers_with_jetstream());
+    testbed.up();
+    testbed.change_plan("use: always", "use: never");
+    JetStreamClient client(base::split(testbed.urls(), ','));
+    client.make_stream("ORDERS", 3);
+    client.make_stream("SINGLE", 1);
+    client.publish_many("ORDERS.1", 10, 20);
+    client.api("STREAM.MSG.DELETE.ORDERS", base::Json::object({{"seq", 5}}));
+    client.make_stream("COPY", 3, R"({"subjects":[],"mirror":{"name":"ORDERS"}})");
+    check_detected(testbed, {"[raft-delete-range:", "COPY", "SINGLE", "accept_offline"});
+  }
+
+  TEST_CASE("a config key that the plan's release rejects is found") {
+    TestbedOptions setup;
+    setup.from = Release::real("2.10");
+    setup.to = Release::real("2.9");
+    setup.users = "logtime_utc: true\nprof_block_rate: 0\n";
+    const Testbed testbed(setup);
+    testbed.up();
+    testbed.change_plan("policy: {", "policy: { playbook: downgrade,");
+    check_detected(testbed, {"logtime_utc"});
+  }
+
+  TEST_CASE("a binary for another CPU, a newer snapshot and a missing include are refused") {
+    const Testbed testbed;
+    testbed.up();
+    auto header = base::read_file(Release::broker().binary)->substr(0, sizeof(Elf64_Ehdr));
+    header[offsetof(Elf64_Ehdr, e_machine)] = EM_386;
+    check_refused(testbed, {"--from-binary", testbed.file("other-cpu", header)}, {"is for 386"});
+    const auto newer =
+        testbed.file("newer.json", R"({"apiVersion":"natsctl/v2","kind":"ClusterSnapshot"})");
+    check_refused(testbed, {"--snapshot", newer}, {"update natsctl"});
+    testbed.file("A.conf", testbed.config_of("A") + "include absent.conf\n");
+    check_refused(testbed, {}, {"absent.conf"});
+  }
+
   TEST_CASE("the CI examples rehearse a cluster with JetStream without access to it") {
-    const auto options = three_servers_with_jetstream();
+    const auto setup = three_servers_with_jetstream();
     const auto dir = [&] {
-      const Testbed testbed(options);
+      const Testbed testbed(setup);
       testbed.up();
       fill(testbed);
       testbed.change_plan("policy: {",
@@ -81,7 +146,7 @@ TEST_SUITE("rehearsal: rehearse") {
         {.argv = {"env", "-C", *dir / "", "sh", "-c", command_in("github.yml")},
          .timeout = std::chrono::minutes(2),
          .environment = {{"PATH", support::in_build("") + ":" + ::getenv("PATH")},
-                         {"NATS_SERVERS", options.from.binary.parent_path().parent_path()},
+                         {"NATS_SERVERS", setup.from.binary.parent_path().parent_path()},
                          {"XDG_STATE_HOME", *dir / "state"},
                          {"GITHUB_STEP_SUMMARY", *dir / "summary.md"},
                          {"TMPDIR", *dir / "tmp"}}});

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/text.h"
 #include "exec/proc.h"
 #include "monitor/nats_connection.h"
 #include "tests/rehearsal/js_clients.h"
@@ -199,10 +200,27 @@ TEST_CASE("a rehearsal runs the same steps in a sandbox with TLS routes, reports
   const auto ids = testbed.server_ids();
   const ScopedTmpDir temporary(testbed);
   const auto junit = testbed.path("rehearsal.xml");
+  std::vector<std::unique_ptr<monitor::NatsConnection>> clients;
+  for (const auto& [subject, queue] : {std::pair("news", ""), {"jobs", "all"}, {"_INBOX.x", ""}}) {
+    monitor::ConnectSettings settings;
+    settings.servers = base::split(testbed.urls(), ',');
+    auto& client = *clients.emplace_back(*monitor::NatsConnection::open(settings));
+    REQUIRE(client.subscribe(subject, queue, [](const auto&) {}));
+    for (int i = 0; i < (*queue == 0 ? 20 : 100); ++i)
+      REQUIRE(client.publish(subject, "text"));
+    REQUIRE(client.flush(std::chrono::seconds(10)));
+  }
   const auto result = testbed.natsctl({"rehearse", testbed.plan(), "--junit", junit});
   CAPTURE(result.text);
   CHECK(result.exit_code == 0);
   CHECK(result.has("handover subscribers lost 0"));
+  for (const auto* part : {"3 of the cluster's 3 clients, with 1 queue group",
+                           "  subscribers  ",
+                           "  queue groups  ",
+                           "  requesters  ",
+                           "  probe: handover subscribers  ",
+                           "PRODUCTION FORECAST"})
+    CHECK_MESSAGE(result.has(part), part);
   CHECK(std::filesystem::exists(junit));
   CHECK(testbed.server_ids() == ids);
   CHECK(temporary.is_empty());

@@ -4,8 +4,10 @@
 #include "base/digest.h"
 #include "base/text.h"
 #include "exec/make_executor.h"
+#include "exec/server_binary.h"
 #include "tests/support/eventually.h"
 #include "tests/support/other_shell.h"
+#include "tests/support/temp_dir.h"
 
 #include <regex>
 
@@ -104,6 +106,14 @@ void adopts(TestHost& host) {
   REQUIRE_MESSAGE(id, (id ? "" : id.error().what));
   host.until_listening();
   CHECK(host.facts().running->release == old_server().version);
+}
+
+void copies_binary(TestHost& host) {
+  host.start_foreign();
+  const TempDir directory;
+  const auto copied = exec::copy_server_binary(*host.executor, host.node, directory / "copy");
+  REQUIRE_MESSAGE(copied, (copied ? "" : copied.error().what));
+  CHECK(*base::sha256_of_file(directory / "copy") == *base::sha256_of_file(old_server().binary));
 }
 
 exec::ServerContext context_of(TestHost& host) {
@@ -246,6 +256,7 @@ const std::vector<ContractTest>& executor_contract() {
       {"a manually started server is adopted and can be restarted", adopts},
       {"a drained server restarts only with the new release, and keeps its process context",
        drained_is_not_revived},
+      {"the binary of a running server is copied to this host", copies_binary},
       {"writing and removing files is atomic and idempotent", keeps_files},
       {"a node's lease is exclusive until it expires", locks},
   };

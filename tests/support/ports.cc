@@ -16,7 +16,7 @@ namespace support {
 
 namespace {
 
-// Outside the range of `natsctl rehearse` (src/rehearsal/sandbox_plan.cc), which detects listening
+// Outside the range of `natsctl rehearse` (src/rehearsal/port_block.cc), which detects listening
 // servers only.
 constexpr int kFirst = 10240;
 constexpr int kLast = 24999;

@@ -25,12 +25,14 @@ bool requires_other_nodes(const playbook::Gate& gate) {
          gate.conditions.end();
 }
 
-// Waits until /healthz of every server is ok, whatever the gate requires.
-base::Result<void> wait_for_healthz(const run::WaitAtGate& wait,
-                                    const gates::GateRequest& request) {
+// Waits for other conditions than those of the gate. `node`: empty for every server.
+base::Result<void> wait_for(const run::WaitAtGate& wait,
+                            const gates::GateRequest& request,
+                            Conditions conditions,
+                            std::string node) {
   auto step = request.step;
-  step.node.clear();
-  step.gate->conditions = {"healthz-ok"};
+  step.node = std::move(node);
+  step.gate->conditions = std::move(conditions);
   return wait({.plan = request.plan,
                .step = step,
                .before = request.before,
@@ -42,8 +44,13 @@ base::Result<void> wait_for_healthz(const run::WaitAtGate& wait,
 
 run::WaitAtGate defective(const run::WaitAtGate& wait) {
   return [wait](const gates::GateRequest& request) -> base::Result<void> {
-    if (defect() == "other-nodes-ignored" && requires_other_nodes(*request.step.gate)) return {};
-    if (defect() == "healthz-trusted-alone") return wait_for_healthz(wait, request);
+    const bool precedes_stop = requires_other_nodes(*request.step.gate);
+    if (defect() == "other-nodes-ignored" && precedes_stop) return {};
+    if (defect() == "healthz-trusted-alone") return wait_for(wait, request, {"healthz-ok"}, "");
+    if (defect() == "mesh-gate-omitted" && precedes_stop)
+      return wait_for(wait, request, {"healthz-ok", "identity-matches-plan"}, "");
+    if (defect() == "stream-quorum-ignored" && precedes_stop)
+      return wait_for(wait, request, {"meta-quorum-without-node"}, request.step.node);
     auto result = wait(request);
     const bool timed_out = !result && result.error().code == base::ErrorCode::timeout;
     return defect() == "timeout-ignored" && timed_out ? base::Result<void>() : std::move(result);
@@ -53,6 +60,13 @@ run::WaitAtGate defective(const run::WaitAtGate& wait) {
 void add_defect(std::vector<actions::Action>& actions, run::WaitAtGate& wait_at_gate) {
   wait_at_gate = defective(wait_at_gate);
   for (auto& action : actions) {
+    if (defect() == "temp-node-with-jetstream" && action.name == "add-temp-node") {
+      action.apply = [apply = action.apply](actions::Context& context) {
+        auto& node = const_cast<plan::Node&>(context.plan.temp_node->node);
+        node.args = {"--jetstream", "--store_dir", node.executor.dir.string()};
+        return apply(context);
+      };
+    }
     if (defect() != "activated-with-staging" || action.name != "stage-release") continue;
     action.apply = [apply = action.apply](actions::Context& context) -> base::Result<void> {
       TRY(apply(context));

@@ -29,6 +29,7 @@ class FakeCluster {
   void end_pod(base::Json pod, const base::Json& grace);
   void signal(const base::Json& pod, int number) const;
   std::string log_of(const base::Json& pod) const;
+  std::string program_of(const base::Json& pod) const;
   void end_all();  // stops all servers; blocks until they have exited
 
  private:
@@ -37,7 +38,6 @@ class FakeCluster {
   void run(base::Json pod);
   void mount_secrets(const base::Json& pod) const;
   std::filesystem::path file_of(const std::string& kind, const std::string& name) const;
-  std::string program_of(const base::Json& pod) const;
 
   std::filesystem::path dir_;
   base::FileLock alone_;

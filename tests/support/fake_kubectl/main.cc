@@ -17,6 +17,7 @@
 #include <map>
 
 #include <fmt/core.h>
+#include <unistd.h>
 
 namespace fake {
 
@@ -140,6 +141,14 @@ void logs(FakeCluster& cluster, const std::vector<std::string>& words) {
     std::cout << lines[i] << "\n";
 }
 
+// exec POD -c CONTAINER -- sh -c SCRIPT, with the Pod's nats-server in its PATH.
+void run_script(FakeCluster& cluster, const std::vector<std::string>& words) {
+  const std::filesystem::path program = cluster.program_of(found(cluster, "pods", words[1]));
+  const auto script = "PATH='" + program.parent_path().string() + "':$PATH; " + words.back();
+  ::execlp("sh", "sh", "-c", script.c_str(), nullptr);
+  refuse("InternalError", "sh");
+}
+
 // exec POD -c CONTAINER -- nats-server --signal ldm=1
 void signal_server(FakeCluster& cluster, const std::vector<std::string>& words) {
   const auto reported = words.back().substr(0, words.back().find('='));
@@ -159,6 +168,7 @@ void serve(FakeCluster& cluster, const std::vector<std::string>& words) {
   if (verb == "patch") return patch(cluster, words);
   if (verb == "delete") return remove(cluster, words);
   if (verb == "logs") return logs(cluster, words);
+  if (verb == "exec" && words[words.size() - 2] == "-c") return run_script(cluster, words);
   if (verb == "exec") return signal_server(cluster, words);
   if (verb == "end-all") return cluster.end_all();
   refuse("BadRequest", verb);

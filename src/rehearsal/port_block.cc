@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rehearsal/port_block.h"
+
+#include "exec/listeners.h"
+#include "exec/node_lease.h"
+
+#include <set>
+
+#include <fmt/format.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+namespace rehearsal {
+
+namespace {
+
+// Below the kernel's ephemeral port range, and above the ports that tests use (support/ports.cc).
+constexpr int kFirstPort = 25000;
+constexpr int kLastPort = 32767;
+
+// The UDP port of the same number is the lock: servers do not use it, it needs no file, and it is
+// released however the process ends.
+base::Descriptor lock_port(int port) {
+  base::Descriptor socket(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_port = htons(static_cast<std::uint16_t>(port));
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  if (::bind(socket.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) != 0)
+    socket.reset();
+  return socket;
+}
+
+std::filesystem::path lease_of_port(int port) {
+  return exec::lease_file({.client = {.host = {}, .port = port}});
+}
+
+}  // namespace
+
+base::Result<std::vector<PortBlock>> PortBlock::reserve(std::size_t count) {
+  std::set<int> used;
+  for (const auto& listener : exec::all_listeners())
+    used.insert(listener.port);
+  std::vector<PortBlock> blocks;
+  for (int first = kFirstPort; first + kSize <= kLastPort && blocks.size() < count;
+       first += kSize) {
+    std::error_code failure;
+    // A lease may be that of a real server that is being restarted.
+    if (used.lower_bound(first) != used.lower_bound(first + kSize) ||
+        std::filesystem::exists(lease_of_port(first), failure))
+      continue;
+    if (auto lock = lock_port(first)) blocks.push_back(PortBlock(first, std::move(lock)));
+  }
+  if (blocks.size() == count) return blocks;
+  return base::Error(
+      base::ErrorCode::refused,
+      fmt::format("ports {} to {}: enough are free for {} of the sandbox's {} servers; stop "
+                  "what uses them, or rehearse in a container",
+                  kFirstPort,
+                  kLastPort,
+                  blocks.size(),
+                  count));
+}
+
+PortBlock::~PortBlock() {
+  std::error_code failure;
+  if (reservation_) std::filesystem::remove(lease_of_port(first_), failure);
+}
+
+}  // namespace rehearsal
