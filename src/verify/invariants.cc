@@ -258,6 +258,19 @@ Violations old_release_until_activation(const Timeline& timeline) {
   return result;
 }
 
+// Returns whether natsctl has started a defective release that has logged nothing before `time`.
+bool has_silent_start(const Timeline& timeline, const std::string& node, WallTime time) {
+  const auto processes = timeline.processes_of(node);
+  const auto& steps = timeline.steps();
+  return std::any_of(steps.begin(), steps.end(), [&](const StepSpan& step) {
+    return step.node == node && step.action == "start-node" && step.started <= time &&
+           timeline.disturbed(Effect::start_fails, node, step.started, step.started) != nullptr &&
+           std::none_of(processes.begin(), processes.end(), [&](const auto* process) {
+             return step.started <= process->started && process->started < time;
+           });
+  });
+}
+
 // Returns whether the node is down because this run has stopped it, and not for another reason.
 bool is_kept_down(const Timeline& timeline,
                   std::size_t run,
@@ -290,7 +303,10 @@ Violations no_gate_keeps_a_server_down(const Timeline& timeline) {
       for (const auto& node : timeline.plan().nodes) {
         const auto* starting = timeline.intent(node.name, event.time);
         const bool starts = waits && starting != nullptr && starting->action == "start-node";
-        if (starts || !is_kept_down(timeline, run, node.name, event.time)) continue;
+        // The previous release must not return if it cannot read what the new one may have written.
+        const bool gives_up = event.data["exit_code"].integer() == run::kManualIntervention &&
+                              has_silent_start(timeline, node.name, event.time);
+        if (starts || gives_up || !is_kept_down(timeline, run, node.name, event.time)) continue;
         result.push_back(
             found(fmt::format("{} was stopped and not started, and natsctl {}",
                               node.name,
@@ -421,7 +437,9 @@ Violations effects_have_intents(const Timeline& timeline) {
                              fmt::format("{} process {}", clock_time(time), process.pid)));
   };
   for (const auto& process : timeline.evidence().processes) {
-    if (!is_foreign_start(timeline, process)) check(process, process.started, "was started");
+    if (!is_foreign_start(timeline, process) &&
+        !has_silent_start(timeline, process.node, process.started))
+      check(process, process.started, "was started");
     if (process.stopped) check(process, *process.stopped, "was stopped");
   }
   const auto& unsynced = timeline.evidence().unsynced;

@@ -140,6 +140,21 @@ TEST_CASE("natsctl waits for a gate, or ends, while a server is stopped: I7") {
   CHECK(stopped.violated() == Numbers{7});
 }
 
+TEST_CASE("a release that hangs before its first log line was started: neither I7 nor I13") {
+  Scenario scenario;
+  scenario.begin_run(100);
+  scenario.drain("A", 101.1);
+  scenario.exit("A", 104);
+  scenario.step("A/lame-duck", 101, 104.1);
+  scenario.step("A/activate-release", 104.2, 104.3);
+  scenario.step("A/start-node", 105, 125);
+  scenario.event(EventKind::run_paused, 126, "", base::Json::object({{"exit_code", 7}}));
+  scenario.start("A", 127, "2.0");
+  CHECK(scenario.violated() == Numbers{7, 13});
+  scenario.disturb(Disturbance::Effect::start_fails, "A", 100, 126.5);
+  CHECK(scenario.violated() == Numbers{});
+}
+
 TEST_CASE("another node is changed after a failure: I8, unless an operator resumed the run") {
   auto scenario = two_upgraded();
   scenario.event(EventKind::step_failed, 117, "B/wait");
