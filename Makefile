@@ -64,7 +64,7 @@ test-seeds: all
 SIZES = $(foreach nodes,3 9 27 81,$(nodes)x100 $(nodes)x1000 $(nodes)x10000) 100x5000
 bench-rehearsal: build/build.ninja
 	@cmake --build --preset release --target rehearsal_scale
-	@build/tests/rehearsal/rehearsal_scale $(SIZES)
+	@SIZES='$(SIZES)' build/tests/rehearsal/rehearsal_scale
 
 # Kills natsctl at every journal event, each in a separate upgrade. It takes half an hour.
 sweep: all

@@ -23,7 +23,7 @@ target_precompile_headers(disruption_bench REUSE_FROM standard_library)
 add_dependencies(disruption_bench natsctl)
 
 # What rehearsals of large clusters cost: `make bench-rehearsal`.
-add_executable(rehearsal_scale EXCLUDE_FROM_ALL scale/main.cc testbed.cc)
-target_link_libraries(rehearsal_scale PRIVATE rehearsal test_support)
+add_executable(rehearsal_scale EXCLUDE_FROM_ALL bench/scale.cc testbed.cc)
+target_link_libraries(rehearsal_scale PRIVATE rehearsal test_support test_main doctest::doctest)
 target_precompile_headers(rehearsal_scale REUSE_FROM standard_library)
 add_dependencies(rehearsal_scale natsctl brokers)

@@ -94,7 +94,7 @@ TEST_SUITE("rehearsal: rehearse") {
     TestbedOptions setup;
     setup.from = Release::real("2.10");
     setup.to = Release::real("2.9");
-    setup.users = "logtime_utc: true\nprof_block_rate: 0\n";
+    setup.users = "logtime_utc: true\n";
     const Testbed testbed(setup);
     testbed.up();
     testbed.change_plan("policy: {", "policy: { playbook: downgrade,");

@@ -22,9 +22,9 @@ constexpr std::uint64_t kSeeds = 500;
 struct Defect {
   std::string name;
   std::string violated;
-  // The fault that reveals it, and the action at whose start it must occur; empty: any.
+  // The fault that reveals it, and part of the ID of the step at whose start it must occur.
   std::string fault;
-  std::string action = {};
+  std::string step = {};
   bool needs_jetstream = false;
 };
 
@@ -33,7 +33,7 @@ const std::vector<Defect> kDefects = {
     {"mesh-gate-omitted", "VIOLATED I1:", "route-cut", "lame-duck"},
     {"healthz-trusted-alone", "VIOLATED I1:", "route-cut", "lame-duck"},
     {"timeout-ignored", "VIOLATED I1:", "server-killed", "lame-duck"},
-    {"activated-with-staging", "VIOLATED I6:", "server-killed", "add-temp-node"},
+    {"activated-with-staging", "VIOLATED I6:", "server-killed", "A/"},
     {"journal-not-synced", "VIOLATED I13:", "server-slow"},
     {"temp-node-with-jetstream", "VIOLATED I4:", "server-slow", "", true},
     {"stream-quorum-ignored", "VIOLATED I3:", "server-killed", "lame-duck", true},
@@ -68,8 +68,8 @@ bool reveals(const faults::Fault& fault, const Defect& defect) {
       !fault.step.starts_with(third.at(fault.node)))
     return false;
   return fault.kind == defect.fault &&
-         (defect.action.empty() || (fault.event == run::EventKind::step_started &&
-                                    fault.step.ends_with("/" + defect.action)));
+         (defect.step.empty() || (fault.event == run::EventKind::step_started &&
+                                  fault.step.find(defect.step) != std::string::npos));
 }
 
 // Returns the options for the first seed with that fault, instead of running all seeds before it.

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// rehearsal_scale NODESxCLIENTS...: measures a rehearsal of that many nats-brokers and clients for
-// each argument, and writes the table of src/rehearsal/README.md.
+// Measures a rehearsal for each NODESxCLIENTS in $SIZES, with that many nats-brokers and clients, and writes the table of src/rehearsal/README.md.
 #include "base/files.h"
 #include "base/text.h"
 #include "rehearsal/cluster_snapshot.h"
@@ -13,6 +12,7 @@
 #include <iostream>
 #include <thread>
 
+#include <doctest/doctest.h>
 #include <fmt/format.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -102,13 +102,14 @@ std::string limiting_factor(const Cost& cost) {
 
 }  // namespace
 
-int main(int argc, char** argv) {
+TEST_CASE("rehearsals of large clusters succeed") {
+  const char* sizes = std::getenv("SIZES");  // NOLINT(concurrency-mt-unsafe)
+  REQUIRE(sizes != nullptr);
   std::string table =
       "| nodes | clients | exit code | duration | CPU of natsctl and clients | CPU of servers | "
       "memory | limited by |\n|--:|--:|--:|--:|--:|--:|--:|---|\n";
-  bool succeeded = true;
-  for (int i = 1; i < argc; ++i) {
-    const auto size = base::split(argv[i], 'x');
+  for (const auto& text : base::split(sizes, ' ')) {
+    const auto size = base::split(text, 'x');
     rehearsal::TestbedOptions options;
     options.members.clear();
     for (int node = 1; node <= std::stoi(size.at(0)); ++node)
@@ -130,7 +131,7 @@ int main(int argc, char** argv) {
     const auto cost = measure(*natsctl);
     ::prctl(PR_SET_CHILD_SUBREAPER, 0);
     const auto result = natsctl->wait();
-    succeeded = succeeded && result.exit_code == 0;
+    CHECK(result.exit_code == 0);
     table += fmt::format("| {} | {} | {} | {:.0f} s | {:.1f} s | {:.1f} s | {} MiB | {} |\n",
                          size.at(0),
                          size.at(1),
@@ -143,5 +144,4 @@ int main(int argc, char** argv) {
     std::cout << result.text << table << std::flush;
     support::replace_part(support::in_project("src/rehearsal/README.md"), "scale", table);
   }
-  return succeeded ? 0 : 1;
 }
