@@ -49,9 +49,9 @@ void fill(const Testbed& testbed) {
 }
 
 // Checks that a rehearsal refuses with the words, and leaves nothing behind.
-void check_refused(const Testbed& testbed,
-                   std::vector<std::string> options,
-                   const std::vector<std::string>& words) {
+void check_rehearsal_refused(const Testbed& testbed,
+                             std::vector<std::string> options,
+                             const std::vector<std::string>& words) {
   std::filesystem::create_directories(testbed.path("tmp"));
   const support::ScopedVariable temporary("TMPDIR", testbed.path("tmp"));
   options.insert(options.begin(), {"rehearse", testbed.plan()});
@@ -65,10 +65,10 @@ void check_refused(const Testbed& testbed,
 
 // The same, with access to the cluster and with its snapshot.
 void check_detected(const Testbed& testbed, const std::vector<std::string>& words) {
-  check_refused(testbed, {}, words);
+  check_rehearsal_refused(testbed, {}, words);
   const std::string snapshot = testbed.path("cluster.json");
   REQUIRE(testbed.natsctl({"discover", testbed.plan(), "--snapshot", snapshot}).exit_code == 0);
-  check_refused(
+  check_rehearsal_refused(
       testbed,
       {"--snapshot", snapshot, "--from-binary", testbed.path("state/A/current/nats-server")},
       words);
@@ -106,12 +106,13 @@ TEST_SUITE("rehearsal: rehearse") {
     testbed.up();
     auto header = base::read_file(Release::broker().binary)->substr(0, sizeof(Elf64_Ehdr));
     header[offsetof(Elf64_Ehdr, e_machine)] = EM_386;
-    check_refused(testbed, {"--from-binary", testbed.file("other-cpu", header)}, {"is for 386"});
+    check_rehearsal_refused(
+        testbed, {"--from-binary", testbed.file("other-cpu", header)}, {"is for 386"});
     const auto newer =
         testbed.file("newer.json", R"({"apiVersion":"natsctl/v2","kind":"ClusterSnapshot"})");
-    check_refused(testbed, {"--snapshot", newer}, {"update natsctl"});
+    check_rehearsal_refused(testbed, {"--snapshot", newer}, {"update natsctl"});
     testbed.file("A.conf", testbed.config_of("A") + "include absent.conf\n");
-    check_refused(testbed, {}, {"absent.conf"});
+    check_rehearsal_refused(testbed, {}, {"absent.conf"});
   }
 
   TEST_CASE("the CI examples rehearse a cluster with JetStream without access to it") {
