@@ -23,7 +23,10 @@ constexpr nanoseconds kUnusedGrace = 1s;  // if no client reacts to the notifica
 constexpr nanoseconds kPerClient = 10ms;
 constexpr nanoseconds kMaxPerBatch = 500ms;
 constexpr nanoseconds kBatchCheck = 100ms;  // until monitoring shows the clients elsewhere
-constexpr nanoseconds kRebalance = 2s;      // about four rounds; see actions/rebalance_clients.cc
+// Measured by rehearsals with 40 to 1,000 clients per drain.
+constexpr nanoseconds kRequestsPerClient = 2ms;  // one to notify it and one to disconnect it
+constexpr nanoseconds kFinalCheckAndExit = 1s;
+constexpr nanoseconds kRebalance = 2s;  // about four rounds; see actions/rebalance_clients.cc
 const nats::Version kMinKickVersion{2, 10, 0};
 
 nanoseconds soak_time(const Step& step) {
@@ -176,7 +179,8 @@ base::nanoseconds drain_time(const plan::Policy::Drain& drain, double clients) {
 
 base::nanoseconds batched_drain_time(const plan::Policy::Drain& drain, double clients) {
   if (clients < 0.5) return nanoseconds(0);
-  auto total = std::min(drain.grace, kUnusedGrace);
+  auto total = std::min(drain.grace, kUnusedGrace) + kRequestsPerClient * std::lround(clients) +
+               kFinalCheckAndExit;
   auto batch = std::max(1L, std::lround(clients * kFirstBatch));
   for (auto left = std::lround(clients); left > 0; left -= batch, batch *= 2)
     total += std::min(kPerClient * std::min(batch, left), kMaxPerBatch) + kBatchCheck;

@@ -84,11 +84,13 @@ TEST_SUITE("natsctl: forecast") {
     CHECK(playbook::forecast(plan, steps, view).total > 10s);
   }
 
-  TEST_CASE("a batched drain takes the same time for many clients, and has prerequisites") {
+  TEST_CASE("a batched drain takes as long as in rehearsals, and has prerequisites") {
     const plan::Policy::Drain drain{.duration = 30s, .grace = 10s};
     CHECK(playbook::batched_drain_time(drain, 0) == 0s);
-    CHECK(playbook::batched_drain_time(drain, 20000) < playbook::drain_time(drain, 20));
-    CHECK(playbook::batched_drain_time(drain, 20000) == playbook::batched_drain_time(drain, 2000));
+    for (const auto& [clients, measured] : {std::pair(38, 2800ms), {438, 5400ms}, {994, 6500ms}})
+      CHECK(std::chrono::abs(playbook::batched_drain_time(drain, clients) - measured) <
+            measured / 5);
+    CHECK(playbook::batched_drain_time(drain, 20000) == drain.duration);
 
     CHECK_FALSE(playbook::can_drain_in_batches(drain, false, "2.10.27"));
     CHECK(playbook::can_drain_in_batches(drain, true, "2.10.27"));
