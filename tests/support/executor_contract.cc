@@ -148,6 +148,8 @@ void drained_is_not_revived(TestHost& host) {
       context.environment.erase(of_each_start);  // set by systemd
     // Another login session of the same user is equivalent (launch.sh).
     auto text = std::regex_replace(context.text(), std::regex(R"(session-\w+\.scope)"), "session");
+    // Go raises the soft limit of open files to the hard limit, or in later releases to one less.
+    text = std::regex_replace(text, std::regex(R"(nofile=\d+:)"), "nofile=");
     std::replace(text.begin(), text.end(), '\0', '\n');
     auto lines = base::split(text, '\n');
     // The first server may write to a pipe.
