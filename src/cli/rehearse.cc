@@ -434,7 +434,7 @@ CLI::Option* add_fault_options(CLI::App& app, FaultOptions& options) {
 Command rehearse_command() {
   return {
       "rehearse",
-      "run the same steps on a local sandbox cluster under traffic",
+      "Run the same steps on a local sandbox cluster under traffic",
       [](CLI::App& app) -> Run {
         auto options = std::make_shared<RehearseOptions>();
         app.add_option("PLAN", options->plan, "plan.yaml")->required()->type_name("");
