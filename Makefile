@@ -1,5 +1,5 @@
 # Entry points for developers. CMake (CMakePresets.json) does the work.
-.PHONY: all demo test test-faults test-seeds test-lab test-containers test-kubernetes sweep bench bench-disruption bench-rehearsal sanitize lint format clean
+.PHONY: all demo test test-streams test-faults test-seeds test-lab test-containers test-kubernetes sweep bench bench-disruption bench-rehearsal sanitize lint format clean
 
 # Both programs, in build/: natsctl, and releases/VERSION/nats-broker.
 all: build/build.ninja
@@ -65,6 +65,12 @@ SIZES = $(foreach nodes,3 9 27 81,$(nodes)x100 $(nodes)x1000 $(nodes)x10000) 100
 bench-rehearsal: build/build.ninja
 	@cmake --build --preset release --target rehearsal_scale
 	@SIZES='$(SIZES)' build/tests/rehearsal/rehearsal_scale
+
+# Streams stay online through upgrades from 2.9 to the newest release, rollbacks and aborts. It takes six minutes.
+test-streams: all
+	@.ci/install-packages test
+	@tests/support/get-nats-servers
+	@build/tests/rehearsal/rehearsal_tests --no-skip -ts='rehearsal: streams*'
 
 # Kills natsctl at every journal event, each in a separate upgrade. It takes half an hour.
 sweep: all

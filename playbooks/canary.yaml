@@ -10,6 +10,9 @@ order: [unhealthy-first, cluster-by-cluster, meta-leader-last, fewest-clients-fi
 steps:
   - preflight
   - stage-release                                                  # copies the new binary to every node
+  - backup-streams                                                 # with policy.jetstream.backup
+  - verify-content                                                 # with policy.jetstream.verify_content
+  - add-replicas                                                   # keeps streams with one or two replicas online
   - each-node:
       - wait: { gate: safe-to-stop }
       - step-down: { when: jetstream }                             # transfers leadership to other servers
@@ -20,6 +23,8 @@ steps:
       - wait-for-reconnects                                        # reports missing clients
       - wait: { gate: jetstream-healthy, when: jetstream }         # on failure the run pauses and the member keeps the release
       - compare-interest                                           # messages reach the subscribers of every server
+  - verify-content
+  - restore-replicas
   - rebalance-leaders: { when: jetstream }                         # members that restarted early have most leaders
   - compare-interest
   - verify

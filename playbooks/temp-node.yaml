@@ -11,6 +11,9 @@ steps:
   - preflight
   - stage-release                                                  # copies the new binary to every node
   - add-temp-node: { gate: temp-node-joined }
+  - backup-streams                                                 # with policy.jetstream.backup
+  - verify-content                                                 # with policy.jetstream.verify_content
+  - add-replicas                                                   # keeps streams with one or two replicas online
   - each-node:
       - wait: { gate: safe-to-stop }
       - step-down: { when: jetstream }                             # transfers leadership to other servers
@@ -21,6 +24,8 @@ steps:
       - wait-for-reconnects                                        # reports missing clients
       - wait: { gate: jetstream-healthy, when: jetstream }         # on failure the run pauses and the member keeps the release
       - compare-interest                                           # messages reach the subscribers of every server
+  - verify-content
+  - restore-replicas
   - remove-temp-node: { gate: cluster-healthy }
   - rebalance-leaders: { when: jetstream }                         # members that restarted early have most leaders
   - compare-interest

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/s2_block.h"
+#include "base/s2_reader.h"
 #include "broker/net/chunk.h"
-#include "broker/s2/block.h"
 
 #include <span>
 #include <string>
@@ -10,13 +11,7 @@
 
 #include <sys/uio.h>
 
-// The S2 stream format: chunks with a type, a length and a checksum.
-//
-//   ff 06 00 00 53 32 73 54 77 4f         stream identifier: "S2sTwO"
-//   00 <length, 3 bytes> <crc> <block>    compressed data
-//   01 <length, 3 bytes> <crc> <bytes>    uncompressed data
-//
-// Source: google/snappy framing_format.txt; github.com/klauspost/compress/s2. Not thread-safe.
+// Writes the S2 stream format of base/s2_reader.h. Not thread-safe.
 namespace broker {
 
 enum class S2Level : std::uint8_t { uncompressed, compressed };
@@ -33,28 +28,6 @@ class S2Writer {
 
   const S2Level level_;
   bool has_written_identifier_ = false;
-};
-
-class S2Reader {
- public:
-  // Consumes `input` and writes decompressed data to `room`. Returns the number of bytes written; 0
-  // means that more input is needed. Fails if the input is not a valid S2 stream.
-  base::Result<std::size_t> read(std::span<char>& input, std::span<char> room);
-
-  bool has_buffered_output() const { return returned_ < plain_.size(); }
-
- private:
-  static constexpr std::size_t kHeadBytes = 4;
-
-  std::size_t chunk_bytes() const;  // size of the current chunk, whose header is complete
-  base::Result<void> open_chunk();
-  base::Result<void> read_chunk();
-
-  std::vector<char> chunk_;      // the incomplete chunk, with its header
-  std::size_t skip_ = 0;         // remaining bytes of a skippable chunk
-  std::vector<char> plain_;      // content of the last chunk
-  std::size_t returned_ = 0;     // bytes of plain_ already returned
-  bool has_identifier_ = false;  // the stream identifier was read
 };
 
 }  // namespace broker

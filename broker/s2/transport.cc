@@ -34,7 +34,7 @@ class S2Transport final : public LayeredTransport {
   bool has_buffered_output() const override { return reader_.has_buffered_output(); }
 
   S2Writer writer_;
-  S2Reader reader_;
+  base::S2Reader reader_;
 };
 
 }  // namespace

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actions/client_counts.h"
+#include "actions/scaled_group.h"
 #include "base/clock.h"
 #include "base/result.h"
 #include "exec/executor.h"
@@ -51,6 +52,13 @@ struct Context {
   bool changed_nothing = false;
   // Set by an action that has a result for programs: the `data` of the `step_finished` event.
   base::Json result = {};
+  // All steps of the run; nullptr outside of a run.
+  const playbook::Steps* steps = nullptr;
+  std::filesystem::path run_directory = {};  // contains the journal
+  // The streams and consumers that this run has scaled and not yet restored.
+  ScaledGroups scaled = {};
+  // Writes a new value of `scaled` to the journal.
+  std::function<base::Result<void>(const ScaledGroups&)> record_scaled = {};
 };
 
 struct Action {

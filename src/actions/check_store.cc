@@ -3,7 +3,6 @@
 #include "actions/server_settings.h"
 #include "base/text.h"
 #include "base/yaml_writer.h"
-#include "gates/jetstream_context.h"
 #include "monitor/raft_groups.h"
 
 #include <algorithm>
@@ -31,7 +30,7 @@ std::vector<std::string> unreplicated_streams(const plan::Plan& plan,
     const bool streams = group.consumer.empty() && group.expected_replicas() == 1 &&
                          group.replica_on(node) != nullptr;
     if (streams &&
-        !gates::matches_asset(plan.policy.jetstream.accept_loss, group.account, group.stream, ""))
+        !plan::matches_asset(plan.policy.jetstream.accept_loss, group.account, group.stream, ""))
       names.push_back(group.account + "/" + group.stream);
   }
   return names;

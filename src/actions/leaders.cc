@@ -2,6 +2,7 @@
 #include "actions/leaders.h"
 
 #include "base/text.h"
+#include "nats/version.h"
 
 #include <algorithm>
 
@@ -9,9 +10,6 @@
 
 namespace actions {
 
-namespace {
-
-// The temporary node has no JetStream, and reaches the domain of its cluster's members.
 bool is_domain_of_temp_node(const plan::Plan& plan,
                             const monitor::Snapshot& snapshot,
                             const std::string& domain) {
@@ -22,8 +20,6 @@ bool is_domain_of_temp_node(const plan::Plan& plan,
     return sample && monitor::has_jetstream(*sample) && monitor::domain_of(*sample) == domain;
   });
 }
-
-}  // namespace
 
 LeaderOverview find_leaders(monitor::Poller& poller) {
   LeaderOverview result{.snapshot = poller.poll_now(), .groups = {}};
@@ -58,6 +54,11 @@ base::Result<monitor::JetStreamApi> open_api(const plan::Plan& plan,
   }
   if (servers.empty()) return base::Error(base::ErrorCode::not_found, "no other node responds");
   return monitor::JetStreamApi::open(servers, plan.auth);
+}
+
+bool supports_placement(const monitor::Snapshot& snapshot, const std::string& node) {
+  const auto version = nats::Version::parse(snapshot.find(node)->varz->version);
+  return version && *version >= nats::Version{.major = 2, .minor = 11, .patch = 0};
 }
 
 std::string count_of_groups(const LeaderOverview& leaders, const std::vector<std::string>& keys) {

@@ -21,6 +21,11 @@ struct LeaderOverview {
 
 LeaderOverview find_leaders(monitor::Poller& poller);
 
+// The temporary node has no JetStream, and reaches the domain of its cluster's members.
+bool is_domain_of_temp_node(const plan::Plan& plan,
+                            const monitor::Snapshot& snapshot,
+                            const std::string& domain);
+
 // Returns access to the streams of every account in the JetStream domain, if the temporary node
 // gives it. Otherwise connects to a member of the domain other than `but`, with the credentials of
 // the plan's `auth`.
@@ -29,6 +34,10 @@ base::Result<monitor::JetStreamApi> open_api(const plan::Plan& plan,
                                              const monitor::Snapshot& snapshot,
                                              const std::string& domain,
                                              const std::string& but = {});
+
+// Returns whether a step-down request to the node may name the new leader. Servers before 2.11
+// choose it themselves.
+bool supports_placement(const monitor::Snapshot& snapshot, const std::string& node);
 
 // "12 streams and 3 consumers"
 std::string count_of_groups(const LeaderOverview& leaders, const std::vector<std::string>& keys);

@@ -2,6 +2,7 @@
 #include "actions/preflight.h"
 
 #include "actions/action_factories.h"
+#include "actions/check_streams.h"
 #include "actions/complete_releases.h"
 #include "actions/manual_commands.h"
 #include "base/text.h"
@@ -34,11 +35,12 @@ bool is_covered_by_rule(const Finding& finding, const std::vector<Finding>& rule
 }
 
 Result<void> apply(Context& context) {
-  auto findings = preflight(context.plan,
-                            context.poller.poll_now(),
-                            context.executors,
-                            playbook::release_of(context.step),
-                            &context.poller);
+  const auto now = context.poller.poll_now();
+  const auto streams = check_streams(
+      context.plan, context.steps ? *context.steps : playbook::Steps(), now, &context.poller);
+  auto findings = preflight(
+      streams.plan, now, context.executors, playbook::release_of(context.step), &context.poller);
+  append(findings, streams.findings);
   append(findings, check_members(context.plan, context.poller));
   append(findings, check_monitoring(context.plan, context.poller));
   std::vector<std::string> errors;

@@ -3,7 +3,6 @@
 #include "actions/leaders.h"
 #include "actions/manual_commands.h"
 #include "base/text.h"
-#include "nats/version.h"
 
 #include <fmt/core.h>
 
@@ -42,13 +41,6 @@ std::string describe_leaders(const std::map<std::string, std::vector<std::string
   return base::join(parts, ", ");
 }
 
-// Step-down requests support "placement" since 2.11; older servers ignore it and choose the new
-// leader themselves.
-bool supports_placement(const LeaderOverview& leaders, const std::string& node) {
-  const auto version = nats::Version::parse(leaders.snapshot.find(node)->varz->version);
-  return version && *version >= nats::Version{.major = 2, .minor = 11, .patch = 0};
-}
-
 // Runs one round, in which each server with too many leaders transfers the surplus. Returns the
 // number of leaders moved.
 int move_surplus_leaders(monitor::JetStreamApi& api,
@@ -62,7 +54,7 @@ int move_surplus_leaders(monitor::JetStreamApi& api,
   const auto average = all / std::max<std::size_t>(led.size(), 1);
   int moved = 0;
   for (auto& [node, keys] : led) {
-    const bool has_placement = supports_placement(leaders, node);
+    const bool has_placement = supports_placement(leaders.snapshot, node);
     for (const auto& key : std::vector<std::string>(keys)) {
       if (!has_placement && keys.size() <= average + 1) break;
       const auto& group = leaders.groups.at(key);

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/checks.h"
 
+#include "actions/check_streams.h"
 #include "base/text.h"
+#include "monitor/snapshot_summary.h"
+#include "playbook/preview.h"
 
 #include <algorithm>
 
@@ -81,13 +84,18 @@ std::vector<actions::Finding> run_checks(Session& session, const playbook::Playb
   auto& poller = *session.poller;
   poller.poll_now();
   session.clock->wait(kSampleInterval, {});
-  auto findings = actions::preflight(session.plan,
-                                     poller.poll_now(),
+  const auto now = poller.poll_now();
+  const auto preview =
+      playbook::make_preview(session.plan, playbook, monitor::observe(session.plan, now));
+  const auto streams = actions::check_streams(session.plan, preview.steps, now, &poller);
+  auto findings = actions::preflight(streams.plan,
+                                     now,
                                      session.executors,
                                      playbook.release,
                                      &poller,
                                      download_options(session.globals));
-  for (auto& more : {actions::check_members(session.plan, poller),
+  for (auto& more : {streams.findings,
+                     actions::check_members(session.plan, poller),
                      actions::check_monitoring(session.plan, poller),
                      actions::check_leaders(session.plan, poller),
                      actions::check_interest(session.plan, poller, *session.clock),

@@ -372,8 +372,7 @@ Input read_recorded_cluster(const Globals& globals, const RehearseOptions& optio
   input.plan = *std::move(plan);
   input.playbook = *std::move(playbook);
   input.cluster = *std::move(cluster);
-  const auto findings =
-      rehearsal::check_snapshot(input.plan, input.cluster, input.playbook.release);
+  const auto findings = rehearsal::check_snapshot(input.plan, input.cluster, input.playbook);
   input.failed = report_findings(globals, options, input.plan, findings);
   if (input.failed == run::kSuccess && globals.output == report::Output::text)
     print_line(findings.back().sentence());

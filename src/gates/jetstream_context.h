@@ -111,11 +111,4 @@ class LimitedResults {
 // wait for it.
 bool is_accepted_unhealthy(const GateContext& context, const monitor::RaftGroupView& group);
 
-// Returns whether a pattern matches the stream, including its consumers ("ORDERS", "APP/ORDERS",
-// "APP/*", "*"), or one consumer ("APP/ORDERS/DUR", "ORDERS/DUR").
-bool matches_asset(const std::vector<std::string>& patterns,
-                   const std::string& account,
-                   const std::string& stream,
-                   const std::string& consumer = {});
-
 }  // namespace gates

@@ -129,14 +129,6 @@ std::vector<ConditionResult> streams_caught_up(const GateContext& context) {
                          });
 }
 
-// Returns whether the stream has no limits that remove messages. If it has fewer messages than
-// before, they were deleted or lost.
-bool has_no_limits(const nats::StreamSettings& stream) {
-  return stream.retention == "limits" && stream.max_msgs <= 0 && stream.max_bytes <= 0 &&
-         stream.max_age <= base::nanoseconds{} && stream.max_msgs_per_subject <= 0 &&
-         !stream.allow_rollup_hdrs && !stream.allow_msg_ttl;
-}
-
 // Returns how the stream differs from its baseline in an unexpected way; empty if it does not.
 std::string find_unexpected_change(const GroupReplica& leader,
                                    const monitor::StreamBaseline& baseline) {
@@ -155,7 +147,7 @@ std::string find_unexpected_change(const GroupReplica& leader,
         now.last_seq - baseline.last_seq,
         now.messages);
   }
-  if (now.messages < baseline.messages && has_no_limits(leader.stream->config)) {
+  if (now.messages < baseline.messages && nats::has_no_limits(leader.stream->config)) {
     return fmt::format("had {} messages and now has {}, but none of its limits removes messages",
                        baseline.messages,
                        now.messages);
@@ -179,7 +171,8 @@ bool is_loss_accepted(const GateContext& context, const std::string& key) {
   const auto domain = words.front().find(": ");
   if (domain != std::string::npos) words.front().erase(0, domain + 2);
   words.resize(3);
-  return matches_asset(context.plan.policy.jetstream.accept_loss, words[0], words[1], words[2]);
+  return plan::matches_asset(
+      context.plan.policy.jetstream.accept_loss, words[0], words[1], words[2]);
 }
 
 using BaselineEvaluator = std::function<void(

@@ -100,7 +100,7 @@ bool are_accepted(const GateContext& context, const std::vector<std::string>& as
          std::all_of(assets.begin(), assets.end(), [&](const std::string& asset) {
            auto words = base::split(asset, '/');
            words.resize(3);
-           return matches_asset(
+           return plan::matches_asset(
                context.plan.policy.jetstream.accept_unhealthy, words[0], words[1], words[2]);
          });
 }

@@ -157,7 +157,7 @@ std::string as_pattern(const RaftGroupView& group) {
 }
 
 bool is_accepted(const std::vector<std::string>& patterns, const RaftGroupView& group) {
-  return matches_asset(patterns, group.account, group.stream, group.consumer);
+  return plan::matches_asset(patterns, group.account, group.stream, group.consumer);
 }
 
 // Returns whether the consumer is covered by its stream; it is evaluated separately only if it has

@@ -3,6 +3,11 @@
 
 #include "monitor/temp_node_access.h"
 
+#include <condition_variable>
+#include <deque>
+#include <mutex>
+#include <random>
+
 #include <fmt/core.h>
 
 namespace monitor {
@@ -31,6 +36,31 @@ ConnectSettings settings_for(const std::vector<std::string>& servers, const plan
   settings.reconnect = ConnectSettings::Reconnect::none;
   return settings;
 }
+
+// Passes messages from the thread of a subscription to another one.
+class ChunkQueue {
+ public:
+  void push(const Message& chunk) {
+    const std::lock_guard lock(mutex_);
+    chunks_.push_back(chunk);
+    arrived_.notify_one();
+  }
+
+  Result<Message> pop() {
+    constexpr auto kMaxSilence = std::chrono::seconds(30);
+    std::unique_lock lock(mutex_);
+    if (!arrived_.wait_for(lock, kMaxSilence, [&] { return !chunks_.empty(); }))
+      return Error(ErrorCode::timeout, "the server stopped sending the snapshot");
+    auto chunk = std::move(chunks_.front());
+    chunks_.pop_front();
+    return chunk;
+  }
+
+ private:
+  std::mutex mutex_;
+  std::condition_variable arrived_;
+  std::deque<Message> chunks_;
+};
 
 }  // namespace
 
@@ -62,10 +92,16 @@ Result<NatsConnection*> JetStreamApi::connection_to(const std::string& account) 
 Result<Json> JetStreamApi::request(const RaftGroupView& group,
                                    const std::string& verb,
                                    const Json& payload) {
-  const auto subject = api_subject(group, verb);
+  return send(group.account, api_subject(group, verb), payload, kApiTimeout);
+}
+
+Result<Json> JetStreamApi::send(const std::string& account,
+                                const std::string& subject,
+                                const Json& payload,
+                                base::nanoseconds timeout) {
   const auto text = payload.is_null() ? std::string() : payload.dump();
-  auto* connection = TRY(connection_to(group.account));
-  const auto response = TRY(connection->request(subject, text, kApiTimeout));
+  auto* connection = TRY(connection_to(account));
+  const auto response = TRY(connection->request(subject, text, timeout));
   auto json = TRY(Json::parse(response.data));
   const auto* error = json.find("error");
   if (error == nullptr) return json;
@@ -93,6 +129,43 @@ Result<void> JetStreamApi::step_down(const RaftGroupView& group, const std::stri
   }
   TRY(request(group, "LEADER.STEPDOWN", payload));
   return {};
+}
+
+Result<void> JetStreamApi::set_replicas(const RaftGroupView& group, Json config, int replicas) {
+  config.set("num_replicas", replicas);
+  if (group.consumer.empty()) {
+    TRY(request(group, "UPDATE", config));
+    return {};
+  }
+  // From 2.10 on, the action keeps the server from recreating a consumer that was just deleted.
+  const auto update =
+      Json::object({{"stream_name", group.stream}, {"config", config}, {"action", "update"}});
+  TRY(request(group, "DURABLE.CREATE", update));
+  return {};
+}
+
+Result<Json> JetStreamApi::account_info(const std::string& account) {
+  return send(account, "$JS.API.INFO", {}, kApiTimeout);
+}
+
+Result<Json> JetStreamApi::snapshot(const RaftGroupView& stream,
+                                    const std::function<Result<void>(std::string_view)>& write,
+                                    base::nanoseconds timeout) {
+  auto* connection = TRY(connection_to(stream.account));
+  std::random_device random;
+  const auto inbox = fmt::format("_INBOX.natsctl{:x}{:x}", random(), random());
+  const auto chunks = std::make_shared<ChunkQueue>();
+  TRY(connection->subscribe(inbox, "", [chunks](const Message& chunk) { chunks->push(chunk); }));
+  const auto options = Json::object({{"deliver_subject", inbox}, {"jsck", true}});
+  const auto response =
+      TRY(send(stream.account, api_subject(stream, "SNAPSHOT"), options, timeout));
+  for (;;) {
+    const auto chunk = TRY(chunks->pop());
+    if (chunk.data.empty()) break;
+    TRY(write(chunk.data));
+    if (!chunk.reply.empty()) TRY(connection->publish(chunk.reply, ""));  // flow control
+  }
+  return Json::object({{"config", response["config"]}, {"state", response["state"]}});
 }
 
 }  // namespace monitor

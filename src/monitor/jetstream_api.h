@@ -43,13 +43,34 @@ class JetStreamApi {
   // the servers choose one.
   base::Result<void> step_down(const RaftGroupView& group, const std::string& to = {});
 
+  // Requests $JS.API.STREAM.<verb>.<stream>, or its equivalent for a consumer.
+  base::Result<base::Json> request(const RaftGroupView& group,
+                                   const std::string& verb,
+                                   const base::Json& payload = {});
+
+  // Changes the replica count. `config`: the current one, whose other settings are kept.
+  base::Result<void> set_replicas(const RaftGroupView& group, base::Json config, int replicas);
+
+  // Returns the account's usage and limits.
+  base::Result<base::Json> account_info(const std::string& account);
+
+  // Passes a snapshot of the stream and its consumers to `write`, in pieces and on the calling
+  // thread; an error of `write` ends it. The server first verifies the checksums of the messages.
+  // Returns {"config": …, "state": …}. The caller must verify that the snapshot is complete. Each
+  // call leaves a subscription until this object is destroyed.
+  base::Result<base::Json> snapshot(
+      const RaftGroupView& stream,
+      const std::function<base::Result<void>(std::string_view)>& write,
+      base::nanoseconds timeout);
+
  private:
   JetStreamApi() = default;
 
   base::Result<NatsConnection*> connection_to(const std::string& account);
-  base::Result<base::Json> request(const RaftGroupView& group,
-                                   const std::string& verb,
-                                   const base::Json& payload);
+  base::Result<base::Json> send(const std::string& account,
+                                const std::string& subject,
+                                const base::Json& payload,
+                                base::nanoseconds timeout);
 
   std::optional<SystemSettings> access_;  // absent: one connection serves every request
   std::map<std::string, std::unique_ptr<NatsConnection>> connections_;  // by account

@@ -12,26 +12,14 @@ const nats::RaftGroup* find_raft_group(const GroupReplica& replica) {
   return cluster ? &*cluster : nullptr;
 }
 
-// Returns a key like "APP > ORDERS > DUR" or "leaf: APP > ORDERS".
-std::string make_group_key(const std::string& domain,
-                           const std::string& account,
-                           const GroupReplica& replica) {
-  auto key = (domain.empty() ? "" : domain + ": ") + account + " > " + replica.stream->name;
-  if (replica.consumer) key += " > " + replica.consumer->name;
-  return key;
-}
-
 void add(RaftGroups& groups,
          const std::string& domain,
          const std::string& account,
          const std::string& consumer,
          const GroupReplica& replica) {
-  auto& group = groups[make_group_key(domain, account, replica)];
-  group.domain = domain;
-  group.account = account;
-  group.stream = replica.stream->name;
-  group.consumer = consumer;
-  group.replicas.push_back(replica);
+  RaftGroupView group{domain, account, replica.stream->name, consumer, {}};
+  const auto key = group.stream_key() + (consumer.empty() ? "" : " > " + consumer);
+  groups.try_emplace(key, std::move(group)).first->second.replicas.push_back(replica);
 }
 
 void add_all(RaftGroups& groups,
@@ -72,6 +60,11 @@ std::string RaftGroupView::name() const {
   auto text = (consumer.empty() ? "stream " : "consumer ") + account + " > " + stream;
   if (!consumer.empty()) text += " > " + consumer;
   return domain.empty() ? text : text + " of domain " + domain;
+}
+
+// "APP > ORDERS", "leaf: APP > ORDERS"
+std::string RaftGroupView::stream_key() const {
+  return (domain.empty() ? "" : domain + ": ") + account + " > " + stream;
 }
 
 const GroupReplica* RaftGroupView::replica_on(const std::string& node) const {

@@ -33,7 +33,8 @@ struct RaftGroupView {
   std::string consumer;                // empty: the group of the stream itself
   std::vector<GroupReplica> replicas;  // ordered by node name
 
-  std::string name() const;  // "stream APP > ORDERS", "consumer APP > ORDERS > DUR"
+  std::string name() const;        // "stream APP > ORDERS", "consumer APP > ORDERS > DUR"
+  std::string stream_key() const;  // key in RaftGroups of the stream, also for a consumer
   const GroupReplica* replica_on(const std::string& node) const;
   // Returns the replica that reports itself as leader and is reported by the most servers; nullptr
   // if there is none or a tie. A server that has just started may report itself as leader with an

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "monitor/probe_connection.h"
 #include "monitor/raft_groups.h"
+#include "monitor/replication.h"
 #include "monitor/temp_node_access.h"
 
 #include <utility>
@@ -73,6 +74,7 @@ bool has_leafs(const Sample& sample) {
 
 plan::ClusterView observe(const plan::Plan& plan, const Snapshot& snapshot) {
   plan::ClusterView view;
+  view.replication = total_of(replication_candidates(plan, snapshot));
   for (const auto& node : plan.nodes)
     view.nodes[node.name] = make_node_view(snapshot.find(node.name));
   if (plan.temp_node) {

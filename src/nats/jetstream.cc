@@ -87,6 +87,7 @@ void describe_fields(V& v, T& x) {
   v.always("storage", x.storage);
   v.always("num_replicas", x.num_replicas);
   v.omit_empty("mirror", x.mirror);
+  v.omit_empty("placement", x.placement);
   v.omit_empty("compression", x.compression);
   v.omit_empty("first_seq", x.first_seq);
   v.omit_empty("subject_transform", x.subject_transform);
@@ -138,6 +139,8 @@ void describe_fields(V& v, T& x) {
 template <class V, Is<JetStreamConfig> T>
 void describe_fields(V& v, T& x) {
   v.omit_empty("domain", x.domain);
+  v.omit_empty("max_memory", x.max_memory);
+  v.omit_empty("max_storage", x.max_storage);
 }
 
 template <class V, Is<Jsz> T>
@@ -186,6 +189,12 @@ int replicas_of(const ConsumerSettings& consumer, const StreamSettings& stream) 
   const bool is_legacy_ephemeral =
       consumer.durable_name.empty() && consumer.num_replicas == 0 && stream.retention == "limits";
   return is_legacy_ephemeral ? 1 : stream.num_replicas;
+}
+
+bool has_no_limits(const StreamSettings& stream) {
+  return stream.retention == "limits" && stream.max_msgs <= 0 && stream.max_bytes <= 0 &&
+         stream.max_age <= base::nanoseconds{} && stream.max_msgs_per_subject <= 0 &&
+         !stream.allow_rollup_hdrs && !stream.allow_msg_ttl;
 }
 
 }  // namespace nats

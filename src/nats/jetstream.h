@@ -111,6 +111,7 @@ struct StreamSettings {
   bool allow_rollup_hdrs = false;
   bool allow_msg_ttl = false;         // 2.11+
   base::Json mirror = {};             // the origin stream, if this is a mirror
+  base::Json placement = {};          // {"cluster": …, "tags": […]}
   std::string compression = {};       // 2.10+: "none", "s2"
   std::uint64_t first_seq = 0;        // 2.10+
   base::Json subject_transform = {};  // 2.10+
@@ -158,7 +159,9 @@ struct JetStreamApi {
 };
 
 struct JetStreamConfig {
-  std::string domain = {};  // empty: the default domain
+  std::string domain = {};       // empty: the default domain
+  std::uint64_t max_memory = 0;  // bytes
+  std::uint64_t max_storage = 0;
 };
 
 struct Jsz {
@@ -192,5 +195,9 @@ int required_level(const base::Json& metadata);
 // which have one replica.
 // Source: nats-server server/consumer.go, ConsumerConfig.replicas.
 int replicas_of(const ConsumerSettings& consumer, const StreamSettings& stream);
+
+// Returns whether the stream has no limits that remove messages. If it has fewer messages than
+// before, they were deleted or lost.
+bool has_no_limits(const StreamSettings& stream);
 
 }  // namespace nats

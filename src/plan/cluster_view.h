@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -28,9 +29,22 @@ struct NodeView {
   bool operator==(const NodeView&) const = default;
 };
 
+// The additional replicas that keep streams and consumers online during a run.
+struct Replication {
+  std::size_t streams = 0;
+  std::size_t consumers = 0;  // with a replica count of their own
+  std::uint64_t disk = 0;     // bytes, total of all servers
+  std::uint64_t memory = 0;
+
+  bool empty() const { return streams + consumers == 0; }
+
+  bool operator==(const Replication&) const = default;
+};
+
 struct ClusterView {
   // By node name; contains every node of the plan.
   std::map<std::string, NodeView> nodes;
+  Replication replication = {};
 
   bool operator==(const ClusterView&) const = default;
 };

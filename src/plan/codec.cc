@@ -2,6 +2,7 @@
 #include "plan/codec.h"
 
 #include "base/text.h"
+#include "nats/config_parser.h"
 
 #include <fmt/format.h>
 
@@ -161,6 +162,21 @@ Codec<base::nanoseconds> duration_value() {
           [](const base::nanoseconds& value, const fs::path&) {
             return base::Json(base::format_duration(value));
           }};
+}
+
+Codec<std::uint64_t> size_value() {
+  return {
+      base::Json::object({{"type", base::Json::Array{"string", "integer"}}}),
+      [](std::uint64_t& value, const base::Yaml& yaml, Source& source) {
+        const auto config = nats::parse_config("size: " + source.text(yaml) + "\n", {});
+        const auto* size = config ? config->find("size") : nullptr;
+        if (size && size->kind() == nats::ConfigValue::Kind::integer && size->as_integer() > 0) {
+          value = static_cast<std::uint64_t>(size->as_integer());
+        } else {
+          yaml.add_problem("expected a size such as 512MiB or 2GiB");
+        }
+      },
+      [](const std::uint64_t& value, const fs::path&) { return base::Json(value); }};
 }
 
 Codec<int> number_value(int min, int max) {

@@ -28,6 +28,7 @@ Codec<std::string> url_value();  // http or https, without a password
 Codec<fs::path> path_value();
 Codec<Address> address_value();  // "host:port", {host: …, port: …}, or only the port
 Codec<base::nanoseconds> duration_value();
+Codec<std::uint64_t> size_value();  // bytes, as in a server config: "512MiB", "2G"
 Codec<int> number_value(int min, int max);
 Codec<bool> flag_value();
 

@@ -101,4 +101,22 @@ bool Plan::has_unwatched_servers() const {
   });
 }
 
+bool matches_asset(const std::vector<std::string>& patterns,
+                   const std::string& account,
+                   const std::string& stream,
+                   const std::string& consumer) {
+  const auto matches = [](const std::string& word, const std::string& name) {
+    return word == "*" || word == name;
+  };
+  return std::any_of(patterns.begin(), patterns.end(), [&](const std::string& pattern) {
+    const auto words = base::split(pattern, '/');
+    if (words.size() == 1) return matches(words[0], stream);
+    if (words.size() == 2 && !consumer.empty() && words[0] == stream && words[1] == consumer)
+      return true;
+    const bool names_the_stream = matches(words[0], account) && matches(words[1], stream);
+    return names_the_stream &&
+           (words.size() == 2 || (!consumer.empty() && matches(words[2], consumer)));
+  });
+}
+
 }  // namespace plan

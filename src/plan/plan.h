@@ -199,11 +199,17 @@ struct Policy {
     bool operator==(const Canary&) const = default;
   } canary;
 
-  // JetStream assets that may be offline, or lost, during the restart of their server. Patterns:
+  // JetStream assets that stay online, or may be offline or lost, while a server restarts. Patterns:
   // "ORDERS" in any account, "APP/ORDERS", "APP/*", "*"; for one consumer "APP/ORDERS/DUR" or
   // "ORDERS/DUR".
   struct JetStream {
-    std::vector<std::string> accept_offline;    // streams with one or two replicas
+    // Get three replicas during the run. Absent: all whose outage the plan does not accept.
+    std::optional<std::vector<std::string>> keep_online;
+    std::uint64_t keep_online_max_size = std::uint64_t{1} << 30U;  // bytes of one stream
+    fs::path backup;                          // directory for a backup of all streams; empty: none
+    std::vector<std::string> verify_content;  // streams whose messages are compared
+    std::uint64_t verify_rate = std::uint64_t{4} << 20U;  // bytes per second
+    std::vector<std::string> accept_offline;              // streams with one or two replicas
     std::vector<std::string> accept_loss;       // streams and consumers with one replica in memory
     std::vector<std::string> accept_unhealthy;  // broken assets that make /healthz of a server fail
     // A meta group of two, which has no quorum with one server.
@@ -224,6 +230,13 @@ struct Policy {
 
   bool operator==(const Policy&) const = default;
 };
+
+// Returns whether a pattern matches the stream, including its consumers ("ORDERS", "APP/ORDERS",
+// "APP/*", "*"), or one consumer ("APP/ORDERS/DUR", "ORDERS/DUR").
+bool matches_asset(const std::vector<std::string>& patterns,
+                   const std::string& account,
+                   const std::string& stream,
+                   const std::string& consumer = {});
 
 // Synthetic traffic during a run; absent in the plan: none.
 struct Probe {

@@ -67,9 +67,45 @@ const MapSchema<Policy::Canary>& canary_map() {
   return shape;
 }
 
+// A list of patterns, or the word `all`.
+Codec<std::vector<std::string>> streams_value() {
+  auto codec = texts_value();
+  codec.schema.set("type", base::Json::Array{"array", "string"});
+  codec.read = [read = codec.read](
+                   std::vector<std::string>& value, const base::Yaml& yaml, Source& source) {
+    read(value, yaml, source);
+    if (yaml.kind() == base::Yaml::Kind::scalar && value.front() == "all") value = {"*"};
+  };
+  return codec;
+}
+
 const MapSchema<Policy::JetStream>& jetstream_map() {
   using JetStream = Policy::JetStream;
   static const MapSchema<JetStream> shape{
+      key<JetStream>(
+          "keep_online",
+          &JetStream::keep_online,
+          optional_value(streams_value()),
+          "Streams and consumers with one or two replicas that get three during the run: all, or a "
+          "list like accept_offline; default: all whose outage the plan does not accept"),
+      key<JetStream>("keep_online_max_size",
+                     &JetStream::keep_online_max_size,
+                     size_value(),
+                     "Size of the largest stream that is kept online; default 1GiB"),
+      key<JetStream>("backup",
+                     &JetStream::backup,
+                     path_value(),
+                     "Directory on this host for a backup of every stream before the first server "
+                     "stops, in the format of `nats stream backup`; default: no backup"),
+      key<JetStream>("verify_content",
+                     &JetStream::verify_content,
+                     streams_value(),
+                     "Streams whose messages are compared on all replicas, before and after the "
+                     "upgrade: all, or a list like accept_offline; default: none"),
+      key<JetStream>("verify_rate",
+                     &JetStream::verify_rate,
+                     size_value(),
+                     "Maximum bytes per second that verify_content reads; default 4MiB"),
       key<JetStream>("accept_offline",
                      &JetStream::accept_offline,
                      texts_value(),

@@ -25,6 +25,26 @@ const std::vector<ActionType>& action_types() {
        .effect = starts_server,
        .scope = temp_node,
        .duration = 1s},
+      {.name = "backup-streams",
+       .meaning = "writes every stream with its consumers to `policy.jetstream.backup` and "
+                  "verifies the files; omitted without that key",
+       .effect = backs_up_streams,
+       .duration = 1s},
+      {.name = "verify-content",
+       .meaning = "compares the messages of the streams in `policy.jetstream.verify_content` on "
+                  "all replicas, and with the first such step; omitted without that key",
+       .effect = reads_replicas,
+       .duration = 1s},
+      {.name = "add-replicas",
+       .meaning = "scales the streams and consumers of `policy.jetstream.keep_online` to three "
+                  "replicas, and waits until these are current; omitted if there are none",
+       .effect = adds_replicas,
+       .duration = 2s},
+      {.name = "restore-replicas",
+       .meaning = "returns those streams and consumers to their previous replica count and server, "
+                  "unless someone else has changed the count",
+       .effect = restores_replicas,
+       .duration = 4s},
       {.name = "wait", .meaning = "waits for its gate; changes nothing"},
       {.name = "step-down",
        .meaning = "transfers the node's JetStream leadership to other servers: of the streams and "

@@ -17,8 +17,12 @@ enum class Effect {
   moves_leaders,     // moves JetStream leadership between servers
   moves_clients,     // moves clients away from a server that keeps running
   balances_clients,  // moves clients between all servers
-  stages_release,    // stores files next to those in use
-  selects_release,   // changes which release the next start runs
+  backs_up_streams,
+  reads_replicas,  // which requires moving the leaders of their streams
+  adds_replicas,   // of streams and consumers, for the duration of the run
+  restores_replicas,
+  stages_release,   // stores files next to those in use
+  selects_release,  // changes which release the next start runs
   reloads_config,
   drains_server,  // moves the server's clients, then stops it
   stops_server,
@@ -41,7 +45,9 @@ struct ActionType {
   base::nanoseconds duration{};  // estimate on a small host, without waits
 
   // Whether the step changes a server or moves clients.
-  bool needs_leases() const { return effect != Effect::none && effect != Effect::moves_leaders; }
+  bool needs_leases() const {
+    return effect != Effect::none && effect != Effect::moves_leaders && !reads_streams();
+  }
 
   // Whether the node is recovered if the step, or a later one, fails.
   bool changes() const {
@@ -50,6 +56,14 @@ struct ActionType {
 
   bool stops_server() const {
     return effect == Effect::drains_server || effect == Effect::stops_server;
+  }
+
+  bool reads_streams() const {
+    return effect == Effect::backs_up_streams || effect == Effect::reads_replicas;
+  }
+
+  bool changes_replicas() const {
+    return effect == Effect::adds_replicas || effect == Effect::restores_replicas;
   }
 
   bool concerns_temp_node() const { return scope == Scope::temp_node; }

@@ -30,6 +30,7 @@ class StepListBuilder {
         is_temp_node_running_(runs_temp_node(plan, view)),
         uses_temp_node_(plan.temp_node && temp != Temp::without),
         access_only_(uses_temp_node_ && temp == Temp::access_only),
+        needs_replicas_(!view.replication.empty()),
         has_jetstream_(std::any_of(view.nodes.begin(), view.nodes.end(), [](const auto& node) {
           return node.second.jetstream;
         })) {}
@@ -62,11 +63,17 @@ class StepListBuilder {
   static bool is_part_of_change(const StepTemplate& step) {
     const auto effect = step.type().effect;
     return effect == Effect::stages_release || effect == Effect::moves_leaders ||
-           effect == Effect::balances_clients;
+           effect == Effect::balances_clients || step.type().changes_replicas() ||
+           step.type().reads_streams();
   }
 
   bool is_enabled(const StepTemplate& step) const {
     if (step.type().effect == Effect::balances_clients && !plan_.policy.rebalance) return false;
+    const auto& jetstream = plan_.policy.jetstream;
+    if (step.type().effect == Effect::backs_up_streams && jetstream.backup.empty()) return false;
+    if (step.type().effect == Effect::reads_replicas && jetstream.verify_content.empty())
+      return false;
+    if (step.type().changes_replicas() && !needs_replicas_) return false;
     if (step.when == kWhenJetStream) return has_jetstream_;
     return step.when != kWhenSystemAccount || plan_.system_auth || access_only_;
   }
@@ -188,6 +195,7 @@ class StepListBuilder {
   const bool is_temp_node_running_;
   const bool uses_temp_node_;
   const bool access_only_;
+  const bool needs_replicas_;
   const bool has_jetstream_;
   Steps steps_;
   std::optional<Step> final_step_;

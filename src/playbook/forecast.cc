@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "playbook/forecast.h"
 
+#include "base/text.h"
 #include "nats/version.h"
 #include "playbook/playbook.h"
 
 #include <algorithm>
 #include <chrono>
 #include <cmath>
+
+#include <fmt/core.h>
 
 namespace playbook {
 
@@ -45,7 +48,7 @@ double clients_of_probe(const plan::Plan& plan) {
 class Simulation {
  public:
   Simulation(const plan::Plan& plan, const plan::ClusterView& view)
-      : plan_(plan), has_access_(plan.system_auth) {
+      : plan_(plan), replication_(view.replication), has_access_(plan.system_auth) {
     for (const auto& [name, node] : view.nodes) {
       if (node.reachable) load_[name] = node.clients;
       versions_[name] = node.version;
@@ -71,6 +74,9 @@ class Simulation {
       row.drained = step.node;
       row.in_batches = can_drain_in_batches(plan_.policy.drain, has_access_, version);
       row.moved = stop_server(step.node);
+    } else if (type.effect == Effect::adds_replicas) {
+      result_.replication = replication_;
+      row.takes += copy_time(replication_);
     } else if (type.effect == Effect::stops_server) {
       row.moved = stop_server(step.node);
     } else if (type.effect == Effect::balances_clients) {
@@ -152,6 +158,7 @@ class Simulation {
   }
 
   const plan::Plan& plan_;
+  const plan::Replication replication_;
   bool has_access_;  // to the system account
   std::map<std::string, std::string> versions_;
   Load load_;
@@ -204,6 +211,24 @@ base::nanoseconds drain_time(const plan::Policy::Drain& drain,
                              double clients) {
   return can_drain_in_batches(drain, has_access, version) ? batched_drain_time(drain, clients)
                                                           : drain_time(drain, clients);
+}
+
+base::nanoseconds copy_time(const plan::Replication& replication) {
+  // Measured with 2.15.1 and messages of 1 kB, three servers on one busy host with two cores.
+  constexpr std::uint64_t kBytesPerSecond = 40'000'000;
+  return std::chrono::seconds(1 + (replication.disk + replication.memory) / kBytesPerSecond);
+}
+
+std::string describe_replication(const plan::Replication& replication) {
+  return fmt::format(
+      "{} and {} get three replicas during the run: {} to copy in about {}, which take {} of disk "
+      "space and {} of memory",
+      base::count_of(replication.streams, "stream"),
+      base::count_of(replication.consumers, "consumer"),
+      base::format_bytes(replication.disk + replication.memory),
+      base::format_duration(copy_time(replication)),
+      base::format_bytes(replication.disk),
+      base::format_bytes(replication.memory));
 }
 
 Forecast forecast(const plan::Plan& plan, const Steps& steps, const plan::ClusterView& view) {

@@ -34,6 +34,7 @@ struct Forecast {
   double moved = 0;         // total number of moved connections
   double peak_clients = 0;  // max clients on one server during the run
   std::string peak_node;
+  plan::Replication replication;  // empty if no step adds replicas
 
   double max_clients_after() const;  // Returns the max clients on one server at the end of the run.
 };
@@ -62,6 +63,12 @@ base::nanoseconds drain_time(const plan::Policy::Drain& drain,
                              bool has_access,
                              const std::string& version,
                              double clients);
+
+// Returns how long the servers take to fill the additional replicas.
+base::nanoseconds copy_time(const plan::Replication& replication);
+
+// "2 streams and 1 consumer get three replicas during the run: 20 MiB to copy in about 1s, …"
+std::string describe_replication(const plan::Replication& replication);
 
 Forecast forecast(const plan::Plan& plan, const Steps& steps, const plan::ClusterView& view);
 

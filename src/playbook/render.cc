@@ -85,6 +85,13 @@ base::Json to_json(const plan::Plan& plan, const Preview& preview) {
   for (const auto& [key, value] : steps.fields())
     json.set(key, value);
   json.set("forecast", to_json(preview.chosen));
+  if (const auto& replication = preview.chosen.replication; !replication.empty()) {
+    json.set("keep_online",
+             base::Json::object({{"streams", replication.streams},
+                                 {"consumers", replication.consumers},
+                                 {"disk_bytes", replication.disk},
+                                 {"memory_bytes", replication.memory}}));
+  }
   if (preview.with_temp) json.set("forecast_with_temp_node", to_json(*preview.with_temp));
   if (preview.without_temp) json.set("forecast_without_temp_node", to_json(*preview.without_temp));
   return json;

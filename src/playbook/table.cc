@@ -160,6 +160,8 @@ std::vector<std::string> forecast_summary(const plan::Plan& plan, const Preview&
     sentences.push_back("forecast: " + describe_forecast(preview.chosen));
   }
   if (moves_clients) sentences.push_back(drain_sentence(plan, preview.chosen));
+  if (const auto& replication = preview.chosen.replication; !replication.empty())
+    sentences.push_back("keep online: " + describe_replication(replication));
   const auto& list = preview.steps.list;
   const bool may_reload = std::any_of(
       list.begin(), list.end(), [](const Step& step) { return step.args.contains(kUnless); });

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rehearsal/snapshot_checks.h"
 
+#include "actions/check_streams.h"
+#include "monitor/snapshot_summary.h"
+#include "playbook/preview.h"
+
 #include <fmt/format.h>
 
 namespace rehearsal {
@@ -9,8 +13,11 @@ using actions::Finding;
 
 std::vector<Finding> check_snapshot(const plan::Plan& plan,
                                     const ClusterSnapshot& snapshot,
-                                    playbook::ReleaseChange release) {
+                                    const playbook::Playbook& playbook) {
   const auto now = monitoring_of(snapshot);
+  const auto release = playbook.release;
+  const auto preview = playbook::make_preview(plan, playbook, monitor::observe(plan, now));
+  const auto streams = actions::check_streams(plan, preview.steps, now, nullptr);
   gates::ServerConfigs configs;
   for (const auto& node : snapshot.nodes)
     configs.emplace(node.name, node.config);
@@ -18,7 +25,8 @@ std::vector<Finding> check_snapshot(const plan::Plan& plan,
   std::vector<Finding> findings;
   for (const auto& more : {actions::check_cluster(plan, now, release),
                            actions::check_release_change(release, plan, now),
-                           actions::check_jetstream(plan, now, release),
+                           streams.findings,
+                           actions::check_jetstream(streams.plan, now, release),
                            actions::check_users(plan, configs),
                            actions::check_configs(plan, configs),
                            actions::check_versions(plan, now, none, configs)})

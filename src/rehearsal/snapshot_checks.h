@@ -10,6 +10,6 @@ namespace rehearsal {
 // note that names the checks that were not performed.
 std::vector<actions::Finding> check_snapshot(const plan::Plan& plan,
                                              const ClusterSnapshot& snapshot,
-                                             playbook::ReleaseChange release);
+                                             const playbook::Playbook& playbook);
 
 }  // namespace rehearsal

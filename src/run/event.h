@@ -14,6 +14,7 @@ enum class EventKind {
   run_started,        // data: natsctl, plan text and digest, playbook, steps, user, host
   baseline_recorded,  // data: state of the nodes before their change
   order_changed,      // data: the remaining nodes in their new order; text: the reason
+  replicas_recorded,  // data: original state of all scaled streams and consumers to be restored
   step_started,       // the intent, synced before the effect
   step_skipped,       // its effect was already present
   step_waiting,       // text: what the step waits for; data: the gate's condition results, if they

@@ -52,6 +52,8 @@ class Journal {
 
   const std::string& run() const { return run_; }
 
+  fs::path directory() const { return path_.parent_path(); }
+
  private:
   Journal(fs::path path, base::AppendFile file, std::string run, const base::Clock& clock)
       : path_(std::move(path)), file_(std::move(file)), run_(std::move(run)), clock_(&clock) {}

@@ -32,6 +32,8 @@ class Recorder {
 
   const std::string& run() const { return journal_.run(); }
 
+  fs::path directory() const { return journal_.directory(); }
+
  private:
   Journal& journal_;
   Observer& observer_;

@@ -17,6 +17,16 @@ using base::ErrorCode;
 using base::Result;
 using playbook::Step;
 
+namespace {
+
+Outcome recovery_failed(const std::string& node, const std::string& cause) {
+  return {
+      .exit_code = kManualIntervention,
+      .text = fmt::format("{}; recovery of {} failed; manual intervention required", cause, node)};
+}
+
+}  // namespace
+
 Result<Outcome> Rollback::handle_failure(const Step& step, const Error& error) {
   if (error.code == ErrorCode::canceled) return interrupt();
   Event failed{
@@ -135,18 +145,46 @@ Result<Outcome> Rollback::execute_request(ControlRequest request) {
 Result<Outcome> Rollback::abort() {
   const std::string cause = "run aborted";
   const auto& state = run_.state();
-  std::vector<std::string> nodes = {state.node_in_progress()};
-  if (state.temp_node_present) nodes.push_back(nodes_to_roll_back(state).back());
-  for (const auto& node : nodes) {
-    if (!node.empty() && !TRY(recovery_.recover(node, cause))) {
-      return Outcome{.exit_code = kManualIntervention,
-                     .text = fmt::format(
-                         "{}; recovery of {} failed; manual intervention required", cause, node)};
-    }
+  if (const auto node = state.node_in_progress(); !node.empty()) {
+    if (!TRY(recovery_.recover(node, cause))) return recovery_failed(node, cause);
   }
+  if (auto early = TRY(clean_up(cause))) return *std::move(early);
   return Outcome{EventKind::run_finished,
                  kAborted,
                  fmt::format("aborted; {}", describe_versions() + run_.remove_temp_node_files())};
+}
+
+// Restores the replica counts, and then removes the temporary node, which may give the access for
+// that. Additional replicas do no harm, so the run ends even if they remain; its result names them.
+Result<EarlyOutcome> Rollback::clean_up(const std::string& cause) {
+  const auto& state = run_.state();
+  const auto* restore = state.find(playbook::Effect::restores_replicas);
+  if (restore != nullptr && !state.scaled.empty()) {
+    if (auto early = TRY(restore_temp_node(true))) return early;
+    if (const auto done = run_.steps.execute(*restore, run_.options.immediate); !done) {
+      if (done.error().code == ErrorCode::canceled) return EarlyOutcome(TRY(interrupt()));
+      TRY(run_.recorder.record(
+          {.kind = EventKind::step_failed, .step = restore->id, .text = done.error().what}));
+    }
+  }
+  if (!state.temp_node_present) return EarlyOutcome();
+  const auto node = nodes_to_roll_back(state).back();
+  return TRY(recovery_.recover(node, cause)) ? EarlyOutcome() : recovery_failed(node, cause);
+}
+
+// Streams stay online during a rollback, too, if the run had already restored their replica counts.
+Result<EarlyOutcome> Rollback::add_replicas_again(const std::string& cause) {
+  const auto& state = run_.state();
+  const auto* add = state.find(playbook::Effect::adds_replicas);
+  const auto* restore = state.find(playbook::Effect::restores_replicas);
+  if (add == nullptr || restore == nullptr || !state.touched.contains(restore->id))
+    return EarlyOutcome();
+  const auto done = run_.steps.execute(*add, run_.options.immediate);
+  if (done) return EarlyOutcome();
+  if (done.error().code == ErrorCode::canceled) return EarlyOutcome(TRY(interrupt()));
+  return EarlyOutcome(
+      {.exit_code = kHalted,
+       .text = fmt::format("{}; {} failed: {}", cause, add->id, done.error().what)});
 }
 
 bool Rollback::is_upgraded(const std::string& node) const {
@@ -162,8 +200,10 @@ Result<EarlyOutcome> Rollback::roll_back_nodes(const std::string& cause) {
   if (std::any_of(
           nodes.begin(), nodes.end(), [&](const auto& node) { return is_upgraded(node); })) {
     if (auto early = TRY(restore_temp_node(true))) return early;
+    if (auto early = TRY(add_replicas_again(cause))) return early;
   }
-  for (const auto& node : nodes_to_roll_back(state)) {
+  for (const auto& node : nodes) {
+    if (!run_.context.plan.is_member(node)) continue;
     if (state.request) {
       if (auto early = TRY(pause_if_requested())) return early;
     }
@@ -179,11 +219,9 @@ Result<EarlyOutcome> Rollback::roll_back_nodes(const std::string& cause) {
           {.exit_code = kHalted,
            .text = fmt::format("{}; {} was not rolled back and keeps running", cause, node)});
     }
-    return EarlyOutcome(
-        {.exit_code = kManualIntervention,
-         .text = fmt::format("recovery of {} failed; manual intervention required", node)});
+    return EarlyOutcome(recovery_failed(node, cause));
   }
-  return EarlyOutcome();
+  return clean_up(cause);
 }
 
 // Waits until the other nodes are healthy (I1). Then records the baseline for the gates of the

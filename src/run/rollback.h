@@ -45,6 +45,8 @@ class Rollback {
 
  private:
   base::Result<Outcome> abort();
+  base::Result<EarlyOutcome> clean_up(const std::string& cause);
+  base::Result<EarlyOutcome> add_replicas_again(const std::string& cause);
   base::Result<EarlyOutcome> roll_back_nodes(const std::string& cause);
   base::Result<EarlyOutcome> prepare_rollback(const playbook::Step& first,
                                               const std::string& cause);

@@ -32,6 +32,12 @@ void finish_step(RunState& state, const std::string& id) {
   if (state.failed == id) state.failed.reset();
   const auto* step = state.find(id);
   if (step != nullptr && step->type().removes_temp_node()) state.temp_node_present = false;
+  if (step == nullptr || step->type().effect != playbook::Effect::adds_replicas) return;
+  // A rollback adds the replicas once more.
+  if (const auto* restore = state.find(playbook::Effect::restores_replicas)) {
+    state.done.erase(restore->id);
+    state.touched.erase(restore->id);
+  }
 }
 
 // After a successful recovery, the node's steps are pending again.
@@ -69,6 +75,13 @@ void stop(RunState& state, const Event& event, Phase phase) {
 const Step* RunState::find(const std::string& step) const {
   for (const auto& candidate : steps.list) {
     if (candidate.id == step) return &candidate;
+  }
+  return nullptr;
+}
+
+const Step* RunState::find(playbook::Effect effect) const {
+  for (const auto& candidate : steps.list) {
+    if (candidate.type().effect == effect) return &candidate;
   }
   return nullptr;
 }
@@ -124,6 +137,9 @@ void apply(RunState& state, const Event& event) {
       break;
     case EventKind::order_changed:
       state.steps.list = playbook::apply_node_order(state.steps.list, event.data["order"].texts());
+      break;
+    case EventKind::replicas_recorded:
+      state.scaled = actions::scaled_groups_from_json(event.data);
       break;
     case EventKind::step_started: {
       state.current = event.step;

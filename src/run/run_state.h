@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actions/scaled_group.h"
 #include "monitor/sample.h"
 #include "playbook/step.h"
 #include "run/event.h"
@@ -42,6 +43,7 @@ struct RunState {
   bool has_recovered_node = false;        // since the run was started or resumed
   std::optional<ControlRequest> request;  // pending abort or rollback
   bool temp_node_present = false;         // also while it is being added or removed
+  actions::ScaledGroups scaled;           // streams and consumers that are to be restored
   // Probe messages that handover subscribers lost before earlier pauses. Excludes periods that
   // ended with a failure: a failed server takes the messages in flight with it (I12).
   std::int64_t lost_messages = 0;
@@ -50,6 +52,7 @@ struct RunState {
   base::WallTime ended;  // time of the last event
 
   const playbook::Step* find(const std::string& step) const;
+  const playbook::Step* find(playbook::Effect effect) const;   // the first such step
   std::vector<const playbook::Step*> remaining_steps() const;  // in order
   // Returns the node whose changes have started but are not complete, so that the run cannot pause.
   // Empty: none.

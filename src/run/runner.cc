@@ -55,6 +55,8 @@ Result<Outcome> Runner::execute_steps() {
       if (TRY(skip_to_start(run_, step.node))) continue;
       if (auto early = TRY(rollback_.stop_on_drift())) return *std::move(early);
       if (auto early = TRY(rollback_.restore_temp_node(false))) return *std::move(early);
+    } else if (step.type().changes_replicas() || step.type().reads_streams()) {
+      if (auto early = TRY(rollback_.restore_temp_node(false))) return *std::move(early);
     }
     if (auto leased = renew_lease(step); !leased) return rollback_.lease_outcome(leased.error());
     if (auto done = execute(step); !done) return rollback_.handle_failure(step, done.error());
@@ -233,6 +235,13 @@ Result<Outcome> Runner::final_outcome() {
 
 // Records the outcome, with the traffic ledger and the final state of JetStream.
 Result<Outcome> Runner::end(Outcome outcome) {
+  if (!state().scaled.empty()) {
+    outcome.text += fmt::format(
+        "; streams or consumers still have additional replicas{}; to remove them manually, when "
+        "all servers are healthy and run the same release: {}",
+        outcome.kind == EventKind::run_finished ? "" : " until the run ends",
+        actions::restore_commands(state().scaled));
+  }
   Event event{.kind = outcome.kind,
               .text = outcome.text,
               .data = base::Json::object({{"exit_code", outcome.exit_code}})};

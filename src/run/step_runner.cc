@@ -84,7 +84,15 @@ actions::Context StepRunner::action_context(const playbook::Step& step,
       .report_progress = [this, &step](const std::string& text) { report_progress(step, text); },
       .add_note = [this](const std::string& note) { notes_.push_back(note); },
       .drained_clients = &drained_clients_,
-      .wait_until_dispensable = [this, &step, stop] { return wait_until_dispensable(step, stop); }};
+      .wait_until_dispensable = [this, &step, stop] { return wait_until_dispensable(step, stop); },
+      .steps = &recorder_.state().steps,
+      .run_directory = recorder_.directory(),
+      .scaled = recorder_.state().scaled,
+      .record_scaled =
+          [this](const actions::ScaledGroups& scaled) {
+            return recorder_.record({.kind = EventKind::replicas_recorded,
+                                     .data = actions::scaled_groups_to_json(scaled)});
+          }};
 }
 
 void StepRunner::report_progress(const playbook::Step& step, std::string text, base::Json results) {

@@ -1,27 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/crc32c.h"
 #include "broker/s2/compression.h"
-#include "broker/s2/crc32c.h"
 #include "broker/s2/stream.h"
 
 #include <random>
 
 #include <doctest/doctest.h>
 
+using base::S2Reader;
 using broker::S2Level;
-using broker::S2Reader;
 using broker::S2Writer;
 
 namespace {
 
 std::string decompressed(std::string_view block) {
   std::vector<char> out;
-  const auto done = broker::decompress_block(block, 1024 * 1024, out);
+  const auto done = base::decompress_block(block, 1024 * 1024, out);
   return done ? std::string(out.begin(), out.end()) : done.error().what;
 }
 
 std::string compressed(std::string_view bytes) {
   std::vector<char> out;
-  broker::compress_block(bytes, out);
+  base::compress_block(bytes, out);
   return {out.begin(), out.end()};
 }
 
@@ -72,9 +72,9 @@ std::string some_text(std::size_t size, bool noise) {
 
 TEST_SUITE("broker: S2") {
   TEST_CASE("the checksum is Castagnoli's") {
-    CHECK(broker::crc32c("") == 0);
-    CHECK(broker::crc32c("123456789") == 0xE3069283);
-    CHECK(broker::crc32c(std::string(32, '\0')) == 0x8A9136AA);
+    CHECK(base::crc32c("") == 0);
+    CHECK(base::crc32c("123456789") == 0xE3069283);
+    CHECK(base::crc32c(std::string(32, '\0')) == 0x8A9136AA);
   }
 
   TEST_CASE("a block is literals and copies") {

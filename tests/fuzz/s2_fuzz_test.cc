@@ -18,7 +18,7 @@ std::string streamed(const std::string& text, broker::S2Level level) {
 
 // What it says, in pieces of at most so many bytes.
 std::string received(std::string_view bytes, std::size_t most, std::size_t room_size) {
-  broker::S2Reader reader;
+  base::S2Reader reader;
   std::string text;
   const auto room = std::make_unique<char[]>(room_size);
   while (!bytes.empty()) {
@@ -67,7 +67,7 @@ TEST_SUITE("fuzz: S2") {
 
   TEST_CASE("an S2 block decodes or is rejected") {
     std::vector<char> block;
-    broker::compress_block("hello hello hello hello hello hello!", block);
+    base::compress_block("hello hello hello hello hello hello!", block);
     const fuzz::Target target{"s2-block",
                               {std::string(block.begin(), block.end())},
                               {"\x01", std::string("\x15\x00\xff", 3), "\xf0", "\xfe", "\x03"}};
@@ -75,7 +75,7 @@ TEST_SUITE("fuzz: S2") {
       const auto exact = std::make_unique<char[]>(input.size());
       std::copy(input.begin(), input.end(), exact.get());
       std::vector<char> out;
-      const auto done = broker::decompress_block({exact.get(), input.size()}, 65536, out);
+      const auto done = base::decompress_block({exact.get(), input.size()}, 65536, out);
       if (done && out.size() > 65536) FAIL("more than it may be");
     });
   }

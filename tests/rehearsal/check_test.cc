@@ -58,6 +58,7 @@ TEST_SUITE("rehearsal: check") {
       shop.make_stream("ORDERS", 3);
       shop.make_consumer("ORDERS", "SAFE");
 
+      testbed.change_plan("policy: {", "policy: { jetstream: { keep_online: [] },");
       const auto result = testbed.natsctl({"check", testbed.plan()});
       CAPTURE(result.text);
       CHECK(result.exit_code == 3);

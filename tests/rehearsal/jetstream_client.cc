@@ -82,10 +82,14 @@ void JetStreamClient::make_consumer(const std::string& stream,
 }
 
 bool JetStreamClient::publish(const std::string& subject) {
-  const auto answer = connection_->request(subject, "message", std::chrono::seconds(2));
-  if (!answer) return false;
+  return publish(subject, std::chrono::seconds(2)) > 0;
+}
+
+std::uint64_t JetStreamClient::publish(const std::string& subject, base::nanoseconds timeout) {
+  const auto answer = connection_->request(subject, "message", timeout);
+  if (!answer) return 0;
   const auto json = Json::parse(answer->data);
-  return json && json->find("seq") != nullptr;
+  return json ? (*json)["seq"].unsigned_integer() : 0;
 }
 
 int JetStreamClient::publish_many(const std::string& subject, int count, std::size_t bytes) {
@@ -129,8 +133,18 @@ void JetStreamClient::work(const std::string& stream,
 Traffic::Traffic(const std::vector<std::string>& urls, const std::string& subject) {
   auto client = std::make_shared<JetStreamClient>(urls);
   thread_ = std::jthread([this, client, subject](const std::stop_token& stop) {
+    auto confirmed_at = std::chrono::steady_clock::now();
+    std::uint64_t last_sequence = 0;
     while (!stop.stop_requested()) {
-      if (client->publish(subject)) ++taken_;
+      const auto sequence = client->publish(subject, std::chrono::milliseconds(500));
+      const auto now = std::chrono::steady_clock::now();
+      longest_gap_ = std::max(longest_gap_, now - confirmed_at);
+      if (sequence > 0) {
+        ++taken_;
+        if (sequence <= last_sequence) ++reused_sequences_;
+        last_sequence = sequence;
+        confirmed_at = now;
+      }
       std::this_thread::sleep_for(std::chrono::milliseconds(10));  // publish interval
     }
   });
@@ -139,6 +153,7 @@ Traffic::Traffic(const std::vector<std::string>& urls, const std::string& subjec
 int Traffic::finish() {
   thread_.request_stop();
   thread_.join();
+  CHECK(reused_sequences_ == 0);
   return taken_;
 }
 

@@ -27,6 +27,8 @@ class JetStreamClient {
                      const std::string& more = "");
 
   bool publish(const std::string& subject);  // returns whether the stream stored the message
+  // Returns the sequence of the PubAck; 0 if there is none.
+  std::uint64_t publish(const std::string& subject, base::nanoseconds timeout);
   int publish_many(const std::string& subject, int count, std::size_t bytes);
 
   // Fetches `take` messages from a consumer and acknowledges the first `acknowledge`.
@@ -47,9 +49,15 @@ class Traffic {
  public:
   Traffic(const std::vector<std::string>& urls, const std::string& subject);
 
+  // Fails the test if a sequence was confirmed twice, which means that a message was lost.
   int finish();
 
+  // After finish(): the longest time without a confirmation.
+  base::nanoseconds longest_gap() const { return longest_gap_; }
+
  private:
+  base::nanoseconds longest_gap_{};
+  int reused_sequences_ = 0;
   std::atomic<int> taken_ = 0;
   std::jthread thread_;
 };

@@ -94,13 +94,14 @@ TEST_SUITE("rehearsal: jetstream") {
     Cluster cluster("2.9", "2.10");
     JetStreamClient client(cluster.urls);
     fill(client);
+    cluster.testbed->change_plan("policy: {", "policy: { jetstream: { keep_online: [] },");
     const auto refused = cluster.upgrade();  // streams with one replica are not accepted yet
     CAPTURE(refused.text);
     CHECK(refused.exit_code == 3);
     CHECK(refused.has("accept_offline: [$G/SINGLE]"));
     CHECK(refused.has("accept_loss: [$G/CACHE]"));
     cluster.testbed->change_plan(
-        "policy: {",
+        "policy: { jetstream: { keep_online: [] },",
         // This test creates no mirror.
         "policy: { jetstream: { accept_offline: [SINGLE], accept_loss: [CACHE] }, "
         "accept_rules: [raft-delete-range-possible],");

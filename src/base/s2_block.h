@@ -10,7 +10,7 @@
 // Compression of single S2 blocks: the Snappy format, extended by copies that repeat the last
 // distance. Pure functions. Source: github.com/klauspost/compress/s2 (README), google/snappy
 // format_description.txt
-namespace broker {
+namespace base {
 
 inline constexpr std::size_t kMaxBlockBytes = 64 * 1024;  // max uncompressed size of written blocks
 
@@ -20,8 +20,8 @@ void compress_block(std::string_view bytes, std::vector<char>& out);
 
 // Decompresses a block into `out`, replacing its content. Fails if the block is invalid or its
 // content exceeds `max_bytes` bytes.
-base::Result<void> decompress_block(std::string_view block,
-                                    std::size_t max_bytes,
-                                    std::vector<char>& out);
+Result<void> decompress_block(std::string_view block,
+                              std::size_t max_bytes,
+                              std::vector<char>& out);
 
-}  // namespace broker
+}  // namespace base

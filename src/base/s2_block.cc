@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/s2/block.h"
+#include "base/s2_block.h"
 
 #include <algorithm>
 #include <array>
@@ -8,7 +8,7 @@
 #include <cstring>
 #include <utility>
 
-namespace broker {
+namespace base {
 
 namespace {
 
@@ -16,7 +16,6 @@ namespace {
 constexpr unsigned kLiteral = 0;
 constexpr unsigned kCopy1 = 1;
 constexpr unsigned kCopy2 = 2;
-constexpr unsigned kCopy4 = 3;
 
 unsigned octet(char byte) {
   return static_cast<unsigned char>(byte);
@@ -112,15 +111,15 @@ std::size_t match_length(std::string_view bytes, std::size_t from, std::size_t a
 
 // ---- decompression
 
-base::Error corrupt() {
-  return {base::ErrorCode::invalid, "s2: corrupt input"};
+Error corrupt() {
+  return {ErrorCode::invalid, "s2: corrupt input"};
 }
 
 class BlockReader {
  public:
   BlockReader(std::string_view block, std::vector<char>& out) : rest_(block), out_(out) {}
 
-  base::Result<void> read(std::size_t max_bytes) {
+  Result<void> read(std::size_t max_bytes) {
     std::uint64_t size = 0;
     for (unsigned shift = 0;; shift += 7) {
       if (rest_.empty() || shift > 28) return corrupt();
@@ -247,10 +246,10 @@ void compress_block(std::string_view bytes, std::vector<char>& out) {
   put_literal(out, bytes.substr(literal_start));
 }
 
-base::Result<void> decompress_block(std::string_view block,
-                                    std::size_t max_bytes,
-                                    std::vector<char>& out) {
+Result<void> decompress_block(std::string_view block,
+                              std::size_t max_bytes,
+                              std::vector<char>& out) {
   return BlockReader(block, out).read(max_bytes);
 }
 
-}  // namespace broker
+}  // namespace base

@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <string_view>
 
-namespace broker {
+namespace base {
 
 // Returns the CRC-32C (Castagnoli) checksum of RFC 3720: e3069283 for "123456789". Pure.
 std::uint32_t crc32c(std::string_view bytes);
 
-}  // namespace broker
+}  // namespace base

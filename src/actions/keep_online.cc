@@ -1,0 +1,252 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "actions/action_factories.h"
+#include "actions/manual_commands.h"
+#include "actions/stream_access.h"
+#include "base/first_few.h"
+#include "monitor/replication.h"
+#include "playbook/forecast.h"
+
+#include <array>
+
+#include <fmt/core.h>
+
+// add-replicas and restore-replicas: streams and consumers with one or two replicas have three
+// while the servers restart. monitor/replication.h selects them. Only the replica count is changed,
+// in a config that is read directly before, so that the changes of others remain.
+namespace actions {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Json;
+using base::Result;
+using monitor::kOnlineReplicas;
+using GroupKeys = std::set<std::string>;
+
+// A server rejects or ignores requests during an election, which takes up to nine seconds.
+constexpr auto kScaleRequestTimeout = std::chrono::seconds(10);
+// Afterwards a stream stays on the server that leads it.
+constexpr auto kReturnTimeout = std::chrono::seconds(30);
+constexpr int kCopyTimeMargin = 10;  // times the forecast
+constexpr std::size_t kMaxNamedGroups = 10;
+
+std::string name_groups(const GroupKeys& keys) {
+  return base::first_few({keys.begin(), keys.end()}, kMaxNamedGroups);
+}
+
+GroupKeys keys_of(const ScaledGroups& scaled) {
+  GroupKeys keys;
+  for (const auto& [key, original] : scaled)
+    keys.insert(key);
+  return keys;
+}
+
+// The creation time of a consumer changes when it is scaled (observed on 2.9.10 and 2.10.27).
+Result<std::string> creation_of_stream(StreamAccess& access, monitor::RaftGroupView group) {
+  group.consumer.clear();
+  return TRY(access.info(group))["created"].text();
+}
+
+// Returns the current config; null if the group was deleted, or its stream was replaced.
+Result<Json> current_config(Context& context, StreamAccess& access, const std::string& key) {
+  const auto& original = context.scaled.at(key);
+  const auto info = access.info(original.group);
+  if (info) {
+    const auto created = TRY(creation_of_stream(access, original.group));
+    return created == original.created ? (*info)["config"] : Json();
+  }
+  // The error is the same if natsctl has lost its access to the account.
+  const auto now = poll_jetstream(context);
+  const auto* server = now.find(original.leader);
+  const bool is_deleted = info.error().code == ErrorCode::not_found && server &&
+                          server->jetstream && !monitor::raft_groups(now).contains(key);
+  if (is_deleted) return Json();
+  return info.error();
+}
+
+// Changes the replica count of each group, unless it is not the expected one, and waits for the
+// result. `up`: from the original count to three; otherwise back.
+Result<void> scale_groups(Context& context,
+                          StreamAccess& access,
+                          const GroupKeys& keys,
+                          bool up,
+                          base::nanoseconds timeout) {
+  for (const auto& key : keys) {
+    const auto& original = context.scaled.at(key);
+    const int from = up ? original.replicas : kOnlineReplicas;
+    const int to = up ? kOnlineReplicas : original.replicas;
+    context.report_progress(fmt::format("{}: from {} to {} replicas", key, from, to));
+    auto scaled = retry(context, kScaleRequestTimeout, [&]() -> Result<void> {
+      const auto config = TRY(current_config(context, access, key));
+      if (config["num_replicas"].integer() != from) return {};
+      return TRY(access.api(original.group))->set_replicas(original.group, config, to);
+    });
+    if (!scaled) return std::move(scaled).error().in("cannot scale " + original.group.name());
+  }
+  return wait_for_replicas(context, keys, timeout);
+}
+
+// ---- add-replicas
+
+// An account with tiers has limits for each replica count, which monitoring does not report. Beyond
+// them it would reject messages. `added`: bytes of the earlier candidates.
+Result<void> check_tier(StreamAccess& access,
+                        const monitor::ReplicationCandidate& candidate,
+                        std::map<std::string, std::uint64_t>& added) {
+  const auto& group = candidate.group;
+  if (!group.consumer.empty()) return {};
+  auto* api = TRY(access.api(group));
+  const auto account = TRY(api->account_info(group.account));
+  if (account["tiers"].fields().empty()) return {};
+  const auto& tier = account["tiers"]["R3"];
+  const std::string kind = candidate.in_memory() ? "memory" : "storage";
+  auto& bytes = added[group.account + " " + kind];
+  bytes += group.replicas.front().stream->state.bytes * kOnlineReplicas;
+  const auto& limit = tier["limits"]["max_" + kind];
+  if (limit.integer() < 0 ||
+      monitor::fits_limit(tier[kind].unsigned_integer() + bytes, limit.unsigned_integer()))
+    return {};
+  return Error(ErrorCode::refused,
+               group.name() +
+                   " does not fit the limits of its account's tier R3; raise them, or accept its "
+                   "outage in policy.jetstream");
+}
+
+// Journals the original state of the candidates. Those that cannot be kept online are left to the
+// gate safe-to-stop, which requires that the plan accepts their outage.
+Result<void> record_candidates(Context& context,
+                               StreamAccess& access,
+                               const std::vector<monitor::ReplicationCandidate>& candidates) {
+  std::map<std::string, std::uint64_t> added;
+  for (const auto& candidate : candidates) {
+    const auto& group = candidate.group;
+    if (context.scaled.contains(candidate.key)) continue;
+    const auto possible = candidate.obstacle.empty()
+                              ? access.check(group)
+                              : Error(ErrorCode::refused, candidate.obstacle);
+    if (!possible) {
+      context.add_note(group.name() + " is not kept online: " + possible.error().what);
+      continue;
+    }
+    TRY(check_tier(access, candidate, added));
+    const auto info = TRY(access.info(group));
+    auto& original = context.scaled[candidate.key];
+    original.group = group;
+    original.group.replicas.clear();
+    original.created = TRY(creation_of_stream(access, group));
+    original.replicas = static_cast<int>(info["config"]["num_replicas"].integer());
+    original.leader = info["cluster"]["leader"].text();
+  }
+  return context.record_scaled(context.scaled);
+}
+
+Result<void> scale_up(Context& context) {
+  const auto now = TRY(poll_all_streams(context));
+  if (auto obstacle = monitor::scaling_obstacle(now); !obstacle.empty()) {
+    context.add_note("no replicas were added: " + obstacle);
+    return {};
+  }
+  const auto candidates = monitor::replication_candidates(context.plan, now, context.before);
+  StreamAccess access(context.plan, context.poller);
+  TRY(record_candidates(context, access, candidates));
+  if (context.scaled.empty()) return {};
+  GroupKeys streams;
+  GroupKeys consumers;
+  for (const auto& [key, original] : context.scaled)
+    (original.group.consumer.empty() ? streams : consumers).insert(key);
+  const auto timeout = context.plan.policy.gates.timeout +
+                       kCopyTimeMargin * playbook::copy_time(monitor::total_of(candidates));
+  for (const auto& keys : {streams, consumers})
+    TRY(scale_groups(context, access, keys, true, timeout));
+  context.add_note("three replicas: " + name_groups(keys_of(context.scaled)));
+  return {};
+}
+
+// ---- restore-replicas
+
+// Forgets the groups that others have deleted, replaced or scaled.
+Result<void> forget_changed_groups(Context& context, StreamAccess& access) {
+  for (const auto& key : keys_of(context.scaled)) {
+    const auto replicas = TRY(current_config(context, access, key))["num_replicas"].integer();
+    if (replicas == kOnlineReplicas || replicas == context.scaled.at(key).replicas) continue;
+    context.add_note(key + " was deleted, replaced or scaled by someone else and is left as it is");
+    context.scaled.erase(key);
+  }
+  return {};
+}
+
+// A group that is scaled down keeps the replica of its leader. Without this, most would end on the
+// server that was restarted first. Consumers go with their stream.
+Result<void> return_leaders(Context& context, StreamAccess& access, const monitor::Snapshot& now) {
+  std::map<std::string, std::string> node_by_key;
+  for (const auto& [key, group] : monitor::raft_groups(now)) {
+    auto original = context.scaled.find(group.stream_key());
+    if (original == context.scaled.end()) original = context.scaled.find(key);
+    if (original != context.scaled.end()) node_by_key[key] = original->second.leader;
+  }
+  auto returned = transfer_leaders(context, access, node_by_key, kReturnTimeout);
+  if (returned || returned.error().code == ErrorCode::canceled) return returned;
+  context.add_note("not all are on their previous server: " + returned.error().what);
+  return {};
+}
+
+// Consumers come before their stream, except those of work queue and interest streams, whose
+// replica count may not differ from it.
+std::array<GroupKeys, 3> in_restore_order(const ScaledGroups& scaled,
+                                          const monitor::Snapshot& now) {
+  GroupKeys first;
+  GroupKeys streams;
+  GroupKeys last;
+  for (const auto& [key, group] : monitor::raft_groups(now)) {
+    if (!scaled.contains(key)) continue;
+    auto& consumers = group.replicas.front().stream->config.retention == "limits" ? first : last;
+    (group.consumer.empty() ? streams : consumers).insert(key);
+  }
+  return {first, streams, last};
+}
+
+Result<void> scale_down(Context& context) {
+  if (context.scaled.empty()) return {};
+  const auto now = TRY(poll_all_streams(context));
+  if (auto obstacle = monitor::scaling_obstacle(now); !obstacle.empty())
+    return Error(ErrorCode::refused, std::move(obstacle));
+  StreamAccess access(context.plan, context.poller);
+  const auto timeout = context.plan.policy.gates.timeout;
+  TRY(retry(context, timeout, [&] { return forget_changed_groups(context, access); }));
+  const auto restored = keys_of(context.scaled);
+  TRY(return_leaders(context, access, now));
+  // The replica that remains must have everything.
+  TRY(wait_for_replicas(context, restored, timeout));
+  for (const auto& keys : in_restore_order(context.scaled, now))
+    TRY(scale_groups(context, access, keys, false, timeout));
+  if (!restored.empty()) context.add_note("previous replica count: " + name_groups(restored));
+  return context.record_scaled({});
+}
+
+}  // namespace
+
+Action add_replicas() {
+  return {.name = "add-replicas",
+          .apply = scale_up,
+          .manual_commands = [](const plan::Plan&, const playbook::Step&) {
+            return Lines{
+                "nats stream report   # write down the replica counts and leaders",
+                "nats stream edit STREAM --replicas 3   # each that natsctl check keeps online",
+                "nats consumer edit STREAM CONSUMER --replicas 3   # likewise",
+                "nats stream info STREAM   # until all replicas are current"};
+          }};
+}
+
+Action restore_replicas() {
+  return {.name = "restore-replicas",
+          .apply = scale_down,
+          .manual_commands = [](const plan::Plan&, const playbook::Step&) {
+            return Lines{
+                "nats stream cluster step-down STREAM   # until it has its previous leader",
+                "nats consumer edit STREAM CONSUMER --replicas COUNT   # as written down",
+                "nats stream edit STREAM --replicas COUNT"};
+          }};
+}
+
+}  // namespace actions

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/json.h"
+#include "monitor/raft_groups.h"
+
+#include <map>
+#include <string>
+
+namespace actions {
+
+// The original state of a stream or consumer whose replica count a run changes. Journaled before
+// the change (I16).
+struct ScaledGroup {
+  monitor::RaftGroupView group;  // only its names
+  std::string created;           // of the stream; differs if that was deleted and created again
+  int replicas = 1;
+  std::string leader;
+};
+
+using ScaledGroups = std::map<std::string, ScaledGroup>;  // by the key of monitor::RaftGroups
+
+base::Json scaled_groups_to_json(const ScaledGroups& scaled);
+ScaledGroups scaled_groups_from_json(const base::Json& json);
+
+// Returns the commands that restore the original replica counts, in one line.
+std::string restore_commands(const ScaledGroups& scaled);
+
+}  // namespace actions

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "actions/stream_access.h"
+
+#include "actions/leaders.h"
+#include "gates/jetstream_context.h"
+
+#include <fmt/core.h>
+
+namespace actions {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
+
+// Without the data of a server, its groups would appear to be deleted.
+Result<gates::JetStreamContext> complete_jetstream_state(Context& context) {
+  const auto now = poll_jetstream(context);
+  auto jetstream = gates::make_jetstream_context(
+      {context.plan, context.step, now, context.before, context.clock.now()});
+  for (const auto* missing : {&jetstream.unavailable, &jetstream.disabled}) {
+    if (!missing->empty())
+      return Error(ErrorCode::timeout, missing->begin()->second).in(missing->begin()->first);
+  }
+  return jetstream;
+}
+
+Result<void> check_replicas_current(const gates::JetStreamContext& jetstream,
+                                    const std::string& key) {
+  const auto& group = jetstream.groups.at(key);
+  const auto not_yet = [&](const std::string& reason) {
+    return Error(ErrorCode::timeout, reason).in(group.name());
+  };
+  const auto* leader = group.leader();
+  if (!leader) return not_yet("no leader");
+  const auto expected = leader->expected_replicas();
+  if (std::ssize(group.replicas) != expected || std::ssize(leader->replicas()) + 1 != expected)
+    return not_yet(fmt::format("{} of {} replicas", group.replicas.size(), expected));
+  for (const auto& peer : leader->replicas()) {
+    const auto problem = gates::replica_problem(jetstream, key, group, peer);
+    if (!problem.empty()) return not_yet(peer.name + ": " + problem);
+  }
+  if (leader->consumer) return {};
+  // A leader reports a new replica as current before that has received the messages.
+  for (const auto& replica : group.replicas) {
+    const auto earlier = gates::leader_state_before(jetstream, key, replica);
+    if (&replica != leader && !(earlier && monitor::has_reached(replica, *earlier)))
+      return not_yet(fmt::format("{} is at sequence {} of {}",
+                                 replica.node,
+                                 replica.stream->state.last_seq,
+                                 leader->stream->state.last_seq));
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<monitor::JetStreamApi*> StreamAccess::api(const monitor::RaftGroupView& group) {
+  if (!apis_.contains(group.domain)) {
+    auto opened = TRY(open_api(plan_, poller_, poller_.latest(), group.domain));
+    apis_.emplace(group.domain, std::move(opened));
+  }
+  return &apis_.at(group.domain);
+}
+
+Result<base::Json> StreamAccess::info(const monitor::RaftGroupView& group) {
+  return TRY(api(group))->request(group, "INFO");
+}
+
+Result<void> StreamAccess::check(const monitor::RaftGroupView& group) {
+  const std::pair account(group.domain, group.account);
+  if (!has_user_.contains(account)) {
+    auto stream = group;
+    stream.consumer.clear();
+    const auto client = api(group);
+    const auto has = client ? (*client)->has(stream) : client.error();
+    has_user_[account] = has && *has;
+  }
+  if (has_user_.at(account)) return {};
+  return Error(ErrorCode::refused,
+               fmt::format("natsctl has no access to the JetStream API of account {}; set `auth` "
+                           "to one of its users, or use a temporary node that gives access (no "
+                           "`system_auth`, `use: auto`)",
+                           group.account));
+}
+
+monitor::Snapshot poll_jetstream(Context& context) {
+  context.poller.renew_jetstream();
+  return context.poller.poll_now();
+}
+
+Result<monitor::Snapshot> poll_all_streams(Context& context) {
+  monitor::Snapshot now;
+  TRY(retry(context, context.plan.policy.gates.timeout, [&]() -> Result<void> {
+    now = TRY(complete_jetstream_state(context)).samples;
+    return {};
+  }));
+  return now;
+}
+
+Result<void> retry(Context& context,
+                   base::nanoseconds timeout,
+                   const std::function<Result<void>()>& attempt) {
+  constexpr auto kRetryInterval = std::chrono::milliseconds(400);
+  const auto end = context.clock.now() + timeout;
+  for (;;) {
+    auto result = attempt();
+    if (result || context.clock.now() >= end) return result;
+    context.report_progress(result.error().what);
+    if (!context.clock.wait(kRetryInterval, context.stop))
+      return Error(ErrorCode::canceled, "stopped on request");
+  }
+}
+
+Result<void> wait_for_replicas(Context& context,
+                               const std::set<std::string>& keys,
+                               base::nanoseconds timeout) {
+  if (keys.empty()) return {};
+  return retry(context, timeout, [&]() -> Result<void> {
+    const auto jetstream = TRY(complete_jetstream_state(context));
+    for (const auto& [key, group] : jetstream.groups) {
+      const bool is_ignored = group.is_ephemeral() ||
+                              plan::matches_asset(context.plan.policy.jetstream.accept_unhealthy,
+                                                  group.account,
+                                                  group.stream,
+                                                  group.consumer);
+      if (!is_ignored && (keys.contains(key) || keys.contains(group.stream_key())))
+        TRY(check_replicas_current(jetstream, key));
+    }
+    return {};
+  });
+}
+
+Result<void> transfer_leaders(Context& context,
+                              StreamAccess& access,
+                              const std::map<std::string, std::string>& node_by_key,
+                              base::nanoseconds timeout) {
+  return retry(context, timeout, [&]() -> Result<void> {
+    const auto jetstream = TRY(complete_jetstream_state(context));
+    Result<void> result;
+    for (const auto& [key, node] : node_by_key) {
+      const auto at = jetstream.groups.find(key);
+      if (at == jetstream.groups.end() || !at->second.replica_on(node)) continue;
+      const auto& group = at->second;
+      const auto* leader = group.leader();
+      if (leader && leader->node == node) continue;
+      result = Error(ErrorCode::timeout, group.name() + " is not yet led by " + node);
+      if (!leader || !check_replicas_current(jetstream, key)) continue;
+      auto* api = TRY(access.api(group));
+      TRY(api->step_down(group, supports_placement(jetstream.samples, leader->node) ? node : ""));
+    }
+    return result;
+  });
+}
+
+}  // namespace actions

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actions/action.h"
+#include "monitor/jetstream_api.h"
+
+#include <map>
+#include <string>
+
+// Helpers shared by the actions that work on single streams and consumers. Groups are identified by
+// their keys in monitor::RaftGroups. Not thread-safe.
+namespace actions {
+
+// The JetStream API of each domain, opened at its first use; see open_api().
+class StreamAccess {
+ public:
+  StreamAccess(const plan::Plan& plan, const monitor::Poller& poller)
+      : plan_(plan), poller_(poller) {}
+
+  base::Result<monitor::JetStreamApi*> api(const monitor::RaftGroupView& group);
+
+  // Returns the response to an INFO request.
+  base::Result<base::Json> info(const monitor::RaftGroupView& group);
+
+  // Returns an error with the remedy unless natsctl has a user in the account of the group, which
+  // is one of a snapshot. Sends one request per account.
+  base::Result<void> check(const monitor::RaftGroupView& group);
+
+ private:
+  const plan::Plan& plan_;
+  const monitor::Poller& poller_;
+  std::map<std::string, monitor::JetStreamApi> apis_;             // by domain
+  std::map<std::pair<std::string, std::string>, bool> has_user_;  // by domain and account
+};
+
+// Polls all nodes, including their JetStream state.
+monitor::Snapshot poll_jetstream(Context& context);
+
+// Likewise, but waits until every JetStream server has responded, so that no stream is missing.
+base::Result<monitor::Snapshot> poll_all_streams(Context& context);
+
+// Repeats `attempt` until it succeeds, and reports its errors as progress. Returns the last error
+// after `timeout`; ErrorCode::canceled if the run is stopped.
+base::Result<void> retry(Context& context,
+                         base::nanoseconds timeout,
+                         const std::function<base::Result<void>()>& attempt);
+
+// Waits until these groups, and the durable consumers of these streams, have a leader and exactly
+// their configured replicas, all of them current. Ignores groups that were deleted.
+base::Result<void> wait_for_replicas(Context& context,
+                                     const std::set<std::string>& keys,
+                                     base::nanoseconds timeout);
+
+// Transfers the leadership of each group to a node, at moments when all its replicas are current.
+// Before 2.11 that takes several elections. Ignores groups without a replica on their node.
+base::Result<void> transfer_leaders(Context& context,
+                                    StreamAccess& access,
+                                    const std::map<std::string, std::string>& node_by_key,
+                                    base::nanoseconds timeout);
+
+}  // namespace actions

@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "actions/verify_content.h"
+
+#include "actions/action_factories.h"
+#include "actions/manual_commands.h"
+#include "actions/stream_access.h"
+#include "base/digest.h"
+#include "base/files.h"
+#include "base/text.h"
+
+#include <algorithm>
+#include <sstream>
+
+#include <fmt/core.h>
+
+// verify-content: reads every message from every replica. Only a leader answers such requests, so
+// each replica leads in turn. A consumer would be faster, but is not possible on a work queue and
+// changes what an interest stream keeps.
+namespace actions {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Json;
+using base::Result;
+
+std::string format_content(const ReplicaContent& content) {
+  auto text = fmt::format("{}\n", content.last_sequence);
+  for (const auto& message : content.messages)
+    text += fmt::format("{} {}\n", message.sequence, message.digest);
+  return text;
+}
+
+Result<ReplicaContent> load_content(const base::fs::path& file) {
+  std::istringstream lines(TRY(base::read_file(file)));
+  ReplicaContent content{.where = "before the upgrade"};
+  const bool has_start = static_cast<bool>(lines >> content.last_sequence);
+  for (ReplicaContent::Message message; lines >> message.sequence >> message.digest;)
+    content.messages.push_back(message);
+  if (!has_start || !lines.eof()) return Error(ErrorCode::invalid, file.string() + " is damaged");
+  return content;
+}
+
+class ContentVerifier {
+ public:
+  explicit ContentVerifier(Context& context)
+      : context_(context), access_(context.plan, context.poller) {}
+
+  Result<void> verify(const monitor::RaftGroupView& stream) {
+    TRY(access_.check(stream));
+    TRY(wait_for_replicas(context_, {stream.stream_key()}, context_.plan.policy.gates.timeout));
+    const auto info = TRY(access_.info(stream));
+    const auto leader = info["cluster"]["leader"].text(stream.replicas.front().node);
+    const auto last = info["state"]["last_seq"].unsigned_integer();
+    auto content = TRY(read(stream, leader, last));
+    TRY(compare_with_record(stream, content));
+    messages_ += content.messages.size();
+    std::size_t removed = 0;
+    for (const auto& replica : stream.replicas) {
+      if (replica.node == leader) continue;
+      auto next = TRY(read(stream, replica.node, last));
+      removed += TRY(compare_content(content, next));
+      content = std::move(next);
+    }
+    // What the other replicas lack must have been removed from the first one, too.
+    if (removed > 0) {
+      const auto again = TRY(read(stream, leader, last));
+      TRY(compare_content(content, again));
+    }
+    ++streams_;
+    return {};
+  }
+
+  std::string summary() const {
+    auto text = fmt::format("{} of {} are identical on all replicas",
+                            base::count_of(messages_, "message"),
+                            base::count_of(streams_, "stream"));
+    if (unchanged_ + removed_ == 0) return text;
+    return fmt::format(
+        "{}; of those before, {} are unchanged and {} were removed from streams with limits",
+        text,
+        unchanged_,
+        removed_);
+  }
+
+ private:
+  // The first step of a run records the content.
+  Result<void> compare_with_record(const monitor::RaftGroupView& stream,
+                                   const ReplicaContent& content) {
+    if (plan::matches_asset(
+            context_.plan.policy.jetstream.accept_loss, stream.account, stream.stream))
+      return {};
+    const auto file = context_.run_directory / "content" / base::sha256(stream.stream_key());
+    if (std::error_code failure; !base::fs::exists(file, failure)) {
+      TRY(base::create_directory(file.parent_path()));
+      return base::write_file(file, format_content(content), base::FileMode::secret);
+    }
+    const auto before = TRY(load_content(file));
+    const auto removed = TRY(compare_content(before, content));
+    if (removed > 0 && nats::has_no_limits(stream.replicas.front().stream->config)) {
+      return Error(
+          ErrorCode::protocol,
+          fmt::format("lacks {} that it had before, and none of its limits removes messages; if an "
+                      "application deleted them, remove {} and resume the run",
+                      base::count_of(removed, "message"),
+                      file.string()));
+    }
+    removed_ += removed;
+    unchanged_ += before.messages.size() - removed;
+    return {};
+  }
+
+  Result<void> check_leader(const monitor::RaftGroupView& stream, const std::string& node) {
+    if (stream.expected_replicas() == 1 ||
+        TRY(access_.info(stream))["cluster"]["leader"].text() == node)
+      return {};
+    return Error(ErrorCode::timeout, node + " lost the leadership while its replica was read");
+  }
+
+  Result<ReplicaContent> read(const monitor::RaftGroupView& stream,
+                              const std::string& node,
+                              std::uint64_t last) {
+    const auto timeout = context_.plan.policy.gates.timeout;
+    ReplicaContent content;
+    TRY(retry(context_, timeout, [&]() -> Result<void> {
+      content = {"on " + node, last};
+      TRY(transfer_leaders(context_, access_, {{stream.stream_key(), node}}, timeout));
+      TRY(check_leader(stream, node));
+      TRY(read_from_leader(stream, content));
+      return check_leader(stream, node);
+    }));
+    return content;
+  }
+
+  Result<void> read_from_leader(const monitor::RaftGroupView& stream, ReplicaContent& content) {
+    auto* api = TRY(access_.api(stream));
+    for (std::uint64_t sequence = 1; sequence <= content.last_sequence; ++sequence) {
+      const auto requested = context_.clock.now();
+      const auto response =
+          api->request(stream, "MSG.GET", Json::object({{"seq", sequence}, {"next_by_subj", ">"}}));
+      if (!response && response.error().what.ends_with("no message found")) break;
+      if (!response) return response.error();
+      const auto& message = (*response)["message"];
+      if (message["seq"].unsigned_integer() < sequence)
+        return Error(ErrorCode::protocol, "the server returned another message than requested");
+      sequence = message["seq"].unsigned_integer();
+      if (sequence > content.last_sequence) break;
+      std::string text;
+      for (const auto* field : {"subject", "time", "hdrs", "data"})
+        text += message[field].text() + "\n";
+      content.messages.push_back(
+          {sequence, std::stoull(base::sha256(text).substr(0, 16), nullptr, 16)});
+      context_.report_progress(fmt::format("{} {}: sequence {} of {}",
+                                           stream.name(),
+                                           content.where,
+                                           sequence,
+                                           content.last_sequence));
+      const base::nanoseconds share(text.size() * std::nano::den /
+                                    context_.plan.policy.jetstream.verify_rate);
+      if (!context_.clock.wait(
+              std::max(requested + share - context_.clock.now(), base::nanoseconds()),
+              context_.stop))
+        return Error(ErrorCode::canceled, "stopped on request");
+    }
+    return {};
+  }
+
+  Context& context_;
+  StreamAccess access_;
+  std::size_t streams_ = 0;
+  std::size_t messages_ = 0;
+  std::size_t unchanged_ = 0;  // of the recorded messages
+  std::size_t removed_ = 0;
+};
+
+Result<void> verify_selected_streams(Context& context) {
+  const auto now = TRY(poll_all_streams(context));
+  ContentVerifier verifier(context);
+  for (const auto& [key, group] : monitor::raft_groups(now)) {
+    if (!group.consumer.empty() ||
+        !plan::matches_asset(
+            context.plan.policy.jetstream.verify_content, group.account, group.stream))
+      continue;
+    if (auto verified = verifier.verify(group); !verified)
+      return std::move(verified).error().in(group.name());
+  }
+  context.add_note(verifier.summary());
+  return {};
+}
+
+}  // namespace
+
+Result<std::size_t> compare_content(const ReplicaContent& earlier, const ReplicaContent& later) {
+  auto removed = earlier.messages.size();
+  auto match = earlier.messages.begin();
+  for (const auto& message : later.messages) {
+    if (message.sequence > earlier.last_sequence) break;
+    while (match != earlier.messages.end() && match->sequence < message.sequence)
+      ++match;
+    if (match == earlier.messages.end() || match->sequence != message.sequence)
+      return Error(
+          ErrorCode::protocol,
+          fmt::format(
+              "message {} exists {}, but not {}", message.sequence, later.where, earlier.where));
+    if (match->digest != message.digest)
+      return Error(ErrorCode::protocol,
+                   fmt::format("message {} {} differs from the one {}",
+                               message.sequence,
+                               later.where,
+                               earlier.where));
+    --removed;
+  }
+  return removed;
+}
+
+Action verify_content() {
+  return {.name = "verify-content",
+          .apply = verify_selected_streams,
+          .manual_commands = [](const plan::Plan&, const playbook::Step&) {
+            return Lines{
+                "nats stream get STREAM SEQUENCE --json | sha256sum   # of each message",
+                "nats stream cluster step-down STREAM   # repeat with each replica as the leader"};
+          }};
+}
+
+}  // namespace actions
