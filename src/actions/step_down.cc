@@ -4,7 +4,9 @@
 #include "actions/manual_commands.h"
 #include "actions/meta_leader.h"
 #include "actions/server.h"
+#include "actions/stream_access.h"
 #include "base/text.h"
+#include "nats/version.h"
 
 #include <fmt/core.h>
 
@@ -111,8 +113,45 @@ Result<void> move_leaders(Context& context, const std::string& node, LeaderOverv
   return {};
 }
 
+bool is_before_2_10(const std::string& text) {
+  const auto version = nats::Version::parse(text);
+  return version && *version < nats::Version{2, 10, 0};
+}
+
+// The first replica of a group that runs 2.10 cannot win an election: 2.9 grants its vote with the
+// previous term, which 2.10 ignores. A step-down that picks this replica leaves the group without a
+// leader for 5 to 10 s (observed with 2.9.10 and 2.10.27). So before a group's first replica is
+// upgraded, the one that is upgraded last becomes its leader. Best effort.
+// Source: nats-server server/raft.go, processVoteRequest and runAsCandidate.
+Result<void> move_2_9_leaders_to_last_node(Context& context, const std::string& node) {
+  constexpr auto kTransferTimeout = std::chrono::seconds(30);
+  if (!context.steps || is_before_2_10(context.plan.release.version)) return {};
+  const auto now = context.poller.latest();
+  StreamAccess access(context.plan, context.poller);
+  std::map<std::string, std::string> node_by_key;
+  for (const auto& [key, group] : monitor::raft_groups(now)) {
+    const bool runs_2_9 =
+        std::all_of(group.replicas.begin(), group.replicas.end(), [&](const auto& replica) {
+          const auto& varz = now.nodes.at(replica.node).varz;
+          return varz && is_before_2_10(varz->version);
+        });
+    if (!runs_2_9 || group.replicas.size() < 3 || !group.replica_on(node) || !access.check(group))
+      continue;
+    for (const auto& step : context.steps->list) {
+      if (step.node != node && group.replica_on(step.node)) node_by_key[key] = step.node;
+    }
+  }
+  if (node_by_key.empty()) return {};
+  auto moved = transfer_leaders(context, access, node_by_key, kTransferTimeout);
+  if (moved || moved.error().code == ErrorCode::canceled) return moved;
+  context.add_note(moved.error().what +
+                   "; it may have no leader for some seconds later in the run");
+  return {};
+}
+
 Result<void> apply(Context& context) {
   const auto* node = TRY(node_of(context));
+  TRY(move_2_9_leaders_to_last_node(context, node->name));
   auto leaders = find_leaders(context.poller);
   if (leaders.led_by(node->name).empty()) {
     context.report_progress(node->name + ": no JetStream leaders to transfer");
