@@ -52,17 +52,19 @@ Result<std::string> creation_of_stream(StreamAccess& access, monitor::RaftGroupV
 Result<Json> current_config(Context& context, StreamAccess& access, const std::string& key) {
   const auto& original = context.scaled.at(key);
   const auto info = access.info(original.group);
-  if (info) {
-    const auto created = TRY(creation_of_stream(access, original.group));
-    return created == original.created ? (*info)["config"] : Json();
+  if (!info && info.error().code != ErrorCode::not_found) return info.error();
+  if (info && TRY(creation_of_stream(access, original.group)) == original.created)
+    return (*info)["config"];
+  // The response is the same if natsctl has lost its access, and asks in another account.
+  const auto now = TRY(poll_all_streams(context));
+  const auto groups = monitor::raft_groups(now);
+  if (!groups.contains(key)) return Json();
+  for (const auto& replica : groups.at(key).replicas) {
+    if (replica.stream->created == original.created)
+      return Error(ErrorCode::refused,
+                   original.group.name() + " exists, but natsctl has no access to it");
   }
-  // The error is the same if natsctl has lost its access to the account.
-  const auto now = poll_jetstream(context);
-  const auto* server = now.find(original.leader);
-  const bool is_deleted = info.error().code == ErrorCode::not_found && server &&
-                          server->jetstream && !monitor::raft_groups(now).contains(key);
-  if (is_deleted) return Json();
-  return info.error();
+  return Json();
 }
 
 // Changes the replica count of each group, unless it is not the expected one, and waits for the

@@ -113,29 +113,29 @@ Result<void> move_leaders(Context& context, const std::string& node, LeaderOverv
   return {};
 }
 
-bool is_before_2_10(const std::string& text) {
+bool is_before(const std::string& text, const nats::Version& limit) {
   const auto version = nats::Version::parse(text);
-  return version && *version < nats::Version{2, 10, 0};
+  return version && *version < limit;
 }
 
-// The first replica of a group that runs 2.10 cannot win an election: 2.9 grants its vote with the
-// previous term, which 2.10 ignores. A step-down that picks this replica leaves the group without a
-// leader for 5 to 10 s (observed with 2.9.10 and 2.10.27). So before a group's first replica is
-// upgraded, the one that is upgraded last becomes its leader. Best effort.
+// Servers before 2.10.10 grant their votes with the previous term, and servers from 2.10.12 on
+// ignore such votes. So the first upgraded replica of a group cannot win an election, and a
+// step-down that picks it leaves the group without a leader for 5 to 10 s (observed with 2.9.10 and
+// 2.10.27). Before that, the replica that is upgraded last becomes the leader. Best effort.
 // Source: nats-server server/raft.go, processVoteRequest and runAsCandidate.
-Result<void> move_2_9_leaders_to_last_node(Context& context, const std::string& node) {
+Result<void> move_old_leaders_to_last_node(Context& context, const std::string& node) {
   constexpr auto kTransferTimeout = std::chrono::seconds(30);
-  if (!context.steps || is_before_2_10(context.plan.release.version)) return {};
+  if (!context.steps || is_before(context.plan.release.version, {2, 10, 12})) return {};
   const auto now = context.poller.latest();
   StreamAccess access(context.plan, context.poller);
   std::map<std::string, std::string> node_by_key;
   for (const auto& [key, group] : monitor::raft_groups(now)) {
-    const bool runs_2_9 =
+    const bool is_old =
         std::all_of(group.replicas.begin(), group.replicas.end(), [&](const auto& replica) {
           const auto& varz = now.nodes.at(replica.node).varz;
-          return varz && is_before_2_10(varz->version);
+          return varz && is_before(varz->version, {2, 10, 10});
         });
-    if (!runs_2_9 || group.replicas.size() < 3 || !group.replica_on(node) || !access.check(group))
+    if (!is_old || group.replicas.size() < 3 || !group.replica_on(node) || !access.check(group))
       continue;
     for (const auto& step : context.steps->list) {
       if (step.node != node && group.replica_on(step.node)) node_by_key[key] = step.node;
@@ -151,7 +151,7 @@ Result<void> move_2_9_leaders_to_last_node(Context& context, const std::string& 
 
 Result<void> apply(Context& context) {
   const auto* node = TRY(node_of(context));
-  TRY(move_2_9_leaders_to_last_node(context, node->name));
+  TRY(move_old_leaders_to_last_node(context, node->name));
   auto leaders = find_leaders(context.poller);
   if (leaders.led_by(node->name).empty()) {
     context.report_progress(node->name + ": no JetStream leaders to transfer");

@@ -16,7 +16,8 @@ using base::Result;
 
 // Without the data of a server, its groups would appear to be deleted.
 Result<gates::JetStreamContext> complete_jetstream_state(Context& context) {
-  const auto now = poll_jetstream(context);
+  context.poller.renew_jetstream();
+  const auto now = context.poller.poll_now();
   auto jetstream = gates::make_jetstream_context(
       {context.plan, context.step, now, context.before, context.clock.now()});
   for (const auto* missing : {&jetstream.unavailable, &jetstream.disabled}) {
@@ -83,11 +84,6 @@ Result<void> StreamAccess::check(const monitor::RaftGroupView& group) {
                            "to one of its users, or use a temporary node that gives access (no "
                            "`system_auth`, `use: auto`)",
                            group.account));
-}
-
-monitor::Snapshot poll_jetstream(Context& context) {
-  context.poller.renew_jetstream();
-  return context.poller.poll_now();
 }
 
 Result<monitor::Snapshot> poll_all_streams(Context& context) {

@@ -33,10 +33,7 @@ class StreamAccess {
   std::map<std::pair<std::string, std::string>, bool> has_user_;  // by domain and account
 };
 
-// Polls all nodes, including their JetStream state.
-monitor::Snapshot poll_jetstream(Context& context);
-
-// Likewise, but waits until every JetStream server has responded, so that no stream is missing.
+// Polls until every JetStream server has reported its state, so that no stream is missing.
 base::Result<monitor::Snapshot> poll_all_streams(Context& context);
 
 // Repeats `attempt` until it succeeds, and reports its errors as progress. Returns the last error

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/rollback.h"
 
+#include "playbook/playbook.h"
 #include "run/control_request.h"
 #include "run/drift.h"
 #include "run/recreated_nodes.h"
@@ -313,7 +314,12 @@ Result<EarlyOutcome> Rollback::repeat(const Step& step) {
 
 Result<EarlyOutcome> Rollback::restore_temp_node(bool also_if_removed) {
   for (const auto& step : std::vector<Step>(run_.state().steps.list)) {
-    if (!step.type().adds_temp_node() || !run_.state().done.contains(step.id)) continue;
+    if (!step.type().adds_temp_node()) continue;
+    // An abort has undone the step, but a rollback after it needs the access to scale streams.
+    const bool needs_access = also_if_removed && playbook::is_access_only(step) &&
+                              run_.state().failed != step.id &&
+                              run_.state().find(playbook::Effect::adds_replicas) != nullptr;
+    if (!run_.state().done.contains(step.id) && !needs_access) continue;
     if (!run_.state().temp_node_present && !also_if_removed) continue;
     const auto applied = run_.steps.probe(step, run_.repeat_stop_token());
     if (!applied || *applied == actions::ActionStatus::yes) continue;
