@@ -87,6 +87,8 @@ TEST_SUITE("rehearsal: rehearse") {
     client.publish_many("ORDERS.1", 10, 20);
     client.api("STREAM.MSG.DELETE.ORDERS", base::Json::object({{"seq", 5}}));
     client.make_stream("COPY", 3, R"({"subjects":[],"mirror":{"name":"ORDERS"}})");
+    check_detected(testbed, {"kept online: ", "/SINGLE; 1 stream"});
+    testbed.change_plan("policy: {", "policy: { jetstream: { keep_online: [] },");
     check_detected(testbed, {"[raft-delete-range:", "COPY", "SINGLE", "accept_offline"});
   }
 

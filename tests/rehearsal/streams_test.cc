@@ -324,6 +324,17 @@ TEST_SUITE("rehearsal: streams, slow" * doctest::skip()) {
     });
   }
 
+  TEST_CASE("a rehearsal keeps streams online, and its backup stays in the sandbox") {
+    Shop shop("2.10", "newest");
+    shop.add_stream("FILE", 1);
+    shop.add_stream("MEMORY", 1, kInMemory);
+    shop.add_consumer("FILE");
+    shop.set_policy("backup: backups, verify_content: all");
+    const auto result = shop.expect(0, {"rehearse", shop.testbed.plan(), "--data", "1MB"});
+    CHECK_MESSAGE(result.has("previous replica count: SHOP > FILE, SHOP > MEMORY"), result.text);
+    CHECK_FALSE(std::filesystem::exists(shop.testbed.path("backups")));
+  }
+
   TEST_CASE("an abort between 2.10 and 2.15 scales nothing and names what remains") {
     Shop shop("2.10", "newest");
     shop.add_stream("FILE", 1);
