@@ -414,14 +414,14 @@ int rehearse(const Globals& globals, const RehearseOptions& options) {
 CLI::Option* add_fault_options(CLI::App& app, FaultOptions& options) {
   auto* faults = app.add_option("--inject-faults",
                                 options.numbers,
-                                "inject faults into servers, monitoring and natsctl, and "
+                                "Inject faults into servers, monitoring and natsctl, and "
                                 "verify the invariants; NUMBERS: only these of the seed")
                      ->expected(0, 1)
                      ->type_name("NUMBERS");
-  app.add_option("--seed", options.seed, "selects the faults; default: random")
+  app.add_option("--seed", options.seed, "Selects the faults; default: random")
       ->type_name("NUMBER")
       ->needs(faults);
-  app.add_option("--runs", options.runs, "number of runs with successive seeds")
+  app.add_option("--runs", options.runs, "Number of runs with successive seeds")
       ->check(CLI::PositiveNumber)
       ->type_name("NUMBER")
       ->needs(faults);
@@ -436,8 +436,8 @@ Command rehearse_command() {
       "Run the same steps on a local sandbox cluster under traffic",
       [](CLI::App& app) -> Run {
         auto options = std::make_shared<RehearseOptions>();
-        app.add_option("PLAN", options->plan, "plan.yaml")->required()->type_name("");
-        app.add_option("--playbook", options->playbook, "name of a built-in playbook, or a file")
+        app.add_option("PLAN", options->plan, "Path of the plan file")->required()->type_name("");
+        app.add_option("--playbook", options->playbook, "Name of a built-in playbook, or a file")
             ->type_name("NAME");
         app.add_option("--from-binary",
                        options->from_binary,
@@ -445,36 +445,36 @@ Command rehearse_command() {
             ->type_name("FILE");
         app.add_option("--snapshot",
                        options->snapshot,
-                       "rehearse without access to the cluster, from a file of `natsctl discover "
+                       "Rehearse without access to the cluster, from a file of `natsctl discover "
                        "--snapshot`")
             ->type_name("FILE");
         app.add_flag("--bundled-broker",
                      options->bundled_broker,
-                     "use the bundled broker, which tests neither the releases nor JetStream");
+                     "Use the bundled broker, which tests neither the releases nor JetStream");
         app.add_option(
                "--data",
                options->max_bytes,
-               "limit for the generated JetStream messages, without replicas; default: 200MB")
+               "Limit for the generated JetStream messages, without replicas; default: 200MB")
             ->transform(CLI::AsSizeValue(true))
             ->type_name("SIZE");
         auto* clients =
             app.add_option(
                    "--clients",
                    options->max_clients,
-                   "limit for the clients that stand in for those of the cluster; default: 1000")
+                   "Limit for the clients that stand in for those of the cluster; default: 1000")
                 ->check(CLI::NonNegativeNumber.description(""))
                 ->type_name("NUMBER");
-        app.add_option("--junit", options->junit, "write the result as JUnit XML to this file")
+        app.add_option("--junit", options->junit, "Write the result as JUnit XML to this file")
             ->type_name("FILE");
         app.add_option("--summary",
                        options->summary,
-                       "write the result as Markdown to this file; default: $GITHUB_STEP_SUMMARY")
+                       "Write the result as Markdown to this file; default: $GITHUB_STEP_SUMMARY")
             ->envname("GITHUB_STEP_SUMMARY")
             ->type_name("FILE");
-        app.add_option("--report", options->carry.html, "write the HTML report to this file")
+        app.add_option("--report", options->carry.html, "Write the HTML report to this file")
             ->type_name("FILE");
         app.add_option(
-               "--deadline", options->carry.deadline, "stop after this time, for example 10m")
+               "--deadline", options->carry.deadline, "Stop after this time, for example 10m")
             ->type_name("DURATION");
         auto* faults = add_fault_options(app, options->faults)->excludes(clients);
         return [options, faults](const Globals& globals) {
