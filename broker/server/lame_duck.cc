@@ -55,9 +55,11 @@ void LameDuck::close_batch() {
     done_();
     return;
   }
-  const std::int64_t half = pace_.step.count() / 2;
-  std::uniform_int_distribution<std::int64_t> jitter(0, std::max<std::int64_t>(half, 1));
-  timer_.start(base::nanoseconds(half + jitter(random_)), [this] { close_batch(); });
+  // Every second delay is the shortest one, so that the mean is 5/8 of a step.
+  // Source: nats-server server/server.go, lameDuckMode.
+  std::uniform_int_distribution<std::int64_t> jitter(0, pace_.step.count());
+  const auto delay = std::max(base::nanoseconds(jitter(random_)), pace_.step / 2);
+  timer_.start(delay, [this] { close_batch(); });
 }
 
 }  // namespace broker

@@ -18,7 +18,7 @@ namespace {
 using namespace std::chrono_literals;
 using base::nanoseconds;
 
-// Mean jitter factor: a pause takes 0.25 to 1 of the maximum, uniformly distributed.
+// Mean jitter factor: a pause is a uniformly random part of the maximum, but at least half of it.
 constexpr double kJitter = 0.625;
 constexpr double kFirstBatch = 0.1;  // fraction of the clients; see actions/pacing.h
 // See actions/client_drain.cc.
