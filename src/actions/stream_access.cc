@@ -88,10 +88,11 @@ Result<void> StreamAccess::check(const monitor::RaftGroupView& group) {
 
 Result<monitor::Snapshot> poll_all_streams(Context& context) {
   monitor::Snapshot now;
-  TRY(retry(context, context.plan.policy.gates.timeout, [&]() -> Result<void> {
+  const auto attempt = [&]() -> Result<void> {
     now = TRY(complete_jetstream_state(context)).samples;
     return {};
-  }));
+  };
+  TRY(retry(context, context.plan.policy.gates.timeout, attempt));
   return now;
 }
 

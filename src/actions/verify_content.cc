@@ -123,13 +123,14 @@ class ContentVerifier {
                               std::uint64_t last) {
     const auto timeout = context_.plan.policy.gates.timeout;
     ReplicaContent content;
-    TRY(retry(context_, timeout, [&]() -> Result<void> {
+    const auto attempt = [&]() -> Result<void> {
       content = {"on " + node, last};
       TRY(transfer_leaders(context_, access_, {{stream.stream_key(), node}}, timeout));
       TRY(check_leader(stream, node));
       TRY(read_from_leader(stream, content));
       return check_leader(stream, node);
-    }));
+    };
+    TRY(retry(context_, timeout, attempt));
     return content;
   }
 
