@@ -101,7 +101,8 @@ Result<void> add(Context& context) {
   const auto release = TRY(release_of_temp(context.plan));
   TRY(stage_replacing_other(*executor, release, node));
   TRY(executor->activate(release.version));
-  TRY(remove_temp_config(*executor, *temp));
+  // Removes leftovers. The Secret of a Pod also has its active release, and is only overwritten.
+  if (!node.executor.is_pod()) TRY(remove_temp_config(*executor, *temp));
   TRY(write_config(*executor, node, config));
   TRY(start_and_wait(context, node));
   if (playbook::is_access_only(context.step)) note_missing_access(context);
