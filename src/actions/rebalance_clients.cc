@@ -5,6 +5,9 @@
 #include "actions/server.h"
 #include "base/text.h"
 
+#include <algorithm>
+#include <utility>
+
 #include <fmt/core.h>
 
 // drain and rebalance: move clients while all servers keep running. Servers are not changed, so a
@@ -22,8 +25,10 @@ using base::ErrorCode;
 using base::Result;
 
 constexpr double kDefaultMaxOverMean = 1.2;
-constexpr int kMaxRounds = 12;        // three servers needed four; more rounds gain little
-constexpr int kMaxStalledRounds = 3;  // consecutive rounds without an improvement
+constexpr int kMaxRounds = 30;
+// Consecutive rounds without an improvement: one per server that a client may visit, within limits.
+constexpr std::size_t kMinStalledRounds = 3;
+constexpr std::size_t kMaxStalledRounds = 8;
 // For the clients of a round to reconnect.
 constexpr base::nanoseconds kSettleTimeout = std::chrono::seconds(10);
 constexpr base::nanoseconds kPollInterval = std::chrono::milliseconds(250);
@@ -34,10 +39,17 @@ double max_over_mean_of(const playbook::Step& step) {
   return number && *number >= 1 ? *number : kDefaultMaxOverMean;
 }
 
-Result<void> close_excess(const Context& context, const std::string& node, int count) {
+// Libraries try their servers in turn, a restarted one last. So if the node `has_arrivals` from the
+// previous round, these are the clients that need the fewest further moves.
+Result<void> close_excess(const Context& context,
+                          const std::string& node,
+                          int count,
+                          bool has_arrivals) {
   int batch = std::max(1, count / 2);
   while (count > 0) {
-    const auto clients = quietest_first(TRY(movable_clients(context.poller, node)));
+    auto clients = TRY(movable_clients(context.poller, node));  // the oldest first
+    if (has_arrivals) std::reverse(clients.begin(), clients.end());
+    clients = quietest_first(std::move(clients));
     if (clients.empty()) return {};
     const auto closed = TRY(close_batch(context, node, clients, std::min(batch, count)));
     count -= std::max(closed.closed, 1);
@@ -46,7 +58,7 @@ Result<void> close_excess(const Context& context, const std::string& node, int c
   return {};
 }
 
-// Waits until the number of clients is as before, or for kSettle. Returns the load.
+// Waits until the number of clients is as before, or for kSettleTimeout. Returns the load.
 Result<Load> wait_for_reconnected_clients(const Context& context,
                                           const std::string& cluster,
                                           int total) {
@@ -62,9 +74,13 @@ Result<Load> wait_for_reconnected_clients(const Context& context,
 }
 
 // Runs one round and returns the new load.
-Result<Load> run_round(const Context& context, const std::string& cluster, const Load& load) {
+Result<Load> run_round(const Context& context,
+                       const std::string& cluster,
+                       const Load& load,
+                       const Load& previous) {
   for (const auto& [node, count] : excess(load, max_over_mean_of(context.step))) {
-    if (auto drained = close_excess(context, node, count); !drained)
+    if (auto drained = close_excess(context, node, count, load.at(node) > previous.at(node));
+        !drained)
       return base::Error(drained.error()).in(node);
   }
   return wait_for_reconnected_clients(context, cluster, summarize_load(load).total);
@@ -75,20 +91,26 @@ Result<Load> run_round(const Context& context, const std::string& cluster, const
 Result<Load> run_rounds(const Context& context, const std::string& cluster, std::string& reason) {
   const double max_ratio = max_over_mean_of(context.step);
   auto load = TRY(clients_by_node(context.poller, context.plan, cluster));
-  int stalled_rounds = 0;
+  auto previous = load;
+  const auto max_stalled = std::clamp(load.size(), kMinStalledRounds, kMaxStalledRounds);
+  std::size_t stalled = 0;
+  int least_excess = summarize_load(excess(load, max_ratio)).total;
   for (int round = 1;; ++round) {
     reason = imbalance_reason(load, max_ratio);
     if (summarize_load(load).max_over_mean() <= max_ratio || !reason.empty()) return load;
-    reason =
-        stalled_rounds == kMaxStalledRounds
-            ? "no improvement in three rounds: disconnected clients may reconnect to the busiest "
-              "server again, for example if they know only that one"
-            : fmt::format("not balanced after {} rounds", kMaxRounds);
-    if (stalled_rounds == kMaxStalledRounds || round > kMaxRounds) return load;
+    reason = stalled == max_stalled
+                 ? fmt::format(
+                       "no improvement in {} rounds: disconnected clients may reconnect to the "
+                       "busiest server again, for example if they know only that one",
+                       stalled)
+                 : fmt::format("not balanced after {} rounds", kMaxRounds);
+    if (stalled == max_stalled || round > kMaxRounds) return load;
     context.report_progress(fmt::format("round {}: {}", round, describe_load(load)));
-    auto next = TRY(run_round(context, cluster, load));
-    stalled_rounds = summarize_load(next).max < summarize_load(load).max ? 0 : stalled_rounds + 1;
-    load = std::move(next);
+    auto next = TRY(run_round(context, cluster, load, previous));
+    previous = std::exchange(load, std::move(next));
+    const int left = summarize_load(excess(load, max_ratio)).total;
+    stalled = left < least_excess ? 0 : stalled + 1;
+    least_excess = std::min(least_excess, left);
   }
 }
 
