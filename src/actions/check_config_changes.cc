@@ -228,10 +228,10 @@ std::vector<Change> lost_clients(const std::vector<nats::ConnInfo>& clients,
   return changes;
 }
 
-std::vector<Change> changes_of(const plan::Node& node,
-                               const monitor::Sample& sample,
-                               const nats::ConfigValue& config,
-                               const monitor::Poller* poller) {
+base::Result<std::vector<Change>> changes_of(const plan::Node& node,
+                                             const monitor::Sample& sample,
+                                             const nats::ConfigValue& config,
+                                             const monitor::Poller* poller) {
   auto settings = settings_of(sample);
   if (const auto store = settings.find("jetstream.store_dir"); store != settings.end())
     store->second = gates::absolute_path(node, store->second).string();
@@ -239,7 +239,7 @@ std::vector<Change> changes_of(const plan::Node& node,
   if (poller) {
     if (const auto names = poller->accounts(node.name))
       settings["accounts"] = accounts_text(*names, settings["system_account"]);
-    if (auto clients = poller->clients(node.name)) connected = *std::move(clients);
+    connected = TRY(poller->clients(node.name));
   }
   auto changes = changed_settings(settings, config);
   for (auto& change : hidden_streams(sample, config))
@@ -278,22 +278,31 @@ std::vector<Finding> check_config_changes(const plan::Plan& plan,
                                           const monitor::Poller* poller) {
   std::map<Change, std::vector<std::string>> found;  // merges equal changes of several nodes
   std::vector<const plan::Node*> nodes;
-  std::map<std::string, std::vector<Change>> changes;
+  std::map<std::string, base::Result<std::vector<Change>>> changes;
   for (const auto& node : plan.nodes) {
     const auto* sample = now.find(node.name);
     if (!configs.at(node.name) || !sample || !sample->varz) continue;  // a separate finding
     if (node.config.empty() && node.args.empty()) continue;  // the plan does not specify its config
     nodes.push_back(&node);
-    changes[node.name];
+    changes.emplace(node.name, std::vector<Change>());
   }
   exec::for_each_node_parallel(nodes, [&](const plan::Node& node) {
     changes.at(node.name) = changes_of(node, *now.find(node.name), *configs.at(node.name), poller);
   });
+  std::vector<Finding> findings;
   for (const auto* node : nodes) {
-    for (auto& change : changes.at(node->name))
+    const auto& of_node = changes.at(node->name);
+    if (!of_node) {
+      findings.push_back(
+          {node->name,
+           "cannot compare its clients with the config on disk: " + of_node.error().what,
+           "try again when its /connz responds",
+           Severity::error});
+      continue;
+    }
+    for (const auto& change : *of_node)
       found[change].push_back(node->name);
   }
-  std::vector<Finding> findings;
   std::set<std::string> rejected;
   for (const auto& [change, affected] : found) {
     const bool accepted = plan.policy.accepts_config_change(change.key);

@@ -441,3 +441,16 @@ TEST_SUITE("actions: preflight") {
     CHECK_FALSE(actions::any_error(before.findings()));
   }
 }
+
+TEST_CASE("a config is not accepted for a server whose clients cannot be listed") {
+  PreflightFixture fixture;
+  const monitor::Poller without_servers(fixture.clock);
+  const auto findings = actions::check_config_changes(fixture.plan,
+                                                      fixture.cluster.snapshot(fixture.clock.now()),
+                                                      gates::read_server_configs(fixture.plan),
+                                                      playbook::ReleaseChange::any,
+                                                      &without_servers);
+  REQUIRE_FALSE(findings.empty());
+  CHECK(findings.front().severity == Severity::error);
+  CHECK(findings.front().sentence().find("cannot compare its clients") != std::string::npos);
+}

@@ -122,6 +122,21 @@ TEST_CASE("an abort of a killed run recovers the node in progress") {
   check_as_before(fixture);
 }
 
+TEST_CASE("an abort does not stop a restarted server that the quorum needs") {
+  RunnerFixture fixture;
+  fixture.when_waiting = [](const std::string& step) {
+    if (step == "A/start-node") throw Killed();
+  };
+  CHECK_THROWS_AS(static_cast<void>(fixture.upgrade()), Killed);
+  fixture.unmet_condition = "raft-quorum-without-node";
+  CHECK(fixture.handle_request(ControlRequest::abort).exit_code == run::kManualIntervention);
+  CHECK(fixture.servers["A"].running);
+  CHECK(fixture.servers["A"].version == "2.0");
+  fixture.unmet_condition.clear();
+  CHECK(fixture.handle_request(ControlRequest::abort).exit_code == run::kAborted);
+  check_as_before(fixture);
+}
+
 TEST_CASE("a rollback request reverts all nodes and exits with 6") {
   RunnerFixture fixture;
   request_during(fixture, "B/lame-duck", ControlRequest::rollback);

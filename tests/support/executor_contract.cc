@@ -149,7 +149,9 @@ void drained_is_not_revived(TestHost& host) {
     // Another login session of the same user is equivalent (launch.sh).
     auto text = std::regex_replace(context.text(), std::regex(R"(session-\w+\.scope)"), "session");
     // Go raises the soft limit of open files to the hard limit, or in later releases to one less.
-    text = std::regex_replace(text, std::regex(R"(nofile=\d+:)"), "nofile=");
+    if (std::smatch limits; std::regex_search(text, limits, std::regex(R"(nofile=(\d+):(\d+))")) &&
+                            std::stoll(limits[1]) + 1 == std::stoll(limits[2]))
+      text = limits.format("$`nofile=$2:$2$'");
     std::replace(text.begin(), text.end(), '\0', '\n');
     auto lines = base::split(text, '\n');
     // The first server may write to a pipe.
