@@ -89,6 +89,7 @@ playbook::Steps drill_steps(const Session& session,
   for (const auto& [application, connections] : applications) {
     steps.list.push_back({.id = fmt::format("cluster/test-reconnect-{}", steps.list.size() + 1),
                           .action = "test-reconnect",
+                          .node = {},
                           .args = {{"application", application.name},
                                    {"library", application.library},
                                    {"interval", options.interval},

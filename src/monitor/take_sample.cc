@@ -156,13 +156,13 @@ Sample take_sample(MonitoringClient& server,
       store(sample.varz, std::move(varz)) && store(sample.clients, fetch_clients(server)) &&
       store(sample.routez, fetch_endpoint<nats::RoutePeers>(server, MonitoringEndpoint::routez)) &&
       store(sample.healthz, fetch_endpoint<nats::Healthz>(server, MonitoringEndpoint::healthz));
-  if (is_responding && !sample.healthz->ok()) {
+  if (is_responding && sample.healthz && !sample.healthz->ok()) {
     // Releases from 2.10 on report all reasons, older ones only the first.
     const auto details = Json::object({{"details", true}});
     const auto all = fetch_endpoint<nats::Healthz>(server, MonitoringEndpoint::healthz, details);
     if (all) sample.healthz->errors = all->errors;
   }
-  if (is_responding && history.needs_refused_clients(*sample.varz, clock.now())) {
+  if (is_responding && sample.varz && history.needs_refused_clients(*sample.varz, clock.now())) {
     std::optional<std::set<std::string>> refused;
     is_responding = store(refused, fetch_refused_clients(server));
     history.store_refused_clients(std::move(refused));

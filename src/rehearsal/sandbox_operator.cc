@@ -122,7 +122,8 @@ Result<std::map<std::string, plan::Auth>> replace_operator(std::vector<SandboxSe
                                servers.front().node.name));
     }
     const auto file = directory / (account + ".creds");
-    TRY(base::write_file(file, TRY(credentials(account, signing_key)), base::FileMode::secret));
+    const auto content = TRY(credentials(account, signing_key));
+    TRY(base::write_file(file, content, base::FileMode::secret));
     logins[account] = {.creds = file};
   }
   return logins;

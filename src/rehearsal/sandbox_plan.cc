@@ -137,7 +137,10 @@ std::vector<int> processes_of(const fs::path& directory) {
 Result<Sandbox> make_sandbox(const SandboxSource& source, const fs::path& directory) {
   auto ports = TRY(PortBlock::reserve(source.plan.nodes.size() + 1));
   auto servers = TRY(place_servers(source, ports, directory));
-  Sandbox sandbox{.plan = source.plan, .before = source.releases.before, .ports = std::move(ports)};
+  Sandbox sandbox;
+  sandbox.plan = source.plan;
+  sandbox.before = source.releases.before;
+  sandbox.ports = std::move(ports);
   auto& plan = sandbox.plan;
   plan.file = directory / "plan.yaml";
   plan.release = source.releases.after;

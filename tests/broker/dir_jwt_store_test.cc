@@ -25,7 +25,7 @@ std::string token_of(const std::string& name, std::int64_t issued, std::int64_t 
   return support::make_jwt(std::move(claims), KeyPair::named(NkeyKind::root, "op"));
 }
 
-base::WallTime at(std::int64_t seconds) {
+base::WallTime unix_time(std::int64_t seconds) {
   return base::WallTime(std::chrono::seconds(seconds));
 }
 
@@ -38,7 +38,7 @@ struct Fixture {
   }
 
   support::TempDir dir;
-  base::WallTime now = at(1000);
+  base::WallTime now = unix_time(1000);
 };
 
 }  // namespace
@@ -115,18 +115,18 @@ TEST_SUITE("broker: JWT directory") {
     const auto store = open({});
     REQUIRE(store->save(key_of("a"), token_of("a", 1, 1100)));
     REQUIRE(store->save(key_of("b"), token_of("b", 1)));
-    now = at(1200);
+    now = unix_time(1200);
     CHECK(store->all().size() == 1);
     store->remove_expired();
     CHECK_FALSE(store->load(key_of("a")));
     CHECK(store->load(key_of("b")));
     const auto cache = open({.evict = true, .ttl = std::chrono::seconds(10)});
-    now = at(1205);
+    now = unix_time(1205);
     REQUIRE(cache->load(key_of("b")));
-    now = at(1214);
+    now = unix_time(1214);
     cache->remove_expired();
     CHECK(cache->load(key_of("b")));
-    now = at(1230);
+    now = unix_time(1230);
     cache->remove_expired();
     CHECK_FALSE(cache->load(key_of("b")));
   }

@@ -64,7 +64,7 @@ TEST_SUITE("actions: pacing") {
     for (const int clients : {1, 7, 60, 1000}) {
       CAPTURE(clients);
       using std::chrono::milliseconds;
-      milliseconds expected{};
+      auto expected = milliseconds(1000 + 2 * clients);  // the exit, and requests for each client
       for (int left = clients, batch = first_batch(clients); left > 0;) {
         const auto sent = std::min(batch, left);
         left -= sent;
