@@ -65,8 +65,9 @@ void start_recovery(RunState& state, const Event& event) {
 void stop(RunState& state, const Event& event, Phase phase) {
   state.phase = phase;
   state.reason = event.text;
-  state.exit_code = static_cast<int>(event.data["exit_code"].integer());
-  if (state.exit_code == kPaused || state.exit_code == kMessagesLost || phase == Phase::interrupted)
+  const auto exit_code = static_cast<int>(event.data["exit_code"].integer());
+  state.exit_code = exit_code;
+  if (exit_code == kPaused || exit_code == kMessagesLost || phase == Phase::interrupted)
     state.lost_messages += monitor::ProbeResult::from_json(event.data["traffic"]).handover.lost;
 }
 
