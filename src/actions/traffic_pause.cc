@@ -21,9 +21,9 @@ std::optional<base::nanoseconds> message_interval(const nats::ConnInfo& client) 
 }
 
 base::nanoseconds delay_until_pause(base::nanoseconds interval, base::nanoseconds idle) {
-  // Measured with intervals of 5 ms: 0.04 lost messages per disconnect between 10 % and 40 % of the
-  // interval; 0.2 at its start, where the message may be late; up to 1 at its end.
-  const auto best = interval / 6;
+  // Measured with intervals of 5 ms: losses are lowest between 20 % and 40 % of the interval. At
+  // its start the message may be late, and towards its end the next one is lost.
+  const auto best = interval / 4;
   return (interval + best - idle % interval) % interval;
 }
 

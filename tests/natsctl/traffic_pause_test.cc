@@ -8,13 +8,13 @@
 using namespace std::chrono_literals;
 
 TEST_SUITE("actions: pauses in traffic") {
-  TEST_CASE("a disconnect falls into the first quarter of a pause, whatever the latency") {
+  TEST_CASE("a disconnect falls into the first third of a pause, whatever the latency") {
     for (auto idle = 0us; idle < 30ms; idle += 130us) {
       const auto delay = actions::delay_until_pause(5ms, idle);
       CHECK(delay >= 0ms);
       CHECK(delay < 5ms);
       CHECK((idle + delay) % 5ms > 0ms);
-      CHECK((idle + delay) % 5ms < 1250us);
+      CHECK((idle + delay) % 5ms < 5000us / 3);
     }
   }
 
