@@ -32,9 +32,8 @@ TempNodeChoice choose_by_cluster_size(const plan::Plan& plan) {
   }
   if (members.size() < kMinNodesWithoutTempNode)
     return {true, name + " is used: without it only one server is left while the other is down"};
-  return {
-      false,
-      name + " is not used: the members can share the clients, which then reconnect less often"};
+  return {false,
+          name + " is not used: the members can share the clients, which then lose fewer messages"};
 }
 
 }  // namespace

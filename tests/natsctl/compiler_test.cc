@@ -275,7 +275,7 @@ TEST_SUITE("natsctl: temporary node") {
   TEST_CASE("auto uses no temporary node without clients") {
     const auto steps = Cluster({{"A", 0}, {"B", 0}, {"D", 0}}).make_preview().steps;
     CHECK(steps.temp_node ==
-          "C is not used: the members can share the clients, which then reconnect less often");
+          "C is not used: the members can share the clients, which then lose fewer messages");
     CHECK(ids(steps).size() == 25);
   }
 
