@@ -28,6 +28,8 @@ namespace {
 using Steady = std::chrono::steady_clock;
 
 constexpr std::size_t kChunkBytes = 1024 * 1024;  // chunk size of file uploads
+// cpp-httplib reads headers byte by byte, so they get a lower limit than the body.
+constexpr std::size_t kMaxHeaderBytes = 64 * 1024;
 
 // The limits of one request.
 struct Limits {
@@ -46,7 +48,7 @@ class BoundedStream final : public httplib::Stream {
         deadline_(Steady::now() + limits.duration),
         bytes_left_(limits.max_bytes) {}
 
-  bool is_too_large() const { return bytes_left_ == 0; }
+  bool is_too_large() const { return bytes_left_ == 0 || head_.size() > kMaxHeaderBytes; }
 
   // The first bytes of the response, at least its headers.
   const std::string& head() const { return head_; }

@@ -78,7 +78,7 @@ Error make_error(const exec::HttpResponse& response,
       return {ErrorCode::timeout,
               "connected, but no answer within " + base::format_duration(timeout)};
     case Failure::too_large:
-      return {ErrorCode::protocol, "response larger than 32 MiB"};
+      return {ErrorCode::protocol, "response larger than 32 MiB, or headers larger than 64 KiB"};
     default:
       return {ErrorCode::io, response.body};
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/broker/mesh.h"
 #include "tests/support/certificates.h"
+#include "tests/support/eventually.h"
 #include "tests/support/own_network.h"
 #include "tests/support/server_process.h"
 #include "tests/support/wire.h"
@@ -79,6 +80,7 @@ void check_every_address(const Release& release, const std::string& host) {
   CHECK(client_ip(six) == "::1");
   CHECK(page(Wire(server.monitor_port())) == "HTTP/1.1 200 OK");
   CHECK(page(over_ipv6(server.monitor_port())) == "HTTP/1.1 200 OK");
+  support::eventually("the route port is open", [] { return answers([] { return Wire(6222); }); });
   CHECK(over_ipv6(6222).line().starts_with("INFO {"));
   CHECK(Wire(6222).line().starts_with("INFO {"));
   server.wait_for_log("Listening for client connections on " + shown + ":" +
@@ -123,6 +125,11 @@ TEST_SUITE("broker: every address") {
           server.wait_for_log("Server is ready");
           for (const int port : {4222, 6222, 7222, 7422, 8080, 8222}) {
             CAPTURE(port);
+            // nats-server opens its route listener after it has logged that it is ready.
+            support::eventually("the port is open", [&] {
+              return answers([&] { return Wire(port); }) ||
+                     answers([&] { return over_ipv6(port); });
+            });
             CHECK(answers([&] { return Wire(port); }) == (host != "six"));
             CHECK(answers([&] { return over_ipv6(port); }) == (host == "six"));
           }

@@ -60,7 +60,7 @@ TEST_SUITE("monitor: hostile servers") {
       monitor::HttpMonitoringClient client(server.address());
       const auto answer = client.request(monitor::MonitoringEndpoint::varz, {}, 5s);
       REQUIRE_FALSE(answer);
-      CHECK(answer.error().what == "response larger than 32 MiB");
+      CHECK(answer.error().what == "response larger than 32 MiB, or headers larger than 64 KiB");
       CHECK(server.sent() < 64 * kMiB);
     }
   }
