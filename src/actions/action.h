@@ -59,6 +59,12 @@ struct Context {
   ScaledGroups scaled = {};
   // Writes a new value of `scaled` to the journal.
   std::function<base::Result<void>(const ScaledGroups&)> record_scaled = {};
+
+  // Blocks for `duration`. ErrorCode::canceled: a stop was requested.
+  base::Result<void> wait(base::nanoseconds duration) const {
+    if (clock.wait(duration, stop)) return {};
+    return base::Error(base::ErrorCode::canceled, "stopped on request");
+  }
 };
 
 struct Action {

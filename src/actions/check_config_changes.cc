@@ -237,8 +237,8 @@ base::Result<std::vector<Change>> changes_of(const plan::Node& node,
     store->second = gates::absolute_path(node, store->second).string();
   std::vector<nats::ConnInfo> connected;
   if (poller) {
-    if (const auto names = poller->accounts(node.name))
-      settings["accounts"] = accounts_text(*names, settings["system_account"]);
+    const auto names = TRY(poller->accounts(node.name));
+    settings["accounts"] = accounts_text(names, settings["system_account"]);
     connected = TRY(poller->clients(node.name));
   }
   auto changes = changed_settings(settings, config);
@@ -296,7 +296,7 @@ std::vector<Finding> check_config_changes(const plan::Plan& plan,
       findings.push_back(
           {node->name,
            "cannot compare its clients with the config on disk: " + of_node.error().what,
-           "try again when its /connz responds",
+           "try again when its /connz and /accountz respond",
            Severity::error});
       continue;
     }

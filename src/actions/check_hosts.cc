@@ -141,12 +141,15 @@ void check_drain_time(std::vector<Finding>& findings,
 }
 
 // A finding without a hint requires no action.
-Finding finding_of(const plan::Node& node, const exec::AuditFinding& audit_finding) {
-  const auto default_severity = audit_finding.hint.empty() ? Severity::note : Severity::warning;
-  return {node.name,
-          audit_finding.what,
-          audit_finding.hint,
-          audit_finding.blocks ? Severity::error : default_severity};
+Finding finding_of(const plan::Plan& plan,
+                   const plan::Node& node,
+                   const exec::AuditFinding& audit) {
+  const auto& key = audit.accepted_by;
+  if (!audit.blocks || (!key.empty() && plan.policy.accepts_config_change(key)))
+    return {
+        node.name, audit.what, audit.hint, audit.hint.empty() ? Severity::note : Severity::warning};
+  const auto acceptance = fmt::format(", or add {} to policy.accept_config_changes", key);
+  return {node.name, audit.what, key.empty() ? audit.hint : audit.hint + acceptance};
 }
 
 // Returns whether any process listens on the address.
@@ -253,7 +256,7 @@ std::vector<Finding> check_host(const plan::Plan& plan,
     return findings;
   }
   for (const auto& audit_finding : *audit)
-    findings.push_back(finding_of(node, audit_finding));
+    findings.push_back(finding_of(plan, node, audit_finding));
   check_drain_time(findings, plan, node, config);
   if (config) {
     for (auto& finding : check_store(plan, node, *facts, *config, now))
@@ -293,7 +296,7 @@ void check_staging(std::vector<Finding>& findings,
     return;
   }
   for (const auto& audit_finding : *audit)
-    findings.push_back(finding_of(node, audit_finding));
+    findings.push_back(finding_of(plan, node, audit_finding));
 }
 
 }  // namespace
@@ -411,7 +414,7 @@ std::vector<Finding> check_temp_node(const plan::Plan& plan,
                            : executor->second->audit();
     if (!audit) findings.push_back({node.name, audit.error().what});
     for (std::size_t i = 0; audit && i < audit->size(); ++i)
-      findings.push_back(finding_of(node, (*audit)[i]));
+      findings.push_back(finding_of(plan, node, (*audit)[i]));
     return findings;
   }
   for (const auto* address : {&node.client, &node.route, &node.monitor}) {

@@ -65,10 +65,6 @@ bool moves_by_itself(const nats::ConnInfo& client) {
   return monitor::is_handover_client(client) || client.kind == "Leafnode";
 }
 
-Error stop_requested_error() {
-  return {ErrorCode::canceled, "stopped on request"};
-}
-
 // Returns when a request that is sent at once reaches the server at the start of a pause in the
 // client's traffic. The server's clock is only compared with itself.
 void wait_for_pause(const Context& context, const std::string& id, const nats::ConnInfo& client) {
@@ -174,8 +170,7 @@ class ClientDrain {
       if (departures.update(clients)) last_reaction = now;
       const auto left = std::min(end, last_reaction + kReactionTime) - now;
       if (clients.empty() || left <= base::nanoseconds(0)) return {};
-      if (!context_.clock.wait(std::min(left, kPollInterval), context_.stop))
-        return stop_requested_error();
+      TRY(context_.wait(std::min(left, kPollInterval)));
     }
   }
 
@@ -216,7 +211,7 @@ Result<void> disconnect(const Context& context,
     TRY(request_for_client(*system, id, "KICK", client.cid));
     // A reconnect takes several times as long if many happen at once.
     const auto interval = std::min(kKickInterval, kMaxKickSpread / std::ssize(clients));
-    if (!context.clock.wait(interval, context.stop)) return stop_requested_error();
+    TRY(context.wait(interval));
   }
   return {};
 }
@@ -253,7 +248,7 @@ Result<Batch> close_batch(const Context& context,
     backpressure.sent = static_cast<int>(closed.size());
     backpressure.accepted = accepted;
     if (!backpressure.is_high() || time - last_activity >= kAcceptTimeout || time >= end) break;
-    if (!context.clock.wait(kPollInterval, context.stop)) return stop_requested_error();
+    TRY(context.wait(kPollInterval));
   }
   backpressure.has_slow_logins = polls_with_slow_logins > 1;
   return Batch{.closed = backpressure.sent,

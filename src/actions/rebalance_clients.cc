@@ -67,9 +67,7 @@ Result<Load> wait_for_reconnected_clients(const Context& context,
     auto load = clients_by_node(context.poller, context.plan, cluster);
     if (load && summarize_load(*load).total >= total) return load;
     if (context.clock.now() >= end) return load;
-    if (!context.clock.wait(kPollInterval, context.stop)) {
-      return Error(ErrorCode::canceled, "stopped on request");
-    }
+    TRY(context.wait(kPollInterval));
   }
 }
 

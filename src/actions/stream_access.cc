@@ -105,8 +105,7 @@ Result<void> retry(Context& context,
     auto result = attempt();
     if (result || context.clock.now() >= end) return result;
     context.report_progress(result.error().what);
-    if (!context.clock.wait(kRetryInterval, context.stop))
-      return Error(ErrorCode::canceled, "stopped on request");
+    TRY(context.wait(kRetryInterval));
   }
 }
 

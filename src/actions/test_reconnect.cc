@@ -45,7 +45,7 @@ class ReconnectTest {
     const auto from = connection.node;
     const auto client = ClientKey{connection.client.name, connection.client.ip, {}}.text();
     for (int test = 0; test < kMaxReconnectTests; ++test) {
-      TRY(wait(duration_argument("interval", kDefaultTestInterval)));
+      TRY(context_.wait(duration_argument("interval", kDefaultTestInterval)));
       const auto reconnect = TRY(disconnect_and_follow(connection));
       if (!reconnect) {
         return Verdict{"no-reconnect",
@@ -75,11 +75,6 @@ class ReconnectTest {
   base::nanoseconds duration_argument(const std::string& name, base::nanoseconds otherwise) const {
     const auto duration = base::parse_duration(argument(name));
     return duration ? *duration : otherwise;
-  }
-
-  Result<void> wait(base::nanoseconds duration) const {
-    if (context_.clock.wait(duration, context_.stop)) return {};
-    return Error(ErrorCode::canceled, "stopped on request");
   }
 
   bool has_alternative(const std::string& node) const {
@@ -137,7 +132,7 @@ class ReconnectTest {
       absent_for = polled - start;
       if (absent_for >= kSlowReconnect)
         context_.report_progress("waiting for " + argument("application") + " to reconnect");
-      TRY(wait(kReconnectPollInterval));
+      TRY(context_.wait(kReconnectPollInterval));
     }
     if (context_.plan.has_unwatched_servers())
       return Error(ErrorCode::not_found, "it may be on a server that the plan excludes");

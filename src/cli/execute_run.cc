@@ -124,6 +124,7 @@ run::RunnerOptions runner_options(Session& session,
     return store.pending_request(run);
   };
   result.loss = [&traffic](run::Count count) { return traffic.loss(count); };
+  result.count_lost_messages = [&traffic] { return traffic.current_result().handover.lost; };
   result.find_outdated_servers = [&session] {
     return actions::other_releases(session.plan, *session.poller, *session.clock);
   };

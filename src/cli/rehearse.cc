@@ -266,7 +266,8 @@ int rehearse_once(const Globals& globals, const RehearseOptions& options, const 
       plan, model.cluster, options.max_clients, ledger, globals.graceful());
   if (!clients) return fail(clients.error(), run::kPreflightFailed);
   Session session(started.globals, plan);
-  const auto preview = playbook::make_preview(session.plan, model.playbook, session.view());
+  const auto at_start = session.view();
+  const auto preview = playbook::make_preview(session.plan, model.playbook, at_start);
   if (globals.output == report::Output::text) print(playbook::to_text(session.plan, preview));
   auto run_options = options.carry;
   run_options.step_ledger = &ledger;
@@ -280,10 +281,13 @@ int rehearse_once(const Globals& globals, const RehearseOptions& options, const 
     if (started.load) compare_data(session, *started.load, verdict);
   }
   if (exit_code == run::kSuccess) {
-    verdict.tables.push_back(rehearsal::forecast_table(preview.chosen,
-                                                       report::make_run_result(verdict.run.events),
-                                                       session.view(),
-                                                       production_forecast(model)));
+    // The run may have changed the order of the nodes.
+    const auto result = report::make_run_result(verdict.run.events);
+    verdict.tables.push_back(
+        rehearsal::forecast_table(playbook::forecast(session.plan, result.state.steps, at_start),
+                                  result,
+                                  session.view(),
+                                  production_forecast(model)));
   }
   if (options.bundled_broker) note_bundled_broker(verdict);
   for (const auto& part : started.sandbox->left_out)

@@ -22,6 +22,8 @@ class Traffic {
 
   bool flows() const { return !probes_.empty(); }
 
+  monitor::ProbeResult current_result() const;
+
   // Returns why the traffic fails the run: loss above the plan's limit, gaps that are too long,
   // and, in the final result, unconfirmed messages.
   std::optional<std::string> loss(run::Count count);
@@ -30,7 +32,6 @@ class Traffic {
   base::Json ledger();
 
  private:
-  monitor::ProbeResult current_result() const;
   monitor::ProbeResult finish();
 
   std::vector<std::unique_ptr<monitor::TrafficProbe>> probes_;  // one for each cluster

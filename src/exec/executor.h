@@ -61,8 +61,9 @@ struct Facts {
 // A condition on the host that affects an upgrade or that the operator should know.
 struct AuditFinding {
   std::string what;
-  std::string hint;    // suggested remedy; may be empty
-  bool blocks = true;  // blocks the upgrade
+  std::string hint;              // suggested remedy; may be empty
+  bool blocks = true;            // blocks the upgrade
+  std::string accepted_by = {};  // the key in policy.accept_config_changes that unblocks it, if any
 };
 
 enum class Signal { interrupt, terminate, kill, lame_duck, reload, reopen_log };

@@ -235,7 +235,10 @@ Result<std::vector<AuditFinding>> HostExecutor::audit() {
   unit.held = response.is_set("held");
   unit.is_user_unit = node_.executor.user_unit;
   unit.ends_with_session = response.is_set("ends_with_session");
-  unit.running_context = ServerContext::read(base::join(response.values("present"), "\n") + "\n");
+  unit.environment_files = base::join(response.values("environment"), "\n");
+  unit.unreadable_files = response.values("unreadable");
+  unit.inherited_variables = response.values("inherited");
+  if (const auto server = response.process()) unit.running_context = TRY(context_of(*server));
   return exec::audit(unit, dir_);
 }
 

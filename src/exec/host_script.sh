@@ -82,8 +82,11 @@ owner() { # INODE -> the PID of the process that has it open
   done
 }
 
+property() { systemctl show -p "$1" -- "$2" 2>/dev/null | sed "s/^$1=//"; } # NAME UNIT
+group_ids() { for name in "$@"; do { getent group "$name" || echo "::$name"; } | cut -d: -f3; done; } # NAME...
+
 main_pid() { # UNIT
-  pid=$(systemctl show -p MainPID -- "$1" 2>/dev/null); pid=${pid#MainPID=}
+  pid=$(property MainPID "$1")
   [ "${pid:-0}" != 0 ] && echo "$pid"
 }
 
@@ -241,21 +244,33 @@ case $verb in
       [ -r "$1/server" ] && echo "record $(cat "$1/server")"
     fi
     : ;;
-  unit) # UNIT: its properties, and the attributes of its running server
+  unit) # UNIT: its properties, the groups and variables of its next start, and its running server
     command -v systemctl >/dev/null || fail "systemd not found"
     limits=
     for limit in CPU FSIZE DATA STACK CORE RSS NOFILE AS NPROC MEMLOCK LOCKS SIGPENDING MSGQUEUE; do
       limits=$limits,Limit$limit,Limit${limit}Soft
     done
     systemctl show -p "LoadState,ActiveState,SubState,UnitFileState,FragmentPath,DropInPaths,ExecStart,ExecStop,KillSignal,\
-TimeoutStopUSec,Restart,NeedDaemonReload,ProtectHome,User,Type,WorkingDirectory,DynamicUser,UMask,Nice$limits" -- "$1" | sed 's/^/property /'
-    user=$(systemctl show -p User -- "$1")
-    echo "property UserId=$(id -u "${user#User=}" 2>/dev/null)"
-    pid=$(main_pid "$1")
-    if [ -n "$pid" ]; then
-      attributes "$pid" | sed 's/^/present /'
-      echo "present directory $(readlink "/proc/$pid/cwd" 2>/dev/null || $root readlink "/proc/$pid/cwd")"
-    fi
+TimeoutStopUSec,Restart,NeedDaemonReload,ProtectHome,User,Type,WorkingDirectory,DynamicUser,UMask,Nice,Environment$limits" -- "$1" |
+      sed 's/^/property /'
+    user=$(property User "$1")
+    echo "property UserId=$(id -u "$user" 2>/dev/null)"
+    group=$(property Group "$1")
+    echo "property GroupId=$(if [ -n "$group" ]; then group_ids "$group"; else id -g "$user" 2>/dev/null; fi)"
+    # shellcheck disable=SC2046
+    echo "property GroupIds=$(echo $(id -G "$user" 2>/dev/null) $(group_ids $(property SupplementaryGroups "$1")))"
+    systemctl show-environment | sed 's/=.*//; s/^/inherited /'
+    property EnvironmentFiles "$1" | while read -r line; do
+      IFS=
+      for at in ${line% (*}; do # may contain wildcards
+        if text=$(cat "$at" 2>/dev/null || $root cat "$at" 2>/dev/null); then
+          printf '%s\n' "$text" | sed 's/^/environment /'
+        elif [ -e "$at" ] || [ "${line##*=}" = 'no)' ]; then
+          echo "unreadable $at"
+        fi
+      done
+    done
+    pid=$(main_pid "$1") && echo "pid $pid" && echo "start $(start_ticks "$pid")"
     [ -e "$(hold_file "$1")" ] && echo "held yes"
     [ -z "$scope" ] || [ -e "/var/lib/systemd/linger/$(id -un)" ] || echo "ends_with_session yes"
     : ;;

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cctype>
 #include <limits>
+#include <regex>
 
 #include <fmt/core.h>
 
@@ -126,9 +127,9 @@ void check_limits(std::vector<AuditFinding>& findings, const SystemdUnit& unit) 
   }
 }
 
-void check_environment(std::vector<AuditFinding>& findings,
-                       const SystemdUnit& unit,
-                       const plan::fs::path& dir) {
+void check_paths(std::vector<AuditFinding>& findings,
+                 const SystemdUnit& unit,
+                 const plan::fs::path& dir) {
   const auto top_directory = dir.begin() == dir.end() ? "" : std::next(dir.begin())->string();
   if (unit["ProtectHome"] != "no" && !unit["ProtectHome"].empty() &&
       (top_directory == "home" || top_directory == "root")) {
@@ -195,6 +196,15 @@ void check_running_context(std::vector<AuditFinding>& findings, const SystemdUni
   const auto next_user = unit["User"].empty() ? default_user : unit["UserId"];
   if (unit["DynamicUser"] != "yes" && !user.empty() && !next_user.empty() && user != next_user)
     report_change("User", user, next_user);
+  const auto group = unit.running_context.attribute("group");
+  if (unit["DynamicUser"] != "yes" && !group.empty() && !unit["GroupId"].empty()) {
+    if (group != unit["GroupId"]) report_change("Group", group, unit["GroupId"]);
+    const auto next_groups = fmt::format(" {} {} ", group, unit["GroupIds"]);
+    for (const auto& id : base::split(unit.running_context.attribute("groups"), ',')) {
+      if (!id.empty() && !contains(next_groups, " " + id + " "))
+        report_change("SupplementaryGroups", id, unit["GroupIds"]);
+    }
+  }
   for (const std::string key : {"UMask", "Nice"}) {
     const auto now = unit.running_context.attribute(base::lower(key));
     if (!now.empty() && !unit[key].empty() && now != unit[key]) report_change(key, now, unit[key]);
@@ -203,6 +213,100 @@ void check_running_context(std::vector<AuditFinding>& findings, const SystemdUni
   const auto directory = unit.running_context.directory.string();
   if (!directory.empty() && next_directory.front() == '/' && directory != next_directory)
     report_change("WorkingDirectory", directory, next_directory);
+}
+
+// Removes a value and the `end` after it from `text`, and returns it without quotes and escapes.
+// Source: systemd.exec(5), EnvironmentFile=.
+std::string take_value(std::string_view& text, char end) {
+  const auto take = [&text] {
+    const char first = text.front();
+    text.remove_prefix(1);
+    return first;
+  };
+  text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
+  const char quote = text.starts_with('"') || text.starts_with('\'') ? take() : '\0';
+  std::string value;
+  while (!text.empty()) {
+    char c = take();
+    if (c == (quote ? quote : end)) break;
+    if (c == '\\' && quote != '\'' && !text.empty()) {
+      c = take();
+      if (c == '\n') continue;
+      if (quote && !contains("\"\\`$", {&c, 1})) value += '\\';
+    }
+    value += c;
+  }
+  return quote ? value : std::string(base::trim(value));
+}
+
+// Returns the variables that the unit sets. Its files override Environment=.
+std::map<std::string, std::string> variables_of(const SystemdUnit& unit) {
+  std::map<std::string, std::string> variables;
+  for (std::string_view text = unit["Environment"]; !text.empty();) {
+    const auto word = take_value(text, ' ');
+    if (const auto equals = word.find('='); equals != word.npos)
+      variables[word.substr(0, equals)] = word.substr(equals + 1);
+  }
+  static const std::regex assignment(R"(\s*(\w+)\s*=)");
+  for (std::string_view text = unit.environment_files; !text.empty();) {
+    const std::string line(text.substr(0, text.find('\n')));
+    std::smatch name;
+    if (std::regex_search(line, name, assignment, std::regex_constants::match_continuous)) {
+      text.remove_prefix(name.str().size());
+      variables[name[1]] = take_value(text, '\n');
+    } else {
+      text.remove_prefix(std::min(line.size() + 1, text.size()));
+    }
+  }
+  return variables;
+}
+
+// Returns whether systemd or a shell sets the variable by itself.
+// Source: systemd.exec(5), ENVIRONMENT VARIABLES IN SPAWNED PROCESSES.
+bool is_automatic_variable(const SystemdUnit& unit, const std::string& name) {
+  static const std::regex automatic(
+      "PATH|LANG|USER|LOGNAME|HOME|SHELL|TERM|TMPDIR|INVOCATION_ID|JOURNAL_STREAM|LOG_NAMESPACE|"
+      "NOTIFY_SOCKET|PIDFILE|FDSTORE|PWD|OLDPWD|SHLVL|_|"
+      "(MAINPID|MANAGERPID|SYSTEMD_|XDG_|LISTEN_FD|LISTEN_PID|WATCHDOG_|MEMORY_PRESSURE_|TRIGGER_)."
+      "*|"
+      "(RUNTIME|STATE|CACHE|LOGS|CONFIGURATION|CREDENTIALS)_DIRECTORY");
+  const auto& inherited = unit.inherited_variables;
+  return std::regex_match(name, automatic) ||
+         std::find(inherited.begin(), inherited.end(), name) != inherited.end();
+}
+
+// The config may refer to any variable, and all other checks use those of the running server.
+// Reports no values, which may be passwords.
+void check_variables(std::vector<AuditFinding>& findings, const SystemdUnit& unit) {
+  const auto& running = unit.running_context.environment;
+  if (running.empty()) return;
+  if (!unit.unreadable_files.empty()) {
+    findings.push_back(
+        {.what = fmt::format("cannot read the EnvironmentFile of {}: {}",
+                             unit.name,
+                             base::join(unit.unreadable_files, ", ")),
+         .hint = "the unit does not start without it; if it exists, set executor.sudo",
+         .accepted_by = "environment"});
+    return;
+  }
+  const auto next = variables_of(unit);
+  std::vector<std::string> changes;
+  for (const auto& [name, value] : next) {
+    const auto now = running.find(name);
+    if (now == running.end() || now->second != value)
+      changes.push_back(name + (now == running.end() ? " is added" : " is changed"));
+  }
+  for (const auto& [name, value] : running) {
+    if (!next.contains(name) && !is_automatic_variable(unit, name))
+      changes.push_back(name + " is removed");
+  }
+  if (changes.empty()) return;
+  findings.push_back(
+      {.what = "a restart changes its environment: " + base::join(changes, ", "),
+       .hint = fmt::format("natsctl checks the config with the running server's variables; set "
+                           "them with Environment= or EnvironmentFile= in {}",
+                           unit.name),
+       .accepted_by = "environment"});
 }
 
 // Quotes a word for ExecStart.
@@ -249,8 +353,9 @@ std::vector<AuditFinding> audit(const SystemdUnit& unit, const plan::fs::path& d
   if (unit["LoadState"] != "loaded") return findings;
   check_unit_stop(findings, unit);
   check_limits(findings, unit);
-  check_environment(findings, unit, dir);
+  check_paths(findings, unit, dir);
   check_running_context(findings, unit);
+  check_variables(findings, unit);
   return findings;
 }
 

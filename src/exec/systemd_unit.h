@@ -24,6 +24,9 @@ struct SystemdUnit {
   bool is_user_unit = false;           // managed by `systemctl --user`
   bool ends_with_session = false;      // its service manager stops when the user logs out
   ServerContext running_context = {};  // context of the running server; empty if not running
+  std::string environment_files = {};  // the text of all files of EnvironmentFile=
+  std::vector<std::string> unreadable_files = {};     // of these
+  std::vector<std::string> inherited_variables = {};  // names of those of the service manager
 
   static SystemdUnit read(std::string name, const std::vector<std::string>& lines);
   const std::string& operator[](const std::string& property) const;

@@ -49,7 +49,8 @@ bool differs_while_idle(const JetStreamContext& jetstream,
 std::string damaged_replica_hint(const RaftGroupView& group) {
   const auto replicas = group.expected_replicas();
   return fmt::format(
-      "a replica that stays behind without traffic is damaged; recreate it from its leader, as a "
+      "an overloaded server may need more time; if the replica's sequence does not advance, it is "
+      "damaged: recreate it from its leader, as a "
       "user of account {}: nats stream edit {} --replicas 1, then --replicas {}",
       group.account,
       group.stream,

@@ -83,7 +83,9 @@ class Simulation {
       row.moved = rebalance();
       if (row.moved >= 0.5) row.takes += kRebalance;
     }
-    if (step.gate) row.takes += step.gate->stable_for;
+    if (type.needs_leases()) stable_for_ = {};
+    if (step.gate && step.gate->stable_for > stable_for_)
+      row.takes += step.gate->stable_for - std::exchange(stable_for_, step.gate->stable_for);
     row.clients = load_;
     update_max_clients();
     result_.moved += row.moved;
@@ -159,7 +161,8 @@ class Simulation {
 
   const plan::Plan& plan_;
   const plan::Replication replication_;
-  bool has_access_;  // to the system account
+  bool has_access_;           // to the system account
+  nanoseconds stable_for_{};  // observed since the last change; counts for all following gates
   std::map<std::string, std::string> versions_;
   Load load_;
   std::map<std::string, double> disconnected_clients_;  // disconnected clients, by cluster
@@ -167,13 +170,6 @@ class Simulation {
 };
 
 }  // namespace
-
-double Forecast::max_clients_after() const {
-  double max_clients = 0;
-  for (const auto& [name, count] : after)
-    max_clients = std::max(max_clients, count);
-  return max_clients;
-}
 
 base::nanoseconds drain_time(const plan::Policy::Drain& drain, double clients) {
   if (clients < 0.5) return nanoseconds(0);

@@ -35,8 +35,6 @@ struct Forecast {
   double peak_clients = 0;  // max clients on one server during the run
   std::string peak_node;
   plan::Replication replication;  // empty if no step adds replicas
-
-  double max_clients_after() const;  // Returns the max clients on one server at the end of the run.
 };
 
 // Returns how long a server in lame duck mode takes to close its clients: the grace period, then

@@ -390,7 +390,7 @@ struct JetStreamLoad::State {
       const std::stop_token& stop) {
     const auto& stream = streams[index];
     const auto& client = clients[stream.client];
-    const auto ask = [&](std::uint64_t sequence) {
+    const auto fetch = [&](std::uint64_t sequence) {
       static_cast<void>(
           client.connection->publish("$JS.API.STREAM.MSG.GET." + stream.model.name(),
                                      Json::object({{"seq", sequence}}).dump(),
@@ -398,22 +398,22 @@ struct JetStreamLoad::State {
     };
     std::vector<std::uint64_t> missing;
     std::vector<std::uint64_t> changed_ones;
-    std::set<std::uint64_t> asked;
+    std::set<std::uint64_t> pending;
     auto next = expected.begin();
     auto progress = steady_clock::now();
     std::unique_lock lock(mutex);
     reading = index;
     read.clear();
-    while (next != expected.end() || !asked.empty()) {
-      for (; next != expected.end() && asked.size() < kWindow; ++next) {
-        ask(next->first);
-        asked.insert(next->first);
+    while (next != expected.end() || !pending.empty()) {
+      for (; next != expected.end() && pending.size() < kWindow; ++next) {
+        fetch(next->first);
+        pending.insert(next->first);
       }
       changed.wait_for(lock, 100ms, [&] { return !read.empty(); });
       for (const auto& [sequence, answer] : std::exchange(read, {})) {
         const auto* message = answer.find("message");
         const bool is_missing = answer["error"]["code"].integer() == 404;
-        if ((!message && !is_missing) || asked.erase(sequence) == 0)
+        if ((!message && !is_missing) || pending.erase(sequence) == 0)
           continue;  // a repeated request
         progress = steady_clock::now();
         const auto text = message ? base::from_base64((*message)["data"].text()) : std::string();
@@ -426,7 +426,7 @@ struct JetStreamLoad::State {
       const auto silence = steady_clock::now() - progress;
       if (silence > kApiRetryTimeout)
         return Error(ErrorCode::timeout, "stream " + stream.model.title() + ": cannot be read");
-      if (silence > kNoProgress) std::for_each(asked.begin(), asked.end(), ask);
+      if (silence > kNoProgress) std::for_each(pending.begin(), pending.end(), fetch);
     }
     std::vector<std::string> violations;
     if (!missing.empty())
@@ -449,6 +449,10 @@ struct JetStreamLoad::State {
       return stream.ledger.expected(info["state"], steady_clock::now() - started);
     }();
     auto violations = TRY(compare_messages(index, expected, stop));
+    const auto replicas = info["config"]["num_replicas"].integer();
+    const auto original = stream.model.config["num_replicas"].integer(1);
+    if (replicas != original)
+      violations.push_back(fmt::format("has {} replicas instead of {}", replicas, original));
     std::map<std::string, Json> consumers;
     for (const auto& config : stream.model.consumers) {
       const auto consumer = config["durable_name"].text();

@@ -29,6 +29,7 @@ std::string format_text(const run::Event& event, const Terminal& terminal) {
     case EventKind::request_received:
       return terminal.paint(Color::bold, event.text);
     case EventKind::baseline_recorded:
+    case EventKind::loss_recorded:
     case EventKind::replicas_recorded:
       return {};
     case EventKind::order_changed:

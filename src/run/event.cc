@@ -19,6 +19,7 @@ constexpr std::array kNames = {
     Named{EventKind::baseline_recorded, "baseline_recorded"},
     Named{EventKind::order_changed, "order_changed"},
     Named{EventKind::replicas_recorded, "replicas_recorded"},
+    Named{EventKind::loss_recorded, "loss_recorded"},
     Named{EventKind::step_started, "step_started"},
     Named{EventKind::step_skipped, "step_skipped"},
     Named{EventKind::step_waiting, "step_waiting"},

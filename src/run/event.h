@@ -15,12 +15,13 @@ enum class EventKind {
   baseline_recorded,  // data: state of the nodes before their change
   order_changed,      // data: the remaining nodes in their new order; text: the reason
   replicas_recorded,  // data: original state of all scaled streams and consumers to be restored
-  step_started,       // the intent, synced before the effect
-  step_skipped,       // its effect was already present
-  step_waiting,       // text: what the step waits for; data: the gate's condition results, if they
-                      // changed
-  step_finished,      // text: notes for the user, if any
-  step_failed,        // text: the error
+  loss_recorded,  // data: lost, the messages that the traffic probe of this process has lost so far
+  step_started,   // the intent, synced before the effect
+  step_skipped,   // its effect was already present
+  step_waiting,   // text: what the step waits for; data: the gate's condition results, if they
+                  // changed
+  step_finished,  // text: notes for the user, if any
+  step_failed,    // text: the error
   recovery_started,
   recovery_finished,
   run_paused,       // text: the reason; continues with `natsctl resume`

@@ -67,8 +67,22 @@ void stop(RunState& state, const Event& event, Phase phase) {
   state.reason = event.text;
   const auto exit_code = static_cast<int>(event.data["exit_code"].integer());
   state.exit_code = exit_code;
+  state.newly_lost_messages = 0;  // the final ledger includes them
   if (exit_code == kPaused || exit_code == kMessagesLost || phase == Phase::interrupted)
     state.lost_messages += monitor::ProbeResult::from_json(event.data["traffic"]).handover.lost;
+}
+
+void resume(RunState& state) {
+  if (!state.failed) state.lost_messages += state.newly_lost_messages;
+  state.newly_lost_messages = 0;
+  // If natsctl was killed, the failure is not handled yet. After a pause, the operator has handled
+  // it.
+  if (state.phase != Phase::running) {
+    state.failed.reset();
+    state.has_recovered_node = false;
+  }
+  state.phase = Phase::running;
+  state.exit_code.reset();
 }
 
 }  // namespace
@@ -142,6 +156,9 @@ void apply(RunState& state, const Event& event) {
     case EventKind::replicas_recorded:
       state.scaled = actions::scaled_groups_from_json(event.data);
       break;
+    case EventKind::loss_recorded:
+      state.newly_lost_messages = event.data["lost"].integer();
+      break;
     case EventKind::step_started: {
       state.current = event.step;
       if (event.data["changes"].boolean()) state.touched.insert(event.step);
@@ -174,14 +191,7 @@ void apply(RunState& state, const Event& event) {
       stop(state, event, Phase::interrupted);
       break;
     case EventKind::run_resumed:
-      // If natsctl was killed, the failure is not handled yet. After a pause, the operator has
-      // handled it.
-      if (state.phase != Phase::running) {
-        state.failed.reset();
-        state.has_recovered_node = false;
-      }
-      state.phase = Phase::running;
-      state.exit_code.reset();
+      resume(state);
       break;
     case EventKind::request_received:
       state.request = parse_control_request(event.data["request"].text());

@@ -44,9 +44,10 @@ struct RunState {
   std::optional<ControlRequest> request;  // pending abort or rollback
   bool temp_node_present = false;         // also while it is being added or removed
   actions::ScaledGroups scaled;           // streams and consumers that are to be restored
-  // Probe messages that handover subscribers lost before earlier pauses. Excludes periods that
-  // ended with a failure: a failed server takes the messages in flight with it (I12).
+  // Probe messages that handover subscribers lost before earlier pauses and kills. Excludes periods
+  // that ended with a failure: a failed server takes the messages in flight with it (I12).
   std::int64_t lost_messages = 0;
+  std::int64_t newly_lost_messages = 0;  // since the run was started or resumed
 
   base::WallTime started;
   base::WallTime ended;  // time of the last event

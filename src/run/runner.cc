@@ -61,6 +61,7 @@ Result<Outcome> Runner::execute_steps() {
     if (auto leased = renew_lease(step); !leased) return rollback_.lease_outcome(leased.error());
     if (auto done = execute(step); !done) return rollback_.handle_failure(step, done.error());
     executed_.insert(step.id);
+    TRY(record_lost_messages());
   }
 }
 
@@ -191,6 +192,13 @@ Result<EarlyOutcome> Runner::repeat_verification() {
   });
   if (verify == list.rend() || executed_.contains(verify->id)) return EarlyOutcome();
   return rollback_.repeat(Step(*verify));
+}
+
+Result<void> Runner::record_lost_messages() {
+  const auto lost = run_.options.count_lost_messages ? run_.options.count_lost_messages() : 0;
+  if (lost == state().newly_lost_messages) return {};
+  return run_.recorder.record(
+      {.kind = EventKind::loss_recorded, .data = base::Json::object({{"lost", lost}})});
 }
 
 // Each process has its own traffic probe, but a resume does not bring messages back (I12).

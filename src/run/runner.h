@@ -56,6 +56,7 @@ class Runner {
   base::Result<void> check_accepts_clients(const std::string& node) const;
   base::Result<void> check_config(const std::string& node) const;
   base::Result<EarlyOutcome> repeat_verification();
+  base::Result<void> record_lost_messages();
   std::optional<std::string> find_lost_messages() const;
   std::string describe_running_temp_node() const;
   base::Result<Outcome> final_outcome();

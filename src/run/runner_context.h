@@ -47,6 +47,7 @@ struct RunnerOptions {
   NodeLeases::OwnerState lease_owner_state;  // returns the state of a lease owner on this host
   bool take_over = false;  // the operator confirms that other owners of leases no longer run
   std::function<std::optional<std::string>(Count)> loss;  // describes proven message loss
+  std::function<std::int64_t()> count_lost_messages;      // so far, also if the plan tolerates them
   // Describes servers of the cluster that still run an old release after an upgrade; empty: none.
   std::function<std::string()> find_outdated_servers;
   std::function<base::Json()> traffic;  // current results of the traffic probe

@@ -131,6 +131,38 @@ TEST_SUITE("exec: host failures") {
     }
   }
 
+  TEST_CASE("edits of a unit that would change the server's groups or variables are reported") {
+    lab::Lab hosts(1);
+    lab::UnitHost host(hosts, "h1");
+    const auto edit = [&](const std::string& directives, const std::string& variables) {
+      hosts.on("h1",
+               "install -D /dev/stdin /etc/systemd/system/nats-server.service.d/own.conf "
+               "<<'END'\n[Service]\n" +
+                   directives + "\nEND\ninstall -m 600 /dev/stdin /etc/nats.env <<'END'\n" +
+                   variables + "\nEND\nsystemctl daemon-reload");
+    };
+    const auto errors = [&] {
+      const auto findings = host.executor->audit();
+      REQUIRE(findings);
+      std::string text;
+      for (const auto& finding : *findings)
+        text += finding.blocks ? finding.what + "\n" : "";
+      return text;
+    };
+    const std::string files = "EnvironmentFile=/etc/nats.e*\nEnvironmentFile=-/etc/missing\n";
+    edit(files + "SupplementaryGroups=adm\nEnvironment=A=1 \"B=x y$\"",
+         "# a\nPASSWORD='a b'\nC=\"1\\\"\n2\"");
+    host.start_foreign();
+    CHECK(errors() == "");
+    edit(files + "Group=daemon\nEnvironment=A=1", "PASSWORD=sesame");
+    const auto text = errors();
+    INFO(text);
+    for (const auto* change :
+         {"its Group", "its SupplementaryGroups", "PASSWORD is changed", "B is removed"})
+      CHECK(text.find(change) != std::string::npos);
+    CHECK(text.find("sesame") == std::string::npos);
+  }
+
   TEST_CASE("a server that exits immediately is reported with its journal") {
     lab::Lab hosts(1);
     lab::UnitHost host(hosts, "h1");

@@ -52,6 +52,10 @@ std::vector<std::string> ids(const playbook::Steps& steps) {
 
 using Names = std::vector<std::string>;
 
+double max_clients_after(const playbook::Forecast& forecast) {
+  return std::ranges::max(forecast.after, {}, &playbook::Load::value_type::second).second;
+}
+
 }  // namespace
 
 TEST_SUITE("natsctl: compiler") {
@@ -68,10 +72,10 @@ TEST_SUITE("natsctl: compiler") {
     const auto last = [&] { return ids(cluster.make_preview().steps).back(); };
     cluster.plan.temp_node->use = plan::TempNode::Use::never;
     CHECK(last() == "cluster/verify");
-    CHECK(cluster.make_preview().chosen.max_clients_after() > 33);
+    CHECK(max_clients_after(cluster.make_preview().chosen) > 33);
     cluster.plan.system_auth.emplace();
     CHECK(last() == "cluster/rebalance-clients");
-    CHECK(cluster.make_preview().chosen.max_clients_after() == doctest::Approx(30));
+    CHECK(max_clients_after(cluster.make_preview().chosen) == doctest::Approx(30));
     cluster.plan.policy.rebalance = false;
     CHECK(last() == "cluster/verify");
     cluster.plan.policy.rebalance = true;
@@ -259,7 +263,7 @@ TEST_SUITE("natsctl: temporary node") {
   TEST_CASE("auto uses a temporary node if it clearly lowers the peak load") {
     const auto preview = Cluster({{"A", 50}, {"B", 50}}).make_preview();
     CHECK(preview.steps.temp_node.starts_with("C is used: without it only one server is left"));
-    CHECK(preview.with_temp->max_clients_after() < preview.without_temp->max_clients_after());
+    CHECK(max_clients_after(*preview.with_temp) < max_clients_after(*preview.without_temp));
   }
 
   TEST_CASE("auto uses no temporary node if no server would advertise it") {

@@ -232,5 +232,34 @@ TEST_SUITE("exec: hosts") {
     CHECK(found("user 1000\n", "its User from 1000 to 0"));
     unit.is_user_unit = true;
     CHECK_FALSE(found("user 1000\numask 0022\nnice 0\n", "a restart changes"));
+
+    unit = exec::SystemdUnit::read("nats.service",
+                                   {"LoadState=loaded", "GroupId=7", "GroupIds=7 110"});
+    CHECK(found("group 8\n", "its Group from 8 to 7"));
+    CHECK(found("group 7\ngroups 7,11\n", "its SupplementaryGroups from 11 to 7 110"));
+    CHECK_FALSE(found("group 7\ngroups 7,110\n", "a restart changes"));
+  }
+
+  TEST_CASE("variables that a unit's next start changes are reported by name") {
+    auto unit = exec::SystemdUnit::read(
+        "nats.service", {"LoadState=loaded", R"(Environment=A=1 "B=x \"y" C=overridden)"});
+    unit.environment_files = "# D=comment\nC = one two \nD='a\nb\\'\nE=\"\\$\\x\"\nF=a\\\nb\nG=";
+    unit.inherited_variables = {"DISPLAY"};
+    auto& running = unit.running_context.environment;
+    running = {{"A", "1"},
+               {"B", "x \"y"},
+               {"C", "one two"},
+               {"D", "a\nb\\"},
+               {"E", "$\\x"},
+               {"F", "ab"},
+               {"G", ""},
+               {"DISPLAY", ":0"},
+               {"INVOCATION_ID", "1"}};
+    CHECK_FALSE(has(exec::audit(unit, "/srv"), "environment", true));
+    running.erase("A");
+    running["C"] = running["PASSWORD"] = "secret";
+    CHECK(has(exec::audit(unit, "/srv"), "A is added, C is changed, PASSWORD is removed", true));
+    unit.unreadable_files = {"/etc/default/nats"};
+    CHECK(has(exec::audit(unit, "/srv"), "/etc/default/nats", true));
   }
 }

@@ -405,6 +405,21 @@ TEST_CASE("a run that lost messages does not succeed by being resumed") {
   CHECK(fixture.servers["B"].version == "2.0");
 }
 
+TEST_CASE("a run that lost messages does not succeed by being killed and resumed") {
+  RunnerFixture fixture;
+  fixture.plan.probe.emplace();
+  std::int64_t lost = 0;
+  fixture.options.count_lost_messages = [&] { return lost; };
+  fixture.when_waiting = [&](const std::string& step) {
+    if (step == "A/start-node") lost = 2;
+    if (step == "B/start-node" && std::exchange(lost, 0) > 0) throw runner_fixture::Killed();
+  };
+  REQUIRE_THROWS_AS(fixture.upgrade(), runner_fixture::Killed);
+  const auto resumed = fixture.resume();
+  CHECK(resumed.exit_code == run::kMessagesLost);
+  CHECK(resumed.text.find("lost 2 confirmed messages") != std::string::npos);
+}
+
 TEST_CASE("a run that is resumed after its verification verifies again") {
   RunnerFixture fixture;
   fixture.options.find_outdated_servers = [] { return "E runs 1.0"; };
