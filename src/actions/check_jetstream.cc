@@ -127,6 +127,13 @@ std::vector<Finding> check_jetstream(const plan::Plan& plan,
                                      const monitor::Snapshot& now,
                                      playbook::ReleaseChange release) {
   std::vector<Finding> findings;
+  for (const auto& [node, sample] : now.nodes) {
+    if (monitor::has_jetstream(sample) && !sample.jetstream)
+      findings.push_back({node,
+                          "the state of its JetStream is unknown: " + sample.error,
+                          "try again when its /jsz responds"});
+  }
+  if (!findings.empty()) return findings;
   if (const auto others = not_in_plan(plan, now); !others.empty()) {
     return {{"",
              fmt::format("the JetStream meta group has servers that are not in the plan: {}",

@@ -27,9 +27,12 @@ Result<base::nanoseconds> soak_time(const plan::Plan& plan, const playbook::Step
 
 Result<void> wait_for_soak(Context& context) {
   const auto time = TRY(soak_time(context.plan, context.step));
-  context.report_progress("waiting " + base::format_duration(time) + " before the next node");
-  if (!context.clock.wait(time, context.stop))
-    return Error(ErrorCode::canceled, "stopped on request");
+  constexpr base::nanoseconds kReportInterval = std::chrono::seconds(30);
+  for (auto left = time; left > base::nanoseconds(0); left -= kReportInterval) {
+    // Also renews the node leases.
+    context.report_progress("waiting " + base::format_duration(left) + " before the next node");
+    TRY(context.wait(std::min(left, kReportInterval)));
+  }
   return {};
 }
 

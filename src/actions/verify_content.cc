@@ -42,6 +42,19 @@ Result<ReplicaContent> load_content(const base::fs::path& file) {
   return content;
 }
 
+// Returns how many of the earlier messages the stream's limits can have removed.
+std::size_t removable(const nats::StreamSettings& stream,
+                      const ReplicaContent& earlier,
+                      const ReplicaContent& later) {
+  if (nats::has_no_limits(stream)) return 0;
+  const auto& messages = earlier.messages;
+  if (!nats::removes_oldest_only(stream) || later.messages.empty()) return messages.size();
+  return static_cast<std::size_t>(
+      std::count_if(messages.begin(), messages.end(), [&](const auto& message) {
+        return message.sequence < later.messages.front().sequence;
+      }));
+}
+
 class ContentVerifier {
  public:
   explicit ContentVerifier(Context& context)
@@ -98,12 +111,15 @@ class ContentVerifier {
     }
     const auto before = TRY(load_content(file));
     const auto removed = TRY(compare_content(before, content));
-    if (removed > 0 && nats::has_no_limits(stream.replicas.front().stream->config)) {
+    const auto lost =
+        removed -
+        std::min(removed, removable(stream.replicas.front().stream->config, before, content));
+    if (lost > 0) {
       return Error(
           ErrorCode::protocol,
           fmt::format("lacks {} that it had before, and none of its limits removes messages; if an "
                       "application deleted them, remove {} and resume the run",
-                      base::count_of(removed, "message"),
+                      base::count_of(lost, "message"),
                       file.string()));
     }
     removed_ += removed;

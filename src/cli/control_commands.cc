@@ -19,22 +19,6 @@ struct ControlOptions {
   RunOptions run_options;
 };
 
-// Returns the plan as journaled when the run started; the plan file may have changed since.
-std::optional<plan::Plan> load_plan(const run::RunStore& store,
-                                    const std::string& run,
-                                    const run::RunState& state) {
-  const auto text = base::read_file(store.plan_of(run));
-  if (!text) {
-    print_error(text.error().what);
-    return std::nullopt;
-  }
-  base::Problems problems;
-  auto plan = plan::parse_plan(state.plan_file, *text, problems);
-  for (const auto& problem : problems)
-    print_error(problem.text());
-  return plan;
-}
-
 int resume(const Globals& globals, const ControlOptions& options) {
   if (!options.run_options.deadline.empty() &&
       !duration_option("--deadline", options.run_options.deadline))
@@ -54,7 +38,7 @@ int resume(const Globals& globals, const ControlOptions& options) {
     print_error(fmt::format("run {} has already finished: {}", *run, state.reason));
     return state.exit_code == run::kSuccess ? run::kSuccess : run::kUsageError;
   }
-  auto plan = load_plan(store, *run, state);
+  auto plan = load_plan_of_run(store, state);
   if (!plan) return run::kUsageError;
   Session session(globals, *std::move(plan));
   session.complete_releases();  // if this fails, the releases that are staged already suffice
@@ -99,7 +83,7 @@ int send_or_execute(const Globals& globals,
     return run::kUsageError;
   }
   if (is_running) return send_request(store, *run, request);
-  auto plan = load_plan(store, *run, state);
+  auto plan = load_plan_of_run(store, state);
   if (!plan) return run::kUsageError;
   Session session(globals, *std::move(plan));
   session.complete_releases();  // needed only if the temporary node was removed

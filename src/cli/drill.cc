@@ -126,8 +126,7 @@ int report_verdicts(report::Table table, const RunSummary& summary, const Global
       if (results.contains(result)) print_line(fmt::format("{}: {}", result, hint));
     }
   }
-  if (summary.exit_code != run::kSuccess) return summary.exit_code;
-  return results.count("ok") == results.size() ? run::kSuccess : run::kHalted;
+  return summary.exit_code;
 }
 
 int drill(const Globals& globals, const DrillOptions& options) {

@@ -12,6 +12,7 @@
 #include "cli/traffic.h"
 #include "exec/proc.h"
 #include "gates/gate_waiter.h"
+#include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
 #include "report/reports.h"
 #include "run/control_request.h"
@@ -151,6 +152,27 @@ void report_stopped_server(Session& session,
         fmt::format("{} is down; restart it with: natsctl resume {}", at->first, active_run.run));
 }
 
+// Returns the exit code.
+int report_outcome(Session& session,
+                   const ActiveRun& active_run,
+                   const run::RunState& state,
+                   const Result<run::Outcome>& outcome,
+                   const RunOptions& options) {
+  if (!outcome) {
+    // The journal could not be written, so the run stopped.
+    print_error(outcome.error().what);
+    print_error(fmt::format("resume the run with: natsctl resume {}", active_run.run));
+    report_stopped_server(session, active_run, state);
+    return state.node_in_progress().empty() ? run::kInternalError : run::kManualIntervention;
+  }
+  if (!outcome->is_recorded) print_error(outcome->text);
+  if (options.kept) {
+    print_next_steps(session, active_run, state.phase);
+    report_stopped_server(session, active_run, state);
+  }
+  return outcome->exit_code;
+}
+
 void write_report(const ActiveRun& active_run,
                   const std::vector<run::Event>& events,
                   const std::string& additional_file) {
@@ -183,6 +205,25 @@ class Observers final : public run::Observer {
   const RunOptions& options_;
 };
 
+// The operator's commands are meant for the real nodes, whose names those of a sandbox share.
+void skip_commands(std::vector<actions::Action>& actions) {
+  for (auto& action : actions) {
+    if (playbook::action_type(action.name).effect != playbook::Effect::runs_command) continue;
+    action.apply = [](actions::Context& context) {
+      context.add_note("not executed in a rehearsal");
+      return Result<void>();
+    };
+  }
+}
+
+// The probe tries all servers and reports only the last one, so logins are checked separately.
+void report_probe_failure(Session& session, const Error& error) {
+  std::vector<std::string> login_errors;
+  for (const auto& finding : actions::check_logins(session.plan, session.poller->poll_now()))
+    login_errors.push_back(finding.sentence());
+  print_error(login_errors.empty() ? error.what : base::join(login_errors, "\n"));
+}
+
 using Start = std::function<Result<run::Outcome>(run::Runner&)>;
 
 // Steps, and the operation of the runner that executes them.
@@ -202,18 +243,15 @@ RunSummary run_steps(Session& session,
   if (!options.deadline.empty()) time_limit = duration_option("--deadline", options.deadline);
   const bool is_required = options.traffic == RunOptions::Traffic::counts;
   auto traffic = Traffic::start(session, execution.steps, options.step_ledger);
+  const bool lacks_probe = !traffic && is_required;
   if (!traffic) {
-    // The probe tries all servers and reports only the last one.
-    std::vector<std::string> login_errors;
-    for (const auto& finding : actions::check_logins(session.plan, session.poller->poll_now()))
-      login_errors.push_back(finding.sentence());
-    const auto reason =
-        login_errors.empty() ? traffic.error().what : base::join(login_errors, "\n");
-    const int exit_code = fail(Error(traffic.error().code, reason), run::kPreflightFailed);
-    if (is_required) {
-      result.exit_code = exit_code;
-      return result;
-    }
+    report_probe_failure(session, traffic.error());
+    // The probe may need the server that the run has stopped (I7).
+    const auto node = run::fold(journal.events()).node_in_progress();
+    result.exit_code = run::kPreflightFailed;
+    if (lacks_probe && node.empty()) return result;
+    if (lacks_probe)
+      print_error(fmt::format("completing {} without it; then the run pauses", node));
     traffic = std::make_unique<Traffic>();
   }
   active_run.store.clear_request(active_run.run);
@@ -227,6 +265,7 @@ RunSummary run_steps(Session& session,
   LiveView live(session);
   gates::GateWaiter waiter(*session.clock, [&] { return session.poller->poll_now(); });
   auto actions = actions::action_table();
+  if (options.is_rehearsal()) skip_commands(actions);
   run::WaitAtGate wait_at_gate = [&](const gates::GateRequest& request) {
     return waiter.wait(request).status(*request.step.gate);
   };
@@ -238,28 +277,15 @@ RunSummary run_steps(Session& session,
                              .clock = *session.clock,
                              .wait_at_gate = std::move(wait_at_gate)};
   Observers observers(live.observer(), options);
-  run::Runner runner(
-      context, runner_options(session, active_run, stops, **traffic, options), journal, observers);
+  auto settings = runner_options(session, active_run, stops, **traffic, options);
+  if (lacks_probe) settings.pending_request = [] { return run::ControlRequest::pause; };
+  run::Runner runner(context, std::move(settings), journal, observers);
   const auto outcome = execution.start(runner);
   live.end();
   active_run.store.clear_request(active_run.run);
   result.events = journal.events();
   write_report(active_run, result.events, options.html);
-  if (!outcome) {
-    // The journal could not be written, so the run stopped.
-    print_error(outcome.error().what);
-    print_error(fmt::format("resume the run with: natsctl resume {}", active_run.run));
-    result.exit_code =
-        runner.state().node_in_progress().empty() ? run::kInternalError : run::kManualIntervention;
-    report_stopped_server(session, active_run, runner.state());
-    return result;
-  }
-  if (!outcome->is_recorded) print_error(outcome->text);
-  if (options.kept) {
-    print_next_steps(session, active_run, runner.state().phase);
-    report_stopped_server(session, active_run, runner.state());
-  }
-  result.exit_code = outcome->exit_code;
+  result.exit_code = report_outcome(session, active_run, runner.state(), outcome, options);
   return result;
 }
 
@@ -284,6 +310,19 @@ int exit_code_of(const Error& error) {
 }
 
 }  // namespace
+
+std::optional<plan::Plan> load_plan_of_run(const run::RunStore& store, const run::RunState& state) {
+  const auto text = base::read_file(store.plan_of(state.run));
+  if (!text) {
+    print_error(text.error().what);
+    return std::nullopt;
+  }
+  base::Problems problems;
+  auto plan = plan::parse_plan(state.plan_file, *text, problems);
+  for (const auto& problem : problems)
+    print_error(problem.text());
+  return plan;
+}
 
 void add_take_over_option(CLI::App& app, RunOptions& options) {
   app.add_flag("--take-over",

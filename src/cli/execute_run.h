@@ -34,6 +34,8 @@ struct RunOptions {
   // exactly that event. Continues without waiting at the end of stdin.
   bool await_acknowledgment = false;
   monitor::StepLedger* step_ledger = nullptr;  // if set, records the steps and the probe's traffic
+
+  bool is_rehearsal() const { return !kept || await_acknowledgment; }
 };
 
 struct RunSummary {
@@ -50,6 +52,9 @@ RunSummary handle_idle_run(Session& session,
                            const std::string& run,
                            run::ControlRequest request,
                            RunOptions options);
+
+// Returns the plan as it was when the run started. Prints errors.
+std::optional<plan::Plan> load_plan_of_run(const run::RunStore& store, const run::RunState& state);
 
 // Adds --take-over to a command that changes nodes.
 void add_take_over_option(CLI::App& app, RunOptions& options);

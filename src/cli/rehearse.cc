@@ -21,6 +21,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <limits>
+#include <mutex>
 #include <set>
 #include <system_error>
 
@@ -43,9 +44,9 @@ struct RehearseOptions {
   std::string summary;
   bool with_faults = false;
   FaultOptions faults;
-  RunOptions carry;
+  RunOptions run_options;
 
-  RehearseOptions() { carry.kept = false; }
+  RehearseOptions() { run_options.kept = false; }
 };
 
 // A directory for a sandbox. The destructor kills the servers that were started from it and removes
@@ -81,7 +82,7 @@ class SandboxDirectory {
   run::fs::path path_;
 };
 
-NewRun order_of(const plan::Plan& after,
+NewRun make_run(const plan::Plan& after,
                 const playbook::Playbook& playbook,
                 const playbook::Preview& preview) {
   return {.steps = preview.steps,
@@ -163,9 +164,27 @@ void print_verdict(const Globals& globals, const Verdict& verdict) {
                          verdict.run.exit_code));
 }
 
-playbook::Forecast production_forecast(const Model& model) {
+playbook::Preview production_preview(const Model& model) {
   const auto view = monitor::observe(model.plan, rehearsal::monitoring_of(model.cluster));
-  return playbook::make_preview(model.plan, model.playbook, view).chosen;
+  return playbook::make_preview(model.plan, model.playbook, view);
+}
+
+// Adds what the sandbox cannot reproduce to the verdict (I22).
+void note_omissions(const Model& model, std::vector<std::string> parts, Verdict& verdict) {
+  const auto steps = production_preview(model).steps.list;
+  const auto has = [&](playbook::Effect effect) {
+    return std::any_of(
+        steps.begin(), steps.end(), [&](const auto& step) { return step.type().effect == effect; });
+  };
+  if (has(playbook::Effect::runs_command)) parts.emplace_back("hooks and run-command steps");
+  for (const auto& part : parts)
+    verdict.checks.push_back({.name = "not rehearsed", .passed = true, .details = part});
+  if (!has(playbook::Effect::reloads_config)) return;
+  verdict.checks.push_back(
+      {.name = "not rehearsed",
+       .passed = false,
+       .details = "the change of the config: the sandbox started with the files on disk"});
+  if (verdict.run.exit_code == run::kSuccess) verdict.run.exit_code = run::kOtherReleases;
 }
 
 // A sandbox with running servers, or the exit code if they could not be started.
@@ -239,9 +258,12 @@ int rehearse_with_faults(const Globals& globals,
                          std::uint64_t max_sandboxes) {
   auto quiet = globals;
   quiet.output = report::Output::jsonl;  // without the progress of each sandbox
+  std::once_flag first_sandbox;
+  std::vector<std::string> left_out;
   const auto start = [&]() -> std::optional<StartedSandbox> {
     const auto started = std::make_shared<Started>(start_sandbox(quiet, options, model));
     if (started->failed != run::kSuccess) return std::nullopt;
+    std::call_once(first_sandbox, [&] { left_out = started->sandbox->left_out; });
     return StartedSandbox{.plan = started->sandbox->plan,
                           .directory = started->directory->path(),
                           .find_lost_data = [started] { return find_lost_data(*started); }};
@@ -251,8 +273,11 @@ int rehearse_with_faults(const Globals& globals,
   faults.max_sandboxes = max_sandboxes;
   auto [exit_code, seeds] =
       rehearse_faults(globals, faults, options.playbook, model.playbook, start);
-  Verdict verdict{.run = {.exit_code = exit_code, .run = {}, .events = {}},
-                  .checks = std::move(seeds)};
+  Verdict verdict{.run = {.exit_code = exit_code, .run = {}, .events = {}}};
+  note_omissions(model, left_out, verdict);
+  for (const auto& check : verdict.checks)
+    print_line(fmt::format("{}: {}", check.name, check.details));
+  verdict.checks.insert(verdict.checks.begin(), seeds.begin(), seeds.end());
   if (options.bundled_broker) note_bundled_broker(verdict);
   return write_reports(options, model.plan.cluster, verdict);
 }
@@ -269,10 +294,10 @@ int rehearse_once(const Globals& globals, const RehearseOptions& options, const 
   const auto at_start = session.view();
   const auto preview = playbook::make_preview(session.plan, model.playbook, at_start);
   if (globals.output == report::Output::text) print(playbook::to_text(session.plan, preview));
-  auto run_options = options.carry;
+  auto run_options = options.run_options;
   run_options.step_ledger = &ledger;
   Verdict verdict{.run =
-                      execute_run(session, order_of(plan, model.playbook, preview), run_options)};
+                      execute_run(session, make_run(plan, model.playbook, preview), run_options)};
   const int exit_code = verdict.run.exit_code;
   // Otherwise the run says nothing about the clients and the data.
   if (exit_code != run::kInterrupted && exit_code != run::kPreflightFailed) {
@@ -287,11 +312,10 @@ int rehearse_once(const Globals& globals, const RehearseOptions& options, const 
         rehearsal::forecast_table(playbook::forecast(session.plan, result.state.steps, at_start),
                                   result,
                                   session.view(),
-                                  production_forecast(model)));
+                                  production_preview(model).chosen));
   }
   if (options.bundled_broker) note_bundled_broker(verdict);
-  for (const auto& part : started.sandbox->left_out)
-    verdict.checks.push_back({.name = "not rehearsed", .passed = true, .details = part});
+  note_omissions(model, started.sandbox->left_out, verdict);
   if (globals.output == report::Output::text) print_verdict(globals, verdict);
   return write_reports(options, plan.cluster, verdict);
 }
@@ -384,7 +408,8 @@ Input read_recorded_cluster(const Globals& globals, const RehearseOptions& optio
 }
 
 int rehearse(const Globals& globals, const RehearseOptions& options) {
-  if (!options.carry.deadline.empty() && !duration_option("--deadline", options.carry.deadline))
+  if (!options.run_options.deadline.empty() &&
+      !duration_option("--deadline", options.run_options.deadline))
     return run::kUsageError;
   auto input = options.snapshot.empty() ? read_running_cluster(globals, options)
                                         : read_recorded_cluster(globals, options);
@@ -475,10 +500,10 @@ Command rehearse_command() {
                        "Write the result as Markdown to this file; default: $GITHUB_STEP_SUMMARY")
             ->envname("GITHUB_STEP_SUMMARY")
             ->type_name("FILE");
-        app.add_option("--report", options->carry.html, "Write the HTML report to this file")
+        app.add_option("--report", options->run_options.html, "Write the HTML report to this file")
             ->type_name("FILE");
         app.add_option(
-               "--deadline", options->carry.deadline, "Stop after this time, for example 10m")
+               "--deadline", options->run_options.deadline, "Stop after this time, for example 10m")
             ->type_name("DURATION");
         auto* faults = add_fault_options(app, options->faults)->excludes(clients);
         return [options, faults](const Globals& globals) {

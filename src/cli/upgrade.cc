@@ -5,6 +5,8 @@
 #include "cli/execute_run.h"
 #include "playbook/compiler.h"
 #include "playbook/render.h"
+#include "run/journal.h"
+#include "run/rollback_steps.h"
 
 #include <algorithm>
 
@@ -36,6 +38,38 @@ std::string success_message(const plan::Plan& plan) {
   return fmt::format("{}; excluded by the plan: {}", text, base::join(plan.excluded_servers, ", "));
 }
 
+bool share_a_server(const plan::Plan& one, const plan::Plan& other) {
+  return std::any_of(one.nodes.begin(), one.nodes.end(), [&](const plan::Node& node) {
+    const auto* same = other.find(node.name);
+    return same != nullptr && same->client == node.client;
+  });
+}
+
+// A repeated command, such as the retry of a CI job, must not turn a failed run into a success.
+base::Result<void> check_previous_run(const run::RunStore& store, const plan::Plan& plan) {
+  if (store.holder()) return {};  // the state lock reports a live run
+  const auto runs = store.runs();
+  for (auto id = runs.rbegin(); id != runs.rend(); ++id) {
+    const auto events = run::load_journal(store.journal_of(*id));
+    if (!events) continue;  // it cannot be resumed
+    const auto state = run::fold(*events);
+    if (state.command != "upgrade" ||
+        (!run::changed_the_cluster(state) && state.exit_code != run::kSuccess))
+      continue;
+    const auto previous = load_plan_of_run(store, state);
+    if (previous && !share_a_server(plan, *previous)) continue;
+    const auto pending = run::pending_work(state);
+    if (pending.empty()) break;
+    return base::Error(
+        base::ErrorCode::refused,
+        fmt::format("run {0} {1}; continue it with `natsctl resume {0}`, end it with `natsctl "
+                    "abort {0}`, or accept the cluster as it is with --take-over",
+                    *id,
+                    pending));
+  }
+  return {};
+}
+
 int upgrade(const Globals& globals, const UpgradeOptions& options) {
   if (!options.run_options.deadline.empty() &&
       !duration_option("--deadline", options.run_options.deadline))
@@ -43,6 +77,10 @@ int upgrade(const Globals& globals, const UpgradeOptions& options) {
   const auto session = Session::open(globals, options.plan);
   const auto playbook = session ? load_playbook(session->plan, options.playbook) : std::nullopt;
   if (!playbook) return run::kUsageError;
+  if (!options.dry_run && !options.run_options.take_over) {
+    if (const auto checked = check_previous_run(globals.store(), session->plan); !checked)
+      return fail(checked.error(), run::kLocked);
+  }
   const auto preview = playbook::make_preview(session->plan, *playbook, session->view());
   if (globals.output == report::Output::text || options.dry_run) {
     const auto text = globals.output == report::Output::text

@@ -285,7 +285,8 @@ void check_variables(std::vector<AuditFinding>& findings, const SystemdUnit& uni
         {.what = fmt::format("cannot read the EnvironmentFile of {}: {}",
                              unit.name,
                              base::join(unit.unreadable_files, ", ")),
-         .hint = "the unit does not start without it; if it exists, set executor.sudo",
+         .hint =
+             "create it if it is missing, or let natsctl's user read it, directly or with sudo cat",
          .accepted_by = "environment"});
     return;
   }

@@ -130,6 +130,25 @@ std::vector<ConditionResult> streams_caught_up(const GateContext& context) {
                          });
 }
 
+// Returns whether a limit may have removed messages since the baseline. The margins allow for large
+// messages and for the clocks of different servers.
+bool may_have_reached_limit(const GroupReplica& leader, const monitor::StreamBaseline& baseline) {
+  constexpr auto kClockMargin = std::chrono::minutes(5);
+  constexpr std::uint64_t kMessageMargin = 8 * 1024 * 1024;
+  const auto& config = leader.stream->config;
+  const auto& now = stream_state(leader);
+  const auto is_near = [](std::uint64_t used, std::int64_t limit) {
+    return limit > 0 && 2 * used >= static_cast<std::uint64_t>(limit);
+  };
+  const auto oldest = base::parse_time(baseline.first_ts);
+  const bool may_expire =
+      config.max_age > base::nanoseconds(0) &&
+      (!oldest || leader.sample->jsz.now - *oldest + kClockMargin >= config.max_age);
+  return !nats::removes_oldest_only(config) || may_expire ||
+         is_near(now.messages, config.max_msgs) ||
+         is_near(now.bytes + kMessageMargin, config.max_bytes);
+}
+
 // Returns how the stream differs from its baseline in an unexpected way; empty if it does not.
 std::string find_unexpected_change(const GroupReplica& leader,
                                    const monitor::StreamBaseline& baseline) {
@@ -148,14 +167,14 @@ std::string find_unexpected_change(const GroupReplica& leader,
         now.last_seq - baseline.last_seq,
         now.messages);
   }
-  if (now.messages < baseline.messages && nats::has_no_limits(leader.stream->config)) {
+  if (baseline.messages == 0 || may_have_reached_limit(leader, baseline)) return {};
+  if (now.messages < baseline.messages) {
     return fmt::format("had {} messages and now has {}, but none of its limits removes messages",
                        baseline.messages,
                        now.messages);
   }
   // New messages may have made up for the lost ones.
-  if (baseline.messages > 0 && now.first_seq > baseline.first_seq &&
-      has_no_limits(leader.stream->config)) {
+  if (now.first_seq > baseline.first_seq) {
     return fmt::format(
         "started at sequence {} and now starts at {}, but none of its limits removes messages",
         baseline.first_seq,

@@ -178,8 +178,10 @@ JetStreamBaseline make_jetstream_baseline(const Snapshot& snapshot) {
     } else {
       add_silent_sources(result, key, *leader);
       const auto& state = leader->stream->state;
-      result.streams[key] = {
-          .messages = state.messages, .first_seq = state.first_seq, .last_seq = state.last_seq};
+      result.streams[key] = {.messages = state.messages,
+                             .first_seq = state.first_seq,
+                             .last_seq = state.last_seq,
+                             .first_ts = state.first_ts};
     }
   }
   for (const auto& [node, sample] : snapshot.nodes) {

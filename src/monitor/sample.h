@@ -101,6 +101,7 @@ struct StreamBaseline {
   std::uint64_t messages = 0;
   std::uint64_t first_seq = 0;
   std::uint64_t last_seq = 0;
+  std::string first_ts = {};
 
   bool operator==(const StreamBaseline&) const = default;
 };

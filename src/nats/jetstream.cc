@@ -104,6 +104,7 @@ void describe_fields(V& v, T& x) {
   v.always("first_seq", x.first_seq);
   v.always("last_seq", x.last_seq);
   v.always("consumer_count", x.consumer_count);
+  v.omit_empty("first_ts", x.first_ts);
 }
 
 template <class V, Is<StreamDetail> T>
@@ -191,10 +192,14 @@ int replicas_of(const ConsumerSettings& consumer, const StreamSettings& stream) 
   return is_legacy_ephemeral ? 1 : stream.num_replicas;
 }
 
-bool has_no_limits(const StreamSettings& stream) {
-  return stream.retention == "limits" && stream.max_msgs <= 0 && stream.max_bytes <= 0 &&
-         stream.max_age <= base::nanoseconds{} && stream.max_msgs_per_subject <= 0 &&
+bool removes_oldest_only(const StreamSettings& stream) {
+  return stream.retention == "limits" && stream.max_msgs_per_subject <= 0 &&
          !stream.allow_rollup_hdrs && !stream.allow_msg_ttl;
+}
+
+bool has_no_limits(const StreamSettings& stream) {
+  return removes_oldest_only(stream) && stream.max_msgs <= 0 && stream.max_bytes <= 0 &&
+         stream.max_age <= base::nanoseconds{};
 }
 
 }  // namespace nats

@@ -125,6 +125,7 @@ struct StreamState {
   std::uint64_t first_seq = 0;
   std::uint64_t last_seq = 0;
   std::uint64_t consumer_count = 0;
+  std::string first_ts = {};  // time of the first message, as formatted by the server
 
   bool operator==(const StreamState&) const = default;
 };
@@ -195,6 +196,9 @@ int required_level(const base::Json& metadata);
 // which have one replica.
 // Source: nats-server server/consumer.go, ConsumerConfig.replicas.
 int replicas_of(const ConsumerSettings& consumer, const StreamSettings& stream);
+
+// Returns whether the limits of the stream, if any, remove messages only at its start.
+bool removes_oldest_only(const StreamSettings& stream);
 
 // Returns whether the stream has no limits that remove messages. If it has fewer messages than
 // before, they were deleted or lost.

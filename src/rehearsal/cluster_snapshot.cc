@@ -125,6 +125,19 @@ Json request_options(MonitoringEndpoint question) {
                        {"limit", kAllAccounts}});
 }
 
+// A PEM file may contain the private key, too.
+std::string only_certificates(const std::string& pem) {
+  std::string kept;
+  bool is_certificate = false;
+  for (const auto& line : base::split(pem, '\n')) {
+    if (line.starts_with("-----BEGIN "))
+      is_certificate = line.starts_with("-----BEGIN CERTIFICATE-");
+    if (is_certificate && !line.empty()) kept += line + "\n";
+    if (line.starts_with("-----END ")) is_certificate = false;
+  }
+  return kept;
+}
+
 // Returns the certificates that a config names.
 void read_certificates(const nats::ConfigValue& value,
                        const nats::ReadText& read,
@@ -201,7 +214,7 @@ Json to_json(const NodeSnapshot& node) {
   }
   auto certificates = Json::object();
   for (const auto& [file, pem] : node.certificates)
-    certificates.set(file, pem);
+    certificates.set(file, only_certificates(pem));
   return Json::object(
       {{"name", node.name},
        {"host",

@@ -144,7 +144,6 @@ Result<Sandbox> make_sandbox(const SandboxSource& source, const fs::path& direct
   auto& plan = sandbox.plan;
   plan.file = directory / "plan.yaml";
   plan.release = source.releases.after;
-  plan.hooks = {};
   if (auto& backup = plan.policy.jetstream.backup; !backup.empty()) backup = directory / "backup";
   plan.excluded_servers.clear();
   plan.excluded_nodes.clear();

@@ -131,7 +131,7 @@ std::string describe_result(const run::RunState& state) {
     case run::kDeadlineExceeded:
       return "deadline exceeded";
     case run::kOtherReleases:
-      return "succeeded, but not with the plan's releases";
+      return "succeeded, but not with the plan's releases or config change";
     case run::kInterrupted:
       return "interrupted at a safe point";
     default:

@@ -12,7 +12,8 @@ using base::Json;
 Json to_json(const monitor::JetStreamBaseline& jetstream) {
   auto streams = Json::object();
   for (const auto& [name, stream] : jetstream.streams)
-    streams.set(name, Json::Array{stream.messages, stream.first_seq, stream.last_seq});
+    streams.set(name,
+                Json::Array{stream.messages, stream.first_seq, stream.last_seq, stream.first_ts});
   auto consumers = Json::object();
   for (const auto& [name, consumer] : jetstream.consumers)
     consumers.set(
@@ -43,8 +44,10 @@ monitor::JetStreamBaseline jetstream_from_json(const Json& json) {
   for (const auto& [id, name] : json["peers"].fields())
     jetstream.peers[id] = name.text();
   for (const auto& [name, list] : json["streams"].fields()) {
-    jetstream.streams[name] = {
-        .messages = number(list, 0), .first_seq = number(list, 1), .last_seq = number(list, 2)};
+    jetstream.streams[name] = {.messages = number(list, 0),
+                               .first_seq = number(list, 1),
+                               .last_seq = number(list, 2),
+                               .first_ts = list.items().size() > 3 ? list.items()[3].text() : ""};
   }
   for (const auto& [name, list] : json["consumers"].fields()) {
     jetstream.consumers[name] = {.delivered = number(list, 0),

@@ -2,6 +2,7 @@
 #include "run/execution.h"
 
 #include "exec/for_each_node_parallel.h"
+#include "gates/conditions.h"
 #include "monitor/snapshot_summary.h"
 #include "run/baseline.h"
 
@@ -48,9 +49,38 @@ Execution::Execution(RunnerContext& runner_context,
              options.take_over),
       steps(context, recorder, leases) {}
 
-base::Result<void> Execution::record_baseline(const std::vector<std::string>& nodes,
+// A stream without a visible leader would be missing from a baseline, and its loss unnoticed.
+base::Result<void> Execution::check_complete(const monitor::Snapshot& snapshot) const {
+  const auto& nodes = snapshot.nodes;
+  if (std::none_of(nodes.begin(), nodes.end(), [](const auto& node) {
+        return monitor::has_jetstream(node.second);
+      }))
+    return {};
+  const auto results = gates::evaluate(
+      {"raft-groups-have-leader"},
+      {context.plan, playbook::Step(), snapshot, state().before, context.clock.now()});
+  if (gates::all_met(results)) return {};
+  return base::Error(base::ErrorCode::timeout,
+                     "cannot record the state of JetStream: " + gates::describe_unmet(results));
+}
+
+base::Result<monitor::Snapshot> Execution::wait_for_complete_snapshot(const playbook::Step& step) {
+  constexpr auto kSnapshotInterval = std::chrono::milliseconds(250);
+  const auto end = context.clock.now() + context.plan.policy.gates.timeout;
+  for (;;) {
+    auto snapshot = context.poller.poll_now();
+    const auto complete = check_complete(snapshot);
+    if (complete) return snapshot;
+    if (context.clock.now() >= end) return complete.error();
+    steps.report_progress(step, complete.error().what);
+    if (!context.clock.wait(kSnapshotInterval, options.graceful))
+      return base::Error(base::ErrorCode::canceled, "stopped on request");
+  }
+}
+
+base::Result<void> Execution::record_baseline(const monitor::Snapshot& snapshot,
+                                              const std::vector<std::string>& nodes,
                                               const std::string& version) {
-  const auto snapshot = context.poller.poll_now();
   const auto pids = find_server_pids(context, nodes);
   monitor::Baseline baseline;
   for (const auto& node : nodes) {
@@ -61,11 +91,14 @@ base::Result<void> Execution::record_baseline(const std::vector<std::string>& no
     if (!version.empty()) before.version = version;
     if (const auto pid = pids.find(node); pid != pids.end()) before.server_pid = pid->second;
   }
-  // The JetStream state is recorded once for the cluster at the start of the run, and then per node
-  // before its change.
+  // The JetStream state is recorded per node before its change, and once for the cluster, from the
+  // first complete snapshot.
+  const bool is_first =
+      !state().before.contains(monitor::kWholeCluster) && check_complete(snapshot);
   for (const auto& node : nodes) {
-    if (!state().before.empty() || !baseline.contains(node) || !baseline[node].jetstream) continue;
-    baseline[monitor::kWholeCluster].jetstream = std::exchange(baseline[node].jetstream, {});
+    if (!baseline.contains(node) || !baseline[node].jetstream) continue;
+    if (is_first) baseline[monitor::kWholeCluster].jetstream = baseline[node].jetstream;
+    if (state().before.empty()) baseline[node].jetstream.reset();
   }
   return recorder.record({.kind = EventKind::baseline_recorded, .data = to_json(baseline)});
 }

@@ -39,9 +39,14 @@ struct Execution {
     return state().request ? options.immediate : options.graceful;
   }
 
-  // Records the current state of the nodes, with which gates compare the state after a change.
+  // Fails unless the snapshot shows every stream and consumer with its leader.
+  base::Result<void> check_complete(const monitor::Snapshot& snapshot) const;
+  base::Result<monitor::Snapshot> wait_for_complete_snapshot(const playbook::Step& step);
+
+  // Records the state of the nodes, with which gates compare the state after a change.
   // `version`: recorded instead of the current one, unless empty.
-  base::Result<void> record_baseline(const std::vector<std::string>& nodes,
+  base::Result<void> record_baseline(const monitor::Snapshot& snapshot,
+                                     const std::vector<std::string>& nodes,
                                      const std::string& version = {});
 
   // Removes the files of a removed temporary node. Returns what could not be removed, as a suffix

@@ -16,7 +16,7 @@ inline constexpr int kLocked = 8;              // another run holds the lock
 inline constexpr int kMessagesLost = 9;        // lost, or not confirmed in time
 inline constexpr int kAborted = 10;
 inline constexpr int kDrift = 11;  // the cluster no longer matches the plan
-// A rehearsal succeeded with the bundled broker instead of the plan's releases.
+// A rehearsal succeeded, but not with the plan's releases, or without its change of the config.
 inline constexpr int kOtherReleases = 12;
 inline constexpr int kDeadlineExceeded = 124;
 inline constexpr int kInterrupted = 130;  // at a safe point; resumable

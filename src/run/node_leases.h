@@ -64,6 +64,9 @@ class NodeLeases {
   // owner and a hint. `owner_state` returns the state of owners on this host.
   base::Result<void> take_all(const OwnerState& owner_state);
 
+  // Acquires the lease of one node, which keep() does not renew.
+  base::Result<void> take(const std::string& node, const OwnerState& owner_state);
+
   // Returns which other run is changing these nodes; empty: none is known. Read-only.
   std::string other_owner(const OwnerState& owner_state) const;
 
@@ -82,7 +85,6 @@ class NodeLeases {
   bool held() const { return !renewed_.empty(); }
 
  private:
-  base::Result<void> take(const std::string& node, const OwnerState& owner_state);
   void for_each_node(const std::vector<std::string>& nodes,
                      const std::function<void(const std::string& node)>& action) const;
   std::vector<std::string> all_nodes() const;

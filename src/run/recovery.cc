@@ -125,10 +125,20 @@ bool Recovery::has_stopped(const std::string& node) const {
 }
 
 Result<void> Recovery::restart_stopped_server(const std::string& cause) {
-  const auto node = run_.state().node_in_progress();
-  if (!has_stopped(node) || !run_.take_leases()) return {};
-  TRY(recover(node, cause));
+  const auto& state = run_.state();
+  const auto node = state.recovering.value_or(state.node_in_progress());
+  if (!run_.context.plan.is_member(node) || !state.has_started_to_stop(node)) return {};
+  const auto facts = run_.context.executors.at(node)->facts();
+  if (!facts || facts->running) return {};
+  const auto leased = run_.leases.take(node, run_.options.lease_owner_state);
+  if (leased || leased.error().code != base::ErrorCode::refused) TRY(recover(node, cause));
   return {};
+}
+
+Result<void> Recovery::take_leases() {
+  auto leased = run_.take_leases();
+  if (!leased) TRY(restart_stopped_server(leased.error().what));
+  return leased;
 }
 
 // Returns the result as a suffix for the error text.

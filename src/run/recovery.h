@@ -36,6 +36,9 @@ class Recovery {
   // a reason unrelated to that node.
   base::Result<void> restart_stopped_server(const std::string& cause);
 
+  // Acquires the leases of all nodes. If that fails, a stopped server is still started (I7).
+  base::Result<void> take_leases();
+
  private:
   bool runs_original_process(const std::string& node) const;
   std::vector<playbook::Step> necessary_steps(const std::string& node,

@@ -24,7 +24,7 @@ Result<EarlyOutcome> Resumption::prepare() {
 }
 
 Result<Outcome> Resumption::complete_recovery() {
-  if (auto leased = run_.take_leases(); !leased)
+  if (auto leased = recovery_.take_leases(); !leased)
     return Outcome{.exit_code = kLocked, .text = leased.error().what};
   const auto& state = run_.state();
   const auto reason = state.reason;

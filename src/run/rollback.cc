@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/rollback.h"
 
+#include "monitor/snapshot_summary.h"
 #include "playbook/playbook.h"
 #include "run/control_request.h"
 #include "run/drift.h"
@@ -73,7 +74,7 @@ Result<Outcome> Rollback::pause_or_roll_back(const std::string& cause) {
   if (auto early = TRY(roll_back_nodes(cause))) return *std::move(early);
   return Outcome{EventKind::run_finished,
                  kRolledBack,
-                 fmt::format("{}; all nodes run their previous release", cause)};
+                 cause + "; all nodes run their previous release" + run_.remove_temp_node_files()};
 }
 
 Outcome Rollback::lease_outcome(const Error& error) const {
@@ -112,7 +113,7 @@ Result<Outcome> Rollback::handle_request(ControlRequest request) {
     TRY(recovery_.restart_stopped_server(*drift));
     return reject(kDrift, *drift);
   }
-  if (auto leased = run_.take_leases(); !leased) return reject(kLocked, leased.error().what);
+  if (auto leased = recovery_.take_leases(); !leased) return reject(kLocked, leased.error().what);
   if (request == ControlRequest::rollback) {
     if (keeps_release(run_.state().steps))
       return reject(kUsageError, "cannot roll back: this run changed no release");
@@ -133,7 +134,7 @@ Outcome Rollback::reject(int exit_code, std::string cause) {
 }
 
 Result<Outcome> Rollback::execute_request(ControlRequest request) {
-  if (auto leased = run_.take_leases(); !leased)
+  if (auto leased = recovery_.take_leases(); !leased)
     return Outcome{.exit_code = kLocked, .text = leased.error().what};
   if (request == ControlRequest::abort) return abort();
   if (auto early = TRY(roll_back_nodes("rollback requested"))) return *std::move(early);
@@ -192,19 +193,34 @@ bool Rollback::is_upgraded(const std::string& node) const {
   return run_.context.plan.is_member(node) && run_.state().all_done(node);
 }
 
+// A partly changed node comes first, and the JetStream meta leader last (I9).
+std::string Rollback::next_to_roll_back(const std::vector<std::string>& nodes) const {
+  for (const auto& node : nodes) {
+    if (!is_upgraded(node) || run_.state().recovering == node) return node;
+  }
+  const auto view = monitor::observe(run_.context.plan, run_.context.poller.poll_now());
+  for (const auto& node : nodes) {
+    const auto seen = view.nodes.find(node);
+    if (seen == view.nodes.end() || !seen->second.meta_leader) return node;
+  }
+  return nodes.front();
+}
+
 // Rolls back all changed nodes. As during the upgrade, the temporary node takes over clients, and a
 // serving node is stopped only while the others are healthy. A requested rollback can pause between
 // two nodes; one started by policy.on_failure cannot.
 Result<EarlyOutcome> Rollback::roll_back_nodes(const std::string& cause) {
   const auto& state = run_.state();
-  const auto nodes = nodes_to_roll_back(state);
+  auto nodes = nodes_to_roll_back(state);
+  std::erase_if(nodes, [&](const auto& node) { return !run_.context.plan.is_member(node); });
   if (std::any_of(
           nodes.begin(), nodes.end(), [&](const auto& node) { return is_upgraded(node); })) {
     if (auto early = TRY(restore_temp_node(true))) return early;
     if (auto early = TRY(add_replicas_again(cause))) return early;
   }
-  for (const auto& node : nodes) {
-    if (!run_.context.plan.is_member(node)) continue;
+  while (!nodes.empty()) {
+    const auto node = next_to_roll_back(nodes);
+    std::erase(nodes, node);
     if (state.request) {
       if (auto early = TRY(pause_if_requested())) return early;
     }
@@ -240,7 +256,8 @@ Result<EarlyOutcome> Rollback::prepare_rollback(const Step& first, const std::st
                              others.error().what)});
   }
   const auto before = run_.state().before.find(first.node);
-  TRY(run_.record_baseline({first.node},
+  TRY(run_.record_baseline(run_.context.poller.poll_now(),
+                           {first.node},
                            before == run_.state().before.end() ? "" : before->second.version));
   TRY(run_.recorder.reserve());
   return EarlyOutcome();

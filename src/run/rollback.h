@@ -54,6 +54,7 @@ class Rollback {
   Outcome reject(int exit_code, std::string cause);
   std::string missing_previous_release() const;
   std::string describe_versions() const;
+  std::string next_to_roll_back(const std::vector<std::string>& nodes) const;
   bool is_upgraded(const std::string& node) const;
 
   Execution& run_;

@@ -100,4 +100,13 @@ bool changed_the_cluster(const RunState& state) {
       });
 }
 
+std::string pending_work(const RunState& state) {
+  if (state.phase == Phase::finished) return {};
+  if (const auto node = state.recovering.value_or(state.node_in_progress()); !node.empty())
+    return "has not completed " + node;
+  if (!state.scaled.empty()) return "has yet to restore the replica counts of streams";
+  const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
+  return failed != nullptr && failed->node.empty() ? "has failed at " + failed->id : "";
+}
+
 }  // namespace run

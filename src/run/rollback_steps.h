@@ -38,4 +38,8 @@ bool is_final_check(const RunState& state, const playbook::Step& step);
 // Returns whether any change of the run remains in the cluster or on a node.
 bool changed_the_cluster(const RunState& state);
 
+// Describes what an unfinished run has yet to verify or restore, and a new run would take for the
+// normal state of the cluster; empty: nothing.
+std::string pending_work(const RunState& state);
+
 }  // namespace run

@@ -171,6 +171,7 @@ void apply(RunState& state, const Event& event) {
       break;
     case EventKind::step_finished:
       finish_step(state, event.step);
+      if (event.data["result"].text("ok") != "ok") ++state.failed_drills;
       break;
     case EventKind::step_failed:
       state.failed = event.step;

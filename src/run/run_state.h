@@ -44,6 +44,7 @@ struct RunState {
   std::optional<ControlRequest> request;  // pending abort or rollback
   bool temp_node_present = false;         // also while it is being added or removed
   actions::ScaledGroups scaled;           // streams and consumers that are to be restored
+  std::size_t failed_drills = 0;          // steps whose `result` is not "ok"
   // Probe messages that handover subscribers lost before earlier pauses and kills. Excludes periods
   // that ended with a failure: a failed server takes the messages in flight with it (I12).
   std::int64_t lost_messages = 0;

@@ -43,7 +43,7 @@ Result<Outcome> Runner::execute_steps() {
     std::vector<std::string> members;
     for (const auto& node : run_.context.plan.nodes)
       members.push_back(node.name);
-    TRY(run_.record_baseline(members));
+    TRY(run_.record_baseline(run_.context.poller.poll_now(), members));
   }
   for (;;) {
     const auto left = state().remaining_steps();
@@ -143,7 +143,8 @@ Result<void> Runner::prepare_change(const Step& step) {
       run_.options.graceful));
   TRY(check_accepts_clients(step.node));
   TRY(check_config(step.node));
-  TRY(run_.record_baseline({step.node}));
+  const auto snapshot = TRY(run_.wait_for_complete_snapshot(step));
+  TRY(run_.record_baseline(snapshot, {step.node}));
   return run_.recorder.reserve();
 }
 
@@ -232,6 +233,12 @@ Result<Outcome> Runner::final_outcome() {
   const auto& options = run_.options;
   if (const auto loss = find_lost_messages())
     return Outcome{EventKind::run_finished, kMessagesLost, *loss};
+  if (state().failed_drills > 0) {
+    return Outcome{EventKind::run_finished,
+                   kHalted,
+                   base::count_of(state().failed_drills, "application") +
+                       " did not pass the drill" + run_.remove_temp_node_files()};
+  }
   const bool is_upgrade = options.find_outdated_servers && state().command == kUpgrade;
   if (auto servers = is_upgrade ? options.find_outdated_servers() : std::string(); !servers.empty())
     return Outcome{.exit_code = kHalted, .text = std::move(servers)};

@@ -42,6 +42,9 @@ class StepRunner {
                                           base::nanoseconds stable_for,
                                           const std::stop_token& stop);
 
+  // Records what the step waits for, rate-limited, and renews the leases.
+  void report_progress(const playbook::Step& step, std::string text, base::Json results = {});
+
   // Returns whether the last step failed before it changed anything.
   bool changed_nothing() const { return changed_nothing_; }
 
@@ -57,7 +60,6 @@ class StepRunner {
                                             const std::stop_token& stop);
   std::function<std::string()> exit_of_started_server(const playbook::Step& step);
   std::vector<const playbook::Step*> following_gates(const playbook::Step& step) const;
-  void report_progress(const playbook::Step& step, std::string text, base::Json results = {});
 
   RunnerContext& context_;
   Recorder& recorder_;

@@ -138,7 +138,7 @@ TEST_SUITE("exec: host failures") {
       hosts.on("h1",
                "install -D /dev/stdin /etc/systemd/system/nats-server.service.d/own.conf "
                "<<'END'\n[Service]\n" +
-                   directives + "\nEND\ninstall -m 600 /dev/stdin /etc/nats.env <<'END'\n" +
+                   directives + "\nEND\ninstall -m 644 /dev/stdin /etc/nats.env <<'END'\n" +
                    variables + "\nEND\nsystemctl daemon-reload");
     };
     const auto errors = [&] {

@@ -31,20 +31,23 @@ ClusterSnapshot snapshot() {
   return {
       .natsctl = "0.1.0",
       .taken = base::WallTime(std::chrono::hours(500'000)),
-      .nodes = {{.name = "A",
-                 .config =
-                     config_from("server_name: A\nauthorization { user: app, password: s3cret }\n"),
-                 .certificates = {{"/etc/a.pem", "-----BEGIN CERTIFICATE-----\n"}},
-                 .monitoring = {{"varz",
-                                 json(R"({"server_id":"NA","server_name":"A","version":"2.10.27",)"
-                                      R"("now":"2026-12-22T12:00:00Z","connections":1234})")},
-                                {"connz",
-                                 json(R"({"server_id":"NA","total":17,)"
-                                      R"("connections":[{"name":"orders"}]})")}},
-                 .clients = {.types = {{{1234, 1987}}}, .queue_groups = 2},
-                 .os = "linux",
-                 .arch = "amd64",
-                 .free_bytes = 5'123'456'789}},
+      .nodes =
+          {{.name = "A",
+            .config =
+                config_from("server_name: A\nauthorization { user: app, password: s3cret }\n"),
+            .certificates = {{"/etc/a.pem",
+                              "-----BEGIN CERTIFICATE-----\npublic\n-----END CERTIFICATE-----\n"
+                              "-----BEGIN PRIVATE KEY-----\ns3cret\n-----END PRIVATE KEY-----\n"}},
+            .monitoring = {{"varz",
+                            json(R"({"server_id":"NA","server_name":"A","version":"2.10.27",)"
+                                 R"("now":"2026-12-22T12:00:00Z","connections":1234})")},
+                           {"connz",
+                            json(R"({"server_id":"NA","total":17,)"
+                                 R"("connections":[{"name":"orders"}]})")}},
+            .clients = {.types = {{{1234, 1987}}}, .queue_groups = 2},
+            .os = "linux",
+            .arch = "amd64",
+            .free_bytes = 5'123'456'789}},
       .streams = {{.nodes = {"A"},
                    .account = "APP",
                    .config = json(R"({"name":"ORDERS","storage":"file"})"),
@@ -83,6 +86,7 @@ TEST_CASE("a snapshot file follows its schema, contains no clients, and reads ba
   const auto text = rehearsal::to_text(snapshot());
   CAPTURE(text);
   CHECK(support::errors(rehearsal::snapshot_schema(), support::json_of_yaml(text)) == "");
+  CHECK(text.find("public") != std::string::npos);
   for (const auto* absent : {"s3cret", "orders", "12:00:00", "1234", "1987"})
     CHECK(text.find(absent) == std::string::npos);
   const support::TempDir dir;

@@ -166,6 +166,27 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK(has(fixture.unmet("no-stream-data-lost"), "started at sequence 11 and now starts at 5"));
   }
 
+  TEST_CASE("limits that are far from being reached do not explain missing messages") {
+    JetStreamFixture fixture;
+    for (auto& [node, before] : fixture.before) {
+      if (before.jetstream)
+        before.jetstream->streams["APP > ORDERS"].first_ts = "2026-01-01T00:00:00Z";
+    }
+    fixture.stream().first = 51;
+    fixture.stream().messages = 50;
+    const auto is_explained_at = [&](const std::string& time) {
+      fixture.show_twice([&](const std::string&, nats::Jsz& jsz) {
+        auto& config = jsz.account_details[0].stream_detail[0].config;
+        config.max_msgs = config.max_bytes = 1'000'000'000;
+        config.max_age = std::chrono::hours(24);
+        jsz.now = *base::parse_time(time);
+      });
+      return fixture.green({"no-stream-data-lost"});
+    };
+    CHECK_FALSE(is_explained_at("2026-01-01T12:00:00Z"));
+    CHECK(is_explained_at("2026-01-02T00:00:00Z"));
+  }
+
   TEST_CASE("a durable consumer keeps its acknowledgments") {
     JetStreamFixture fixture(FakeStream{.consumers = {{}}});
     fixture.stream().consumers[0].ack_floor = 4;

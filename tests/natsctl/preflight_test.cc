@@ -329,6 +329,19 @@ TEST_SUITE("actions: preflight") {
     CHECK(before.finds("B: and 35 more like these (one pattern can accept all: ACCOUNT/*, or *)"));
   }
 
+  TEST_CASE("a server whose JetStream state is unknown is an error") {
+    PreflightFixture before;
+    support::FakeJetStream jetstream;
+    jetstream.servers = jetstream.peers = {"A", "B"};
+    jetstream.streams.clear();
+    jetstream.show(before.cluster);
+    before.plan.policy.jetstream.accept_api_offline = true;
+    auto now = before.cluster.snapshot(before.clock.now());
+    CHECK_FALSE(actions::any_error(actions::preflight(before.plan, now, before.executors)));
+    now.nodes.at("B").jetstream.reset();
+    CHECK(actions::any_error(actions::preflight(before.plan, now, before.executors)));
+  }
+
   TEST_CASE("conditions that would block a gate are reported before the run") {
     PreflightFixture before;
     support::FakeJetStream jetstream;

@@ -15,6 +15,7 @@
 using rehearsal::Testbed;
 using support::Release;
 
+using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
 
 namespace {
@@ -23,9 +24,17 @@ namespace {
 // served once it is authenticated and subscribed.
 class PinnedClient {
  public:
-  explicit PinnedClient(std::vector<int> ports, std::chrono::milliseconds login = {})
+  struct Delays {
+    std::chrono::milliseconds login{};  // as for an expensive password hash
+    std::chrono::milliseconds subscribe{};
+    std::chrono::milliseconds reconnect{};
+  };
+
+  explicit PinnedClient(std::vector<int> ports) : PinnedClient(std::move(ports), Delays()) {}
+
+  PinnedClient(std::vector<int> ports, const Delays& delays)
       : ports_(std::move(ports)),
-        login_(login),
+        delays_(delays),
         thread_([this](const std::stop_token& stop) { live(stop); }) {}
 
   bool is_served() const { return served_; }
@@ -42,8 +51,9 @@ class PinnedClient {
       try {
         support::Wire wire(ports_[i % ports_.size()]);
         wire.info();
-        std::this_thread::sleep_for(login_);  // simulates an expensive password hash
+        std::this_thread::sleep_for(delays_.login);
         wire.send(R"(CONNECT {"verbose":false,"protocol":1,"name":"stubborn","lang":"none"})");
+        std::this_thread::sleep_for(delays_.subscribe);
         wire.send("SUB orders.* 1");
         wire.sync();
         if (!first) longest_gap_ = std::max<Gap>(longest_gap_, Clock::now() - gone);
@@ -53,7 +63,7 @@ class PinnedClient {
       } catch (const support::WireError&) {  // the server is down or closed the connection
       }
       if (served_.exchange(false)) gone = Clock::now();
-      std::this_thread::sleep_for(std::chrono::milliseconds(20));  // reconnect interval
+      std::this_thread::sleep_for(std::chrono::milliseconds(20) + delays_.reconnect);
     }
   }
 
@@ -72,7 +82,7 @@ class PinnedClient {
   using Gap = std::chrono::duration<double>;
 
   std::vector<int> ports_;
-  std::chrono::milliseconds login_;
+  Delays delays_;
   std::atomic<bool> served_ = false;
   std::atomic<bool> notified_ = false;
   std::atomic<Gap> longest_gap_ = Gap(0);
@@ -86,6 +96,41 @@ void wait_until_served(const Clients& clients) {
     return std::all_of(
         clients.begin(), clients.end(), [](const auto& client) { return client->is_served(); });
   });
+}
+
+// Drains six clients from A to B, and checks that at most two are without a server at any time.
+void check_paced_drain(const PinnedClient::Delays& delays, const std::string& limit_of_b = {}) {
+  rehearsal::TestbedOptions options;
+  options.from = Release::real("2.10");
+  options.to = options.from;
+  options.users = rehearsal::two_accounts();
+  options.plan = "system_auth: { user: sys, password_file: sys.password }\n";
+  Testbed testbed(options);
+  testbed.file("sys.password", "sesame\n");
+  testbed.file("B.conf", testbed.config_of("B") + limit_of_b);
+  testbed.up();
+  constexpr int kClients = 6;
+  Clients clients;
+  for (int i = 0; i < kClients; ++i) {
+    clients.push_back(std::make_unique<PinnedClient>(
+        std::vector{testbed.client_port("A"), testbed.client_port("B")}, delays));
+  }
+  wait_until_served(clients);
+  auto running = testbed.start_natsctl({"drain", "A", testbed.plan()});
+  std::ptrdiff_t most = 0;
+  support::eventually(
+      "the drain ends",
+      [&] {
+        most = std::max(most, std::count_if(clients.begin(), clients.end(), [](const auto& client) {
+                          return !client->is_served();
+                        }));
+        return running->ended();
+      },
+      std::chrono::seconds(60));
+  const auto result = running->wait();
+  CAPTURE(result.text);
+  CHECK((result.exit_code == 0) == limit_of_b.empty());
+  CHECK(most <= 2);
 }
 
 }  // namespace
@@ -152,37 +197,36 @@ TEST_CASE("a single server is restarted only if the plan accepts the brief downt
 }
 
 TEST_CASE("a drain closes clients no faster than the other servers authenticate them") {
-  rehearsal::TestbedOptions options;
-  options.from = Release::real("2.10");
-  options.to = options.from;
-  options.users = rehearsal::two_accounts();
-  options.plan = "system_auth: { user: sys, password_file: sys.password }\n";
+  check_paced_drain({.login = 600ms});
+}
+
+TEST_CASE("a drain closes clients no faster than they subscribe again") {
+  check_paced_drain({.subscribe = 600ms});
+}
+
+TEST_CASE("a drain closes few clients at a time if they wait before they reconnect") {
+  check_paced_drain({.reconnect = 600ms});
+}
+
+TEST_CASE("a drain stops and fails when the other server is full") {
+  check_paced_drain({}, "max_connections: 2\n");
+}
+
+TEST_CASE("resume starts a stopped single server although the probe cannot connect") {
+  auto options = rehearsal::quick();
+  options.members = {"A"};
+  options.plan = "probe: { max_gap: 1m }\n";
   Testbed testbed(options);
-  testbed.file("sys.password", "sesame\n");
+  testbed.change_plan("use: always", "use: never");
+  testbed.change_plan("policy: { ", "policy: { accept_interruption: true, ");
   testbed.up();
-  constexpr int kClients = 6;
-  Clients clients;
-  for (int i = 0; i < kClients; ++i) {
-    clients.push_back(std::make_unique<PinnedClient>(
-        std::vector{testbed.client_port("A"), testbed.client_port("B")},
-        std::chrono::milliseconds(600)));
-  }
-  wait_until_served(clients);
-  auto running = testbed.start_natsctl({"drain", "A", testbed.plan()});
-  std::ptrdiff_t most = 0;
-  support::eventually(
-      "the drain ends",
-      [&] {
-        most = std::max(most, std::count_if(clients.begin(), clients.end(), [](const auto& client) {
-                          return !client->is_served();
-                        }));
-        return running->ended();
-      },
-      std::chrono::seconds(60));
-  const auto result = running->wait();
-  CAPTURE(result.text);
-  CHECK(result.exit_code == 0);
-  CHECK(most <= 2);
+  testbed.kill_at("after step_finished A/stop-node");
+  const auto killed = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  REQUIRE_MESSAGE(!testbed.answers("A"), killed.text);
+  testbed.kill_at("");
+  const auto resumed = testbed.natsctl({"resume"});
+  CHECK_MESSAGE(resumed.exit_code == 4, resumed.text);
+  CHECK(testbed.version("A") == options.to.version);
 }
 
 TEST_SUITE_END();

@@ -103,6 +103,35 @@ TEST_SUITE("rehearsal: rehearse") {
     check_detected(testbed, {"logtime_utc"});
   }
 
+  TEST_CASE("a rehearsal executes no command of the operator, and says what it has not tested") {
+    const Testbed testbed;
+    testbed.up();
+    const auto touch = "touch " + testbed.path("touched").string();
+    testbed.change_plan("policy:", "hooks: { before_node: '" + touch + "' }\npolicy:");
+    auto text = *base::read_file(support::in_project("playbooks/rolling.yaml"));
+    text.insert(text.find("  - stage-release"), "  - run-command: { command: '" + touch + "' }\n");
+    std::vector<std::string> words = {
+        "rehearse", testbed.plan(), "--playbook", testbed.file("mine.yaml", text)};
+    SUBCASE("without faults") {}
+    SUBCASE("with faults") {
+      words.insert(words.end(), {"--seed", "1", "--inject-faults=1"});
+    }
+    const auto result = testbed.natsctl(words);
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 0);
+    CHECK(result.has("not rehearsed: hooks and run-command steps"));
+    CHECK_FALSE(std::filesystem::exists(testbed.path("touched")));
+  }
+
+  TEST_CASE("a rehearsal does not claim to have tested a reload") {
+    const Testbed testbed;
+    testbed.up();
+    const auto result = testbed.natsctl({"rehearse", testbed.before(), "--playbook", "config"});
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 12);
+    CHECK(result.has("not rehearsed: the change of the config"));
+  }
+
   TEST_CASE("a binary for another CPU, a newer snapshot and a missing include are refused") {
     const Testbed testbed;
     testbed.up();

@@ -48,6 +48,37 @@ TEST_CASE("a truncated last journal line is dropped, and a corrupt earlier line 
   check_same_end(testbed, options);
 }
 
+TEST_CASE("a repeated upgrade does not replace a run that has yet to verify a node") {
+  const auto options = rehearsal::quick();
+  Testbed testbed(options);
+  testbed.up();
+  testbed.kill_at("after step_finished A/start-node");
+  REQUIRE(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 128 + SIGKILL);
+  testbed.kill_at("");
+  const auto again = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CAPTURE(again.text);
+  CHECK(again.exit_code == 8);
+  CHECK(again.has("has not completed A; continue it with `natsctl resume"));
+  CHECK(testbed.natsctl({"resume"}).exit_code == 0);
+  CHECK(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 0);
+}
+
+TEST_CASE("a run that ends while a server is down says so in its last line") {
+  Testbed testbed(rehearsal::quick());
+  testbed.up();
+  testbed.kill_at("after step_finished A/stop-node");
+  REQUIRE(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 128 + SIGKILL);
+  testbed.kill_at("");
+  const auto config = testbed.config_of("A");
+  testbed.file("A.conf", "unknown_key: 1\n");
+  const auto result = testbed.natsctl({"resume"});
+  testbed.file("A.conf", config);
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 7);
+  CHECK(result.text.ends_with(fmt::format("A is down; restart it with: natsctl resume {}\n",
+                                          testbed.newest_run().filename().string())));
+}
+
 TEST_CASE("a full journal disk completes the node in progress and starts no other") {
   const auto options = rehearsal::quick();
   Testbed testbed(options);

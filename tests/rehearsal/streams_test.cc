@@ -304,7 +304,7 @@ TEST_SUITE("rehearsal: streams, slow" * doctest::skip()) {
 
   TEST_CASE("verify_content finds a lost message that the counters do not show") {
     Shop shop("2.9", "2.10");
-    shop.add_stream("ORDERS", 3);
+    shop.add_stream("ORDERS", 3, R"({"max_msgs":60})");
     shop.set_policy("verify_content: [ORDERS], verify_rate: 4KiB");
     shop.kill("after step_finished cluster/verify-content", shop.upgrade());
     CHECK(shop.testbed.natsctl({"report"}).has("50 messages of 1 stream are identical"));

@@ -60,6 +60,7 @@ TEST_CASE("check reports a wrong system account password") {
   CHECK(result.exit_code == 3);
   CHECK(result.has("the system account"));
   CHECK_FALSE(result.has("the system account: the system account"));
+  CHECK_FALSE(result.has("No server available"));
   CHECK_FALSE(result.has("guess-me"));
   testbed.file("sys.password", "sesame\n");
 }

@@ -318,6 +318,22 @@ TEST_CASE("a server is not left stopped because its lease cannot be written") {
   CHECK(fixture.servers["A"].running);
 }
 
+TEST_CASE("a resumed recovery starts its server although the lease of another node fails") {
+  RunnerFixture whole;
+  whole.unhealthy_release = "2.0";
+  REQUIRE(whole.upgrade().exit_code == run::kHalted);
+  const auto events = whole.events();
+  RunnerFixture fixture;
+  fixture.unhealthy_release = "2.0";
+  fixture.killed_after_record = static_cast<int>(
+      std::ranges::find(events, "recover/A/revert-release", &run::Event::step)->seq);
+  REQUIRE_THROWS_AS(fixture.upgrade(), runner_fixture::Killed);
+  REQUIRE_FALSE(fixture.servers["A"].running);
+  fixture.executor("B").lock_fails = true;
+  CHECK(fixture.resume().exit_code == run::kLocked);
+  check_a_is_back_and_b_untouched(fixture);
+}
+
 TEST_CASE("a recovery that fails half way starts what is installed") {
   RunnerFixture fixture;
   fixture.failing_steps = {"A/start-node", "recover/A/revert-release"};
