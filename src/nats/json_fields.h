@@ -3,6 +3,7 @@
 
 #include "base/json.h"
 #include "base/units.h"
+#include "nats/json_reader.h"
 
 #include <cstdint>
 #include <optional>
@@ -116,6 +117,14 @@ class FieldWriter {
   base::Json json_ = base::Json::object();
 };
 
+// Returns the described fields of `value` as a JSON object.
+template <class T>
+base::Json write_all(const T& value) {
+  FieldWriter writer;
+  describe_fields(writer, value);
+  return writer.take();
+}
+
 // ---- reading ----
 
 // Reads the described fields from a JSON object. Skips missing fields and those of another type.
@@ -205,6 +214,32 @@ class FieldReader {
   }
 
   const base::Json& json_;
+};
+
+// Reads the described fields with the semantics of JsonReader: a value of another type is an error.
+class StrictFieldReader {
+ public:
+  explicit StrictFieldReader(JsonReader& in) : in_(in) {}
+
+  template <class T>
+  void always(std::string_view name, T& value) {
+    if constexpr (requires { in_.get(name, value); }) {
+      in_.get(name, value);
+    } else {  // an optional struct
+      in_.with(name, [&](JsonReader& inner) {
+        StrictFieldReader fields(inner);
+        describe_fields(fields, value.emplace());
+      });
+    }
+  }
+
+  template <class T>
+  void omit_empty(std::string_view name, T& value) {
+    always(name, value);
+  }
+
+ private:
+  JsonReader& in_;
 };
 
 }  // namespace nats

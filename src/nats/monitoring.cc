@@ -2,6 +2,7 @@
 #include "nats/monitoring.h"
 
 #include "nats/json_fields.h"
+#include "nats/permission_fields.h"
 
 namespace nats {
 
@@ -174,12 +175,6 @@ void describe_fields(V& v, T& x) {
   v.always("connections", x.connections);
 }
 
-template <class V, Is<SubjectPermissions> T>
-void describe_fields(V& v, T& x) {
-  v.omit_empty("allow", x.allow);
-  v.omit_empty("deny", x.deny);
-}
-
 template <class V, Is<RouteInfo> T>
 void describe_fields(V& v, T& x) {
   v.always("rid", x.rid);
@@ -253,13 +248,6 @@ void describe_fields(V& v, T& x) {
 }
 
 namespace {
-
-template <class T>
-Json write_all(const T& value) {
-  FieldWriter writer;
-  describe_fields(writer, value);
-  return writer.take();
-}
 
 // `required_field` is a field that every server sends. Without it, the response is not from a NATS
 // server.
