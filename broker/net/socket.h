@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/descriptor.h"
+
 #include <cstdint>
 #include <string>
-#include <utility>
 
 namespace broker {
 
@@ -24,22 +25,19 @@ class Socket {
   Socket() = default;
   explicit Socket(
       int fd);  // takes ownership; reads both addresses; sets non-blocking mode and TCP_NODELAY
-  ~Socket();
-  Socket(Socket&& other) noexcept;
-  Socket& operator=(Socket&& other) noexcept;
 
-  bool is_open() const { return fd_ >= 0; }
+  bool is_open() const { return *fd_ >= 0; }
 
-  int fd() const { return fd_; }
+  int fd() const { return *fd_; }
 
-  int release() { return std::exchange(fd_, -1); }
+  int release() { return fd_.release(); }
 
   const Address& remote() const { return remote_; }
 
   const Address& local() const { return local_; }
 
  private:
-  int fd_ = -1;
+  base::Descriptor fd_;
   Address remote_;
   Address local_;
 };

@@ -183,26 +183,13 @@ Result<AppendFile> AppendFile::open(const fs::path& file) {
   return result;
 }
 
-AppendFile::AppendFile(AppendFile&& other) noexcept
-    : descriptor_(std::exchange(other.descriptor_, -1)), file_(std::move(other.file_)) {}
-
-AppendFile& AppendFile::operator=(AppendFile&& other) noexcept {
-  std::swap(descriptor_, other.descriptor_);
-  std::swap(file_, other.file_);
-  return *this;
-}
-
-AppendFile::~AppendFile() {
-  if (descriptor_ >= 0) ::close(descriptor_);
-}
-
 Result<void> AppendFile::append(std::string_view text) {
   struct stat before {};
 
-  if (::fstat(descriptor_, &before) != 0) return file_error(file_, "get file status");
-  if (!write_all(descriptor_, text) || ::fdatasync(descriptor_) != 0) {
+  if (::fstat(*descriptor_, &before) != 0) return file_error(file_, "get file status");
+  if (!write_all(*descriptor_, text) || ::fdatasync(*descriptor_) != 0) {
     auto error = file_error(file_, "append to file");
-    if (::ftruncate(descriptor_, before.st_size) != 0)
+    if (::ftruncate(*descriptor_, before.st_size) != 0)
       return file_error(file_, "truncate file after a failed write");
     return error;
   }
@@ -220,17 +207,6 @@ Result<FileLock> FileLock::take(const fs::path& file) {
     return file_error(file, "lock file");
   }
   return lock;
-}
-
-FileLock::FileLock(FileLock&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
-
-FileLock& FileLock::operator=(FileLock&& other) noexcept {
-  std::swap(descriptor_, other.descriptor_);
-  return *this;
-}
-
-FileLock::~FileLock() {
-  if (descriptor_ >= 0) ::close(descriptor_);
 }
 
 }  // namespace base

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/descriptor.h"
 #include "base/result.h"
 
 #include <filesystem>
@@ -44,9 +45,6 @@ Result<std::uint64_t> free_space(const fs::path& path);
 class AppendFile {
  public:
   static Result<AppendFile> open(const fs::path& file);
-  AppendFile(AppendFile&& other) noexcept;
-  AppendFile& operator=(AppendFile&& other) noexcept;
-  ~AppendFile();
 
   // On failure, truncates the file to its previous size, so that no partial line remains.
   Result<void> append(std::string_view text);
@@ -54,7 +52,7 @@ class AppendFile {
  private:
   AppendFile(int descriptor, fs::path file) : descriptor_(descriptor), file_(std::move(file)) {}
 
-  int descriptor_ = -1;
+  Descriptor descriptor_;
   fs::path file_;
 };
 
@@ -63,14 +61,11 @@ class FileLock {
  public:
   // Returns ErrorCode::refused if another process holds the lock.
   static Result<FileLock> take(const fs::path& file);
-  FileLock(FileLock&& other) noexcept;
-  FileLock& operator=(FileLock&& other) noexcept;
-  ~FileLock();
 
  private:
   explicit FileLock(int descriptor) : descriptor_(descriptor) {}
 
-  int descriptor_ = -1;
+  Descriptor descriptor_;
 };
 
 }  // namespace base

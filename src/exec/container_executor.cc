@@ -11,6 +11,7 @@
 #include "exec/last_output.h"
 #include "exec/listeners.h"
 #include "exec/process_executor.h"
+#include "exec/reachability.h"
 #include "exec/tar.h"
 #include "exec/version_line.h"
 
@@ -662,33 +663,20 @@ constexpr timeval kIdleClientTimeout{2, 0};
 // Source: nats-server server/server.go lameDuckMode, auth_timeout.
 class IdleClient {
  public:
-  IdleClient() = default;
-  IdleClient(const IdleClient&) = delete;
-  IdleClient& operator=(const IdleClient&) = delete;
-
-  ~IdleClient() {
-    if (socket_ >= 0) ::close(socket_);
-  }
-
   // Connects to the server. Returns whether the server has sent its greeting.
   bool connect(const plan::Address& server) {
-    addrinfo hints{};
-    hints.ai_socktype = SOCK_STREAM;
-    addrinfo* found = nullptr;
-    const auto port = std::to_string(server.port);
-    if (::getaddrinfo(server.host.c_str(), port.c_str(), &hints, &found) != 0) return false;
-    socket_ = ::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    ::setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &kIdleClientTimeout, sizeof kIdleClientTimeout);
-    ::setsockopt(socket_, SOL_SOCKET, SO_SNDTIMEO, &kIdleClientTimeout, sizeof kIdleClientTimeout);
+    const auto found = socket_addresses(server);
+    if (!found) return false;
+    socket_.reset(::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    ::setsockopt(*socket_, SOL_SOCKET, SO_RCVTIMEO, &kIdleClientTimeout, sizeof kIdleClientTimeout);
+    ::setsockopt(*socket_, SOL_SOCKET, SO_SNDTIMEO, &kIdleClientTimeout, sizeof kIdleClientTimeout);
     char first = 0;
-    const bool has_greeting = ::connect(socket_, found->ai_addr, found->ai_addrlen) == 0 &&
-                              ::recv(socket_, &first, 1, 0) == 1;
-    ::freeaddrinfo(found);
-    return has_greeting;
+    return ::connect(*socket_, found->ai_addr, found->ai_addrlen) == 0 &&
+           ::recv(*socket_, &first, 1, 0) == 1;
   }
 
  private:
-  int socket_ = -1;
+  base::Descriptor socket_;
 };
 
 }  // namespace

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "exec/listening_sockets.h"
 
+#include "base/descriptor.h"
 #include "base/files.h"
 
 #include <array>
@@ -13,7 +14,6 @@
 #include <linux/sock_diag.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 namespace exec {
 
@@ -25,28 +25,11 @@ using base::Result;
 
 constexpr std::size_t kResponseBytes = 32 * 1024;  // the kernel fills half of it per message
 
-class DiagSocket {
- public:
-  DiagSocket() : fd_(::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG)) {}
-
-  ~DiagSocket() {
-    if (fd_ >= 0) ::close(fd_);
-  }
-
-  DiagSocket(const DiagSocket&) = delete;
-  DiagSocket& operator=(const DiagSocket&) = delete;
-
-  int fd() const { return fd_; }
-
- private:
-  int fd_;
-};
-
 Error system_error(const char* what) {
   return {ErrorCode::io, std::string(what) + ": " + std::generic_category().message(errno)};
 }
 
-Result<void> send_request(const DiagSocket& socket, int family) {
+Result<void> send_request(const base::Descriptor& socket, int family) {
   struct {
     nlmsghdr head;
     inet_diag_req_v2 body;
@@ -58,7 +41,7 @@ Result<void> send_request(const DiagSocket& socket, int family) {
   request.body.sdiag_family = static_cast<unsigned char>(family);
   request.body.sdiag_protocol = IPPROTO_TCP;
   request.body.idiag_states = 1U << TCP_LISTEN;
-  if (::send(socket.fd(), &request, sizeof request, 0) != static_cast<ssize_t>(sizeof request))
+  if (::send(*socket, &request, sizeof request, 0) != static_cast<ssize_t>(sizeof request))
     return system_error("sock_diag");
   return {};
 }
@@ -73,10 +56,10 @@ Listener listener_in(const inet_diag_msg& message) {
 }
 
 // Reads responses up to the end of the kernel's dump.
-Result<void> read_responses(const DiagSocket& socket, std::vector<Listener>& listeners) {
+Result<void> read_responses(const base::Descriptor& socket, std::vector<Listener>& listeners) {
   alignas(nlmsghdr) std::array<char, kResponseBytes> buffer{};
   for (;;) {
-    const auto received = ::recv(socket.fd(), buffer.data(), buffer.size(), 0);
+    const auto received = ::recv(*socket, buffer.data(), buffer.size(), 0);
     if (received < 0 && errno == EINTR) continue;
     if (received <= 0) return system_error("sock_diag");
     auto left = static_cast<std::size_t>(received);
@@ -96,8 +79,8 @@ Result<void> read_responses(const DiagSocket& socket, std::vector<Listener>& lis
 }  // namespace
 
 Result<std::vector<Listener>> listening_sockets() {
-  const DiagSocket socket;
-  if (socket.fd() < 0) return system_error("sock_diag");
+  const base::Descriptor socket(::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG));
+  if (!socket) return system_error("sock_diag");
   std::vector<Listener> listeners;
   for (const int family : {AF_INET, AF_INET6}) {
     TRY(send_request(socket, family));

@@ -3,54 +3,53 @@
 
 #include "exec/container_names.h"
 
+#include <algorithm>
 #include <array>
 #include <memory>
 #include <string>
 
-#include <netdb.h>
 #include <poll.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 namespace exec {
 
-namespace {
-
-constexpr int kConnectTimeoutMilliseconds = 1000;
-
-// Returns a connected socket, or -1 if the address does not accept connections.
-int open_socket(const addrinfo& address) {
-  const int socket = ::socket(
-      address.ai_family, address.ai_socktype | SOCK_NONBLOCK | SOCK_CLOEXEC, address.ai_protocol);
-  if (socket < 0) return -1;
-  int socket_error = 0;
-  socklen_t size = sizeof socket_error;
-  pollfd entry{.fd = socket, .events = POLLOUT, .revents = 0};
-  const bool is_connected =
-      ::connect(socket, address.ai_addr, address.ai_addrlen) == 0 ||
-      (errno == EINPROGRESS && ::poll(&entry, 1, kConnectTimeoutMilliseconds) == 1 &&
-       ::getsockopt(socket, SOL_SOCKET, SO_ERROR, &socket_error, &size) == 0 && socket_error == 0);
-  if (is_connected) return socket;
-  ::close(socket);
-  return -1;
-}
-
-}  // namespace
-
-OpenConnection::OpenConnection(const plan::Address& address) {
-  const auto target = resolved(address);
+SocketAddresses socket_addresses(const plan::Address& address) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
-  if (::getaddrinfo(target.host.c_str(), std::to_string(target.port).c_str(), &hints, &found) != 0)
-    return;
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> all(found, &::freeaddrinfo);
-  for (const auto* at = all.get(); at != nullptr && socket_ < 0; at = at->ai_next)
-    socket_ = open_socket(*at);
+  const auto port = std::to_string(address.port);
+  if (::getaddrinfo(address.host.c_str(), port.c_str(), &hints, &found) != 0) found = nullptr;
+  return {found, ::freeaddrinfo};
 }
 
-OpenConnection::~OpenConnection() {
-  if (socket_ >= 0) ::close(socket_);
+ConnectAttempt connect_socket(const addrinfo& address, base::nanoseconds timeout) {
+  ConnectAttempt attempt{base::Descriptor(
+      ::socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_TCP))};
+  const int socket = *attempt.socket;
+  if (socket < 0 || ::connect(socket, address.ai_addr, address.ai_addrlen) != 0)
+    attempt.error = errno;
+  if (attempt.error != EINPROGRESS) return attempt;
+  pollfd waiting{socket, POLLOUT, 0};
+  socklen_t size = sizeof attempt.error;
+  if (::poll(&waiting, 1, to_poll_timeout(timeout)) != 1) {
+    attempt.error = ETIMEDOUT;
+  } else if (::getsockopt(socket, SOL_SOCKET, SO_ERROR, &attempt.error, &size) != 0) {
+    attempt.error = errno;
+  }
+  return attempt;
+}
+
+int to_poll_timeout(base::nanoseconds time) {
+  return static_cast<int>(
+      std::max<std::int64_t>(0, std::chrono::ceil<base::milliseconds>(time).count()));
+}
+
+OpenConnection::OpenConnection(const plan::Address& address) {
+  const auto all = socket_addresses(resolved(address));
+  for (const auto* at = all.get(); at != nullptr && !socket_; at = at->ai_next) {
+    auto attempt = connect_socket(*at, std::chrono::seconds(1));
+    if (attempt.error == 0) socket_ = std::move(attempt.socket);
+  }
 }
 
 // A connection to an address of this host has the same address on both sides.
@@ -59,7 +58,7 @@ bool OpenConnection::is_local() const {
     sockaddr_storage address{};
     socklen_t size = sizeof address;
     std::array<char, NI_MAXHOST> text{};
-    if (socket_ < 0 || name(socket_, reinterpret_cast<sockaddr*>(&address), &size) != 0)
+    if (!socket_ || name(*socket_, reinterpret_cast<sockaddr*>(&address), &size) != 0)
       return std::string();
     ::getnameinfo(reinterpret_cast<sockaddr*>(&address),
                   size,

@@ -2,20 +2,18 @@
 #include "monitor/certificate.h"
 
 #include "exec/container_names.h"
+#include "exec/reachability.h"
 
 #include <array>
-#include <cerrno>
 #include <memory>
 
 #include <fmt/format.h>
-#include <netdb.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
 #include <poll.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 namespace monitor {
 
@@ -54,35 +52,20 @@ class Socket {
  public:
   explicit Socket(base::nanoseconds timeout) : deadline_(Steady::now() + timeout) {}
 
-  ~Socket() {
-    if (descriptor_ >= 0) ::close(descriptor_);
-  }
-
-  Socket(const Socket&) = delete;
-  Socket& operator=(const Socket&) = delete;
-
   Result<void> connect(const plan::Address& client) {
     const auto address = exec::resolved(client);
-    addrinfo hints{};
-    hints.ai_socktype = SOCK_STREAM;
-    addrinfo* found = nullptr;
-    if (::getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &found) !=
-        0)
-      return Error(ErrorCode::not_found, address.host + ": no such host");
-    const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(found, ::freeaddrinfo);
-    descriptor_ = ::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    int error = ::connect(descriptor_, found->ai_addr, found->ai_addrlen) == 0 ? 0 : errno;
-    socklen_t size = sizeof error;
-    if (error == EINPROGRESS && wait_for(POLLOUT))
-      ::getsockopt(descriptor_, SOL_SOCKET, SO_ERROR, &error, &size);
-    if (error == 0) return {};
-    return Error(ErrorCode::io, address.text() + ": connection failed");
+    const auto found = exec::socket_addresses(address);
+    if (!found) return Error(ErrorCode::not_found, address.host + ": no such host");
+    auto attempt = exec::connect_socket(*found, deadline_ - Steady::now());
+    if (attempt.error != 0) return Error(ErrorCode::io, address.text() + ": connection failed");
+    descriptor_ = std::move(attempt.socket);
+    return {};
   }
 
   // Returns false on timeout.
   bool wait_for(short event) const {
     const auto remaining = std::chrono::ceil<base::milliseconds>(deadline_ - Steady::now()).count();
-    pollfd watched{descriptor_, event, 0};
+    pollfd watched{*descriptor_, event, 0};
     return remaining > 0 && ::poll(&watched, 1, static_cast<int>(remaining)) == 1;
   }
 
@@ -91,13 +74,13 @@ class Socket {
     std::string line;
     char byte = 0;
     while (line.size() < kMaxInfoBytes && wait_for(POLLIN) &&
-           ::recv(descriptor_, &byte, 1, 0) == 1 && byte != '\n')
+           ::recv(*descriptor_, &byte, 1, 0) == 1 && byte != '\n')
       line += byte;
     return line;
   }
 
   void handshake(SSL* session) const {
-    SSL_set_fd(session, descriptor_);
+    SSL_set_fd(session, *descriptor_);
     for (int done = SSL_connect(session); done != 1; done = SSL_connect(session)) {
       const int error = SSL_get_error(session, done);
       const bool needs_read = error == SSL_ERROR_WANT_READ;
@@ -111,7 +94,7 @@ class Socket {
   using Steady = std::chrono::steady_clock;
 
   const Steady::time_point deadline_;
-  int descriptor_ = -1;
+  base::Descriptor descriptor_;
 };
 
 // Called for each certificate of the chain, the server's own last. Stores the certificate during
