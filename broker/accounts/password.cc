@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/accounts/password.h"
 
+#include "base/box.h"
 #include "base/digest.h"
 
 #include <memory>
@@ -29,14 +30,6 @@ bool is_digit(char c) {
   return c >= '0' && c <= '9';
 }
 
-std::string make_secret() {
-  std::random_device random;
-  std::string secret;
-  for (int i = 0; i < 8; ++i)
-    secret += std::to_string(random()) + " ";
-  return secret;
-}
-
 // Cache of recent bcrypt comparisons: clients that reconnect, or repeat a wrong password, cost one
 // comparison. Thread-safe.
 class Comparisons {
@@ -63,7 +56,7 @@ class Comparisons {
   }
 
  private:
-  const std::string secret_ = make_secret();
+  const std::string secret_ = base::random_bytes(32);
   mutable std::mutex mutex_;
   std::unordered_set<std::string> matching_;     // guarded by mutex_
   std::unordered_set<std::string> mismatching_;  // guarded by mutex_

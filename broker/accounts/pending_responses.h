@@ -104,5 +104,6 @@ class PendingResponses {
 
 // Returns an unpredictable string of letters and digits, for use in subjects.
 std::string random_token(std::size_t length);
+inline constexpr std::size_t kNuidLength = 22;  // of the unique IDs of nats-server
 
 }  // namespace broker

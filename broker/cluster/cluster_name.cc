@@ -1,28 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/cluster/cluster_name.h"
 
+#include "broker/accounts/pending_responses.h"
+
 #include <random>
 
 namespace broker {
 
-namespace {
-
-// Returns 22 random letters and digits, the format of nats-server's nuid.
-std::string generate_name() {
-  static constexpr std::string_view kDigits =
-      "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
-  std::random_device random;
-  std::uniform_int_distribution<std::size_t> digit(0, kDigits.size() - 1);
-  std::string name(22, '0');
-  for (char& c : name)
-    c = kDigits[digit(random)];
-  return name;
-}
-
-}  // namespace
-
 ClusterName::ClusterName(std::string configured)
-    : dynamic_(configured.empty()), name_(dynamic_ ? generate_name() : std::move(configured)) {}
+    : dynamic_(configured.empty()),
+      name_(dynamic_ ? random_token(kNuidLength) : std::move(configured)) {}
 
 ClusterName::Verdict ClusterName::reconcile(std::string_view remote_name, bool remote_is_dynamic) {
   const std::lock_guard lock(mutex_);

@@ -18,16 +18,11 @@ namespace log = base::log;
 
 namespace {
 
-// Payloads from servers are not limited by max_payload. This limit only rejects invalid lengths.
-constexpr std::size_t kMaxMessageBytes = 1024 * 1024 * 1024;
-
 constexpr std::size_t kNonceLength = 15;
 
 SessionLimits make_session_limits(const Mesh& mesh, const ClusterSettings& settings) {
   SessionLimits limits;
-  // RMSG lines may contain a long list of queue groups. Source: nats-server 2.10 server/const.go
-  limits.parser.max_control_line = 16 * mesh.identity().max_control_line;
-  limits.parser.max_payload = kMaxMessageBytes;
+  limits.parser = server_parser_limits(mesh.identity().max_control_line);
   limits.max_pending = mesh.identity().max_pending;
   if (settings.write_deadline) limits.write_deadline = *settings.write_deadline;
   limits.write_timeout = settings.write_timeout.value_or(WriteTimeout::retry);
@@ -133,11 +128,6 @@ void RouteSession::send_info() {
   send_line(info_line(to_json(info).dump()));
 }
 
-void RouteSession::send_line(std::string_view line) {
-  if (traced()) trace_out(line.substr(0, line.find('\r')));
-  write(line);
-}
-
 // Flushes pending interest first: replies to the message may depend on it. Resets `tail_`, so that
 // every message calls this function instead of appending to the last chunk.
 Chunk& RouteSession::allocate_output(std::size_t bytes) {
@@ -187,22 +177,6 @@ void RouteSession::on_err(std::string_view text) {
   }
   log::error("{} - Route Error '{}'", label(), text);
   close(CloseReason::parse_error);
-}
-
-void RouteSession::on_parse_error(ParseError error) {
-  switch (error) {
-    case ParseError::connect_expected:
-      return close(CloseReason::authentication_violation, "Authorization Violation");
-    case ParseError::control_line:
-      return close(CloseReason::max_control_line_exceeded, "maximum control line exceeded");
-    case ParseError::payload:
-      return close(CloseReason::max_payload_exceeded, "Maximum Payload Violation");
-    case ParseError::unknown_operation:
-      return close(CloseReason::protocol_violation, "Unknown Protocol Operation");
-    default:
-      log::error("{} - invalid arguments", label());
-      return close(CloseReason::protocol_violation);
-  }
 }
 
 // ---- interest and messages

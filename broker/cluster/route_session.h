@@ -53,9 +53,6 @@ class RouteSession final : public Session {
                             std::optional<RouteTarget> dialed);
   ~RouteSession() override;
 
-  // Queues a complete protocol line. It is sent at the end of the loop iteration.
-  void send_line(std::string_view line);
-
   // Returns nothing before the peer is registered. `with_subscriptions` fills the session's list.
   std::optional<RouteState> route_state(bool with_subscriptions) const;
 
@@ -73,7 +70,6 @@ class RouteSession final : public Session {
   void start();
 
   void on_operation(const Operation& operation) override;
-  void on_parse_error(ParseError error) override;
   void on_close(CloseReason reason) override;
 
   void on_tls() override;

@@ -262,12 +262,6 @@ void add_name(std::string& names, std::string_view name) {
   names += name;
 }
 
-bool is_named(std::string_view names, std::string_view name) {
-  bool found = false;
-  for_each_token(names, [&](std::string_view each) { found = found || each == name; });
-  return found;
-}
-
 }  // namespace
 
 // Forwarding rules for a message, derived from its source.
@@ -387,7 +381,7 @@ unsigned Dispatcher::forward_to_servers(const PublishContext& context, const Mat
   }
   unsigned receivers = 0;
   for (const MatchedGroup& group : match.groups) {
-    if (context.arrival != nullptr && !is_named(context.arrival->queues, group.queue)) continue;
+    if (context.arrival != nullptr && !has_token(context.arrival->queues, group.queue)) continue;
     receivers += serve_group(context, rules, group) ? 1 : 0;
   }
   return receivers + write_deliveries(context, rules);

@@ -181,12 +181,6 @@ bool is_listed(const std::vector<std::string_view>& names, std::string_view name
   return std::find(names.begin(), names.end(), name) != names.end();
 }
 
-bool is_named(std::string_view names, std::string_view name) {
-  bool found = false;
-  for_each_token(names, [&](std::string_view each) { found = found || each == name; });
-  return found;
-}
-
 bool accepts(const Subscription& subscription, std::string_view subject) {
   return !subscription.closed.load(std::memory_order_relaxed) &&
          subscription.to->open.load(std::memory_order_relaxed) &&
@@ -230,7 +224,7 @@ unsigned GatewayContext::send(const GatewayMessage& outgoing) {
   }
   for (const MatchedGroup& group : match.groups) {
     if (is_listed(outgoing.served, group.queue)) continue;
-    if (outgoing.only_named && !is_named(outgoing.named, group.queue)) continue;
+    if (outgoing.only_named && !has_token(outgoing.named, group.queue)) continue;
     const SubscriptionPtr* chosen = nearest(group, subject);
     if (chosen == nullptr) continue;
     std::string& queues = find_or_add_destination(destinations, (*chosen)->to).queues;

@@ -11,15 +11,10 @@ namespace log = base::log;
 
 namespace {
 
-// Payloads from servers are not limited by max_payload. This limit only rejects invalid lengths.
-constexpr std::size_t kMaxMessageBytes = 1024 * 1024 * 1024;
-
 SessionLimits make_session_limits(const GatewayContext& context) {
   const GatewaySettings& settings = context.settings();
   SessionLimits limits;
-  // RMSG lines may contain a long list of queue groups. Source: nats-server 2.10 server/const.go
-  limits.parser.max_control_line = 16 * context.identity().max_control_line;
-  limits.parser.max_payload = kMaxMessageBytes;
+  limits.parser = server_parser_limits(context.identity().max_control_line);
   limits.max_pending = context.identity().max_pending;
   if (settings.write_deadline) limits.write_deadline = *settings.write_deadline;
   limits.write_timeout = settings.write_timeout.value_or(WriteTimeout::retry);
@@ -64,11 +59,6 @@ void GatewaySession::on_tls() {
   start_handshake();
 }
 
-void GatewaySession::send_line(std::string_view line) {
-  if (traced()) trace_out(line.substr(0, line.find('\r')));
-  write(line);
-}
-
 void GatewaySession::reject(CloseReason reason, const std::string& err) {
   log::error("{} - {}", label(), err);
   close(reason, err);
@@ -108,22 +98,6 @@ void GatewaySession::on_operation(const Operation& operation) {
       return close(CloseReason::parse_error);
     default:
       return on_gateway_operation(operation);
-  }
-}
-
-void GatewaySession::on_parse_error(ParseError error) {
-  switch (error) {
-    case ParseError::connect_expected:
-      return close(CloseReason::authentication_violation, "Authorization Violation");
-    case ParseError::control_line:
-      return close(CloseReason::max_control_line_exceeded, "maximum control line exceeded");
-    case ParseError::payload:
-      return close(CloseReason::max_payload_exceeded, "Maximum Payload Violation");
-    case ParseError::unknown_operation:
-      return close(CloseReason::protocol_violation, "Unknown Protocol Operation");
-    default:
-      log::error("{} - invalid arguments", label());
-      return close(CloseReason::protocol_violation);
   }
 }
 

@@ -33,9 +33,6 @@ struct GatewayState {
 
 class GatewaySession : public Session {
  public:
-  // Queues a complete protocol line. It is sent at the end of the loop iteration.
-  void send_line(std::string_view line);
-
   // Returns nothing before the peer is registered.
   virtual std::optional<GatewayState> gateway_state() const = 0;
 
@@ -74,7 +71,6 @@ class GatewaySession : public Session {
 
  private:
   void on_operation(const Operation& operation) final;
-  void on_parse_error(ParseError error) final;
   void on_close(CloseReason reason) final;
   void on_tls() final;
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/leaf/leaf_context.h"
 
+#include "broker/accounts/pending_responses.h"
 #include "broker/leaf/leaf_session.h"
 #include "broker/protocol/lines.h"
 
@@ -10,18 +11,6 @@
 namespace broker {
 
 namespace {
-
-// Returns 22 random letters and digits, the format of nats-server's nuid.
-std::string unique_name() {
-  static constexpr std::string_view kLetters =
-      "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
-  constexpr int kLength = 22;
-  std::random_device random;
-  std::string name;
-  for (int i = 0; i < kLength; ++i)
-    name += kLetters[random() % kLetters.size()];
-  return name;
-}
 
 std::shared_ptr<const Authenticator> make_own_authenticator(const LeafSettings& settings,
                                                             AccountTable& accounts) {
@@ -159,7 +148,7 @@ std::vector<std::string> LeafContext::own_urls() const {
 std::string LeafContext::loop_subject(const Account& account) {
   const std::lock_guard lock(mutex_);
   std::string& subject = loop_subjects_[&account];
-  if (subject.empty()) subject = std::string(kLoopSubjects) + unique_name();
+  if (subject.empty()) subject = std::string(kLoopSubjects) + random_token(kNuidLength);
   return subject;
 }
 

@@ -28,9 +28,6 @@ namespace log = base::log;
 
 namespace {
 
-// Payloads from servers are not limited by max_payload. This limit only rejects invalid lengths.
-constexpr std::size_t kMaxMessageBytes = 1024 * 1024 * 1024;
-
 constexpr std::string_view kRequestInfo = "Nats-Request-Info";
 
 // Additional reconnect delays after a rejection by the hub. Source: nats-server server/leafnode.go
@@ -41,9 +38,7 @@ constexpr base::nanoseconds kMinVersionReconnectDelay = std::chrono::seconds(5);
 
 SessionLimits make_session_limits(const ClientLimits& clients, const LeafSettings& settings) {
   SessionLimits limits;
-  // LMSG lines may contain a long list of queue groups. Source: nats-server 2.10 server/const.go
-  limits.parser.max_control_line = 16 * clients.max_control_line;
-  limits.parser.max_payload = kMaxMessageBytes;
+  limits.parser = server_parser_limits(clients.max_control_line);
   limits.max_pending = clients.max_pending;
   limits.write_deadline =
       settings.write_deadline.count() > 0 ? settings.write_deadline : clients.write_deadline;
@@ -114,11 +109,6 @@ void LeafSession::start() {
   if (remote.handshake_first && tls_ != nullptr) return start_with_tls();
   handshake_timeout_.start(remote.first_info_timeout, [this] { close(CloseReason::read_error); });
   begin();
-}
-
-void LeafSession::send_line(std::string_view line) {
-  if (traced()) trace_out(line.substr(0, line.find('\r')));
-  write(line);
 }
 
 // Flushes pending interest first: replies to the message may depend on it. Resets `tail_`, so that
@@ -377,15 +367,6 @@ constexpr char kHandshakeRecord = 0x16;
 constexpr base::nanoseconds kConnectInfoTimeout = std::chrono::seconds(2);
 
 constexpr std::string_view kSpacesInName = "cluster name cannot contain spaces or tabs";
-
-// Returns an unpredictable nonce of 15 characters. Source: nats-server server/nkey.go
-std::string make_nonce() {
-  std::random_device random;
-  std::string bytes(11, '\0');
-  for (char& byte : bytes)
-    byte = static_cast<char>(random() & 0xFFU);
-  return base::to_base64url(bytes);
-}
 
 SubjectRules make_subject_rules(const std::optional<nats::SubjectPermissions>& permissions,
                                 const std::vector<std::string>& denied) {

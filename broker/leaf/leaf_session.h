@@ -47,9 +47,6 @@ class LeafSession final : public Session, private Requester {
                            std::optional<HubTarget> dialed);
   ~LeafSession() override;
 
-  // Queues a complete protocol line. It is sent at the end of the loop iteration.
-  void send_line(std::string_view line);
-
   // Returns nothing before the connection is bound to its account. `with_subscriptions` fills the
   // session's list.
   std::optional<LeafState> leaf_state(bool with_subscriptions) const;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/net/dialer.h"
 
-#include "broker/net/go_errors.h"
+#include "base/text.h"
 #include "broker/net/socket_address.h"
 
 #include <algorithm>
@@ -122,7 +122,7 @@ struct Attempt : std::enable_shared_from_this<Attempt>, private EventHandler {
     }
     if (next < addresses.size()) return connect_next();
     finish(dial_error(addresses[next - 1].to_address(),
-                      "connect: " + go_error_text(error),
+                      "connect: " + base::reason_of(error),
                       base::ErrorCode::refused));
   }
 

@@ -2,7 +2,7 @@
 #include "broker/net/listener.h"
 
 #include "base/log.h"
-#include "broker/net/go_errors.h"
+#include "base/text.h"
 #include "broker/net/socket_address.h"
 
 #include <algorithm>
@@ -84,8 +84,9 @@ struct Listener::State final : private EventHandler, std::enable_shared_from_thi
       }
       if (errno == EAGAIN || errno == EWOULDBLOCK) return;
       if (errno == EINTR || errno == ECONNABORTED) continue;
-      base::log::error(
-          "Temporary accept error ({}), sleeping {}ms", go_error_text(errno), kAcceptPause.count());
+      base::log::error("Temporary accept error ({}), sleeping {}ms",
+                       base::reason_of(errno),
+                       kAcceptPause.count());
       return pause.start(kAcceptPause, [this] { loop.reschedule(*this); });
     }
     if (descriptor >= 0) loop.reschedule(*this);
@@ -119,7 +120,7 @@ base::Result<std::unique_ptr<Listener>> Listener::open(EventLoop& loop,
                        fmt::format("listen tcp {}: {}: {}",
                                    to_string(bound_address),
                                    failure.operation,
-                                   go_error_text(failure.error_code)));
+                                   base::reason_of(failure.error_code)));
   }
   SocketAddress bound;
   ::getsockname(descriptor, bound.get(), &bound.bytes);

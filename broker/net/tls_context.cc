@@ -2,7 +2,7 @@
 #include "broker/net/tls_context.h"
 
 #include "base/files.h"
-#include "broker/net/go_errors.h"
+#include "base/text.h"
 #include "broker/net/socket_address.h"
 #include "broker/net/tls_suites.h"
 
@@ -39,9 +39,9 @@ base::Error invalid_error(const std::string& what) {
 // Checks that a file is readable; errors have Go's wording.
 base::Result<void> readable(const std::string& path) {
   if (!std::ifstream(path).is_open())
-    return invalid_error("open " + path + ": " + go_error_text(errno));
+    return invalid_error("open " + path + ": " + base::reason_of(errno));
   if (std::filesystem::is_directory(path))
-    return invalid_error("read " + path + ": " + go_error_text(EISDIR));
+    return invalid_error("read " + path + ": " + base::reason_of(EISDIR));
   return {};
 }
 

@@ -53,4 +53,10 @@ void for_each_token(std::string_view line, Callback&& callback) {
     callback(token);
 }
 
+inline bool has_token(std::string_view line, std::string_view token) {
+  bool found = false;
+  for_each_token(line, [&](std::string_view each) { found = found || each == token; });
+  return found;
+}
+
 }  // namespace broker

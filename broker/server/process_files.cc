@@ -2,6 +2,7 @@
 #include "broker/server/process_files.h"
 
 #include "base/json.h"
+#include "base/text.h"
 
 #include <cerrno>
 #include <cstring>
@@ -18,16 +19,10 @@
 namespace broker {
 namespace {
 
-std::string reason(int error) {
-  std::string text = std::generic_category().message(error);
-  if (!text.empty()) text[0] = static_cast<char>(std::tolower(static_cast<unsigned char>(text[0])));
-  return text;
-}
-
 // Errors have Go's wording: "open /nodir/x: no such file or directory".
 base::Result<void> write_file(const std::string& file, const std::string& text, mode_t mode) {
   const auto failed = [&] {
-    return base::Error(base::ErrorCode::io, "open " + file + ": " + reason(errno));
+    return base::Error(base::ErrorCode::io, "open " + file + ": " + base::reason_of(errno));
   };
   const int fd = ::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
   if (fd < 0) return failed();

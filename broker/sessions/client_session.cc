@@ -35,15 +35,6 @@ std::string client_text(const nats::ClientConnect& connect) {
   return words.empty() ? std::string{} : fmt::format(" - \"{}\"", base::join(words, ":"));
 }
 
-// Returns 15 random letters. Source: nats-server server/nkey.go
-std::string make_nonce() {
-  std::random_device random;
-  std::string bytes(11, '\0');
-  for (char& byte : bytes)
-    byte = static_cast<char>(random() & 0xFFU);
-  return base::to_base64url(bytes);
-}
-
 // Timeout for the PROXY header, or the first bytes of the client. Source: nats-server
 // server/client_proxyproto.go
 constexpr base::nanoseconds kPreambleTimeout = std::chrono::seconds(10);

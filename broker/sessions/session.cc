@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/sessions/session.h"
 
+#include "base/base64.h"
+#include "base/box.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "base/units.h"
@@ -169,6 +171,27 @@ void Session::count_received(std::size_t bytes) {
 void Session::write(std::string_view text) {
   if (text.empty()) return;
   allocate_output(text.size()).append(text);
+}
+
+void Session::send_line(std::string_view line) {
+  if (traced()) trace_out(line.substr(0, line.find('\r')));
+  write(line);
+}
+
+void Session::on_parse_error(ParseError error) {
+  switch (error) {
+    case ParseError::connect_expected:
+      return close(CloseReason::authentication_violation, "Authorization Violation");
+    case ParseError::control_line:
+      return close(CloseReason::max_control_line_exceeded, "maximum control line exceeded");
+    case ParseError::payload:
+      return close(CloseReason::max_payload_exceeded, "Maximum Payload Violation");
+    case ParseError::unknown_operation:
+      return close(CloseReason::protocol_violation, "Unknown Protocol Operation");
+    default:
+      base::log::error("{} - invalid arguments", label());
+      return close(CloseReason::protocol_violation);
+  }
 }
 
 void Session::write_err(std::string_view text) {
@@ -423,6 +446,19 @@ void Session::close_slow_consumer() {
                   label(),
                   destination_->max_pending.load());
   close(CloseReason::slow_consumer_pending_bytes);
+}
+
+ParserLimits server_parser_limits(std::size_t max_control_line) {
+  ParserLimits limits;
+  // RMSG and LMSG lines may list many queue groups. Source: nats-server 2.10 server/const.go
+  limits.max_control_line = 16 * max_control_line;
+  // Payloads from servers are not limited by max_payload. This limit only rejects invalid lengths.
+  limits.max_payload = 1024 * 1024 * 1024;
+  return limits;
+}
+
+std::string make_nonce() {
+  return base::to_base64url(base::random_bytes(11));
 }
 
 }  // namespace broker

@@ -34,6 +34,12 @@ struct SessionLimits {
   KeepaliveSettings keepalive = {};
 };
 
+// Returns the limits for input from other servers, given the configured max_control_line.
+ParserLimits server_parser_limits(std::size_t max_control_line);
+
+// Returns an unpredictable nonce of 15 characters. Source: nats-server server/nkey.go
+std::string make_nonce();
+
 class Session : public Endpoint, private ConnectionHandler, private KeepaliveHandler {
  public:
   ~Session() override;
@@ -51,6 +57,9 @@ class Session : public Endpoint, private ConnectionHandler, private KeepaliveHan
   // Sends `err` (without quotes and -ERR; empty: nothing), closes the connection and calls
   // on_close(). Idempotent.
   void close(CloseReason reason, std::string_view err = {});
+
+  // Queues a complete protocol line. It is sent at the end of the loop iteration.
+  void send_line(std::string_view line);
 
   bool is_closed() const { return closed_; }
 
@@ -85,7 +94,8 @@ class Session : public Endpoint, private ConnectionHandler, private KeepaliveHan
   void begin();
 
   virtual void on_operation(const Operation& operation) = 0;
-  virtual void on_parse_error(ParseError error) = 0;
+  // Closes the connection; by default with the errors of routes and gateways.
+  virtual void on_parse_error(ParseError error);
 
   virtual void on_batch_end() {}  // called after all complete operations of a read
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include <boost/locale/utf.hpp>
 #include <fmt/format.h>
 
 namespace broker {
@@ -36,31 +37,11 @@ bool may_be_sent(unsigned status) {
   return (defined && !not_sent) || (status >= 3000 && status <= 4999);
 }
 
-// Length of the UTF-8 sequence that starts with `first`; 0: invalid.
-std::size_t utf8_bytes(unsigned first) {
-  if (first < 0x80) return 1;
-  if (first >= 0xC2 && first < 0xE0) return 2;
-  if (first >= 0xE0 && first < 0xF0) return 3;
-  if (first >= 0xF0 && first < 0xF5) return 4;
-  return 0;
-}
-
 bool is_utf8(std::string_view text) {
-  while (!text.empty()) {
-    const unsigned first = octet(text[0]);
-    const std::size_t bytes = utf8_bytes(first);
-    if (bytes == 0 || bytes > text.size()) return false;
-    for (std::size_t i = 1; i < bytes; ++i) {
-      if ((octet(text[i]) & 0xC0U) != 0x80U) return false;
-    }
-    if (bytes > 2) {  // rejects overlong forms, surrogates, and code points beyond U+10FFFF
-      const unsigned second = octet(text[1]);
-      if (first == 0xE0 && second < 0xA0) return false;
-      if (first == 0xED && second >= 0xA0) return false;
-      if (first == 0xF0 && second < 0x90) return false;
-      if (first == 0xF4 && second >= 0x90) return false;
-    }
-    text.remove_prefix(bytes);
+  namespace utf = boost::locale::utf;
+  for (auto at = text.begin(); at != text.end();) {
+    const auto code_point = utf::utf_traits<char>::decode(at, text.end());
+    if (code_point == utf::illegal || code_point == utf::incomplete) return false;
   }
   return true;
 }

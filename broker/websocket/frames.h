@@ -125,7 +125,6 @@ struct CloseResponse {
 CloseResponse close_response(std::string_view payload);
 
 // Statuses sent by this server.
-inline constexpr std::uint16_t kNormalClosure = 1000;
 inline constexpr std::uint16_t kProtocolError = 1002;
 inline constexpr std::uint16_t kInvalidPayload = 1007;
 
