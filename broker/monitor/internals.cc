@@ -14,12 +14,6 @@ using base::Json;
 
 namespace {
 
-// Reads a file of /proc/self/task; returns an empty string if the thread has exited.
-std::string read_text(const std::filesystem::path& file) {
-  auto text = base::read_file(file);
-  return text ? *std::move(text) : std::string{};
-}
-
 // "S (sleeping)"
 std::string thread_state(const std::string& status) {
   constexpr std::string_view kName = "State:\t";
@@ -38,8 +32,8 @@ base::Result<Answer> stacksz_page(const MonitorContext&, const Query&) {
   for (const auto& entry : std::filesystem::directory_iterator("/proc/self/task", error)) {
     text += fmt::format("\nthread {} [{}]:\n{}\n",
                         entry.path().filename().string(),
-                        thread_state(read_text(entry.path() / "status")),
-                        read_text(entry.path() / "wchan"));
+                        thread_state(base::read_or_empty(entry.path() / "status")),
+                        base::read_or_empty(entry.path() / "wchan"));
   }
   return Answer{.body = std::move(text)};
 }

@@ -47,20 +47,12 @@ std::string_view without_server(std::string_view target) {
   return slash == std::string_view::npos ? "/" : target.substr(slash);
 }
 
-int hex_value(char digit) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  const auto at = kDigits.find(base::lower({&digit, 1}));
-  return at == std::string_view::npos ? -1 : static_cast<int>(at);
-}
-
 // Decodes "a%20b+c" to "a b c"; invalid escapes are kept.
 std::string percent_decoded(std::string_view text) {
   std::string result;
   for (std::size_t i = 0; i < text.size(); ++i) {
-    const bool code = text[i] == '%' && i + 2 < text.size() && hex_value(text[i + 1]) >= 0 &&
-                      hex_value(text[i + 2]) >= 0;
-    if (code) {
-      result += static_cast<char>(hex_value(text[i + 1]) * 16 + hex_value(text[i + 2]));
+    if (const auto byte = base::url_escape_at(text.substr(i))) {
+      result += *byte;
       i += 2;
     } else {
       result += text[i] == '+' ? ' ' : text[i];

@@ -3,6 +3,7 @@
 
 #include "base/base64.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "broker/ocsp/http_get.h"
 
 #include <cctype>
@@ -15,15 +16,7 @@ namespace {
 
 // Source: RFC 6960 A.1: the URL-encoded base64 of the request.
 std::string url_encoded_base64(std::string_view bytes) {
-  std::string text;
-  for (const char c : base::to_base64(bytes)) {
-    if (std::isalnum(static_cast<unsigned char>(c)) != 0) {
-      text += c;
-    } else {
-      text += fmt::format("%{:02X}", static_cast<unsigned char>(c));
-    }
-  }
-  return text;
+  return base::url_encode(base::to_base64(bytes));
 }
 
 }  // namespace

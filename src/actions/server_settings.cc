@@ -297,10 +297,7 @@ Settings settings_of(const monitor::Sample& sample) {
   if (cluster.cluster_port > 0) {
     settings["cluster.name"] = cluster.name;
     settings["cluster.tls"] = on_or_off(cluster.tls_required);
-    std::vector<std::string> routes;
-    for (const auto& route : cluster.urls)
-      routes.push_back(route);
-    settings["cluster.routes"] = joined(std::move(routes));
+    settings["cluster.routes"] = joined(cluster.urls);
     // A server that does not know other servers does not report this list.
     if (varz.remotes.value_or(0) > 0)
       settings["cluster.no_advertise"] = on_or_off(varz.connect_urls.empty());

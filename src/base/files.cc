@@ -209,4 +209,14 @@ Result<FileLock> FileLock::take(const fs::path& file) {
   return lock;
 }
 
+bool is_below(const fs::path& file, const fs::path& directory) {
+  const auto rest = file.lexically_normal().lexically_relative(directory.lexically_normal());
+  return !rest.empty() && *rest.begin() != "..";
+}
+
+std::string read_or_empty(const fs::path& file) {
+  auto text = read_file(file);
+  return text ? *std::move(text) : std::string();
+}
+
 }  // namespace base

@@ -19,6 +19,12 @@ enum class FileMode { shared = 0644, secret = 0600, executable = 0755 };
 
 Result<std::string> read_file(const fs::path& file);  // regular files, and files in /dev and /proc
 
+// Like read_file(), but returns an empty string on any error.
+std::string read_or_empty(const fs::path& file);
+
+// Returns whether `file` is `directory` or inside it. Compares the paths only.
+bool is_below(const fs::path& file, const fs::path& directory);
+
 // Replaces the file atomically and durably: writes a temporary file in the same directory, syncs
 // it, renames it and syncs the directory. After a crash or power failure the file holds either the
 // old or the new text. Also removes temporary files that terminated processes left in the

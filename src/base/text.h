@@ -4,6 +4,7 @@
 #include "base/result.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -38,6 +39,12 @@ std::string in_quotes(std::string_view text);
 
 // Adds double quotes and escapes unprintable characters like Go's %q: "a\r\n\x00".
 std::string quoted(std::string_view text);
+
+// Percent-encodes all but letters, digits, "-._~" and `keep`: "a b/c" -> "a%20b%2Fc".
+std::string url_encode(std::string_view text, std::string_view keep = {});
+
+// Returns the byte of the escape at the start of `text` ("%2F..." -> '/'); nothing if there is none.
+std::optional<char> url_escape_at(std::string_view text);
 
 // "1 node", "2 nodes"
 std::string count_of(std::size_t count, std::string_view singular);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "exec/container_discovery.h"
 
+#include "base/text.h"
 #include "exec/container_executor.h"
 #include "exec/container_ports.h"
 
@@ -75,7 +76,7 @@ Result<DiscoveredContainer> find_container(Engine& engine,
                                            const std::string& name,
                                            const std::string& host,
                                            const plan::ExecutorSpec& spec) {
-  const auto response = TRY(engine.get("/containers/" + url_encode(name) + "/json"));
+  const auto response = TRY(engine.get("/containers/" + base::url_encode(name) + "/json"));
   const auto container = read_container(response);
   if (!container.running)
     return Error(ErrorCode::refused, fmt::format("container {} is not running", name));
@@ -88,7 +89,7 @@ Result<std::vector<DiscoveredContainer>> find_compose_containers(Engine& engine,
                                                                  const plan::ExecutorSpec& spec) {
   const auto filter = Json::object(
       {{"label", Json(std::vector<std::string>{"com.docker.compose.project=" + project})}});
-  const auto all = TRY(engine.get("/containers/json?filters=" + url_encode(filter.dump())));
+  const auto all = TRY(engine.get("/containers/json?filters=" + base::url_encode(filter.dump())));
   std::vector<DiscoveredContainer> result;
   for (const auto& item : all.items())
     result.push_back(TRY(find_container(engine, item["Id"].text(), host, spec)));

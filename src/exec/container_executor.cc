@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "exec/container_executor.h"
 
+#include "base/files.h"
 #include "base/text.h"
 #include "exec/compose_file.h"
 #include "exec/container_audit.h"
@@ -39,24 +40,6 @@ constexpr int kMaxRemoveAttempts = 20;
 constexpr base::nanoseconds kRemoveRetryInterval = std::chrono::milliseconds(500);
 
 }  // namespace
-
-const char* posix_signal_name(Signal signal) {
-  switch (signal) {
-    case Signal::interrupt:
-      return "SIGINT";
-    case Signal::terminate:
-      return "SIGTERM";
-    case Signal::kill:
-      return "SIGKILL";
-    case Signal::lame_duck:
-      return "SIGUSR2";  // Source: docs.nats.io/running-a-nats-service/nats_admin/signals
-    case Signal::reload:
-      return "SIGHUP";
-    case Signal::reopen_log:
-      return "SIGUSR1";
-  }
-  return "";
-}
 
 std::unique_ptr<Executor> engine_host_executor(const plan::Node& node) {
   plan::Node host_node{.name = node.name};
@@ -243,9 +226,9 @@ Result<void> ContainerExecutor::create(const Container& model, const ContainerRe
            held_policy == record.restart.end() ? restart_policy_of(model) : held_policy->second,
        .addresses = is_podman() ? record.addresses : decltype(record.addresses)()});
   const auto name = new_container_name(name_);
-  TRY(engine_->post("/containers/create?name=" + url_encode(name), spec.body));
+  TRY(engine_->post("/containers/create?name=" + base::url_encode(name), spec.body));
   for (const auto& [network, endpoint] : spec.networks) {
-    TRY(engine_->post("/networks/" + url_encode(network) + "/connect",
+    TRY(engine_->post("/networks/" + base::url_encode(network) + "/connect",
                       Json::object({{"Container", name}, {"EndpointConfig", endpoint}})));
   }
   return {};
@@ -273,7 +256,7 @@ Result<void> ContainerExecutor::apply_changes(const std::vector<ContainerChange>
       }
       case ContainerChange::What::rename:
         TRY(engine_->post(container_path(change.name) +
-                          "/rename?name=" + url_encode(change.new_name)));
+                          "/rename?name=" + base::url_encode(change.new_name)));
         break;
       case ContainerChange::What::remove:
         TRY(change.name == previous_container_name(name_)
@@ -414,7 +397,7 @@ Result<void> ContainerExecutor::signal(Signal signal, const ProcessId& expected)
   if (unit_ && stops_server(signal)) TRY(unit_->hold());
   const auto send = [&]() -> Result<void> {
     if (would_restart && is_podman()) return signal_through_podman(signal, *found);
-    TRY(engine_->post(container_path(found->id) + "/kill?signal=" + posix_signal_name(signal)));
+    TRY(engine_->post(container_path(found->id) + "/kill?signal=SIG" + shell_signal_name(signal)));
     return {};
   };
   auto sent = send();
@@ -488,7 +471,7 @@ Result<Json> ContainerExecutor::image(const std::string& name) {
 Result<void> ContainerExecutor::fetch(const plan::Release& release) {
   EngineRequest request{.method = "POST", .timeout = kImagePullTimeout};
   if (release.image_archive.empty()) {
-    request.path = "/images/create?fromImage=" + url_encode(with_tag(release.image));
+    request.path = "/images/create?fromImage=" + base::url_encode(with_tag(release.image));
   } else {
     request.path = "/images/load";
     request.file = release.image_archive;
@@ -624,9 +607,9 @@ Result<CommandResult> ContainerExecutor::try_image(const Command& command, const
   const auto image_info = TRY(image(command.argv.front()));
   const std::vector<std::string> args(std::next(command.argv.begin()), command.argv.end());
   const auto name = fmt::format("{}{}{}", name_, kTrialSuffix, ::getpid());
-  const auto path = "/containers/" + url_encode(name);
+  const auto path = "/containers/" + base::url_encode(name);
   TRY(engine_->remove(path + "?force=1"));
-  TRY(engine_->post("/containers/create?name=" + url_encode(name),
+  TRY(engine_->post("/containers/create?name=" + base::url_encode(name),
                     trial_container_spec(model, image_info, args)));
   auto result = [&]() -> Result<CommandResult> {
     TRY(engine_->post(path + "/start"));
@@ -738,7 +721,7 @@ Result<void> ContainerExecutor::signal_through_podman(Signal signal, const Conta
   const auto after = TRY(find(container.id));
   if (is_drain || !after || !after->running) return {};
   TRY(engine_->post(
-      fmt::format("/containers/{}/kill?signal={}", container.id, posix_signal_name(signal))));
+      fmt::format("/containers/{}/kill?signal=SIG{}", container.id, shell_signal_name(signal))));
   return {};
 }
 
@@ -836,13 +819,8 @@ constexpr std::size_t kFrameHeaderBytes = 8;
 constexpr unsigned kSecretMode = 0600;
 constexpr unsigned kSharedMode = 0644;
 
-bool is_below(const fs::path& file, const fs::path& directory) {
-  const auto rest = file.lexically_normal().lexically_relative(directory.lexically_normal());
-  return !rest.empty() && *rest.begin() != "..";
-}
-
 std::string archive_path(const Container& container, const fs::path& file) {
-  return "/containers/" + container.id + "/archive?path=" + url_encode(file.string());
+  return "/containers/" + container.id + "/archive?path=" + base::url_encode(file.string());
 }
 
 Result<TarFile> read_archived_file(Engine& engine, const Container& container, fs::path file) {
@@ -861,7 +839,7 @@ fs::path host_path(const Container& container, const fs::path& file) {
   for (const auto& mount : container.response["Mounts"].items()) {
     const fs::path container_ports = mount["Destination"].text();
     if (mount["Type"].text() != "bind" ||
-        (file != container_ports && !is_below(file, container_ports)))
+        (file != container_ports && !base::is_below(file, container_ports)))
       continue;
     const fs::path source = mount["Source"].text();
     return file == container_ports ? source : source / file.lexically_relative(container_ports);
@@ -888,7 +866,7 @@ std::string text_of_logs(const std::string& raw) {
 }
 
 bool ContainerExecutor::is_host_file(const fs::path& file) const {
-  return is_below(file, dir_);
+  return base::is_below(file, dir_);
 }
 
 Result<std::string> ContainerExecutor::read_file(const fs::path& file) {
@@ -939,7 +917,7 @@ std::string ContainerExecutor::last_output(int lines) {
   const auto source = record && !record->container.empty() ? record->container : name_;
   const auto raw = engine_->request(
       {.path = fmt::format(
-           "/containers/{}/logs?stdout=1&stderr=1&tail={}", url_encode(source), lines)});
+           "/containers/{}/logs?stdout=1&stderr=1&tail={}", base::url_encode(source), lines)});
   return raw ? std::string(base::trim(text_of_logs(*raw))) : std::string();
 }
 

@@ -121,9 +121,6 @@ class ContainerExecutor final : public Executor {
 // but no server.
 std::unique_ptr<Executor> engine_host_executor(const plan::Node& node);
 
-// Returns the signal name that engines expect: "SIGUSR2".
-const char* posix_signal_name(Signal signal);
-
 // Decodes the log stream of an engine, like `docker logs`: removes the eight-byte frame headers.
 // Pure.
 // Source: Docker Engine API, "Attach to a container", stream format.

@@ -177,17 +177,7 @@ std::unique_ptr<Engine> make_engine(const plan::ExecutorSpec& spec) {
 }
 
 std::string container_path(const std::string& name) {
-  return "/containers/" + url_encode(name);
-}
-
-std::string url_encode(const std::string& text) {
-  std::string result;
-  for (const char c : text) {
-    const bool plain = std::isalnum(static_cast<unsigned char>(c)) ||
-                       std::string_view("-._~").find(c) != std::string_view::npos;
-    result += plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
-  }
-  return result;
+  return "/containers/" + base::url_encode(name);
 }
 
 }  // namespace exec

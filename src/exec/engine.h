@@ -52,9 +52,6 @@ std::unique_ptr<Engine> make_engine(const plan::ExecutorSpec& spec);
 // Returns the path of the engine's socket on its host: from the spec, or the default.
 std::filesystem::path engine_socket(const plan::ExecutorSpec& spec);
 
-// Percent-encodes text for a path or a query: "a b/c" -> "a%20b%2Fc".
-std::string url_encode(const std::string& text);
-
 // "/containers/NAME"
 std::string container_path(const std::string& name);
 

@@ -72,6 +72,25 @@ constexpr bool stops_server(Signal signal) {
   return signal != Signal::reload && signal != Signal::reopen_log;
 }
 
+// Returns the name without "SIG", as kill(1) takes it.
+constexpr const char* shell_signal_name(Signal signal) {
+  switch (signal) {
+    case Signal::interrupt:
+      return "INT";
+    case Signal::terminate:
+      return "TERM";
+    case Signal::kill:
+      return "KILL";
+    case Signal::lame_duck:
+      return "USR2";  // Source: docs.nats.io/running-a-nats-service/nats_admin/signals
+    case Signal::reload:
+      return "HUP";
+    case Signal::reopen_log:
+      return "USR1";
+  }
+  return "";
+}
+
 // Arguments for the binary of the active release.
 struct StartSpec {
   std::vector<std::string> args;

@@ -29,24 +29,6 @@ constexpr base::nanoseconds kReconnectTimeout =
 constexpr base::nanoseconds kReconnectInterval = std::chrono::seconds(1);  // between two attempts
 constexpr int kMaxErrorLines = 5;
 
-const char* shell_signal_name(Signal signal) {
-  switch (signal) {
-    case Signal::interrupt:
-      return "INT";
-    case Signal::terminate:
-      return "TERM";
-    case Signal::kill:
-      return "KILL";
-    case Signal::lame_duck:
-      return "USR2";  // Source: docs.nats.io/running-a-nats-service/nats_admin/signals
-    case Signal::reload:
-      return "HUP";
-    case Signal::reopen_log:
-      return "USR1";
-  }
-  return "";
-}
-
 // A version is used as a directory name and as a word in a list.
 Result<void> check_release_name(const std::string& version) {
   const bool is_valid = !version.empty() && version.front() != '.' &&

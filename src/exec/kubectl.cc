@@ -102,10 +102,7 @@ Kubectl::Kubectl(const plan::ExecutorSpec& spec)
 }
 
 std::string Kubectl::command_prefix(const plan::ExecutorSpec& spec) {
-  std::string line;
-  for (const auto& word : base_command(spec))
-    line += (line.empty() ? "" : " ") + shell_word(word);
-  return line;
+  return shell_line(base_command(spec));
 }
 
 std::vector<std::string> Kubectl::command_line(const std::vector<std::string>& args) const {

@@ -713,11 +713,6 @@ using base::ErrorCode;
 using base::Json;
 using base::Result;
 
-bool is_below(const fs::path& file, const fs::path& directory) {
-  const auto rest = file.lexically_normal().lexically_relative(directory.lexically_normal());
-  return !rest.empty() && *rest.begin() != "..";
-}
-
 // A volume source that is readable through the API: {"name": …, "items": […]}.
 struct Source {
   std::string kind;  // "configmap", "secret"; empty: other
@@ -748,7 +743,7 @@ std::string key_of(const Source& source, const std::string& path) {
 }  // namespace
 
 bool KubernetesExecutor::is_local_file(const fs::path& file) const {
-  return is_below(file, dir_);
+  return base::is_below(file, dir_);
 }
 
 // Returns the text of a file mounted by the template; absent if its source is not readable through
@@ -758,7 +753,7 @@ Result<std::optional<std::string>> KubernetesExecutor::read_mounted_file(const f
   const Json* mount_point = nullptr;
   for (const auto& mount : container_in(pods, container_)["volumeMounts"].items()) {
     const fs::path at = mount["mountPath"].text();
-    const bool contains_file = file == at || is_below(file, at);
+    const bool contains_file = file == at || base::is_below(file, at);
     const bool is_more_specific =
         mount_point == nullptr || at.string().size() > (*mount_point)["mountPath"].text().size();
     if (contains_file && is_more_specific) mount_point = &mount;

@@ -14,14 +14,8 @@ fs::path proc(int pid, const char* name) {
   return fs::path("/proc") / std::to_string(pid) / name;
 }
 
-// Returns an empty string if the process has exited, even during the read.
-std::string read_or_empty(const fs::path& file) {
-  auto text = base::read_file(file);
-  return text ? *std::move(text) : std::string();
-}
-
 std::vector<std::string> read_nul_separated(const fs::path& file) {
-  const auto text = read_or_empty(file);
+  const auto text = base::read_or_empty(file);
   if (text.empty()) return {};
   auto fields = base::split(text, '\0');
   if (fields.back().empty()) fields.pop_back();
@@ -32,7 +26,7 @@ std::vector<std::string> read_nul_separated(const fs::path& file) {
 
 std::optional<ProcessId> identify(int pid) {
   if (pid <= 0) return std::nullopt;
-  const auto stat = read_or_empty(proc(pid, "stat"));
+  const auto stat = base::read_or_empty(proc(pid, "stat"));
   // The process name is in parentheses and may itself contain spaces and parentheses, so the other
   // fields start after the last one.
   const auto name_end = stat.rfind(')');

@@ -46,12 +46,6 @@ WallTime now() {
   return std::chrono::system_clock::now();
 }
 
-// Returns the file's text; empty if it cannot be read.
-std::string text_of(const fs::path& file) {
-  const auto text = base::read_file(file);
-  return text ? *text : std::string();
-}
-
 // Returns whether data of the file would be lost in a power failure. False if the kernel, before
 // Linux 6.5, cannot tell.
 bool has_unsynced_data(const fs::path& file) {
@@ -91,7 +85,8 @@ class ServerRecorder {
           server &&
           exec::read_binary_path(server->id.pid).string().starts_with(node->executor.dir.string());
       const auto environment =
-          runs ? text_of(fmt::format("/proc/{}/environ", server->id.pid)) : std::string();
+          runs ? base::read_or_empty(fmt::format("/proc/{}/environ", server->id.pid))
+               : std::string();
       if (!environment.empty() && !contexts_.contains(server->id.pid))
         contexts_[server->id.pid] = context_of(server->id.pid, environment);
     }
@@ -104,7 +99,7 @@ class ServerRecorder {
       const auto logs = logs_.find(node->name);
       if (logs == logs_.end()) continue;
       for (std::size_t number = 0; number < logs->second.size(); ++number)
-        text += text_of(log_file(node->name, number));
+        text += base::read_or_empty(log_file(node->name, number));
       const auto processes = verify::read_server_log(node->name, text);
       result.insert(result.end(), processes.begin(), processes.end());
     }
@@ -133,13 +128,14 @@ class ServerRecorder {
 
   static std::string context_of(int pid, const std::string& environment) {
     std::string text;
-    for (const auto& line : base::split(text_of(fmt::format("/proc/{}/status", pid)), '\n')) {
+    for (const auto& line :
+         base::split(base::read_or_empty(fmt::format("/proc/{}/status", pid)), '\n')) {
       if (line.starts_with("Uid:") || line.starts_with("Gid:") || line.starts_with("Groups:"))
         text += line + "\n";
     }
     std::error_code failed;
     text += fs::read_symlink(fmt::format("/proc/{}/cwd", pid), failed).string() + "\n";
-    text += text_of(fmt::format("/proc/{}/limits", pid));
+    text += base::read_or_empty(fmt::format("/proc/{}/limits", pid));
     auto variables = base::split(environment, '\0');
     std::sort(variables.begin(), variables.end());
     return text + base::join(variables, "\n");
@@ -195,7 +191,7 @@ class FaultRun {
 
   // Returns the text of the last event, or the last line of natsctl's errors if there was none.
   std::string last_words() const {
-    const auto errors = text_of(sandbox_.directory / "natsctl.log");
+    const auto errors = base::read_or_empty(sandbox_.directory / "natsctl.log");
     return last_text_.empty() ? base::split(base::trim(errors), '\n').back() : last_text_;
   }
 
@@ -367,9 +363,9 @@ class FaultRun {
         evidence.left_behind.push_back(fmt::format("{}: the lease {}", node.name, file.string()));
     }
     const auto& password = sandbox_.plan.auth.password.file;
-    if (!password.empty()) evidence.secrets.emplace_back(base::trim(text_of(password)));
+    if (!password.empty()) evidence.secrets.emplace_back(base::trim(base::read_or_empty(password)));
     for (const auto* log : {"natsctl.log", "second-natsctl.log"})
-      evidence.texts[log] = text_of(sandbox_.directory / log);
+      evidence.texts[log] = base::read_or_empty(sandbox_.directory / log);
     result_.violations = verify::find_violations(evidence);
     if (!succeeded)
       result_.violations.push_back(

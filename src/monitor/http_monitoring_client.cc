@@ -17,30 +17,6 @@ using base::Result;
 // A /connz response with 1024 connections has about 1 MiB.
 constexpr std::size_t kMaxResponseBytes = 32 * 1024 * 1024;
 
-const char* endpoint_path(MonitoringEndpoint endpoint) {
-  switch (endpoint) {
-    case MonitoringEndpoint::varz:
-      return "/varz";
-    case MonitoringEndpoint::connz:
-      return "/connz";
-    case MonitoringEndpoint::routez:
-      return "/routez";
-    case MonitoringEndpoint::healthz:
-      return "/healthz";
-    case MonitoringEndpoint::gatewayz:
-      return "/gatewayz";
-    case MonitoringEndpoint::leafz:
-      return "/leafz";
-    case MonitoringEndpoint::jsz:
-      return "/jsz";
-    case MonitoringEndpoint::subsz:
-      return "/subsz";
-    case MonitoringEndpoint::accountz:
-      return "/accountz";
-  }
-  return "/";
-}
-
 // Maps an option name of the system account to its HTTP name where they differ. Source: nats-server
 // server/monitor.go: JSzOptions, HandleJsz and similar.
 std::string http_option_name(const std::string& option) {
@@ -132,7 +108,7 @@ Result<Json> HttpMonitoringClient::request(MonitoringEndpoint endpoint,
                                            const Json& options,
                                            base::nanoseconds timeout) {
   TRY(open());
-  const std::string path = endpoint_path(endpoint);
+  const std::string path = std::string("/") + endpoint_name(endpoint);
   const auto target = path + make_query(options);
   const auto started = std::chrono::steady_clock::now();
   auto result = get(connection_->client, target, timeout, is_ephemeral_address_);

@@ -22,6 +22,30 @@ enum class MonitoringEndpoint {
   accountz
 };
 
+constexpr const char* endpoint_name(MonitoringEndpoint endpoint) {
+  switch (endpoint) {
+    case MonitoringEndpoint::varz:
+      return "varz";
+    case MonitoringEndpoint::connz:
+      return "connz";
+    case MonitoringEndpoint::routez:
+      return "routez";
+    case MonitoringEndpoint::healthz:
+      return "healthz";
+    case MonitoringEndpoint::gatewayz:
+      return "gatewayz";
+    case MonitoringEndpoint::leafz:
+      return "leafz";
+    case MonitoringEndpoint::jsz:
+      return "jsz";
+    case MonitoringEndpoint::subsz:
+      return "subsz";
+    case MonitoringEndpoint::accountz:
+      return "accountz";
+  }
+  return "";
+}
+
 // Value of connz's "state" option.
 inline constexpr int kClosedConnections = 1;
 

@@ -28,30 +28,6 @@ constexpr base::nanoseconds kJszTimeout = std::chrono::seconds(5);  // per page
 constexpr int kJszIdleFactor = 20;
 constexpr auto kMaxJszInterval = std::chrono::seconds(30);
 
-const char* endpoint_name(MonitoringEndpoint endpoint) {
-  switch (endpoint) {
-    case MonitoringEndpoint::varz:
-      return "varz";
-    case MonitoringEndpoint::connz:
-      return "connz";
-    case MonitoringEndpoint::routez:
-      return "routez";
-    case MonitoringEndpoint::healthz:
-      return "healthz";
-    case MonitoringEndpoint::gatewayz:
-      return "gatewayz";
-    case MonitoringEndpoint::leafz:
-      return "leafz";
-    case MonitoringEndpoint::jsz:
-      return "jsz";
-    case MonitoringEndpoint::subsz:
-      return "subsz";
-    case MonitoringEndpoint::accountz:
-      return "accountz";
-  }
-  return "";
-}
-
 template <class Part>
 Result<Part> fetch_endpoint(MonitoringClient& server,
                             MonitoringEndpoint endpoint,

@@ -10,13 +10,6 @@ base::Error address_error(std::string_view text, std::string_view reason) {
   return {base::ErrorCode::invalid, "address " + std::string(text) + ": " + std::string(reason)};
 }
 
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
 base::Result<std::string> decode(std::string_view text) {
   std::string out;
   for (std::size_t i = 0; i < text.size(); ++i) {
@@ -24,37 +17,21 @@ base::Result<std::string> decode(std::string_view text) {
       out += text[i];
       continue;
     }
-    const int high = i + 2 < text.size() ? hex_digit(text[i + 1]) : -1;
-    const int low = i + 2 < text.size() ? hex_digit(text[i + 2]) : -1;
-    if (high < 0 || low < 0) {
+    const auto byte = base::url_escape_at(text.substr(i));
+    if (!byte) {
       return base::Error(
           base::ErrorCode::invalid,
           "invalid URL escape \"" + std::string(text.substr(i, 3)) + "\" in the user or password");
     }
-    out += static_cast<char>(high * 16 + low);
+    out += *byte;
     i += 2;
   }
   return out;
 }
 
-// Returns whether Go's url.UserPassword leaves the character unescaped.
-bool is_unescaped_in_user(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-         std::string_view("-_.~$&+,;=").find(c) != std::string_view::npos;
-}
-
+// Escapes like Go's url.UserPassword.
 std::string encode(std::string_view text) {
-  static constexpr char kHex[] = "0123456789ABCDEF";
-  std::string out;
-  for (const char c : text) {
-    if (is_unescaped_in_user(c)) {
-      out += c;
-    } else {
-      const auto byte = static_cast<unsigned char>(c);
-      out += {'%', kHex[byte >> 4], kHex[byte & 15]};
-    }
-  }
-  return out;
+  return base::url_encode(text, "$&+,;=");
 }
 
 base::Result<int> parse_port(std::string_view text, std::string_view whole) {

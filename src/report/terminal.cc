@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "report/terminal.h"
 
+#include "base/environment.h"
 #include "base/printable.h"
 
 #include <cstdlib>
@@ -34,12 +35,6 @@ std::string_view sequence(Color color) {
   return "";
 }
 
-bool is_set(const char* name) {
-  const char* value =
-      std::getenv(name);  // NOLINT(concurrency-mt-unsafe): read before other threads
-  return value != nullptr && *value != '\0';
-}
-
 bool is_dumb() {
   const char* term =
       std::getenv("TERM");  // NOLINT(concurrency-mt-unsafe): read before other threads
@@ -68,8 +63,8 @@ Terminal Terminal::of_stdout(UseColor use) {
   const bool terminal = ::isatty(STDOUT_FILENO) == 1;
   Terminal result;
   result.smart = terminal && !is_dumb();
-  result.color = use == UseColor::always ||
-                 (use == UseColor::automatic && result.smart && !is_set("NO_COLOR"));
+  result.color = use == UseColor::always || (use == UseColor::automatic && result.smart &&
+                                             base::environment_variable("NO_COLOR").empty());
   winsize size{};
   if (terminal && ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0)
     result.width = size.ws_col;
