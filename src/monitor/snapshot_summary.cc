@@ -134,18 +134,6 @@ NodeBaseline node_baseline(const std::string& node, const Snapshot& snapshot) {
   return baseline;
 }
 
-Baseline make_baseline(const plan::Plan& plan, const Snapshot& snapshot) {
-  Baseline baseline;
-  for (const auto& node : plan.nodes) {
-    auto& entry = baseline[node.name];
-    entry = node_baseline(node.name, snapshot);
-    // Stored once for the cluster instead of for every node.
-    if (entry.jetstream)
-      baseline[kWholeCluster].jetstream = std::exchange(entry.jetstream, std::nullopt);
-  }
-  return baseline;
-}
-
 std::string describe_monitoring(const plan::Node& node) {
   return node.monitor ? "http://" + node.monitor.text() : "the system account";
 }

@@ -18,8 +18,6 @@ plan::ClusterView observe(const plan::Plan& plan, const Snapshot& snapshot);
 // Returns the current state of a node, to be recorded before its change. Server ID and version are
 // empty if the node does not respond.
 NodeBaseline node_baseline(const std::string& node, const Snapshot& snapshot);
-// Of every node in the plan.
-Baseline make_baseline(const plan::Plan& plan, const Snapshot& snapshot);
 
 // "http://127.0.0.1:8222", "the system account": how a node is monitored.
 std::string describe_monitoring(const plan::Node& node);

@@ -9,6 +9,7 @@
 #include "gates/server_config.h"
 #include "monitor/snapshot_summary.h"
 #include "monitor/traffic_probe.h"
+#include "tests/natsctl/make_baseline.h"
 #include "tests/support/eventually.h"
 #include "tests/support/ports.h"
 #include "tests/support/release_server.h"
@@ -154,7 +155,7 @@ void upgrade(const support::Release& from, const support::Release& to) {
   auto probe = monitor::TrafficProbe::start(settings, *site.clock);
   REQUIRE(probe);
   site.release(to);
-  site.before = monitor::make_baseline(site.plan, site.poller.poll_now());
+  site.before = support::make_baseline(site.plan, site.poller.poll_now());
   CHECK(reason(site.step("preflight", "")) == "");
   CHECK(reason(site.step("stage-release", "")) == "");
   CHECK(reason(site.step("add-temp-node", "C")) == "");
@@ -201,7 +202,7 @@ TEST_SUITE("actions: an upgrade of servers") {
     UpgradeFixture site;
     auto local = site.local();
     REQUIRE(reason(actions::up(local)) == "");
-    site.before = monitor::make_baseline(site.plan, site.poller.poll_now());
+    site.before = support::make_baseline(site.plan, site.poller.poll_now());
     const auto broken =
         site.dir.file("broken-server", "#!/bin/sh\necho cannot do this >&2\nexit 3\n");
     std::filesystem::permissions(broken, std::filesystem::perms::owner_all);
@@ -228,7 +229,7 @@ TEST_SUITE("actions: an upgrade of servers") {
                                    .port = a.client.port});
     support::eventually("A answers",
                         [&] { return site.poller.poll_now().nodes["A"].varz.has_value(); });
-    site.before = monitor::make_baseline(site.plan, site.poller.poll_now());
+    site.before = support::make_baseline(site.plan, site.poller.poll_now());
     downloads.publish(next.version, exec::this_platform().text(), next.binary);
     site.plan.release = {.version = next.version, .binary = {}, .sha256 = {}};
     site.plan.release.mirror = downloads.url();
@@ -249,7 +250,7 @@ TEST_SUITE("actions: an upgrade of servers") {
     UpgradeFixture site;
     auto local = site.local();
     REQUIRE(reason(actions::up(local)) == "");
-    site.before = monitor::make_baseline(site.plan, site.poller.poll_now());
+    site.before = support::make_baseline(site.plan, site.poller.poll_now());
     site.plan.nodes[0].name = "Z";  // the server still reports the name A
     site.watch_and_reach(site.plan.nodes[0]);
     CHECK(reason(site.step("lame-duck", "Z")).find("answers as server 'A'") != std::string::npos);

@@ -2,6 +2,7 @@
 #include "gates/conditions.h"
 #include "gates/server_config.h"
 #include "monitor/snapshot_summary.h"
+#include "tests/natsctl/make_baseline.h"
 #include "tests/support/fake_clock.h"
 #include "tests/support/fake_cluster.h"
 #include "tests/support/temp_dir.h"
@@ -20,7 +21,7 @@ struct ConditionFixture {
   support::FakeClock clock;
   plan::Plan plan = cluster.plan();
   playbook::Step step{.id = "A/step", .action = "start-node", .node = "A", .args = {}, .gate = {}};
-  monitor::Baseline before = monitor::make_baseline(plan, cluster.snapshot(clock.now()));
+  monitor::Baseline before = support::make_baseline(plan, cluster.snapshot(clock.now()));
   bool temp_expected = false;
   std::vector<std::string> lost;      // nodes without a sample
   std::vector<std::string> outdated;  // nodes whose sample is a minute old
@@ -204,7 +205,7 @@ TEST_SUITE("gates: conditions") {
     fixture.start_temp();
     fixture.change("B", [](auto& b) { b.clients = {"app"}; });
     fixture.before =
-        monitor::make_baseline(fixture.plan, fixture.cluster.snapshot(fixture.clock.now()));
+        support::make_baseline(fixture.plan, fixture.cluster.snapshot(fixture.clock.now()));
     fixture.change("B", [](auto& b) { b.up = false; });
     CHECK(fixture.green("full-mesh"));
     CHECK(fixture.green("clients-reconnected"));

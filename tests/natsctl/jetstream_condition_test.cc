@@ -34,7 +34,7 @@ TEST_SUITE("gates: jetstream") {
           server.jsz = server.jsz_before = recorded(version, name);
         });
       }
-      fixture.before = monitor::make_baseline(fixture.plan, fixture.now());
+      fixture.before = support::make_baseline(fixture.plan, fixture.now());
       CHECK(sentences(fixture.evaluate(kBack)) == "");
       CHECK(sentences(fixture.evaluate({"meta-quorum-without-node", "raft-quorum-without-node"})) ==
             "");
@@ -53,7 +53,7 @@ TEST_SUITE("gates: jetstream") {
     JetStreamFixture fixture;
     for (const auto* name : {"A", "B", "D"})
       fixture.cluster.change(name, [](auto& server) { server.jsz.reset(); });
-    fixture.before = monitor::make_baseline(fixture.plan, fixture.now());
+    fixture.before = support::make_baseline(fixture.plan, fixture.now());
     for (const auto& condition : kBack) {
       const auto results = fixture.evaluate({condition});
       REQUIRE(results.size() == 1);

@@ -319,7 +319,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK(fixture.green({"offline-accepted"}));
     CHECK(has(fixture.unmet("loss-accepted"), "consumer APP > ORDERS > R4nd0m keeps"));
     CHECK(has(fixture.unmet("loss-accepted"), "accept_loss: [APP/ORDERS/*]"));
-    fixture.before = monitor::make_baseline(fixture.plan, fixture.now());
+    fixture.before = support::make_baseline(fixture.plan, fixture.now());
     fixture.stream().consumers[0].ack_floor = 0;
     with_policy("explicit");
     CHECK(has(fixture.unmet("no-consumer-state-lost"), "had acknowledgements up to 5"));

@@ -3,6 +3,7 @@
 
 #include "gates/conditions.h"
 #include "monitor/snapshot_summary.h"
+#include "tests/natsctl/make_baseline.h"
 #include "tests/support/fake_clock.h"
 #include "tests/support/fake_jetstream.h"
 
@@ -57,7 +58,7 @@ struct JetStreamFixture {
   explicit JetStreamFixture(std::vector<FakeStream> streams) {
     jetstream.streams = std::move(streams);
     jetstream.show(cluster);
-    before = monitor::make_baseline(plan, now());
+    before = support::make_baseline(plan, now());
   }
 
   monitor::Snapshot now() { return cluster.snapshot(clock.now()); }

@@ -33,7 +33,7 @@ TEST_SUITE("gates: jetstream flow") {
     };
     fixture.show_twice(silent);
     CHECK(has(fixture.unmet("sources-followed"), ": no contact"));
-    fixture.before = monitor::make_baseline(fixture.plan, fixture.now());
+    fixture.before = support::make_baseline(fixture.plan, fixture.now());
     CHECK(fixture.green({"sources-followed"}));  // the source was already inactive before
   }
 
@@ -49,7 +49,7 @@ TEST_SUITE("gates: jetstream flow") {
     show(0, 9);
     CHECK(fixture.green({"consumers-served"}));  // it had no clients before
     show(1, 0);
-    fixture.before = monitor::make_baseline(fixture.plan, fixture.now());
+    fixture.before = support::make_baseline(fixture.plan, fixture.now());
     show(0, 0);
     CHECK(fixture.green({"consumers-served"}));
     show(0, 9);

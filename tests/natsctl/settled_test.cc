@@ -34,14 +34,14 @@ TEST_SUITE("gates: settled") {
                              [&](auto& a) { a.clients = std::vector<std::string>(count, "one"); });
     };
     clients(20);
-    fixture.before = monitor::make_baseline(fixture.plan, fixture.now());
+    fixture.before = support::make_baseline(fixture.plan, fixture.now());
     clients(18);
     CHECK(fixture.green({"clients-reconnected"}));
     clients(17);
     CHECK(has(fixture.unmet("clients-reconnected"),
               "17 clients, expected at least 18 of the previous 20"));
     clients(5);
-    fixture.before = monitor::make_baseline(fixture.plan, fixture.now());
+    fixture.before = support::make_baseline(fixture.plan, fixture.now());
     clients(4);  // of a few clients, one may disconnect for good
     CHECK(fixture.green({"clients-reconnected"}));
     clients(3);

@@ -54,7 +54,7 @@ struct SuperCluster {
     }
     now.nodes["L"].leafz->leafs = {{.name = "A", .is_spoke = true, .account = "APP"}};
     now.nodes["A"].leafz->leafs = {{.name = "L", .is_spoke = false, .account = "APP"}};
-    before = monitor::make_baseline(plan, now);
+    before = support::make_baseline(plan, now);
   }
 
   std::vector<gates::ConditionResult> evaluate(const std::string& condition) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_table.h"
 #include "monitor/snapshot_summary.h"
+#include "tests/natsctl/make_baseline.h"
 #include "tests/support/fake_cluster.h"
 
 #include <doctest/doctest.h>
@@ -22,7 +23,7 @@ struct Upgraded {
     cluster.serve();
     for (const auto& node : plan.nodes)
       poller.add(node);
-    before = monitor::make_baseline(plan, poller.poll_now());
+    before = support::make_baseline(plan, poller.poll_now());
     for (const auto& node : plan.nodes)
       cluster.change(node.name, [&](auto& server) { server.restart(plan.release.version); });
   }
