@@ -16,7 +16,7 @@ Server:
     -t                               Test the configuration file and exit
     -sl, --signal <sig>[=<pid>]      Send a signal to a running server: ldm, stop, quit, term,
                                      reopen or reload; <pid> may be a number or a pid file
-        --client_advertise <addr>    Address that clients are told instead of the listen address
+        --client_advertise <addr>    Address advertised to clients instead of the listen address
         --ports_file_dir <dir>       Write <program>_<pid>.ports, which lists every listener
 
 Logging:
@@ -41,7 +41,7 @@ Cluster:
         --cluster_listen <url>       The same
         --cluster_name <name>        Name of the cluster (default: made up)
         --routes <url>,<url>         Other servers to connect to
-        --cluster_advertise <addr>   Address that other servers are told
+        --cluster_advertise <addr>   Address advertised to other servers
         --no_advertise               Do not tell other servers the addresses of our clients
         --connect_retries <number>   Tries for servers that were learned from others
 
@@ -63,7 +63,7 @@ TLS for clients:
         --tlscacert <file>           Certificates that vouch for clients
 
 A tls block in the configuration file says the same and more (verify_and_map, handshake_first,
-allow_non_tls beside it); one in the cluster block is for routes, which always verify each other.
+allow_non_tls next to it); one in the cluster block is for routes, which always verify each other.
 Certificates are read again with each reload; nobody is disconnected for that.
 )";
 

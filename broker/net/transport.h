@@ -55,7 +55,7 @@ class Transport {
 
   // Sets the status and reason sent by close(), if the protocol has them. Source: RFC 6455 section
   // 7.4.1
-  virtual void set_close_message(std::uint16_t /*status*/, std::string_view /*why*/) {}
+  virtual void set_close_message(std::uint16_t /*status*/, std::string_view /*reason*/) {}
 
   // Replaces the handler. Not allowed during a pending read or wait.
   virtual void set_handler(TransportHandler& handler) = 0;

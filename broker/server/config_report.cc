@@ -70,9 +70,9 @@ void ConfigReport::warn(const ConfigValue& at, const std::string& what) {
   warnings.push_back(at.place().text() + ": " + what);
 }
 
-void ConfigReport::unsupported(const ConfigField& field, const std::string& why) {
+void ConfigReport::unsupported(const ConfigField& field, const std::string& reason) {
   notices.push_back(field.value.place().text() + ": \"" + field.key +
-                    "\" has no effect in this broker" + (why.empty() ? "" : ": " + why));
+                    "\" has no effect in this broker" + (reason.empty() ? "" : ": " + reason));
 }
 
 void ConfigReport::unknown(const ConfigField& field) {

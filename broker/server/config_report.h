@@ -25,7 +25,7 @@ struct ConfigReport {
 
   void error(const nats::ConfigValue& at, const std::string& what);
   void warn(const nats::ConfigValue& at, const std::string& what);
-  void unsupported(const nats::ConfigField& field, const std::string& why = "");
+  void unsupported(const nats::ConfigField& field, const std::string& reason = "");
 
   // Reports "unknown field "foo"", unless the field is used as a variable.
   void unknown(const nats::ConfigField& field);

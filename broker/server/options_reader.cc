@@ -66,9 +66,9 @@ Apply set_duration(Member member) {
   };
 }
 
-Apply unsupported(std::string why = "") {
-  return [why = std::move(why)](const ConfigField& field, Options&, ConfigReport& report) {
-    report.unsupported(field, why);
+Apply unsupported(std::string reason = "") {
+  return [reason = std::move(reason)](const ConfigField& field, Options&, ConfigReport& report) {
+    report.unsupported(field, reason);
   };
 }
 

@@ -629,7 +629,7 @@ void Server::on_cluster_changed() {
 
 // ---- reload (SIGHUP): applied completely or not at all
 
-// Runs on a background thread, so that the server accepts connections meanwhile.
+// Runs on a background thread, so that the server keeps accepting connections.
 base::Result<Server::NextConfig> Server::read_next_config() {
   if (options()->config_file.empty()) {
     return base::Error(base::ErrorCode::refused,

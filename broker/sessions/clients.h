@@ -72,7 +72,7 @@ struct ClientRules {
 // account.
 struct AuthFailure {
   Account* account = nullptr;  // null: none
-  std::string why = {};
+  std::string message = {};
   CloseReason reason = CloseReason::authentication_violation;
 };
 

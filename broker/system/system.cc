@@ -418,7 +418,7 @@ void System::on_auth_failure(const SessionState& client, const AuthFailure& fail
     server_.internal().publish(*failure.account,
                                {"$SYS.ACCOUNT.CLIENT.AUTH.ERR",
                                 {},
-                                disconnect_event(context_, refused, failure.why).dump()});
+                                disconnect_event(context_, refused, failure.message).dump()});
   }
   publish("$SYS.SERVER." + server_.id() + ".CLIENT.AUTH.ERR",
           disconnect_event(context_, client, to_string(failure.reason)));

@@ -88,7 +88,7 @@ class WebsocketAcceptor::PendingUpgrade final
       auto result = handle_upgrade(head, settings_->upgrade);
       if (auto* upgrade = std::get_if<Upgrade>(&result)) return finish(std::move(*upgrade));
       const auto& refusal = std::get<UpgradeError>(result);
-      if (!refusal.why.empty()) log_error(refusal.why);
+      if (!refusal.reason.empty()) log_error(refusal.reason);
       if (!send_response(refusal.answer) || refusal.closes) return close();
     }
   }

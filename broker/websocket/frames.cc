@@ -26,7 +26,7 @@ unsigned octet(char byte) {
 Frame violation(std::string reason) {
   Frame frame;
   frame.kind = Frame::Kind::violation;
-  frame.why = std::move(reason);
+  frame.reason = std::move(reason);
   return frame;
 }
 

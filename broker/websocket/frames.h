@@ -34,14 +34,14 @@ struct Frame {
     ping,
     pong,
     close,
-    violation,  // protocol error, described in `why`; reading must stop
+    violation,  // protocol error, described in `reason`; reading must stop
   };
 
   Kind kind = Kind::nothing;
   std::span<char> payload = {};  // unmasked; complete for control frames
   bool compressed = false;       // part of a compressed message
   bool ends_message = false;
-  std::string why = {};
+  std::string reason = {};
 };
 
 // Incremental frame parser; input may be split anywhere. Payloads are unmasked in place; control

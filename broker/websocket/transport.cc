@@ -180,7 +180,7 @@ class WebsocketTransport final : public LayeredTransport {
 
   void on_control(const Frame& frame) {
     const std::string_view payload(frame.payload.data(), frame.payload.size());
-    if (frame.kind == Frame::Kind::violation) return close_with_error(frame.why);
+    if (frame.kind == Frame::Kind::violation) return close_with_error(frame.reason);
     if (frame.kind == Frame::Kind::ping) return send_control(control(Opcode::pong, payload));
     if (frame.kind != Frame::Kind::close) return;
     const CloseResponse response = close_response(payload);

@@ -73,7 +73,7 @@ UpgradeError reject(Status status, std::string reason) {
                                 fmt::gmtime(now),
                                 status.text.size() + 1,
                                 status.text),
-          .why = std::move(reason)};
+          .reason = std::move(reason)};
 }
 
 // Errors that Go's HTTP server handles before nats-server sees the request; they are not logged.

@@ -49,10 +49,10 @@ struct Upgrade {
   std::string answer = {};
 };
 
-// A rejected upgrade. `why` is logged unless empty.
+// A rejected upgrade. `reason` is logged unless empty.
 struct UpgradeError {
   std::string answer = {};
-  std::string why = {};
+  std::string reason = {};
   bool closes = false;  // the connection must be closed
 };
 

@@ -90,7 +90,7 @@ std::vector<Finding> complete_releases(plan::Plan& plan,
     if (runs_it || is_complete(plan.release_of(*node), *node) || !executors.contains(node->name))
       continue;
     incomplete[node->name] = node;
-    // The Pod of the temporary node is a copy of a member's, which is asked instead.
+    // The Pod of the temporary node is a copy of a member's, which is queried instead.
     if (!node->executor.is_temporary_pod()) inspected.push_back(node);
   }
   std::vector<Finding> findings;

@@ -218,8 +218,8 @@ void add_other_clusters(std::vector<plan::DiscoveredServer>& servers,
 // Adds the remaining servers of the same clusters, and of clusters connected by gateways.
 base::Result<void> add_others(std::vector<plan::DiscoveredServer>& servers,
                               const base::Clock& clock) {
-  for (std::size_t asked = 0; asked < servers.size();) {
-    const auto first = std::exchange(asked, servers.size());
+  for (std::size_t visited = 0; visited < servers.size();) {
+    const auto first = std::exchange(visited, servers.size());
     for (const auto& unlisted : find_missing_servers(servers)) {
       if (!unlisted.client) continue;  // reported in the notes of the plan
       const auto matches = [&](const nats::Varz& varz) { return varz.server_id == unlisted.id; };
@@ -230,7 +230,7 @@ base::Result<void> add_others(std::vector<plan::DiscoveredServer>& servers,
       }
       servers.push_back(*std::move(discovered));
     }
-    for (auto i = first; i < asked; ++i)
+    for (auto i = first; i < visited; ++i)
       add_other_clusters(servers, base::Json(servers[i].varz.gateway["gateways"]), clock);
   }
   return {};

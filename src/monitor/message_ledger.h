@@ -61,7 +61,7 @@ class MessageLedger {
   // running.
   static constexpr base::nanoseconds kArrivalTimeout = std::chrono::seconds(5);
 
-  // `steps`, if any, is told about every message and must outlive the ledger.
+  // `steps`, if any, is notified of every message and must outlive the ledger.
   explicit MessageLedger(StepLedger* steps = nullptr) : steps_(steps) {}
 
   // Returns its number; it is expected to receive all later messages.

@@ -37,7 +37,7 @@ class RequestLedger {
  public:
   enum class Kind { handover, plain };
 
-  // `steps`, if any, is told about every request and must outlive the ledger.
+  // `steps`, if any, is notified of every request and must outlive the ledger.
   explicit RequestLedger(StepLedger* steps = nullptr) : steps_(steps) {}
 
   int add_requester(Kind kind);  // returns its number

@@ -36,7 +36,7 @@ std::string received(std::string_view bytes, std::size_t max_concurrent) {
       const Frame frame = reader.next(input, random() % max_concurrent + 1);
       if (frame.kind == Frame::Kind::nothing && input.empty()) break;
       const std::string payload(frame.payload.begin(), frame.payload.end());
-      if (frame.kind == Frame::Kind::violation) return text + "error " + frame.why;
+      if (frame.kind == Frame::Kind::violation) return text + "error " + frame.reason;
       if (frame.kind == Frame::Kind::data) {
         if (!started && (!payload.empty() || frame.ends_message)) {
           text += frame.compressed ? "c[" : "[";
