@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/accounts/jwt_authentication.h"
 
-#include "base/text.h"
 #include "broker/accounts/claimed_user.h"
 #include "broker/claims/networks.h"
 #include "nats/nkey.h"
 
 #include <algorithm>
-#include <set>
 
 namespace broker {
 

@@ -3,8 +3,6 @@
 
 #include "broker/subjects/subject.h"
 
-#include <algorithm>
-
 namespace broker {
 
 namespace {

@@ -5,8 +5,6 @@
 #include "broker/claims/networks.h"
 #include "broker/claims/times.h"
 
-#include <algorithm>
-
 namespace broker {
 
 namespace {

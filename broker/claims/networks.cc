@@ -3,7 +3,6 @@
 
 #include "base/text.h"
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <vector>

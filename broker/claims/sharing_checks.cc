@@ -4,8 +4,6 @@
 #include "base/text.h"
 #include "broker/subjects/subject.h"
 
-#include <algorithm>
-
 namespace broker {
 
 namespace {

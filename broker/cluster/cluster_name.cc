@@ -3,8 +3,6 @@
 
 #include "broker/accounts/pending_responses.h"
 
-#include <random>
-
 namespace broker {
 
 ClusterName::ClusterName(std::string configured)

@@ -5,7 +5,6 @@
 #include "broker/dispatch/name_hash.h"
 
 #include <algorithm>
-#include <array>
 #include <cctype>
 #include <map>
 

@@ -6,7 +6,6 @@
 #include "broker/net/socket.h"
 
 #include <algorithm>
-#include <random>
 
 namespace broker {
 

@@ -5,9 +5,6 @@
 #include "broker/leaf/leaf_session.h"
 #include "broker/protocol/lines.h"
 
-#include <algorithm>
-#include <random>
-
 namespace broker {
 
 namespace {

@@ -4,8 +4,6 @@
 #include "broker/dispatch/routed_reply_table.h"
 #include "broker/subjects/subject.h"
 
-#include <algorithm>
-
 namespace broker {
 
 namespace {

@@ -18,8 +18,6 @@
 #include "nats/user_creds.h"
 #include "nats/version.h"
 
-#include <random>
-
 #include <fmt/format.h>
 
 namespace broker {

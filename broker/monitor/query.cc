@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/monitor/query.h"
 
-#include "base/text.h"
-
 #include <charconv>
 
 namespace broker {

@@ -5,7 +5,6 @@
 #include "broker/net/transport.h"
 
 #include <algorithm>
-#include <array>
 #include <vector>
 
 #include <openssl/err.h>

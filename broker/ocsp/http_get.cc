@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/ocsp/http_get.h"
 
-#include "base/text.h"
 #include "broker/net/connection.h"
 #include "broker/net/dialer.h"
 #include "nats/url.h"

@@ -6,8 +6,6 @@
 #include "base/text.h"
 #include "broker/ocsp/http_get.h"
 
-#include <cctype>
-
 #include <fmt/format.h>
 
 namespace broker {

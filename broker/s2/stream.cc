@@ -2,7 +2,6 @@
 #include "broker/s2/stream.h"
 
 #include <algorithm>
-#include <cstring>
 
 namespace broker {
 

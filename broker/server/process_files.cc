@@ -5,7 +5,6 @@
 #include "base/text.h"
 
 #include <cerrno>
-#include <cstring>
 #include <filesystem>
 
 #include <arpa/inet.h>

@@ -7,7 +7,6 @@
 #include "nats/nkey.h"
 #include "nats/version.h"
 
-#include <algorithm>
 #include <ctime>
 
 namespace broker {

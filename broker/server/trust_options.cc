@@ -6,7 +6,6 @@
 #include "broker/claims/account_claims.h"
 #include "nats/nkey.h"
 
-#include <algorithm>
 #include <filesystem>
 #include <regex>
 

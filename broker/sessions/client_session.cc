@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/sessions/client_session.h"
 
-#include "base/base64.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -17,7 +16,6 @@
 #include <algorithm>
 #include <array>
 #include <map>
-#include <random>
 #include <utility>
 
 #include <fmt/format.h>

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/system/system.h"
 
-#include "base/log.h"
 #include "base/text.h"
 #include "broker/dispatch/account_sharing.h"
 #include "broker/dispatch/service_latency.h"

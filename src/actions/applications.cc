@@ -5,8 +5,6 @@
 #include "monitor/client_library.h"
 #include "nats/protocol.h"
 
-#include <algorithm>
-
 namespace actions {
 
 namespace {

@@ -8,8 +8,6 @@
 #include "monitor/snapshot_summary.h"
 #include "nats/version.h"
 
-#include <set>
-
 #include <fmt/core.h>
 
 namespace actions {

@@ -8,7 +8,6 @@
 #include "actions/server.h"
 #include "actions/server_settings.h"
 #include "actions/temp_node_config.h"
-#include "base/text.h"
 #include "exec/for_each_node_parallel.h"
 #include "exec/listeners.h"
 #include "gates/server_config.h"

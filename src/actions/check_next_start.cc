@@ -2,7 +2,6 @@
 #include "actions/next_start.h"
 #include "actions/server_settings.h"
 #include "base/first_few.h"
-#include "base/text.h"
 #include "monitor/snapshot_summary.h"
 #include "nats/version.h"
 

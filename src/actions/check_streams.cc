@@ -6,7 +6,6 @@
 #include "actions/stream_access.h"
 #include "base/files.h"
 #include "base/first_few.h"
-#include "base/text.h"
 #include "monitor/replication.h"
 #include "playbook/forecast.h"
 

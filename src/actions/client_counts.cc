@@ -2,7 +2,6 @@
 #include "actions/client_counts.h"
 
 #include "base/first_few.h"
-#include "base/text.h"
 #include "monitor/client_library.h"
 
 #include <algorithm>

@@ -2,7 +2,6 @@
 #include "actions/lost_raft_responses.h"
 
 #include "actions/server.h"
-#include "base/text.h"
 
 #include <algorithm>
 

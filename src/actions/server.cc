@@ -2,7 +2,6 @@
 #include "actions/server.h"
 
 #include "actions/config_digest.h"
-#include "base/text.h"
 #include "exec/last_output.h"
 #include "gates/server_config.h"
 #include "monitor/snapshot_summary.h"

@@ -5,7 +5,6 @@
 #include "actions/meta_leader.h"
 #include "actions/server.h"
 #include "actions/stream_access.h"
-#include "base/text.h"
 #include "nats/version.h"
 
 #include <fmt/core.h>

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/version_facts.h"
 
-#include "base/text.h"
 #include "exec/for_each_node_parallel.h"
 #include "gates/server_config.h"
 #include "nats/version.h"

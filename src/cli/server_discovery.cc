@@ -4,7 +4,6 @@
 #include "cli/server_discovery.h"
 
 #include "base/environment.h"
-#include "base/text.h"
 #include "cli/command.h"
 #include "cli/reported_servers.h"
 #include "cli/server_lookup.h"

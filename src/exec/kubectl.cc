@@ -6,7 +6,6 @@
 #include "exec/shell.h"
 
 #include <algorithm>
-#include <array>
 #include <thread>
 
 #include <fmt/core.h>

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "exec/kubernetes_discovery.h"
 
-#include "base/text.h"
-
 #include <algorithm>
 
 #include <fmt/core.h>

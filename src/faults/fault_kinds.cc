@@ -12,8 +12,6 @@
 #include <csignal>
 #include <cstdlib>
 
-#include <fmt/format.h>
-
 namespace faults {
 
 namespace {

@@ -15,7 +15,6 @@
 
 #include <algorithm>
 #include <list>
-#include <set>
 
 #include <fcntl.h>
 #include <fmt/format.h>

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "faults/natsctl_process.h"
 
-#include "base/text.h"
-
 #include <array>
 #include <cerrno>
 #include <csignal>

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/text.h"
 #include "gates/evaluation.h"
 #include "monitor/snapshot_summary.h"
 #include "monitor/temp_node_access.h"

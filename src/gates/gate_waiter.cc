@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gates/gate_waiter.h"
 
-#include "base/text.h"
-
 #include <utility>
 
 #include <fmt/core.h>

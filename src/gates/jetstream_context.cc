@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gates/jetstream_context.h"
 
-#include "base/text.h"
-
 #include <fmt/core.h>
 
 namespace gates {

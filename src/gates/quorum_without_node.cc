@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/text.h"
 #include "base/yaml_writer.h"
 #include "gates/jetstream_context.h"
 

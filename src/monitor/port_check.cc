@@ -5,10 +5,8 @@
 #include "exec/container_names.h"
 #include "exec/reachability.h"
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
-#include <memory>
 #include <string>
 
 #include <netdb.h>

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "monitor/probe_limits.h"
 
-#include "base/text.h"
-
 #include <fmt/core.h>
 
 namespace monitor {

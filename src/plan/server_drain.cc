@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plan/server_drain.h"
 
-#include "base/text.h"
-
 namespace plan {
 
 base::nanoseconds duration_in(const nats::ConfigValue& config,

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "playbook/compiler.h"
 
-#include "base/text.h"
 #include "plan/variables.h"
 #include "playbook/node_order.h"
 #include "playbook/temp_node_choice.h"

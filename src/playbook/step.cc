@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "playbook/step.h"
 
-#include "base/text.h"
-
 #include <fmt/format.h>
 
 namespace playbook {

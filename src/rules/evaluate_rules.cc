@@ -2,7 +2,6 @@
 #include "rules/evaluate_rules.h"
 
 #include "base/first_few.h"
-#include "base/text.h"
 #include "rules/conditions.h"
 
 #include <map>
