@@ -3,6 +3,7 @@
 
 #include "monitor/port_check.h"
 
+#include <boost/algorithm/string/case_conv.hpp>
 #include <fmt/format.h>
 
 namespace monitor {
@@ -16,28 +17,8 @@ using base::Result;
 
 constexpr base::nanoseconds kPortTimeout = std::chrono::milliseconds(500);
 
-const char* request_name(MonitoringEndpoint endpoint) {
-  switch (endpoint) {
-    case MonitoringEndpoint::varz:
-      return "VARZ";
-    case MonitoringEndpoint::connz:
-      return "CONNZ";
-    case MonitoringEndpoint::routez:
-      return "ROUTEZ";
-    case MonitoringEndpoint::healthz:
-      return "HEALTHZ";
-    case MonitoringEndpoint::gatewayz:
-      return "GATEWAYZ";
-    case MonitoringEndpoint::leafz:
-      return "LEAFZ";
-    case MonitoringEndpoint::jsz:
-      return "JSZ";
-    case MonitoringEndpoint::subsz:
-      return "SUBSZ";
-    case MonitoringEndpoint::accountz:
-      return "ACCOUNTZ";
-  }
-  return "";
+std::string request_name(MonitoringEndpoint endpoint) {
+  return boost::to_upper_copy(std::string(endpoint_name(endpoint)));
 }
 
 }  // namespace
