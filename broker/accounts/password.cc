@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/accounts/password.h"
 
+#include "base/box.h"
 #include "base/digest.h"
 
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <random>
 #include <unordered_set>
 
 #include <crypt.h>
@@ -27,14 +27,6 @@ bool equal_in_constant_time(std::string_view a, std::string_view b) {
 
 bool is_digit(char c) {
   return c >= '0' && c <= '9';
-}
-
-std::string make_secret() {
-  std::random_device random;
-  std::string secret;
-  for (int i = 0; i < 8; ++i)
-    secret += std::to_string(random()) + " ";
-  return secret;
 }
 
 // Cache of recent bcrypt comparisons: clients that reconnect, or repeat a wrong password, cost one
@@ -63,7 +55,7 @@ class Comparisons {
   }
 
  private:
-  const std::string secret_ = make_secret();
+  const std::string secret_ = base::random_bytes(32);
   mutable std::mutex mutex_;
   std::unordered_set<std::string> matching_;     // guarded by mutex_
   std::unordered_set<std::string> mismatching_;  // guarded by mutex_

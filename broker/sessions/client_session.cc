@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/sessions/client_session.h"
 
-#include "base/base64.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -17,7 +16,6 @@
 #include <algorithm>
 #include <array>
 #include <map>
-#include <random>
 #include <utility>
 
 #include <fmt/format.h>
@@ -33,15 +31,6 @@ std::string client_text(const nats::ClientConnect& connect) {
   if (!connect.lang.empty()) words.push_back(connect.lang);
   if (!connect.name.empty()) words.push_back(connect.name);
   return words.empty() ? std::string{} : fmt::format(" - \"{}\"", base::join(words, ":"));
-}
-
-// Returns 15 random letters. Source: nats-server server/nkey.go
-std::string make_nonce() {
-  std::random_device random;
-  std::string bytes(11, '\0');
-  for (char& byte : bytes)
-    byte = static_cast<char>(random() & 0xFFU);
-  return base::to_base64url(bytes);
 }
 
 // Timeout for the PROXY header, or the first bytes of the client. Source: nats-server

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/system/system.h"
 
-#include "base/log.h"
 #include "base/text.h"
 #include "broker/dispatch/account_sharing.h"
 #include "broker/dispatch/service_latency.h"
@@ -418,7 +417,7 @@ void System::on_auth_failure(const SessionState& client, const AuthFailure& fail
     server_.internal().publish(*failure.account,
                                {"$SYS.ACCOUNT.CLIENT.AUTH.ERR",
                                 {},
-                                disconnect_event(context_, refused, failure.why).dump()});
+                                disconnect_event(context_, refused, failure.message).dump()});
   }
   publish("$SYS.SERVER." + server_.id() + ".CLIENT.AUTH.ERR",
           disconnect_event(context_, client, to_string(failure.reason)));

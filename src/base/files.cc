@@ -7,7 +7,6 @@
 
 #include <cerrno>
 #include <csignal>
-#include <cstring>
 #include <limits>
 #include <system_error>
 #include <utility>
@@ -183,26 +182,13 @@ Result<AppendFile> AppendFile::open(const fs::path& file) {
   return result;
 }
 
-AppendFile::AppendFile(AppendFile&& other) noexcept
-    : descriptor_(std::exchange(other.descriptor_, -1)), file_(std::move(other.file_)) {}
-
-AppendFile& AppendFile::operator=(AppendFile&& other) noexcept {
-  std::swap(descriptor_, other.descriptor_);
-  std::swap(file_, other.file_);
-  return *this;
-}
-
-AppendFile::~AppendFile() {
-  if (descriptor_ >= 0) ::close(descriptor_);
-}
-
 Result<void> AppendFile::append(std::string_view text) {
   struct stat before {};
 
-  if (::fstat(descriptor_, &before) != 0) return file_error(file_, "get file status");
-  if (!write_all(descriptor_, text) || ::fdatasync(descriptor_) != 0) {
+  if (::fstat(*descriptor_, &before) != 0) return file_error(file_, "get file status");
+  if (!write_all(*descriptor_, text) || ::fdatasync(*descriptor_) != 0) {
     auto error = file_error(file_, "append to file");
-    if (::ftruncate(descriptor_, before.st_size) != 0)
+    if (::ftruncate(*descriptor_, before.st_size) != 0)
       return file_error(file_, "truncate file after a failed write");
     return error;
   }
@@ -222,15 +208,14 @@ Result<FileLock> FileLock::take(const fs::path& file) {
   return lock;
 }
 
-FileLock::FileLock(FileLock&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
-
-FileLock& FileLock::operator=(FileLock&& other) noexcept {
-  std::swap(descriptor_, other.descriptor_);
-  return *this;
+bool is_below(const fs::path& file, const fs::path& directory) {
+  const auto rest = file.lexically_normal().lexically_relative(directory.lexically_normal());
+  return !rest.empty() && *rest.begin() != "..";
 }
 
-FileLock::~FileLock() {
-  if (descriptor_ >= 0) ::close(descriptor_);
+std::string read_or_empty(const fs::path& file) {
+  auto text = read_file(file);
+  return text ? *std::move(text) : std::string();
 }
 
 }  // namespace base

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/descriptor.h"
 #include "base/result.h"
 
 #include <filesystem>
@@ -17,6 +18,12 @@ namespace fs = std::filesystem;
 enum class FileMode { shared = 0644, secret = 0600, executable = 0755 };
 
 Result<std::string> read_file(const fs::path& file);  // regular files, and files in /dev and /proc
+
+// Like read_file(), but returns an empty string on any error.
+std::string read_or_empty(const fs::path& file);
+
+// Returns whether `file` is `directory` or inside it. Compares the paths only.
+bool is_below(const fs::path& file, const fs::path& directory);
 
 // Replaces the file atomically and durably: writes a temporary file in the same directory, syncs
 // it, renames it and syncs the directory. After a crash or power failure the file holds either the
@@ -44,9 +51,6 @@ Result<std::uint64_t> free_space(const fs::path& path);
 class AppendFile {
  public:
   static Result<AppendFile> open(const fs::path& file);
-  AppendFile(AppendFile&& other) noexcept;
-  AppendFile& operator=(AppendFile&& other) noexcept;
-  ~AppendFile();
 
   // On failure, truncates the file to its previous size, so that no partial line remains.
   Result<void> append(std::string_view text);
@@ -54,7 +58,7 @@ class AppendFile {
  private:
   AppendFile(int descriptor, fs::path file) : descriptor_(descriptor), file_(std::move(file)) {}
 
-  int descriptor_ = -1;
+  Descriptor descriptor_;
   fs::path file_;
 };
 
@@ -63,14 +67,11 @@ class FileLock {
  public:
   // Returns ErrorCode::refused if another process holds the lock.
   static Result<FileLock> take(const fs::path& file);
-  FileLock(FileLock&& other) noexcept;
-  FileLock& operator=(FileLock&& other) noexcept;
-  ~FileLock();
 
  private:
   explicit FileLock(int descriptor) : descriptor_(descriptor) {}
 
-  int descriptor_ = -1;
+  Descriptor descriptor_;
 };
 
 }  // namespace base

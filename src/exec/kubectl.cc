@@ -6,7 +6,6 @@
 #include "exec/shell.h"
 
 #include <algorithm>
-#include <array>
 #include <thread>
 
 #include <fmt/core.h>
@@ -102,10 +101,7 @@ Kubectl::Kubectl(const plan::ExecutorSpec& spec)
 }
 
 std::string Kubectl::command_prefix(const plan::ExecutorSpec& spec) {
-  std::string line;
-  for (const auto& word : base_command(spec))
-    line += (line.empty() ? "" : " ") + shell_word(word);
-  return line;
+  return shell_line(base_command(spec));
 }
 
 std::vector<std::string> Kubectl::command_line(const std::vector<std::string>& args) const {
