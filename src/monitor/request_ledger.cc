@@ -23,7 +23,7 @@ RequestStats& RequestStats::operator+=(const RequestStats& other) {
 
 Json RequestStats::to_json() const {
   return Json::object({{"requesters", requesters},
-                       {"asked", sent},
+                       {"sent", sent},
                        {"failed", failed},
                        {"longest_gap_ns", std::int64_t{longest_gap.count()}},
                        {"gap_requester", gap_requester},
@@ -33,7 +33,7 @@ Json RequestStats::to_json() const {
 
 RequestStats RequestStats::from_json(const Json& json) {
   return {static_cast<int>(json["requesters"].integer()),
-          json["asked"].integer(),
+          json["sent"].integer(),
           json["failed"].integer(),
           base::nanoseconds(json["longest_gap_ns"].integer()),
           static_cast<int>(json["gap_requester"].integer()),
