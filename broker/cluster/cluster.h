@@ -79,6 +79,10 @@ class Cluster {
 
   nats::ServerInfo info() const { return mesh_.info(); }
 
+  std::string name() const { return mesh_.name(); }
+
+  const RouteTable& routes() const { return mesh_.table(); }
+
  private:
   Mesh mesh_;
   Worker& control_worker_;  // runs the listener and the connector

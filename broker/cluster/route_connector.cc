@@ -128,17 +128,9 @@ void RouteConnector::on_gossip(const nats::ServerInfo& info) {
 
 void RouteConnector::complete(const RouteTarget& target) {
   if (mesh_.missing(target.server_id).empty()) return;
-  const bool peer_dials =
-      target.server_id < mesh_.identity().server_id && is_dialing_us(target.server_id);
+  const bool peer_dials = target.server_id < mesh_.identity().server_id &&
+                          mesh_.table().has_accepted_connection(target.server_id);
   solicit(target, peer_dials ? nats::kRouteConnectDelay : base::nanoseconds(0), false);
-}
-
-// Returns whether that server has opened a connection to this one.
-bool RouteConnector::is_dialing_us(std::string_view server_id) const {
-  const auto peers = mesh_.table().connections();
-  return std::any_of(peers.begin(), peers.end(), [&](const Peer& peer) {
-    return peer.info.server_id == server_id && !peer.dialed_here;
-  });
 }
 
 void RouteConnector::on_route_closed(const ClosedRoute& closed) {

@@ -46,7 +46,6 @@ class RouteConnector {
   class Route;
 
   void solicit(const RouteTarget& target, base::nanoseconds after, bool reconnect);
-  bool is_dialing_us(std::string_view server_id) const;
   void on_route_lost(const ClosedRoute& closed);
   bool is_own_address(const nats::Url& url) const;
   base::nanoseconds jitter();

@@ -2,6 +2,7 @@
 #include "broker/cluster/route_table.h"
 
 #include <algorithm>
+#include <unordered_set>
 
 namespace broker {
 
@@ -56,6 +57,7 @@ RouteTable::Outcome RouteTable::add(Peer& peer, int pool_size) {
     return Outcome::already_connected;
   }
   peers_.push_back(peer);
+  if (peer.dialed_here) ++servers_[id].dialed_connections;
   if (!is_pooled(peer)) return Outcome::additional;
   had_peer_ = true;
   return has_connection ? Outcome::additional : Outcome::first;
@@ -68,6 +70,7 @@ std::optional<RouteTable::RemovedPeer> RouteTable::remove(const ConnectionHandle
   RemovedPeer removed{.peer = with_server_state(*found)};
   peers_.erase(found);
   const std::string& id = removed.peer.info.server_id;
+  if (removed.peer.dialed_here) --servers_[id].dialed_connections;
   removed.server_left = is_pooled(removed.peer) && !has_pooled_connection(id);
   const bool any = std::any_of(
       peers_.begin(), peers_.end(), [&](const Peer& peer) { return peer.info.server_id == id; });
@@ -123,10 +126,9 @@ bool RouteTable::has(std::string_view server_id) const {
 Peer RouteTable::with_server_state(const Peer& peer) const {
   Peer result = peer;
   const auto server = servers_.find(peer.info.server_id);
-  if (server != servers_.end()) result.configured = server->second.configured;
-  result.did_solicit = std::any_of(peers_.begin(), peers_.end(), [&](const Peer& other) {
-    return other.info.server_id == peer.info.server_id && other.dialed_here;
-  });
+  if (server == servers_.end()) return result;
+  result.configured = server->second.configured;
+  result.did_solicit = server->second.dialed_connections > 0;
   return result;
 }
 
@@ -137,12 +139,13 @@ std::optional<Peer> RouteTable::find(const ConnectionHandle& connection) const {
 }
 
 std::vector<Peer> RouteTable::all() const {
+  const std::lock_guard lock(mutex_);
   std::vector<Peer> servers;
-  for (Peer& peer : connections()) {
-    const bool seen = std::any_of(servers.begin(), servers.end(), [&](const Peer& server) {
-      return server.info.server_id == peer.info.server_id;
-    });
-    if (!seen && is_pooled(peer)) servers.push_back(std::move(peer));
+  servers.reserve(servers_.size());
+  std::unordered_set<std::string_view> seen;
+  for (const Peer& peer : peers_) {
+    if (is_pooled(peer) && seen.insert(peer.info.server_id).second)
+      servers.push_back(with_server_state(peer));
   }
   return servers;
 }
@@ -158,6 +161,18 @@ std::vector<Peer> RouteTable::connections() const {
 
 std::size_t RouteTable::size() const {
   return all().size();
+}
+
+std::size_t RouteTable::connection_count() const {
+  const std::lock_guard lock(mutex_);
+  return peers_.size();
+}
+
+bool RouteTable::has_accepted_connection(std::string_view server_id) const {
+  const std::lock_guard lock(mutex_);
+  return std::any_of(peers_.begin(), peers_.end(), [&](const Peer& peer) {
+    return peer.info.server_id == server_id && !peer.dialed_here;
+  });
 }
 
 bool RouteTable::mark_lame_duck(const ConnectionHandle& connection) {

@@ -79,6 +79,8 @@ class RouteTable {
   std::vector<Peer> all() const;  // one entry per server, in order of registration
   std::vector<Peer> connections() const;
   std::size_t size() const;  // number of servers
+  std::size_t connection_count() const;
+  bool has_accepted_connection(std::string_view server_id) const;  // one that it has dialed
 
   // Marks the peer's server as being in lame duck mode, which excludes its addresses from INFO.
   // Returns false if it was marked before.
@@ -96,6 +98,7 @@ class RouteTable {
   struct Server {
     std::vector<nats::Url> configured = {};
     std::vector<std::string> dedicated_accounts = {};
+    int dialed_connections = 0;
   };
 
   const std::string own_id_;

@@ -62,6 +62,7 @@ base::Result<Answer> routez_page(const MonitorContext& context, const Query& que
   routez.import = settings.import_permissions;
   routez.export_ = settings.export_permissions;
   routez.num_routes = static_cast<std::int64_t>(routes.size());
+  routez.routes.reserve(routes.size());
   for (const RouteState& route : routes)
     routez.routes.push_back(to_info(route, detail, routez.now));
   return Answer::json(routez.to_json());

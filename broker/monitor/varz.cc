@@ -41,7 +41,7 @@ nats::ClusterVarz cluster_varz(const MonitorContext& context) {
     varz.name = context.server.client_info().cluster;
     return varz;
   }
-  varz.name = cluster->state().name;
+  varz.name = cluster->name();
   varz.addr = settings.host;
   varz.cluster_port = cluster->address().port;
   varz.auth_timeout = seconds(settings.auth_timeout);
@@ -256,9 +256,9 @@ base::Result<Answer> varz_page(const MonitorContext& context, const Query&) {
   nats::Varz varz;
   add_settings(varz, context);
   add_state(varz, context, TRY(total_counters(workers)));
-  varz.routes = number(TRY(route_states(workers, Subscriptions::omitted)).size());
   const Cluster* cluster = context.server.cluster();
-  varz.remotes = cluster != nullptr ? number(cluster->state().remotes) : 0;
+  varz.routes = cluster != nullptr ? number(cluster->routes().connection_count()) : 0;
+  varz.remotes = cluster != nullptr ? number(cluster->routes().size()) : 0;
   return Answer::json(varz.to_json());
 }
 

@@ -15,8 +15,7 @@ constexpr base::nanoseconds kMaxSilence = std::chrono::seconds(150);
 }  // namespace
 
 // Returns null if the event is from this server.
-OtherServers::ServerEntry* OtherServers::on_gossip(const Json& server) {
-  const std::string id = server["id"].text();
+OtherServers::ServerEntry* OtherServers::on_gossip(const std::string& id) {
   if (id.empty() || id == server_.id()) return nullptr;
   ServerEntry& other = others_[id];
   other.last_contact = std::chrono::steady_clock::now();
@@ -24,14 +23,15 @@ OtherServers::ServerEntry* OtherServers::on_gossip(const Json& server) {
   return &other;
 }
 
+// Takes the ID from the subject: the payload lists every route, and every server receives it.
 void OtherServers::on_statistics(const ServiceRequest& event) {
-  const auto event_json = Json::parse(event.payload);
-  if (event_json) on_gossip((*event_json)["server"]);
+  const auto tokens = base::split(event.subject, '.');
+  if (tokens.size() > 2) on_gossip(tokens[2]);
 }
 
 void OtherServers::on_connection_counts(const ServiceRequest& event) {
   const auto event_json = Json::parse(event.payload);
-  ServerEntry* const other = event_json ? on_gossip((*event_json)["server"]) : nullptr;
+  ServerEntry* const other = event_json ? on_gossip((*event_json)["server"]["id"].text()) : nullptr;
   if (other == nullptr) return;
   Account* const account = server_.accounts().find((*event_json)["acc"].text());
   if (account == nullptr) return;  // account unused on this server

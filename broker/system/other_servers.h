@@ -49,7 +49,7 @@ class OtherServers {
     std::map<Account*, Count> counts = {};
   };
 
-  ServerEntry* on_gossip(const base::Json& server);
+  ServerEntry* on_gossip(const std::string& id);
   void set(ServerEntry& other, Account& account, Count count);
   void remove(const std::string& id);
   void close_surplus(Account& account);

@@ -220,7 +220,7 @@ Result<Batch> close_batch(const Context& context,
                           const std::string& node,
                           const std::vector<nats::ConnInfo>& clients,
                           int count) {
-  const auto before = context.poller.poll_now();
+  const auto before = context.poller.latest();
   auto expected = count_clients_elsewhere(context.poller, node);
   const std::vector<nats::ConnInfo> closed(
       clients.begin(), clients.begin() + std::min<std::ptrdiff_t>(count, std::ssize(clients)));
@@ -244,7 +244,7 @@ Result<Batch> close_batch(const Context& context,
     if (is_logging_in || accepted > backpressure.accepted) last_activity = time;
     if (is_logging_in || (current && count_unnamed_logins(*expected, *current) > 0))
       ++polls_with_slow_logins;
-    backpressure = measure_backpressure(node, before, context.poller.poll_now());
+    backpressure = measure_backpressure(node, before, context.poller.latest());
     backpressure.sent = static_cast<int>(closed.size());
     backpressure.accepted = accepted;
     if (!backpressure.is_high() || time - last_activity >= kAcceptTimeout || time >= end) break;
@@ -260,7 +260,8 @@ Result<Batch> close_batch(const Context& context,
 DrainResult drain_server(const Context& context, const plan::Node& node) {
   auto* system = context.poller.system();
   if (!system) return {.incomplete_reason = "natsctl has no access to the system account"};
-  if (!another_is_healthy(context.poller.poll_now(), node.name))
+  if (!another_is_healthy(context.poller.latest(), node.name) &&
+      !another_is_healthy(context.poller.poll_now(), node.name))
     return {.incomplete_reason = "no other healthy server found"};
   system->avoid(monitor::client_url(node.client));
   auto result = ClientDrain(context, node).run();

@@ -104,7 +104,7 @@ base::Result<ActionStatus> probe(Context& context) {
   const auto facts = TRY(facts_of(context, *node));
   if (!facts.running) return ActionStatus::yes;
   const auto before = context.before.find(node->name);
-  const auto snapshot = context.poller.poll_now();
+  const auto snapshot = context.poller.poll_now(node->name);
   const auto* sample = snapshot.find(node->name);
   const bool is_restarted = before != context.before.end() && sample && sample->varz &&
                             sample->varz->server_id != before->second.server_id &&

@@ -128,7 +128,7 @@ Result<void> wait_for_mesh(LocalCluster& cluster) {
 
 Result<void> stop_server(LocalCluster& cluster, const plan::Node& node) {
   LocalContext local(cluster, node.name);
-  local.before[node.name] = monitor::node_baseline(node.name, cluster.poller.poll_now());
+  local.before[node.name] = monitor::node_baseline(node.name, cluster.poller.poll_now(node.name));
   auto* executor = TRY(executor_of(local.context, node.name));
   const auto server = verified_server(local.context, node);
   if (server) {

@@ -52,6 +52,9 @@ RaftContact find_raft_contact(const monitor::Snapshot& now, const std::string& n
 }  // namespace
 
 base::Result<void> restart_if_raft_responses_lost(Context& context, const plan::Node& node) {
+  const auto first = context.poller.latest();
+  if (const auto* own = first.find(node.name); own && own->varz && !monitor::has_jetstream(*own))
+    return {};
   const auto started = context.clock.now();
   for (;;) {
     const auto contact = find_raft_contact(context.poller.poll_now(), node.name);

@@ -54,7 +54,7 @@ Result<exec::RunningServer> verified_server(Context& context, const plan::Node& 
   if (!facts.running) return Error(ErrorCode::not_found, node.name + ": no server is running");
   const auto& running = *facts.running;
   const bool is_managed = !running.release.empty();
-  const auto snapshot = context.poller.poll_now();
+  const auto snapshot = context.poller.poll_now(node.name);
   const auto* sample = snapshot.find(node.name);
   if (!sample || !sample->varz) {
     if (is_managed) return running;
@@ -117,7 +117,9 @@ Result<void> wait_for_exit(Context& context,
       context.report_progress(
           fmt::format("{}: waiting for the server to exit: {}", node.name, connected));
     }
-    if (!context.clock.wait(std::min(kPollInterval, timeout - waited), context.stop)) {
+    // A drained server exits within milliseconds, and is down until this is noticed.
+    const auto pause = std::min({kPollInterval / 10 + waited, kPollInterval, timeout - waited});
+    if (!context.clock.wait(pause, context.stop)) {
       return Error(ErrorCode::canceled, node.name + ": stopped waiting for the server to exit");
     }
   }
@@ -145,7 +147,7 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
   context.poller.add(node);
   const auto started = context.clock.now();
   for (;;) {
-    const auto snapshot = context.poller.poll_now();
+    const auto snapshot = context.poller.poll_now(node.name);
     const auto* sample = snapshot.find(node.name);
     if (!TRY(executor->runs(id))) {
       return Error(ErrorCode::io,
@@ -160,7 +162,9 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
                  : Error(ErrorCode::refused, fmt::format("{}: {}", node.name, difference));
     }
     if (context.clock.now() - started >= kStartTimeout) return {};
-    if (!context.clock.wait(kPollInterval, context.stop)) {
+    const auto pause =
+        std::min(kPollInterval / 10 + (context.clock.now() - started), kPollInterval);
+    if (!context.clock.wait(pause, context.stop)) {
       return Error(ErrorCode::canceled, node.name + ": stopped waiting for the server to respond");
     }
   }
@@ -195,7 +199,7 @@ Result<void> adopt(Context& context, const plan::Node& node) {
   const auto facts = TRY(facts_of(context, node));
   if (!facts.running || !facts.running->release.empty()) return {};
   TRY(verified_server(context, node));
-  const auto snapshot = context.poller.poll_now();
+  const auto snapshot = context.poller.poll_now(node.name);
   const auto* sample = snapshot.find(node.name);
   if (!sample || !sample->varz) {
     return Error(ErrorCode::refused, node.name + ": version of the running server is unknown");

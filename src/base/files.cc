@@ -95,6 +95,8 @@ Result<std::string> read_file(const fs::path& file) {
   if (!in) return file_error(file, "open file");
   TRY(check_kind(*in, file));
   std::string text;
+  if (struct stat status{}; ::fstat(*in, &status) == 0)
+    text.reserve(static_cast<std::size_t>(status.st_size));
   std::string buffer(64 * 1024, '\0');
   while (true) {
     const auto bytes_read = ::read(*in, buffer.data(), buffer.size());

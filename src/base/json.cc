@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/json.h"
 
+#include <algorithm>
 #include <cmath>
 
 #include <boost/json/src.hpp>
@@ -43,8 +44,11 @@ Json from_boost(const boost::json::value& value) {
 }
 
 void write_text(std::string& out, std::string_view text) {
+  const auto escape = std::find_if(
+      text.begin(), text.end(), [](unsigned char c) { return c < 0x20 || c == '"' || c == '\\'; });
   out += '"';
-  for (const char c : text) {
+  out.append(text.begin(), escape);
+  for (const char c : std::string_view(escape, text.end())) {
     switch (c) {
       case '"':
         out += "\\\"";
@@ -91,7 +95,7 @@ class JsonWriter {
         out_ += json.boolean() ? "true" : "false";
         break;
       case Json::Kind::integer:
-        out_ += fmt::format("{}", json.integer());
+        out_ += fmt::format_int(json.integer()).c_str();
         break;
       case Json::Kind::unsigned_integer:
         out_ += fmt::format("{}", json.unsigned_integer());
@@ -153,7 +157,9 @@ Json Json::object(std::initializer_list<Field> fields) {
 
 Result<Json> Json::parse(std::string_view text) {
   boost::json::error_code failure;
+  boost::json::monotonic_resource memory;
   boost::json::parser parser;
+  parser.reset(&memory);
   const auto parsed_bytes = parser.write({text.data(), text.size()}, failure);
   if (failure)
     return Error(ErrorCode::invalid,

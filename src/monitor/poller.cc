@@ -22,6 +22,8 @@ using Instant = std::chrono::steady_clock::time_point;
 
 constexpr auto kNormalInterval = std::chrono::seconds(1);
 constexpr auto kFastInterval = std::chrono::milliseconds(250);
+// /routez lists four connections per peer, so the cost of polling a cluster is quadratic in its size.
+constexpr auto kIntervalPerPeer = std::chrono::milliseconds(50);
 
 // Delay before the first regular poll of a new node. A poll_now() within this time makes a second poll
 // unnecessary.
@@ -98,7 +100,10 @@ struct Poller::State {
   // interval.
   Instant due(const NodePoller& poller) const {
     if (poller.requested != poller.completed) return {};
-    return poller.finished + (pace == Pace::fast ? kFastInterval : kNormalInterval);
+    const auto peers =
+        poller.latest && poller.latest->routez ? std::ssize(poller.latest->routez->peers) : 0;
+    return poller.finished +
+           std::max(pace == Pace::fast ? kFastInterval : kNormalInterval, peers * kIntervalPerPeer);
   }
 
   // Returns the node that is due first among those not being polled.
@@ -221,19 +226,18 @@ Snapshot Poller::latest() const {
   return snapshot;
 }
 
-Snapshot Poller::poll_now() {
+Snapshot Poller::poll_now(const std::string& only) {
   {
     std::unique_lock lock(state_->mutex);
     std::vector<std::pair<NodePollerPtr, std::uint64_t>> requests;
-    for (auto& [node, poller] : state_->pollers)
-      requests.emplace_back(poller, ++poller->requested);
+    for (auto& [node, poller] : state_->pollers) {
+      if (only.empty() || node == only) requests.emplace_back(poller, ++poller->requested);
+    }
     state_->leader_wakeup.notify_one();
     state_->polled.wait(lock, [&] {
       return std::all_of(requests.begin(), requests.end(), [&](const auto& request) {
-        const bool is_removed =
-            std::none_of(state_->pollers.begin(), state_->pollers.end(), [&](const auto& at) {
-              return at.second == request.first;
-            });
+        const auto at = state_->pollers.find(request.first->node.name);
+        const bool is_removed = at == state_->pollers.end() || at->second != request.first;
         return is_removed || request.first->completed >= request.second;
       });
     });
@@ -247,26 +251,19 @@ void Poller::renew_jetstream() {
     poller->needs_jetstream = true;
 }
 
-base::Result<std::unique_ptr<MonitoringClient>> Poller::connect_to(const std::string& node) const {
-  auto server = TRY(state_->open_client(node));
-  // Resolves the server ID if the client uses the system account.
-  TRY(server->request(MonitoringEndpoint::varz, {}, kPageTimeout));
-  return server;
-}
-
 base::Result<base::Json> Poller::request(const std::string& node,
                                          MonitoringEndpoint endpoint,
                                          const base::Json& options) const {
-  return TRY(connect_to(node))->request(endpoint, options, kPageTimeout);
+  return TRY(state_->open_client(node))->request(endpoint, options, kPageTimeout);
 }
 
 base::Result<std::vector<std::string>> Poller::accounts(const std::string& node) const {
-  const auto server = TRY(connect_to(node));
+  const auto server = TRY(state_->open_client(node));
   return TRY(server->request(MonitoringEndpoint::accountz, {}, kPageTimeout))["accounts"].texts();
 }
 
 base::Result<std::vector<nats::ConnInfo>> Poller::clients(const std::string& node) const {
-  const auto server = TRY(connect_to(node));
+  const auto server = TRY(state_->open_client(node));
   std::vector<nats::ConnInfo> all;
   for (;;) {
     const auto options = base::Json::object({{"auth", true},

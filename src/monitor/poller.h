@@ -15,8 +15,8 @@
 
 namespace monitor {
 
-// Polls every node once per second, and four times per second around a change. Uses HTTP for nodes
-// with a monitoring port, else the system account.
+// Polls every node once per second, and four times per second around a change; servers of large
+// clusters less often. Uses HTTP for nodes with a monitoring port, else the system account.
 //
 // A node that does not respond has a Sample with the error and without data of earlier polls. A
 // slow node delays the others by at most 10 ms.
@@ -38,7 +38,8 @@ class Poller {
   Snapshot latest() const;
 
   // Polls every node now; blocks until each has responded or failed.
-  Snapshot poll_now();
+  // With `only`, polls just that node and returns the latest samples of the others.
+  Snapshot poll_now(const std::string& only = {});
 
   // Makes the next poll of every node include its JetStream state. Otherwise that may be up to 30 s
   // old if the server takes long to report it.
@@ -63,8 +64,6 @@ class Poller {
   SystemAccount* system() const;
 
  private:
-  base::Result<std::unique_ptr<MonitoringClient>> connect_to(const std::string& node) const;
-
   struct State;
   std::unique_ptr<State> state_;
 };

@@ -29,6 +29,7 @@ SystemMonitoringClient::SystemMonitoringClient(SystemAccount& system, plan::Node
 Result<Json> SystemMonitoringClient::request(MonitoringEndpoint endpoint,
                                              const Json& options,
                                              base::nanoseconds timeout) {
+  if (id_.empty() && endpoint != MonitoringEndpoint::varz) TRY(find_server(timeout));
   if (!id_.empty()) {
     auto response = system_.request_server(id_, request_name(endpoint), options, timeout);
     if (response || response.error().code != ErrorCode::not_found) return response;

@@ -27,7 +27,7 @@ std::set<std::string> find_recreated_nodes(const Execution& run, const monitor::
 }
 
 base::Result<bool> skip_to_start(Execution& run, const std::string& node) {
-  if (!find_recreated_nodes(run, run.context.poller.poll_now()).contains(node)) return false;
+  if (!find_recreated_nodes(run, run.context.poller.poll_now(node)).contains(node)) return false;
   bool skipped_change = false;
   for (const auto& step : std::vector<playbook::Step>(run.state().steps.list)) {
     const auto& type = step.type();

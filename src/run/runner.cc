@@ -151,7 +151,7 @@ Result<void> Runner::prepare_change(const Step& step) {
 // Another operator or tool may be restarting the server. Two of them would start it twice.
 Result<void> Runner::check_accepts_clients(const std::string& node) const {
   const auto& context = run_.context;
-  const auto now = context.poller.poll_now();
+  const auto now = context.poller.poll_now(node);
   const auto* sample = now.find(node);
   const auto executor = context.executors.find(node);
   if (sample == nullptr || !sample->varz || executor == context.executors.end()) return {};
