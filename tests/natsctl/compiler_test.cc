@@ -53,7 +53,7 @@ std::vector<std::string> ids(const playbook::Steps& steps) {
 using Names = std::vector<std::string>;
 
 double max_clients_after(const playbook::Forecast& forecast) {
-  return std::ranges::max(forecast.after, {}, &playbook::Load::value_type::second).second;
+  return std::ranges::max_element(forecast.after, {}, &playbook::Load::value_type::second)->second;
 }
 
 }  // namespace
