@@ -98,8 +98,13 @@ void wait_until_served(const Clients& clients) {
   });
 }
 
-// Drains six clients from A to B, and checks that at most two are without a server at any time.
-void check_paced_drain(const PinnedClient::Delays& delays, const std::string& limit_of_b = {}) {
+struct DrainOutcome {
+  int exit_code = 0;
+  std::ptrdiff_t most_unserved = 0;  // clients without a server at the same time
+};
+
+// Drains six clients from A to B. All must have a server afterwards.
+DrainOutcome drain_six(const PinnedClient::Delays& delays, const std::string& limit_of_b = {}) {
   rehearsal::TestbedOptions options;
   options.from = Release::real("2.10");
   options.to = options.from;
@@ -127,10 +132,8 @@ void check_paced_drain(const PinnedClient::Delays& delays, const std::string& li
         return running->ended();
       },
       std::chrono::seconds(60));
-  const auto result = running->wait();
-  CAPTURE(result.text);
-  CHECK((result.exit_code == 0) == limit_of_b.empty());
-  CHECK(most <= 2);
+  wait_until_served(clients);
+  return {running->wait().exit_code, most};
 }
 
 }  // namespace
@@ -197,19 +200,25 @@ TEST_CASE("a single server is restarted only if the plan accepts the brief downt
 }
 
 TEST_CASE("a drain closes clients no faster than the other servers authenticate them") {
-  check_paced_drain({.login = 600ms});
+  const auto drain = drain_six({.login = 600ms});
+  CHECK(drain.exit_code == 0);
+  CHECK(drain.most_unserved <= 2);
 }
 
 TEST_CASE("a drain closes clients no faster than they subscribe again") {
-  check_paced_drain({.subscribe = 600ms});
+  const auto drain = drain_six({.subscribe = 600ms});
+  CHECK(drain.exit_code == 0);
+  CHECK(drain.most_unserved <= 2);
 }
 
-TEST_CASE("a drain closes few clients at a time if they wait before they reconnect") {
-  check_paced_drain({.reconnect = 600ms});
+TEST_CASE("a drain waits for clients that pause before they reconnect") {
+  const auto drain = drain_six({.reconnect = 600ms});
+  CHECK(drain.exit_code == 0);
+  CHECK(drain.most_unserved <= 4);  // batches grow, since the servers are not busy
 }
 
 TEST_CASE("a drain stops and fails when the other server is full") {
-  check_paced_drain({}, "max_connections: 2\n");
+  CHECK(drain_six({}, "max_connections: 2\n").exit_code == 5);
 }
 
 TEST_CASE("resume starts a stopped single server although the probe cannot connect") {

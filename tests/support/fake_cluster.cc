@@ -291,6 +291,7 @@ std::optional<std::string> FakeCluster::answer(const std::string& name,
   if (path == "/connz" && target.find("state=closed") != std::string::npos)
     return nats::Connz{.server_id = server.id}.to_json().dump();
   if (path == "/connz") return connz(server).to_json().dump();
+  if (path == "/accountz") return R"({"accounts":["$G","$SYS"]})";
   if (path == "/routez") return routez(server).to_json().dump();
   if (path == "/jsz" && server.jsz) return page_of(server, target).to_json().dump();
   if (path != "/healthz") return std::nullopt;
