@@ -26,6 +26,7 @@ test-lab: all
 	@tests/support/get-nats-servers
 	@tests/lab/lab sweep
 	@tests/lab/fleet sweep
+	@tests/lab/rootfs
 	@ctest --preset release $(AGAIN) -L lab $(if $(ONLY),-R '$(ONLY)') --no-tests=error
 
 # Upgrades and failures of containers in a private Docker and Podman. Needs root.

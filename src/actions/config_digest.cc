@@ -67,20 +67,38 @@ std::string config_mismatch(exec::Executor& executor,
                      digests->file.substr(0, kDigestPrefix));
 }
 
-std::string find_unloaded_changes(exec::Executor& executor,
-                                  const plan::Node& node,
-                                  const nats::Varz& varz) {
-  if (node.config.empty()) return {};
-  if (!varz.config_digest.value_or("").empty()) return config_mismatch(executor, node, varz);
-  const bool is_reported = varz.config_load_time != base::WallTime();
-  if (!is_reported || node.executor.runs_image()) return {};
-  const auto result = executor.run({{"stat", "-c", "%Y", node.config.string()}, kCommandTimeout});
-  const auto seconds = result && result->ok() ? base::parse_int(base::trim(result->output))
-                                              : base::Result<std::int64_t>(0);
-  if (!seconds) return {};
-  const base::WallTime changed{std::chrono::seconds(*seconds)};
-  if (changed <= varz.config_load_time) return {};
-  return node.config.string() + " was modified after the server loaded it";
+std::set<std::string> files_of(const nats::ConfigValue& config) {
+  std::set<std::string> files;
+  if (config.place().file) files.insert(*config.place().file);
+  for (const auto& item : config.items())
+    files.merge(files_of(item));
+  for (const auto& field : config.fields())
+    files.merge(files_of(field.value));
+  return files;
+}
+
+std::optional<std::set<std::string>> find_modified_files(exec::Executor& executor,
+                                                         const plan::Node& node,
+                                                         const nats::Varz& varz,
+                                                         const nats::ConfigValue& config) {
+  auto files = files_of(config);
+  if (files.empty()) return files;
+  if (const auto digests = digests_of(executor, node, varz))
+    return digests->file == digests->server ? std::set<std::string>() : files;
+  if (varz.config_load_time == base::WallTime() || node.executor.runs_image()) return std::nullopt;
+  exec::Command command{{"stat", "-Lc", "%Y %n", "--"}, kCommandTimeout};
+  command.argv.insert(command.argv.end(), files.begin(), files.end());
+  const auto result = executor.run(command);
+  if (!result) return std::nullopt;
+  std::optional<std::set<std::string>> modified;
+  for (const auto& line : base::split(result->output, '\n')) {
+    const auto seconds = base::parse_int(line.substr(0, line.find(' ')));
+    if (!seconds) continue;  // not a file, such as the place of a variable
+    if (!modified) modified.emplace();
+    if (base::WallTime(std::chrono::seconds(*seconds)) > varz.config_load_time)
+      modified->insert(line.substr(line.find(' ') + 1));
+  }
+  return modified;
 }
 
 bool has_loaded_since(const monitor::NodeBaseline& before, const nats::Varz& varz) {

@@ -5,6 +5,8 @@
 #include "exec/executor.h"
 #include "nats/monitoring.h"
 
+#include <optional>
+#include <set>
 #include <string>
 
 namespace actions {
@@ -21,11 +23,15 @@ std::string config_mismatch(exec::Executor& executor,
                             const plan::Node& node,
                             const nats::Varz& varz);
 
-// Returns why the config file is not the one that the server has loaded: by digest, or before 2.11
-// by modification time. Empty if it is, or if that cannot be determined.
-std::string find_unloaded_changes(exec::Executor& executor,
-                                  const plan::Node& node,
-                                  const nats::Varz& varz);
+// Returns the files in which the values of a config are written. Pure.
+std::set<std::string> files_of(const nats::ConfigValue& config);
+
+// Returns the files of the config on disk, with includes, that have changed since the server loaded
+// them: by digest, or else by modification time. Returns nothing if that cannot be determined.
+std::optional<std::set<std::string>> find_modified_files(exec::Executor& executor,
+                                                         const plan::Node& node,
+                                                         const nats::Varz& varz,
+                                                         const nats::ConfigValue& config);
 
 // Returns whether the server has loaded its config, by a start or a reload, since the baseline was
 // taken. Compares only times of the server's own clock.

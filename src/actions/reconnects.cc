@@ -34,6 +34,28 @@ std::optional<ClientCounts> count_clients_on(const monitor::Poller& poller,
   return counts;
 }
 
+// A client may stay away for reasons of its own, but not because the servers now reject its login.
+base::Result<void> check_not_rejected(const Context& context, const ClientCounts& missing_clients) {
+  if (context.plan.policy.accepts_config_change("authorization")) return {};
+  ClientCounts rejected;
+  const auto snapshot = context.poller.poll_now();
+  for (const auto& [node, sample] : snapshot.nodes) {
+    for (const auto& refusal : sample.refused_clients.value_or(std::set<std::string>())) {
+      for (const auto& [client, presence] : missing_clients) {
+        if (refusal.ends_with(
+                fmt::format("({}{}{})", client.name, client.name.empty() ? "" : ", ", client.ip)))
+          rejected[client] = presence;
+      }
+    }
+  }
+  if (rejected.empty()) return {};
+  return base::Error(
+      base::ErrorCode::refused,
+      fmt::format("the servers reject the login of clients that were connected: {}; restore their "
+                  "credentials in the config and reload the servers, or update the clients",
+                  client_names(rejected)));
+}
+
 }  // namespace
 
 std::optional<ClientCounts> count_clients_elsewhere(const monitor::Poller& poller,
@@ -56,17 +78,17 @@ std::optional<Clients> list_clients_by_server(const monitor::Poller& poller,
   return clients;
 }
 
-void wait_for_reconnects(const Context& context,
-                         const std::string& node,
-                         const std::optional<Clients>& before) {
+base::Result<void> wait_for_reconnects(const Context& context,
+                                       const std::string& node,
+                                       const std::optional<Clients>& before) {
   if (!before) {
     context.add_note("unknown whether its clients reconnected: they were not listed before");
-    return;
+    return {};
   }
   if (context.plan.has_unwatched_servers()) {
     context.add_note(
         "unknown whether its clients reconnected: they may be on servers that the plan excludes");
-    return;
+    return {};
   }
   const auto end = context.clock.now() + kReconnectTimeout;
   ClientCounts missing_clients;
@@ -83,17 +105,19 @@ void wait_for_reconnects(const Context& context,
     known = now.has_value();
     if (now) {
       missing_clients = missing(before->of_node, before->all, *now);
-      if (missing_clients.empty()) return;
+      if (missing_clients.empty()) return {};
       context.report_progress(fmt::format(
           "{}: waiting for clients to reconnect: {}", node, client_names(missing_clients)));
     }
     if (context.clock.now() >= end) break;
-    if (!context.clock.wait(kPollInterval, context.stop)) return;
+    TRY(context.wait(kPollInterval));
   }
+  if (known) TRY(check_not_rejected(context, missing_clients));
   context.add_note(known ? fmt::format("clients not reconnected within {}: {}",
                                        base::format_duration(kReconnectTimeout),
                                        client_names(missing_clients))
                          : "unknown whether its clients reconnected: a server does not respond");
+  return {};
 }
 
 }  // namespace actions

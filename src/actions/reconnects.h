@@ -20,9 +20,9 @@ std::optional<Clients> list_clients_by_server(const monitor::Poller& poller,
                                               const std::string& node);
 
 // Waits up to 30 seconds until all of these clients have reconnected; adds a note to the step that
-// names the missing ones.
-void wait_for_reconnects(const Context& context,
-                         const std::string& node,
-                         const std::optional<Clients>& before);
+// names the missing ones. Fails if the servers reject their login.
+base::Result<void> wait_for_reconnects(const Context& context,
+                                       const std::string& node,
+                                       const std::optional<Clients>& before);
 
 }  // namespace actions

@@ -3,6 +3,7 @@
 #include "actions/config_digest.h"
 #include "actions/manual_commands.h"
 #include "actions/preflight.h"
+#include "actions/reconnects.h"
 #include "actions/server.h"
 #include "base/text.h"
 
@@ -81,13 +82,16 @@ Result<void> apply(Context& context) {
   const auto server = TRY(verified_server(context, *node));
   auto* executor = TRY(executor_of(context, node->name));
   const auto before = fetch_varz(context, *node);
+  // A reload disconnects the clients whose login is no longer valid.
+  const auto clients = list_clients_by_server(context.poller, node->name);
   TRY(executor->signal(exec::Signal::reload, server.id));
   context.report_progress(
       fmt::format("{}: process {} reloads its configuration", node->name, server.id.pid));
   const auto started = context.clock.now();
   while (context.clock.now() - started < kReloadTimeout) {
     const auto now = fetch_varz(context, *node);
-    if (now && before && now->config_load_time != before->config_load_time) return {};
+    if (now && before && now->config_load_time != before->config_load_time)
+      return wait_for_reconnects(context, node->name, clients);
     if (!context.clock.wait(kPollInterval, context.stop))
       return Error(ErrorCode::canceled, node->name + ": stopped waiting for the config reload");
   }

@@ -138,8 +138,7 @@ Result<void> drain(Context& context, const plan::Node& node) {
     context.report_progress(exited.error().what + "; stopping it");
     exited = stop_with_escalation(context, node, server->id);
   }
-  if (exited) wait_for_reconnects(context, node.name, clients);
-  return exited;
+  return exited ? wait_for_reconnects(context, node.name, clients) : exited;
 }
 
 Result<void> remove(Context& context) {

@@ -11,17 +11,12 @@ namespace actions {
 
 namespace {
 
-base::Result<ActionStatus> probe(Context&) {
-  return ActionStatus::no;
-}
-
 base::Result<void> apply(Context& context) {
   const auto* node = TRY(node_of(context));
   if (context.drained_clients == nullptr) return {};
   auto before = context.drained_clients->extract(node->name);
-  wait_for_reconnects(
+  return wait_for_reconnects(
       context, node->name, before ? std::optional(std::move(before.mapped())) : std::nullopt);
-  return {};
 }
 
 std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook::Step&) {
@@ -36,7 +31,7 @@ std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook:
 
 Action wait_for_reconnects_action() {
   return {.name = "wait-for-reconnects",
-          .probe = probe,
+
           .apply = apply,
           .manual_commands = manual_commands};
 }

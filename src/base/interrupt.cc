@@ -20,13 +20,19 @@ Interrupt::Interrupt() : state_(std::make_unique<State>()) {
   sigemptyset(&s.signals);
   sigaddset(&s.signals, SIGINT);
   sigaddset(&s.signals, SIGTERM);
+
+  // A closed terminal sends SIGHUP, often twice. nohup ignores it.
+  struct sigaction hangup {};
+
+  if (::sigaction(SIGHUP, nullptr, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
+    sigaddset(&s.signals, SIGHUP);
   pthread_sigmask(SIG_BLOCK, &s.signals, nullptr);
   s.thread = std::jthread([&s](const std::stop_token& end) {
     while (true) {
       int signal = 0;
       if (sigwait(&s.signals, &signal) != 0) continue;
       if (end.stop_requested()) return;
-      if (!s.graceful.request_stop()) s.immediate.request_stop();
+      if (!s.graceful.request_stop() && signal != SIGHUP) s.immediate.request_stop();
     }
   });
 }

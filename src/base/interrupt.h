@@ -7,7 +7,8 @@
 
 namespace base {
 
-// Converts SIGINT and SIGTERM into stop requests. The first signal requests a graceful stop at the
+// Converts SIGINT, SIGTERM and SIGHUP into stop requests; SIGHUP never into an immediate one.
+// The first signal requests a graceful stop at the
 // next safe point (`graceful`), the second an immediate stop (`immediate`). A dedicated thread waits for
 // the signals, so no code runs in a signal handler. Threads started later inherit the blocked
 // signal mask.

@@ -15,6 +15,22 @@ namespace cli {
 
 namespace {
 
+// CLI11's own transformers print the numbers of the values in their errors.
+template <class Value>
+CLI::Validator one_of(const std::map<std::string, Value>& values) {
+  return {[values](std::string& word) {
+            if (const auto at = values.find(word); at != values.end()) {
+              word = std::to_string(static_cast<int>(at->second));
+              return std::string();
+            }
+            std::vector<std::string> names;
+            for (const auto& value : values)
+              names.push_back(value.first);
+            return fmt::format("unknown value '{}'; use one of {}", word, base::join(names, ", "));
+          },
+          ""};
+}
+
 void add_globals(CLI::App& app, Globals& globals) {
   const std::map<std::string, report::Output> outputs = {{"text", report::Output::text},
                                                          {"jsonl", report::Output::jsonl},
@@ -25,12 +41,12 @@ void add_globals(CLI::App& app, Globals& globals) {
   const std::string group = "Global options";
   app.add_option(
          "--output", globals.output, "Output format: text, jsonl (one event per line) or json")
-      ->transform(CLI::CheckedTransformer(outputs).description(""))
+      ->transform(one_of(outputs))
       ->type_name("FORMAT")
       ->group(group);
   app.add_option(
          "--color", globals.color, "Colored output: auto, always or never; auto respects NO_COLOR")
-      ->transform(CLI::CheckedTransformer(colors).description(""))
+      ->transform(one_of(colors))
       ->type_name("WHEN")
       ->group(group);
   app.add_option("--log-level", globals.log_level, "Log level: info, debug or trace")
@@ -158,22 +174,34 @@ int run_command_line(int argc, char** argv, const AdjustRun& adjust_run) {
       "natsctl performs rolling upgrades of NATS clusters while they keep serving clients.");
   app.name("natsctl");
   app.set_version_flag("--version", std::string(base::kNatsctlVersion));
+  app.footer(
+      "Examples:\n"
+      "  natsctl discover http://127.0.0.1:8222 --release 2.10.27 -o plan.yaml\n"
+      "  natsctl check plan.yaml\n"
+      "  natsctl rehearse plan.yaml\n"
+      "  natsctl upgrade plan.yaml");
   app.require_subcommand(1);
   app.fallthrough();
   add_globals(app, globals);
   add_auth_options(app, globals);
   std::map<const CLI::App*, Run> handlers;
   for (const auto& command : command_table()) {
-    auto* sub = app.add_subcommand(command.name, command.summary);
+    auto* sub = app.add_subcommand(command.name, command.summary)->footer("");
     handlers[sub] = command.define(*sub);
   }
   try {
-    app.parse(argc, argv);
+    std::vector<const char*> words(argv, argv + argc);
+    if (argc > 1 && std::string_view(words[1]) == "help") {
+      words.erase(words.begin() + 1);
+      words.push_back("--help");
+    }
+    app.parse(argc, words.data());
   } catch (const CLI::Success& success) {
     return app.exit(success);
   } catch (const CLI::ParseError& wrong) {
-    print_error(wrong.what());
-    print_error(hint_for(app, argc, argv));
+    const auto hint = hint_for(app, argc, argv);
+    if (!hint.starts_with("unknown command")) print_error(wrong.what());
+    print_error(hint);
     return run::kUsageError;
   }
   complete_globals(globals, argv[0]);

@@ -116,7 +116,8 @@ int discover_cluster(const Globals& globals, const DiscoverOptions& options) {
       std::any_of(options.urls.begin(), options.urls.end(), is_client_url) ||
       std::any_of(
           servers.begin(), servers.end(), [](const auto& server) { return !server.monitor; });
-  if (uses_system_account || has_two_logins) result.plan.system_auth = with_absolute_paths(system);
+  if ((uses_system_account || has_two_logins) && !system.empty())
+    result.plan.system_auth = with_absolute_paths(system);
   if (!uses_system_account || has_two_logins) result.plan.auth = with_absolute_paths(globals.auth);
   for (const auto& note : result.notes)
     print_error(note);

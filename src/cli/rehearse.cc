@@ -177,6 +177,11 @@ void note_omissions(const Model& model, std::vector<std::string> parts, Verdict&
         steps.begin(), steps.end(), [&](const auto& step) { return step.type().effect == effect; });
   };
   if (has(playbook::Effect::runs_command)) parts.emplace_back("hooks and run-command steps");
+  const auto& nodes = model.cluster.nodes;
+  if (std::any_of(nodes.begin(), nodes.end(), [](const auto& node) {
+        return node.config.find("leafnodes") || node.config.find("leaf");
+      }))
+    parts.emplace_back("leaf nodes that are not in the plan");
   for (const auto& part : parts)
     verdict.checks.push_back({.name = "not rehearsed", .passed = true, .details = part});
   if (!has(playbook::Effect::reloads_config)) return;
@@ -451,7 +456,7 @@ CLI::Option* add_fault_options(CLI::App& app, FaultOptions& options) {
       ->type_name("NUMBER")
       ->needs(faults);
   app.add_option("--runs", options.runs, "Number of runs with successive seeds")
-      ->check(CLI::PositiveNumber)
+      ->check(CLI::Range(1, 1'000'000).description(""))
       ->type_name("NUMBER")
       ->needs(faults);
   return faults;
@@ -484,14 +489,14 @@ Command rehearse_command() {
                "--data",
                options->max_bytes,
                "Limit for the generated JetStream messages, without replicas; default: 200MB")
-            ->transform(CLI::AsSizeValue(true))
+            ->transform(CLI::AsSizeValue(true).description(""))
             ->type_name("SIZE");
         auto* clients =
             app.add_option(
                    "--clients",
                    options->max_clients,
                    "Limit for the clients that stand in for those of the cluster; default: 1000")
-                ->check(CLI::NonNegativeNumber.description(""))
+                ->check(CLI::Range(0, 1'000'000).description(""))
                 ->type_name("NUMBER");
         app.add_option("--junit", options->junit, "Write the result as JUnit XML to this file")
             ->type_name("FILE");

@@ -38,6 +38,10 @@ std::string success_message(const plan::Plan& plan) {
   return fmt::format("{}; excluded by the plan: {}", text, base::join(plan.excluded_servers, ", "));
 }
 
+bool has_taken_effect(const run::RunState& state) {
+  return run::changed_the_cluster(state) || state.exit_code == run::kSuccess;
+}
+
 bool share_a_server(const plan::Plan& one, const plan::Plan& other) {
   return std::any_of(one.nodes.begin(), one.nodes.end(), [&](const plan::Node& node) {
     const auto* same = other.find(node.name);
@@ -45,28 +49,47 @@ bool share_a_server(const plan::Plan& one, const plan::Plan& other) {
   });
 }
 
-// A repeated command, such as the retry of a CI job, must not turn a failed run into a success.
-base::Result<void> check_previous_run(const run::RunStore& store, const plan::Plan& plan) {
+// Returns the last upgrade of these servers if it has pending work.
+std::optional<run::RunState> find_unfinished_run(const run::RunStore& store,
+                                                 const plan::Plan& plan) {
   if (store.holder()) return {};  // the state lock reports a live run
   const auto runs = store.runs();
   for (auto id = runs.rbegin(); id != runs.rend(); ++id) {
     const auto events = run::load_journal(store.journal_of(*id));
     if (!events) continue;  // it cannot be resumed
-    const auto state = run::fold(*events);
-    if (state.command != "upgrade" ||
-        (!run::changed_the_cluster(state) && state.exit_code != run::kSuccess))
-      continue;
+    auto state = run::fold(*events);
+    if (state.command != "upgrade" || !has_taken_effect(state)) continue;
     const auto previous = load_plan_of_run(store, state);
     if (previous && !share_a_server(plan, *previous)) continue;
-    const auto pending = run::pending_work(state);
-    if (pending.empty()) break;
-    return base::Error(
-        base::ErrorCode::refused,
-        fmt::format("run {0} {1}; continue it with `natsctl resume {0}`, end it with `natsctl "
-                    "abort {0}`, or accept the cluster as it is with --take-over",
-                    *id,
-                    pending));
+    if (run::pending_work(state).empty()) break;
+    return state;
   }
+  return {};
+}
+
+// A repeated command, such as the retry of a CI job, must not turn a failed run into a success.
+int reject_second_run(const run::RunState& previous, const plan::ClusterView& view) {
+  const auto node = view.nodes.find(previous.node_in_progress());
+  const bool is_down = node != view.nodes.end() && !node->second.reachable;
+  print_error(
+      fmt::format("run {0} {1}{2}; continue it with `natsctl resume {0}`, or end it with `natsctl "
+                  "abort {0}`; if both fail, --take-over abandons it",
+                  previous.run,
+                  run::pending_work(previous),
+                  is_down ? ", which is down" : ""));
+  return run::kLocked;
+}
+
+// Finishes a run, so that no `resume` or `abort` acts on its outdated state.
+base::Result<void> abandon(const Session& session,
+                           const std::string& run,
+                           const std::string& successor) {
+  const auto store = session.globals.store();
+  const auto lock = TRY(store.lock({.who = "natsctl upgrade", .run = run}));
+  auto journal = TRY(run::Journal::reopen(store.journal_of(run), *session.clock));
+  TRY(journal.append({.kind = run::EventKind::run_finished,
+                      .text = "taken over by run " + successor,
+                      .data = base::Json::object({{"exit_code", run::kAborted}})}));
   return {};
 }
 
@@ -77,10 +100,10 @@ int upgrade(const Globals& globals, const UpgradeOptions& options) {
   const auto session = Session::open(globals, options.plan);
   const auto playbook = session ? load_playbook(session->plan, options.playbook) : std::nullopt;
   if (!playbook) return run::kUsageError;
-  if (!options.dry_run && !options.run_options.take_over) {
-    if (const auto checked = check_previous_run(globals.store(), session->plan); !checked)
-      return fail(checked.error(), run::kLocked);
-  }
+  const auto previous =
+      options.dry_run ? std::nullopt : find_unfinished_run(globals.store(), session->plan);
+  if (previous && !options.run_options.take_over)
+    return reject_second_run(*previous, session->view());
   const auto preview = playbook::make_preview(session->plan, *playbook, session->view());
   if (globals.output == report::Output::text || options.dry_run) {
     const auto text = globals.output == report::Output::text
@@ -93,12 +116,22 @@ int upgrade(const Globals& globals, const UpgradeOptions& options) {
     if (const int exit_code = ask_to_confirm("Execute these steps?")) return exit_code;
   }
   if (!session->complete_releases()) return run::kPreflightFailed;
-  const NewRun new_run{.steps = preview.steps,
-                       .forecast = preview.chosen,
-                       .playbook = playbook->name,
-                       .command = "upgrade",
-                       .verified = success_message(session->plan)};
-  return execute_run(*session, new_run, options.run_options).exit_code;
+  NewRun new_run{.steps = preview.steps,
+                 .forecast = preview.chosen,
+                 .playbook = playbook->name,
+                 .command = "upgrade",
+                 .verified = success_message(session->plan)};
+  if (previous && !previous->scaled.empty()) {
+    new_run.verified += fmt::format("; run {} left additional replicas; remove them with {}",
+                                    previous->run,
+                                    actions::restore_commands(previous->scaled));
+  }
+  const auto summary = execute_run(*session, new_run, options.run_options);
+  if (previous && has_taken_effect(run::fold(summary.events))) {
+    if (const auto done = abandon(*session, previous->run, summary.run); !done)
+      print_error(done.error().what);
+  }
+  return summary.exit_code;
 }
 
 }  // namespace

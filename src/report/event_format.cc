@@ -53,9 +53,10 @@ std::string format_text(const run::Event& event, const Terminal& terminal) {
     case EventKind::recovery_finished: {
       const bool is_recovered = event.data["recovered"].boolean();
       return is_recovered
-                 ? terminal.paint(
-                       Color::yellow,
-                       fmt::format("{}: recovered; it runs its previous release", event.node))
+                 ? terminal.paint(Color::yellow,
+                                  event.node + (event.data["member"].boolean(true)
+                                                    ? ": recovered; it runs its previous release"
+                                                    : ": removed"))
                  : terminal.paint(Color::red,
                                   fmt::format("{}: recovery failed: {}", event.node, event.text));
     }

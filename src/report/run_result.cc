@@ -115,7 +115,7 @@ std::string describe_result(const run::RunState& state) {
     case run::kPaused:
       return "paused, waiting for an operator";
     case run::kHalted:
-      return "halted; nodes run different versions";
+      return "halted; nodes may run different versions";
     case run::kRolledBack:
       return "rolled back";
     case run::kManualIntervention:

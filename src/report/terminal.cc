@@ -5,6 +5,7 @@
 #include "base/printable.h"
 
 #include <cstdlib>
+#include <limits>
 
 #include <sys/ioctl.h>
 #include <unistd.h>
@@ -65,6 +66,7 @@ Terminal Terminal::of_stdout(UseColor use) {
   result.smart = terminal && !is_dumb();
   result.color = use == UseColor::always || (use == UseColor::automatic && result.smart &&
                                              base::environment_variable("NO_COLOR").empty());
+  if (!terminal) result.width = std::numeric_limits<int>::max();  // a pipe gets whole lines
   winsize size{};
   if (terminal && ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0)
     result.width = size.ws_col;

@@ -183,7 +183,7 @@ void check_recovered(const std::string& instead, const std::string& expected_mes
   }
   CHECK(restarted == 1);
   const auto report = testbed.natsctl({"report"});
-  CHECK(report.has("halted; nodes run different versions"));
+  CHECK(report.has("halted; nodes may run different versions"));
   CHECK(report.has(expected_message));
 }
 

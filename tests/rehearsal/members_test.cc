@@ -106,7 +106,8 @@ TEST_CASE("servers without reachable monitoring are found, and discover prints w
   const auto checked = testbed.natsctl({"check", plan});
   CAPTURE(checked.text);
   CHECK(checked.exit_code == 2);
-  CHECK(checked.has("set a system account login, or remove the key"));
+  CHECK(checked.has("set a system account login in `system_auth`"));
+  CHECK_FALSE(checked.has("no login specified"));
 }
 
 TEST_SUITE_END();

@@ -3,6 +3,7 @@
 // Problems of the next server start must be detected while the servers still run: config files that
 // changed since they were loaded, and hosts that lack required resources.
 #include "faults/small_disk.h"
+#include "monitor/nats_connection.h"
 #include "tests/rehearsal/jetstream_client.h"
 #include "tests/rehearsal/testbed.h"
 #include "tests/support/server_process.h"
@@ -73,6 +74,40 @@ void check_refused(const Testbed& testbed,
 }  // namespace
 
 TEST_SUITE("rehearsal: next start") {
+  TEST_CASE("edited permissions and passwords in an included file do not pass unnoticed") {
+    TestbedOptions options;
+    options.from = Release::real("2.10");
+    options.to = Release::real("newest");
+    options.users = "include users.conf\nno_auth_user: app\n";
+    const Testbed testbed(options);
+    const auto write_user = [&](const std::string& fields) {
+      return testbed.file(
+          "users.conf",
+          "authorization { users: [ { user: app }, { user: billing, " + fields + " } ] }\n");
+    };
+    const auto edit_user = [&](const std::string& fields) {  // times are compared in whole seconds
+      std::filesystem::last_write_time(write_user(fields),
+                                       std::chrono::file_clock::now() + std::chrono::seconds(1));
+    };
+    write_user("password: right");
+    testbed.up();
+    const auto billing = monitor::NatsConnection::open(
+        {.servers = {fmt::format("nats://127.0.0.1:{}", testbed.client_port("A"))},
+         .name = "billing",
+         .auth = {.user = "billing", .password = {.file = testbed.file("password", "right\n")}},
+         .events = {}});
+    REQUIRE(billing);
+
+    edit_user("password: right, permissions { publish { deny: '>' } }");
+    check_refused(testbed, {"check", testbed.plan()}, {"users.conf was modified", "permissions"});
+
+    edit_user("password: typo");
+    const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 5);
+    CHECK(result.has("reject the login of clients that were connected: billing"));
+  }
+
   TEST_CASE("a relative store_dir is resolved in the server's working directory and is no change") {
     const Testbed testbed;
     const auto store = std::filesystem::relative(testbed.path("store"));

@@ -59,7 +59,9 @@ TEST_CASE("a repeated upgrade does not replace a run that has yet to verify a no
   CAPTURE(again.text);
   CHECK(again.exit_code == 8);
   CHECK(again.has("has not completed A; continue it with `natsctl resume"));
-  CHECK(testbed.natsctl({"resume"}).exit_code == 0);
+  const auto first = testbed.newest_run().filename().string();
+  CHECK(testbed.natsctl({"upgrade", "--yes", "--take-over", testbed.plan()}).exit_code == 0);
+  CHECK(testbed.natsctl({"abort", first}).has("has already finished: taken over by"));
   CHECK(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 0);
 }
 

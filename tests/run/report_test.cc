@@ -201,7 +201,7 @@ TEST_CASE("the text report has the result, each step and how to continue") {
   CHECK(has(good, "succeeded (exit code 0)"));
   CHECK_FALSE(has(good, "resume"));
   const auto bad = report::text_report(halted());
-  CHECK(has(bad, "halted; nodes run different versions (exit code 5)"));
+  CHECK(has(bad, "halted; nodes may run different versions (exit code 5)"));
   CHECK(has(bad, "A/start-node"));
   CHECK(has(bad, "node-healthy stayed shut"));
   CHECK(has(bad, "recover/A/start-node"));
