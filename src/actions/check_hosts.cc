@@ -201,55 +201,13 @@ struct NodeState {
   const nats::ConfigValue& config;
 };
 
-std::set<std::string> files_with_permissions(const nats::ConfigValue& config) {
-  std::set<std::string> files;
-  for (const auto& item : config.items())
-    files.merge(files_with_permissions(item));
-  for (const auto& field : config.fields()) {
-    const auto key = base::lower(field.key);
-    const bool restricts = key.find("permission") != key.npos || key.starts_with("deny_");
-    files.merge(restricts ? files_of(field.value) : files_with_permissions(field.value));
-  }
-  return files;
-}
-
-// Monitoring shows neither permissions nor the messages that they deny, so no gate would notice.
-void check_modified_files(std::vector<Finding>& findings,
-                          const NodeState& state,
-                          const nats::Varz& varz) {
-  const auto& node = state.node.name;
-  const auto modified = find_modified_files(state.executor, state.node, varz, state.config);
-  const auto unverifiable = state.plan.policy.accepts_config_change("permissions")
-                                ? std::set<std::string>()
-                                : files_with_permissions(state.config);
-  const std::string review =
-      "natsctl cannot verify that clients and leaf nodes keep their permissions; review them, and "
-      "add permissions to policy.accept_config_changes";
-  if (!modified && !unverifiable.empty())
-    findings.push_back({node,
-                        "unknown whether its config was modified after it was loaded",
-                        review,
-                        Severity::warning});
-  for (const auto& file : modified.value_or(std::set<std::string>())) {
-    const auto what = file + " was modified after the server loaded it";
-    if (unverifiable.contains(file)) {
-      findings.push_back({node, what, review});
-    } else {
-      findings.push_back({node,
-                          what,
-                          "the next start also activates changes that monitoring does not show: "
-                          "users, passwords, certificates, route credentials",
-                          Severity::warning});
-    }
-  }
-}
-
 void check_resources(std::vector<Finding>& findings, const NodeState& state) {
   const auto& [plan, node, now, executor, facts, config] = state;
   const auto* sample = now.find(node.name);
   if (!sample || !sample->varz || !facts.running) return;  // a separate finding
   check_new_addresses(findings, node, *sample, facts, config);
-  check_modified_files(findings, state, *sample->varz);
+  for (auto& finding : check_modified_files(plan, node, executor, *sample->varz, config))
+    findings.push_back(std::move(finding));
   const bool has_clients = std::any_of(now.nodes.begin(), now.nodes.end(), [](const auto& one) {
     return monitor::client_count(one.second) > 0;
   });

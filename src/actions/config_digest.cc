@@ -4,6 +4,7 @@
 #include "base/text.h"
 
 #include <optional>
+#include <set>
 
 #include <fmt/core.h>
 
@@ -47,26 +48,6 @@ std::optional<Digests> digests_of(exec::Executor& executor,
   return digests.file.empty() ? std::nullopt : std::optional(digests);
 }
 
-}  // namespace
-
-std::string digest_in(const std::string& output) {
-  const auto begin = output.find("(sha256:");
-  const auto end = output.find(')', begin == std::string::npos ? 0 : begin);
-  if (begin == std::string::npos || end == std::string::npos) return {};
-  return output.substr(begin + 1, end - begin - 1);
-}
-
-std::string config_mismatch(exec::Executor& executor,
-                            const plan::Node& node,
-                            const nats::Varz& varz) {
-  const auto digests = digests_of(executor, node, varz);
-  if (!digests || digests->file == digests->server) return {};
-  return fmt::format("its running config differs from {}: {}, on disk {}",
-                     node.config.string(),
-                     digests->server.substr(0, kDigestPrefix),
-                     digests->file.substr(0, kDigestPrefix));
-}
-
 std::set<std::string> files_of(const nats::ConfigValue& config) {
   std::set<std::string> files;
   if (config.place().file) files.insert(*config.place().file);
@@ -77,6 +58,7 @@ std::set<std::string> files_of(const nats::ConfigValue& config) {
   return files;
 }
 
+// Returns nothing if it cannot be determined.
 std::optional<std::set<std::string>> find_modified_files(exec::Executor& executor,
                                                          const plan::Node& node,
                                                          const nats::Varz& varz,
@@ -99,6 +81,71 @@ std::optional<std::set<std::string>> find_modified_files(exec::Executor& executo
       modified->insert(line.substr(line.find(' ') + 1));
   }
   return modified;
+}
+
+std::set<std::string> files_with_permissions(const nats::ConfigValue& config) {
+  std::set<std::string> files;
+  for (const auto& item : config.items())
+    files.merge(files_with_permissions(item));
+  for (const auto& field : config.fields()) {
+    const auto key = base::lower(field.key);
+    const bool restricts = key.find("permission") != key.npos || key.starts_with("deny_");
+    files.merge(restricts ? files_of(field.value) : files_with_permissions(field.value));
+  }
+  return files;
+}
+
+}  // namespace
+
+std::string digest_in(const std::string& output) {
+  const auto begin = output.find("(sha256:");
+  const auto end = output.find(')', begin == std::string::npos ? 0 : begin);
+  if (begin == std::string::npos || end == std::string::npos) return {};
+  return output.substr(begin + 1, end - begin - 1);
+}
+
+std::string config_mismatch(exec::Executor& executor,
+                            const plan::Node& node,
+                            const nats::Varz& varz) {
+  const auto digests = digests_of(executor, node, varz);
+  if (!digests || digests->file == digests->server) return {};
+  return fmt::format("its running config differs from {}: {}, on disk {}",
+                     node.config.string(),
+                     digests->server.substr(0, kDigestPrefix),
+                     digests->file.substr(0, kDigestPrefix));
+}
+
+std::vector<Finding> check_modified_files(const plan::Plan& plan,
+                                          const plan::Node& node,
+                                          exec::Executor& executor,
+                                          const nats::Varz& varz,
+                                          const nats::ConfigValue& config) {
+  std::vector<Finding> findings;
+  const auto modified = find_modified_files(executor, node, varz, config);
+  const auto unverifiable = plan.policy.accepts_config_change("permissions")
+                                ? std::set<std::string>()
+                                : files_with_permissions(config);
+  const std::string review =
+      "natsctl cannot verify that clients and leaf nodes keep their permissions; review them, and "
+      "add permissions to policy.accept_config_changes";
+  if (!modified && !unverifiable.empty())
+    findings.push_back({node.name,
+                        "unknown whether its config was modified after it was loaded",
+                        review,
+                        Severity::warning});
+  for (const auto& file : modified.value_or(std::set<std::string>())) {
+    const auto what = file + " was modified after the server loaded it";
+    if (unverifiable.contains(file)) {
+      findings.push_back({node.name, what, review});
+    } else {
+      findings.push_back({node.name,
+                          what,
+                          "the next start also activates changes that monitoring does not show: "
+                          "users, passwords, certificates, route credentials",
+                          Severity::warning});
+    }
+  }
+  return findings;
 }
 
 bool has_loaded_since(const monitor::NodeBaseline& before, const nats::Varz& varz) {

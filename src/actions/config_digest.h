@@ -2,11 +2,10 @@
 #pragma once
 
 #include "actions/action.h"
+#include "actions/preflight.h"
 #include "exec/executor.h"
 #include "nats/monitoring.h"
 
-#include <optional>
-#include <set>
 #include <string>
 
 namespace actions {
@@ -23,15 +22,14 @@ std::string config_mismatch(exec::Executor& executor,
                             const plan::Node& node,
                             const nats::Varz& varz);
 
-// Returns the files in which the values of a config are written. Pure.
-std::set<std::string> files_of(const nats::ConfigValue& config);
-
-// Returns the files of the config on disk, with includes, that have changed since the server loaded
-// them: by digest, or else by modification time. Returns nothing if that cannot be determined.
-std::optional<std::set<std::string>> find_modified_files(exec::Executor& executor,
-                                                         const plan::Node& node,
-                                                         const nats::Varz& varz,
-                                                         const nats::ConfigValue& config);
+// Reports the files of the config, with includes, that have changed since the server loaded them: by
+// digest, or else by modification time. A file with permissions is an error unless the plan accepts
+// it: monitoring shows neither them nor the messages that they deny, so no gate would notice.
+std::vector<Finding> check_modified_files(const plan::Plan& plan,
+                                          const plan::Node& node,
+                                          exec::Executor& executor,
+                                          const nats::Varz& varz,
+                                          const nats::ConfigValue& config);
 
 // Returns whether the server has loaded its config, by a start or a reload, since the baseline was
 // taken. Compares only times of the server's own clock.

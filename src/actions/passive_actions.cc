@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
 #include "actions/manual_commands.h"
+#include "actions/reconnects.h"
 #include "base/text.h"
 #include "base/units.h"
 #include "exec/process.h"
@@ -83,7 +84,7 @@ Result<void> wait_until_verified(Context& context) {
   const auto end = context.clock.now() + context.plan.policy.gates.timeout;
   for (;;) {
     const auto results = evaluate_final_conditions(context);
-    if (gates::all_met(results)) return {};
+    if (gates::all_met(results)) return check_rejected_clients_returned(context);
     std::vector<std::string> unmet;
     for (const auto& result : results) {
       if (result.status != gates::ConditionStatus::met) unmet.push_back(result.sentence());

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/reconnects.h"
 
+#include "base/files.h"
+#include "base/text.h"
+
 #include <algorithm>
 
 #include <fmt/core.h>
@@ -34,6 +37,16 @@ std::optional<ClientCounts> count_clients_on(const monitor::Poller& poller,
   return counts;
 }
 
+base::fs::path rejected_clients_file(const Context& context) {
+  return context.run_directory / "rejected-clients";
+}
+
+bool was_refused_before_run(const monitor::Baseline& before, const std::string& refusal) {
+  return std::all_of(before.begin(), before.end(), [&](const auto& node) {
+    return node.first == monitor::kWholeCluster || node.second.refused_clients.contains(refusal);
+  });
+}
+
 // A client may stay away for reasons of its own, but not because the servers now reject its login.
 base::Result<void> check_not_rejected(const Context& context, const ClientCounts& missing_clients) {
   if (context.plan.policy.accepts_config_change("authorization")) return {};
@@ -41,6 +54,7 @@ base::Result<void> check_not_rejected(const Context& context, const ClientCounts
   const auto snapshot = context.poller.poll_now();
   for (const auto& [node, sample] : snapshot.nodes) {
     for (const auto& refusal : sample.refused_clients.value_or(std::set<std::string>())) {
+      if (was_refused_before_run(context.before, refusal)) continue;
       for (const auto& [client, presence] : missing_clients) {
         if (refusal.ends_with(
                 fmt::format("({}{}{})", client.name, client.name.empty() ? "" : ", ", client.ip)))
@@ -49,6 +63,10 @@ base::Result<void> check_not_rejected(const Context& context, const ClientCounts
     }
   }
   if (rejected.empty()) return {};
+  auto lines = base::read_or_empty(rejected_clients_file(context));
+  for (const auto& [client, presence] : rejected)
+    lines += client.text() + "\n";
+  TRY(base::write_file(rejected_clients_file(context), lines));
   return base::Error(
       base::ErrorCode::refused,
       fmt::format("the servers reject the login of clients that were connected: {}; restore their "
@@ -118,6 +136,22 @@ base::Result<void> wait_for_reconnects(const Context& context,
                                        client_names(missing_clients))
                          : "unknown whether its clients reconnected: a server does not respond");
   return {};
+}
+
+base::Result<void> check_rejected_clients_returned(const Context& context) {
+  const auto file = rejected_clients_file(context);
+  auto absent = base::split(base::read_or_empty(file), '\n');
+  std::erase(absent, "");
+  if (absent.empty()) return {};
+  const auto connected = count_clients_on(context.poller, find_responsive_servers(context.poller));
+  for (const auto& [client, presence] : connected.value_or(ClientCounts()))
+    std::erase(absent, client.text());
+  if (absent.empty()) return {};
+  return base::Error(base::ErrorCode::refused,
+                     fmt::format("clients whose login was rejected are still not connected: {}; if "
+                                 "that is intended, remove {} and resume the run",
+                                 base::join(absent, ", "),
+                                 file.string()));
 }
 
 }  // namespace actions

@@ -25,4 +25,7 @@ base::Result<void> wait_for_reconnects(const Context& context,
                                        const std::string& node,
                                        const std::optional<Clients>& before);
 
+// Fails while a client is absent for which wait_for_reconnects() has failed in this run.
+base::Result<void> check_rejected_clients_returned(const Context& context);
+
 }  // namespace actions

@@ -243,11 +243,13 @@ RunSummary run_steps(Session& session,
   if (!options.deadline.empty()) time_limit = duration_option("--deadline", options.deadline);
   const bool is_required = options.traffic == RunOptions::Traffic::counts;
   auto traffic = Traffic::start(session, execution.steps, options.step_ledger);
-  const bool lacks_probe = !traffic && is_required;
+  // An abort or a rollback does not need it.
+  const auto state = run::fold(journal.events());
+  const bool lacks_probe = !traffic && is_required && !state.request;
   if (!traffic) {
     report_probe_failure(session, traffic.error());
     // The probe may need the server that the run has stopped (I7).
-    const auto node = run::fold(journal.events()).node_in_progress();
+    const auto node = state.recovering.value_or(state.node_in_progress());
     result.exit_code = run::kPreflightFailed;
     if (lacks_probe && node.empty()) return result;
     if (lacks_probe)

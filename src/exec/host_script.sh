@@ -265,7 +265,7 @@ TimeoutStopUSec,Restart,NeedDaemonReload,ProtectHome,User,Type,WorkingDirectory,
       for at in ${line% (*}; do # may contain wildcards
         if text=$(cat "$at" 2>/dev/null || $root cat "$at" 2>/dev/null); then
           printf '%s\n' "$text" | sed 's/^/environment /'
-        elif [ -e "$at" ] || [ "${line##*=}" = 'no)' ]; then
+        elif [ -e "$at" ] || [ "${line##*=}" = 'no)' ] || { [ -d "${at%/*}" ] && [ ! -x "${at%/*}" ]; }; then
           echo "unreadable $at"
         fi
       done

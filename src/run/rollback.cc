@@ -193,17 +193,17 @@ bool Rollback::is_upgraded(const std::string& node) const {
   return run_.context.plan.is_member(node) && run_.state().all_done(node);
 }
 
-// A partly changed node comes first, and the JetStream meta leader last (I9).
+// A node that is partly changed or down comes first, and the JetStream meta leader last (I9).
 std::string Rollback::next_to_roll_back(const std::vector<std::string>& nodes) const {
-  for (const auto& node : nodes) {
-    if (!is_upgraded(node) || run_.state().recovering == node) return node;
-  }
-  const auto view = monitor::observe(run_.context.plan, run_.context.poller.poll_now());
-  for (const auto& node : nodes) {
-    const auto seen = view.nodes.find(node);
-    if (seen == view.nodes.end() || !seen->second.meta_leader) return node;
-  }
-  return nodes.front();
+  auto view = monitor::observe(run_.context.plan, run_.context.poller.poll_now());
+  const auto rank = [&](const std::string& node) {
+    const auto& seen = view.nodes[node];
+    return std::tuple(
+        is_upgraded(node) && run_.state().recovering != node, seen.reachable, seen.meta_leader);
+  };
+  return *std::min_element(nodes.begin(), nodes.end(), [&](const auto& one, const auto& other) {
+    return rank(one) < rank(other);
+  });
 }
 
 // Rolls back all changed nodes. As during the upgrade, the temporary node takes over clients, and a

@@ -106,7 +106,9 @@ std::string pending_work(const RunState& state) {
     return "has not completed " + node;
   if (!state.scaled.empty()) return "has yet to restore the replica counts of streams";
   const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
-  return failed != nullptr && failed->node.empty() ? "has failed at " + failed->id : "";
+  return failed != nullptr && (failed->node.empty() || failed->type().removes_temp_node())
+             ? "has failed at " + failed->id
+             : "";
 }
 
 }  // namespace run

@@ -106,6 +106,9 @@ TEST_SUITE("rehearsal: next start") {
     CAPTURE(result.text);
     CHECK(result.exit_code == 5);
     CHECK(result.has("reject the login of clients that were connected: billing"));
+    const auto resumed = testbed.natsctl({"resume"});
+    CHECK(resumed.exit_code == 5);
+    CHECK_MESSAGE(resumed.has("still not connected: billing"), resumed.text);
   }
 
   TEST_CASE("a relative store_dir is resolved in the server's working directory and is no change") {
