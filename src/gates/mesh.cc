@@ -178,6 +178,23 @@ std::vector<ConditionResult> healthz_ok_or_catching_up(const GateContext& contex
 
 // Checks that the other nodes form a complete, healthy cluster, so that the step's node can be
 // stopped.
+// A single sample may show a flapping route in a moment when it is connected.
+void check_no_new_routes(ConditionResults& results,
+                         const GateContext& context,
+                         const plan::Node& node,
+                         const std::vector<const plan::Node*>& mesh) {
+  const auto* sample = context.now.find(node.name);
+  if (!sample || !sample->routez || !sample->previous_poll) return;
+  for (const auto& peer : sample->routez->peers) {
+    if (peer.newest <= sample->previous_poll->newest_route) continue;
+    for (const auto* other : mesh) {
+      const auto* remote = context.now.find(other->name);
+      if (remote && remote->varz && remote->varz->server_id == peer.remote_id)
+        results.add(node.name, false, "a new route to " + other->name, "stable routes");
+    }
+  }
+}
+
 std::vector<ConditionResult> other_nodes_healthy(const GateContext& context) {
   ConditionResults results("other-nodes-healthy");
   auto others = expected_nodes(context);
@@ -195,6 +212,7 @@ std::vector<ConditionResult> other_nodes_healthy(const GateContext& context) {
     auto mesh = cluster_nodes(context, node->name);
     std::erase_if(mesh, [&](const auto* other) { return other->name == context.step.node; });
     if (mesh.size() > 1) check_routes(results, context, *node, mesh);
+    check_no_new_routes(results, context, *node, mesh);
     check_gateways(results, context, *node);
   }
   return results.take();

@@ -257,6 +257,14 @@ TEST_SUITE("gates: conditions") {
     CHECK(fixture.unmet("other-nodes-healthy").node == "B");
   }
 
+  TEST_CASE("the other nodes are not healthy while a route between them flaps") {
+    ConditionFixture fixture;
+    fixture.change("B", [](auto& b) { b.newest_route_before = b.newest_route - 1; });
+    CHECK(fixture.green("other-nodes-healthy"));  // its only route leads to the step's node
+    fixture.start_temp();
+    CHECK(fixture.unmet("other-nodes-healthy").actual == "a new route to C");
+  }
+
   TEST_CASE("clients have moved when the node has none, or has ended, and the others hold them") {
     ConditionFixture fixture;
     fixture.change("A", [](auto& a) { a.clients = {"one", "two"}; });
