@@ -280,8 +280,6 @@ void for_each_route(Worker& worker, const std::function<void(RouteSession&)>& ca
 
 // ---- handshake: CONNECT, INFO and compression
 
-namespace log = base::log;
-
 void RouteSession::on_connect(const Operation& operation) {
   auto connect = nats::read_route_connect(operation.text);
   if (!connect) return close(CloseReason::protocol_violation);
@@ -394,8 +392,6 @@ void RouteSession::on_own_info(const nats::ServerInfo& info) {
 }
 
 // ---- registration in the route pool
-
-namespace log = base::log;
 
 namespace {
 
@@ -533,8 +529,6 @@ void RouteSession::complete_pool() {
 }
 
 // ---- reload
-
-namespace log = base::log;
 
 // Returns whether the peer is still authorized. Dialed peers are not checked: they authenticate
 // this server. Source: nats-server server/reload.go (reloadAuthorization)

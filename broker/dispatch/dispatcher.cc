@@ -833,8 +833,6 @@ void Dispatcher::publish_trace(Account& account, const MessageTrace& trace) cons
 
 namespace {
 
-using base::Json;
-
 constexpr int kNoReplyStatus = 400;
 constexpr int kRequesterGoneStatus = 408;
 constexpr int kTimeoutStatus = 504;

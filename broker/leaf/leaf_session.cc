@@ -354,8 +354,6 @@ void for_each_leaf(Worker& worker, const std::function<void(LeafSession&)>& call
 
 // ---- handshake
 
-namespace log = base::log;
-
 namespace {
 
 constexpr char kHandshakeRecord = 0x16;
@@ -693,8 +691,6 @@ void LeafSession::accept(const Identity& identity) {
 // after it. The hub then sends its INFO again, compressed.
 // Source: nats-server server/leafnode.go (negotiateLeafCompression); observed on 2.10 and 2.15
 
-namespace log = base::log;
-
 // Returns the configured compression. Always off over WebSocket, where nats-server applies S2
 // outside of the frames instead of inside; the frames themselves may be compressed.
 const ServerCompression& LeafSession::configured_compression() const {
@@ -751,8 +747,6 @@ void LeafSession::update_compression() {
 // ---- authentication of inbound leaf nodes
 //
 // Uses the users of the leafnodes block or, if there are none, the rules for clients.
-
-namespace log = base::log;
 
 namespace {
 
@@ -902,8 +896,6 @@ void LeafSession::reject_login(const AuthFailure& failure) {
 }
 
 // ---- binding to an account
-
-namespace log = base::log;
 
 namespace {
 

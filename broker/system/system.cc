@@ -349,8 +349,6 @@ void import_system_services(Dispatcher& dispatcher, Account& account, Account& s
 // Events about connections: connects and disconnects of clients and leaf nodes, and the connection
 // count of each account.
 
-using base::Json;
-
 namespace {
 
 constexpr base::nanoseconds kConnectionsInterval = std::chrono::seconds(30);

@@ -286,11 +286,6 @@ Result<void> ContainerExecutor::forget() {
 
 namespace {
 
-using base::Error;
-using base::ErrorCode;
-using base::Json;
-using base::Result;
-
 constexpr base::nanoseconds kContainerStartTimeout =
     std::chrono::seconds(15);  // usually takes one second
 
@@ -415,11 +410,6 @@ Result<bool> ContainerExecutor::runs(const ProcessId& id) {
 // settings of containers created from them.
 
 namespace {
-
-using base::Error;
-using base::ErrorCode;
-using base::Json;
-using base::Result;
 
 constexpr base::nanoseconds kImagePullTimeout =
     std::chrono::minutes(10);  // an image of 20 MiB over a slow connection
@@ -629,10 +619,6 @@ Result<CommandResult> ContainerExecutor::try_image(const Command& command, const
 
 namespace {
 
-using base::Error;
-using base::ErrorCode;
-using base::Result;
-
 constexpr std::chrono::seconds kDrainTimeout{3600};  // longer than any lame duck mode
 constexpr base::nanoseconds kStopStartTimeout = std::chrono::seconds(1);
 constexpr base::nanoseconds kLameDuckStartTimeout = std::chrono::seconds(5);
@@ -728,10 +714,6 @@ Result<void> ContainerExecutor::signal_through_podman(Signal signal, const Conta
 
 namespace {
 
-using base::Error;
-using base::ErrorCode;
-using base::Result;
-
 // Arguments: FILE CHANGE. Atomically replaces the file with stdin; preserves symbolic links, owner
 // and mode. If CHANGE is "no", only checks whether this is possible.
 constexpr const char* kReplaceFileScript =
@@ -808,21 +790,18 @@ std::vector<std::string> ContainerExecutor::manual_follow_ups() {
 
 namespace {
 
-namespace fs = std::filesystem;
-using base::Error;
-using base::ErrorCode;
-using base::Result;
-
 constexpr int kMaxLinks = 8;  // max number of symbolic links to follow, to detect cycles
 constexpr std::size_t kFrameHeaderBytes = 8;
 constexpr unsigned kSecretMode = 0600;
 constexpr unsigned kSharedMode = 0644;
 
-std::string archive_path(const Container& container, const fs::path& file) {
+std::string archive_path(const Container& container, const plan::fs::path& file) {
   return "/containers/" + container.id + "/archive?path=" + base::url_encode(file.string());
 }
 
-Result<TarFile> read_archived_file(Engine& engine, const Container& container, fs::path file) {
+Result<TarFile> read_archived_file(Engine& engine,
+                                   const Container& container,
+                                   plan::fs::path file) {
   for (int links = 0; links <= kMaxLinks; ++links) {
     const auto archive = TRY(engine.request({.path = archive_path(container, file)}));
     auto found = read_tar(archive);
@@ -834,13 +813,13 @@ Result<TarFile> read_archived_file(Engine& engine, const Container& container, f
 }
 
 // Returns the path on the engine's host of a container's file in a bind mount.
-fs::path host_path(const Container& container, const fs::path& file) {
+plan::fs::path host_path(const Container& container, const plan::fs::path& file) {
   for (const auto& mount : container.response["Mounts"].items()) {
-    const fs::path container_ports = mount["Destination"].text();
+    const plan::fs::path container_ports = mount["Destination"].text();
     if (mount["Type"].text() != "bind" ||
         (file != container_ports && !base::is_below(file, container_ports)))
       continue;
-    const fs::path source = mount["Source"].text();
+    const plan::fs::path source = mount["Source"].text();
     return file == container_ports ? source : source / file.lexically_relative(container_ports);
   }
   return {};
@@ -864,11 +843,11 @@ std::string text_of_logs(const std::string& raw) {
   return text;
 }
 
-bool ContainerExecutor::is_host_file(const fs::path& file) const {
+bool ContainerExecutor::is_host_file(const plan::fs::path& file) const {
   return base::is_below(file, dir_);
 }
 
-Result<std::string> ContainerExecutor::read_file(const fs::path& file) {
+Result<std::string> ContainerExecutor::read_file(const plan::fs::path& file) {
   if (is_host_file(file)) return host_->read_file(file);
   const auto current = TRY(container());
   auto found = read_archived_file(*engine_, current, file);
@@ -876,7 +855,7 @@ Result<std::string> ContainerExecutor::read_file(const fs::path& file) {
   return std::move(found->text);
 }
 
-Result<void> ContainerExecutor::write_file(const fs::path& file,
+Result<void> ContainerExecutor::write_file(const plan::fs::path& file,
                                            const std::string& text,
                                            bool secret) {
   if (is_host_file(file)) return host_->write_file(file, text, secret);
@@ -897,7 +876,7 @@ Result<void> ContainerExecutor::write_file(const fs::path& file,
   return {};
 }
 
-Result<void> ContainerExecutor::remove_file(const fs::path& file) {
+Result<void> ContainerExecutor::remove_file(const plan::fs::path& file) {
   if (is_host_file(file)) return host_->remove_file(file);
   const auto current = TRY(container());
   if (const auto mounted_file = host_path(current, file); !mounted_file.empty())

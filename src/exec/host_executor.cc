@@ -410,10 +410,6 @@ Error host_error(const std::string& host,
 
 namespace {
 
-using base::Error;
-using base::ErrorCode;
-using base::Result;
-
 // prevents an upload from resuming that of another binary
 constexpr std::size_t kDigestPrefixLength = 12;
 constexpr base::nanoseconds kUploadTimeout =

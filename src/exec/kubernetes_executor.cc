@@ -307,11 +307,6 @@ Result<void> KubernetesExecutor::restore_update_strategy() {
 
 namespace {
 
-using base::Error;
-using base::ErrorCode;
-using base::Json;
-using base::Result;
-
 constexpr base::nanoseconds kPodPollInterval = std::chrono::milliseconds(300);
 constexpr base::nanoseconds kControllerTimeout = std::chrono::minutes(1);
 // min grace period after which the kubelet kills the process
@@ -531,11 +526,6 @@ Result<ProcessId> KubernetesExecutor::wait_for_next_pod(const std::string& image
 
 namespace {
 
-using base::Error;
-using base::ErrorCode;
-using base::Json;
-using base::Result;
-
 constexpr base::nanoseconds kPodImagePullTimeout =
     std::chrono::minutes(10);  // an image of 20 MiB over a slow connection
 // allows for a retry by the kubelet
@@ -677,8 +667,6 @@ Result<CommandResult> KubernetesExecutor::wait_for_trial(const Json& trial,
 
 // KubernetesExecutor::audit(): collects the input for pod_audit.h.
 
-using base::Result;
-
 Result<std::vector<AuditFinding>> KubernetesExecutor::audit() {
   const auto stateful_set = TRY(set());
   const auto server_pod = TRY(pod());
@@ -706,12 +694,6 @@ Result<std::vector<AuditFinding>> KubernetesExecutor::audit() {
 // File and lease operations of KubernetesExecutor.
 
 namespace {
-
-namespace fs = std::filesystem;
-using base::Error;
-using base::ErrorCode;
-using base::Json;
-using base::Result;
 
 // A volume source that is readable through the API: {"name": …, "items": […]}.
 struct Source {
@@ -742,25 +724,26 @@ std::string key_of(const Source& source, const std::string& path) {
 
 }  // namespace
 
-bool KubernetesExecutor::is_local_file(const fs::path& file) const {
+bool KubernetesExecutor::is_local_file(const plan::fs::path& file) const {
   return base::is_below(file, dir_);
 }
 
 // Returns the text of a file mounted by the template; absent if its source is not readable through
 // the API.
-Result<std::optional<std::string>> KubernetesExecutor::read_mounted_file(const fs::path& file) {
+Result<std::optional<std::string>> KubernetesExecutor::read_mounted_file(
+    const plan::fs::path& file) {
   const auto pods = TRY(set()).object["spec"]["template"]["spec"];
   const Json* mount_point = nullptr;
   for (const auto& mount : container_in(pods, container_)["volumeMounts"].items()) {
-    const fs::path at = mount["mountPath"].text();
+    const plan::fs::path at = mount["mountPath"].text();
     const bool contains_file = file == at || base::is_below(file, at);
     const bool is_more_specific =
         mount_point == nullptr || at.string().size() > (*mount_point)["mountPath"].text().size();
     if (contains_file && is_more_specific) mount_point = &mount;
   }
   if (mount_point == nullptr) return std::optional<std::string>();
-  const fs::path at = (*mount_point)["mountPath"].text();
-  fs::path inside = (*mount_point)["subPath"].text();
+  const plan::fs::path at = (*mount_point)["mountPath"].text();
+  plan::fs::path inside = (*mount_point)["subPath"].text();
   if (file != at) inside /= file.lexically_relative(at);
   for (const auto& volume : pods["volumes"].items()) {
     if (volume["name"].text() != (*mount_point)["name"].text()) continue;
@@ -777,7 +760,7 @@ Result<std::optional<std::string>> KubernetesExecutor::read_mounted_file(const f
   return std::optional<std::string>();
 }
 
-Result<std::string> KubernetesExecutor::read_file(const fs::path& file) {
+Result<std::string> KubernetesExecutor::read_file(const plan::fs::path& file) {
   if (is_local_file(file)) return base::read_file(file);
   auto text = read_mounted_file(file);
   if (!text) return std::move(text).error().in(file.string());
@@ -793,15 +776,15 @@ Result<std::string> KubernetesExecutor::read_file(const fs::path& file) {
 // Runs the command in the Pod, where PID 1 is the server or its parent. Without a shell in the
 // image, all values are absent.
 Result<Resources> KubernetesExecutor::resources(const ProcessId&,
-                                                const fs::path& directory,
-                                                const fs::path&) {
+                                                const plan::fs::path& directory,
+                                                const plan::fs::path&) {
   std::vector<std::string> arguments = {"exec", pod_, "-c", container_, "--"};
   const auto command = resources_command(1, directory, "/");
   arguments.insert(arguments.end(), command.argv.begin(), command.argv.end());
   return read_resources(TRY(kubectl_.run(arguments)));
 }
 
-Result<void> KubernetesExecutor::write_file(const fs::path& file,
+Result<void> KubernetesExecutor::write_file(const plan::fs::path& file,
                                             const std::string& text,
                                             bool secret) {
   if (!is_local_file(file)) {
@@ -815,12 +798,12 @@ Result<void> KubernetesExecutor::write_file(const fs::path& file,
   return base::write_file(file, text, secret ? base::FileMode::secret : base::FileMode::shared);
 }
 
-Result<void> KubernetesExecutor::remove_file(const fs::path& file) {
+Result<void> KubernetesExecutor::remove_file(const plan::fs::path& file) {
   if (!is_local_file(file))
     return Error(ErrorCode::refused,
                  file.string() + ": cannot be removed: natsctl does not change the files of a Pod");
   std::error_code failed;
-  fs::remove(file, failed);
+  plan::fs::remove(file, failed);
   if (failed)
     return Error(ErrorCode::io, file.string() + ": cannot be removed: " + failed.message());
   return {};
