@@ -2,6 +2,7 @@
 #include "cli/fault_injection.h"
 
 #include "base/text.h"
+#include "exec/process.h"
 #include "faults/fault_kinds.h"
 #include "faults/fault_run.h"
 #include "monitor/raft_groups.h"
@@ -114,6 +115,7 @@ class Rehearsals {
   std::optional<FaultRunResult> run_once(std::uint64_t seed,
                                          const Numbers& numbers,
                                          std::vector<Fault>& list) {
+    exec::reap_detached();  // the servers of earlier sandboxes
     auto started = stopped() ? std::nullopt : start_();
     if (!started) {
       not_started_ = !globals_.graceful().stop_requested();

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-// Process information from /proc. Read-only, except that is_alive() reaps an exited child process.
+// Process information from /proc. Read-only.
 //
 // The binary, directory and ports of other users' processes are visible only to root.
 // Source: proc(5).

@@ -7,6 +7,7 @@
 
 #include <cerrno>
 #include <csignal>
+#include <fstream>
 #include <system_error>
 #include <utility>
 
@@ -347,6 +348,16 @@ ScopedProcess::~ScopedProcess() {
 
 bool reap(int pid) {
   return ::waitpid(pid, nullptr, WNOHANG) == pid;
+}
+
+void reap_detached() {
+  std::error_code failed;
+  for (const auto& thread : fs::directory_iterator("/proc/self/task", failed)) {
+    std::ifstream children(thread.path() / "children");
+    for (int pid = 0; children >> pid;) {
+      if (::getsid(pid) == pid) reap(pid);
+    }
+  }
 }
 
 }  // namespace exec

@@ -59,8 +59,7 @@ struct Detached {
 };
 
 // Starts a process that outlives natsctl: with its own session, empty stdin and no inherited
-// descriptors. Returns the PID. If the process exits first, it remains a zombie until is_alive()
-// (proc.h) is called for it.
+// descriptors. Returns the PID. If the process exits first, it remains a zombie until it is reaped.
 base::Result<int> start_detached(const Detached& server);
 
 // A command that runs as long as this object. It also stops when natsctl is killed, because its
@@ -78,7 +77,7 @@ class ScopedProcess {
   ScopedProcess(const ScopedProcess&) = delete;
   ScopedProcess& operator=(const ScopedProcess&) = delete;
 
-  // The text after the word.
+  // The text after the marker.
   const std::string& answer() const { return answer_; }
 
   bool is_alive();
@@ -98,5 +97,8 @@ class ScopedProcess {
 
 // Reaps a child process. Returns whether it had exited.
 bool reap(int pid);
+
+// Reaps all processes of start_detached() that have exited, but no other children. Thread-safe.
+void reap_detached();
 
 }  // namespace exec

@@ -4,6 +4,7 @@
 #include "base/files.h"
 #include "exec/listeners.h"
 #include "exec/listening_sockets.h"
+#include "exec/piped_process.h"
 #include "exec/proc.h"
 #include "tests/support/eventually.h"
 #include "tests/support/temp_dir.h"
@@ -146,6 +147,17 @@ TEST_SUITE("exec: process") {
     ::kill(*pid, SIGKILL);
     support::eventually("it ends", [&] { return !exec::is_alive(*id); });
     CHECK(exec::reap(*pid));
+  }
+
+  TEST_CASE("detached processes are reaped together, and other children keep their exit status") {
+    const auto detached = exec::start_detached({{"/bin/true"}, "/dev/null", {}, {}});
+    const auto other = exec::start_piped({"/bin/true"}, STDERR_FILENO);
+    REQUIRE((detached && other));
+    support::eventually("both exit",
+                        [&] { return !exec::identify(*detached) && !exec::identify(other->pid); });
+    exec::reap_detached();
+    CHECK_FALSE(exec::reap(*detached));
+    CHECK(exec::reap(other->pid));
   }
 
   TEST_CASE("netlink and /proc report the same listeners and no connections") {
