@@ -9,6 +9,7 @@
 #include "monitor/take_sample.h"
 #include "nats/config_parser.h"
 #include "nats/config_writer.h"
+#include "nats/version.h"
 #include "rehearsal/config_secrets.h"
 
 #include <array>
@@ -69,9 +70,31 @@ constexpr auto kVolatile = std::to_array<std::string_view>({"now",
                                                             "trusted_operators_jwt",
                                                             "trusted_operators_claim"});
 
-// The same, if the value is a number: "storage" is also the type of a stream.
-constexpr auto kVolatileNumbers =
-    std::to_array<std::string_view>({"active", "errors", "inflight", "memory", "storage", "total"});
+// The same, but only in one kind of object, because configs have fields with some of these names.
+constexpr auto kVolatileIn = std::to_array<std::string_view>({"api.errors",
+                                                              "api.inflight",
+                                                              "api.total",
+                                                              "consumer_detail.ack_floor",
+                                                              "consumer_detail.delivered",
+                                                              "consumer_detail.num_ack_pending",
+                                                              "consumer_detail.num_pending",
+                                                              "consumer_detail.num_redelivered",
+                                                              "consumer_detail.num_waiting",
+                                                              "meta.pending",
+                                                              "meta_cluster.pending",
+                                                              "mirror.active",
+                                                              "mirror.lag",
+                                                              "replicas.active",
+                                                              "replicas.current",
+                                                              "replicas.lag",
+                                                              "routes.did_solicit",
+                                                              "routes.port",
+                                                              "routes.rid",
+                                                              "routes.subscriptions",
+                                                              "sources.active",
+                                                              "sources.lag",
+                                                              "state.first_seq",
+                                                              "state.last_seq"});
 
 // Counters that are rounded, so that a file changes only with the size of a cluster.
 constexpr auto kRounded = std::to_array<std::string_view>({"messages",
@@ -79,6 +102,9 @@ constexpr auto kRounded = std::to_array<std::string_view>({"messages",
                                                            "connections",
                                                            "subscriptions",
                                                            "num_subjects",
+                                                           "num_deleted",
+                                                           "memory",
+                                                           "storage",
                                                            "messages_per_second",
                                                            "message_bytes"});
 
@@ -94,22 +120,42 @@ std::int64_t rounded(std::int64_t value) {
   return static_cast<std::int64_t>(std::round(static_cast<double>(value) / unit) * unit);
 }
 
-Json stable(const Json& value) {
+// `name`: the key of the value, or of the list that it is in.
+Json stable(const Json& value, const std::string& name = {}) {
   if (value.is_array()) {
     auto list = Json::array();
     for (const auto& item : value.items())
-      list.push(stable(item));
+      list.push(stable(item, name));
     return list;
   }
   if (!value.is_object()) return value;
   auto map = Json::object();
   for (const auto& [key, field] : value.fields()) {
-    if (contains(kVolatile, key) || (contains(kVolatileNumbers, key) && field.is_number()))
+    if (contains(kVolatile, key) || contains(kVolatileIn, fmt::format("{}.{}", name, key)))
       continue;
     const bool rounds = contains(kRounded, key) && field.is_number();
-    map.set(key, rounds ? Json(rounded(field.integer())) : stable(field));
+    map.set(key, rounds ? Json(rounded(field.integer())) : stable(field, key));
   }
   return map;
+}
+
+// Servers list routes, accounts, streams and consumers in another order in each response.
+Json with_sorted_lists(const Json& value) {
+  if (value.is_array()) {
+    std::multimap<std::string, Json> by_text;
+    for (const auto& item : value.items()) {
+      const auto sorted = with_sorted_lists(item);
+      by_text.emplace(sorted.dump(), sorted);
+    }
+    auto list = Json::array();
+    for (auto& [text, item] : by_text)
+      list.push(std::move(item));
+    return list;
+  }
+  auto copy = value;
+  for (const auto& [key, field] : value.fields())
+    copy.set(key, with_sorted_lists(field));
+  return copy;
 }
 
 Json request_options(MonitoringEndpoint question) {
@@ -205,7 +251,7 @@ Json to_json(const NodeSnapshot& node) {
   const auto clients = stable(node.clients.to_json());
   auto monitoring = Json::object();
   for (const auto& [name, answer] : node.monitoring) {
-    auto kept = stable(answer);
+    auto kept = with_sorted_lists(stable(answer));
     if (name == "connz") {
       kept = Json::object({{"server_id", answer["server_id"]},
                            {"total", ClientModel::from_json(clients).total().connections}});
@@ -359,7 +405,9 @@ Result<ClusterSnapshot> read_snapshot(const std::filesystem::path& file) {
         fmt::format("{}: is no snapshot; natsctl discover --snapshot writes one", file.string()));
   }
   ClusterSnapshot snapshot{.natsctl = (*json)["natsctl"].text()};
-  if ((*json)["apiVersion"].text() != kFormat) {
+  const auto writer = nats::Version::parse(snapshot.natsctl);
+  if ((*json)["apiVersion"].text() != kFormat ||
+      (writer && *nats::Version::parse(base::kNatsctlVersion) < *writer)) {
     return Error(ErrorCode::invalid,
                  fmt::format("{}: was written by natsctl {}, which is newer than this one ({}); "
                              "update natsctl, or take the snapshot with this version",

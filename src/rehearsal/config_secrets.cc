@@ -26,6 +26,8 @@ constexpr auto kSecretKeys = std::to_array<std::string_view>({"password",
                                                               "prev_key",
                                                               "prev_ek",
                                                               "prev_encryption_key",
+                                                              "encryption_password",
+                                                              "srk_password",
                                                               "seed",
                                                               "xkey_seed"});
 
@@ -38,7 +40,8 @@ bool is_secret_key(const std::string& key) {
 std::string without_password(const std::string& text) {
   if (text.find("://") == std::string::npos || text.find('@') == std::string::npos) return text;
   auto url = nats::Url::parse(text);
-  if (!url || !url->has_user) return text;
+  if (!url) return kReplacement;  // such as a password with a slash
+  if (!url->has_user) return text;
   (url->has_password ? url->password : url->user) = kReplacement;
   return url->text();
 }

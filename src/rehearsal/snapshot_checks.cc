@@ -14,6 +14,12 @@ using actions::Finding;
 std::vector<Finding> check_snapshot(const plan::Plan& plan,
                                     const ClusterSnapshot& snapshot,
                                     const playbook::Playbook& playbook) {
+  std::vector<Finding> findings;
+  for (const auto& node : plan.nodes) {
+    if (!snapshot.find(node.name))
+      findings.push_back({node.name, "not in the snapshot", "take it again with this plan"});
+  }
+  if (!findings.empty()) return findings;
   const auto now = monitoring_of(snapshot);
   const auto release = playbook.release;
   const auto preview = playbook::make_preview(plan, playbook, monitor::observe(plan, now));
@@ -22,7 +28,6 @@ std::vector<Finding> check_snapshot(const plan::Plan& plan,
   for (const auto& node : snapshot.nodes)
     configs.emplace(node.name, node.config);
   actions::Executors none;
-  std::vector<Finding> findings;
   for (const auto& more : {actions::check_cluster(plan, now, release),
                            actions::check_release_change(release, plan, now),
                            streams.findings,
@@ -33,7 +38,7 @@ std::vector<Finding> check_snapshot(const plan::Plan& plan,
     findings.insert(findings.end(), more.begin(), more.end());
   for (const auto& node : plan.nodes) {
     const auto* recorded = snapshot.find(node.name);
-    if (!recorded || recorded->os.empty()) continue;
+    if (recorded->os.empty()) continue;
     if (auto finding = actions::check_free_space(plan, node, recorded->free_bytes))
       findings.push_back(*std::move(finding));
   }

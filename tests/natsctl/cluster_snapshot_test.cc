@@ -68,7 +68,9 @@ TEST_CASE("a config without secrets has the same structure and none of its passw
       "] }\n"
       "cluster { routes: [ \"nats://route:s3cret-route@b:6222\" ], authorization { token: "
       "123456789 } }\n"
-      "jetstream { key: s3cret-key, store_dir: /data }\n"
+      "gateway { gateways: [ { url: \"nats://g:s3cret/x@c:7222\" } ] }\n"
+      "jetstream { key: s3cret-key, store_dir: /data,\n"
+      "  tpm { encryption_password: s3cret-1, srk_password: s3cret-2 } }\n"
       "leafnodes { remotes: [ { url: \"nats-leaf://hub:7422\",\n"
       "  nkey: SUAAAAICAMCAKBQHBAEQUCYMBUHA6EARCIJRIFIWC4MBSGQ3DQOR4H776Y } ] }\n"
       "tls { cert_file: /etc/a.pem, key_file: /etc/a.key }\n");
@@ -80,6 +82,25 @@ TEST_CASE("a config without secrets has the same structure and none of its passw
   for (const auto* kept : {"app", "a.>", "UAB2CB576", "route:", "@b:6222", "/data", "/etc/a.key"})
     CHECK(text.find(kept) != std::string::npos);
   CHECK(nats::parse_config(text, "again.conf"));
+}
+
+TEST_CASE("a snapshot file does not change with the order of responses, or with traffic") {
+  const auto text_with = [](const char* routez, const char* jsz) {
+    auto cluster = snapshot();
+    cluster.nodes.front().monitoring["routez"] = json(routez);
+    cluster.nodes.front().monitoring["jsz"] = json(jsz);
+    return rehearsal::to_text(cluster);
+  };
+  const auto text = text_with(
+      R"({"routes":[{"rid":1,"remote_id":"B"},{"rid":2,"remote_id":"C"}]})",
+      R"({"stream_detail":[{"name":"X","config":{"first_seq":77},"state":{"last_seq":80}},)"
+      R"({"name":"Y","consumer_detail":[{"name":"R","num_pending":3}]}]})");
+  CHECK(text ==
+        text_with(
+            R"({"routes":[{"rid":2,"remote_id":"C"},{"rid":3,"remote_id":"B"}]})",
+            R"({"stream_detail":[{"name":"Y","consumer_detail":[{"name":"R","num_pending":4}]},)"
+            R"({"name":"X","config":{"first_seq":77},"state":{"last_seq":81}}]})"));
+  CHECK(text.find(R"("first_seq": 77)") != std::string::npos);
 }
 
 TEST_CASE("a snapshot file follows its schema, contains no clients, and reads back as the same") {
