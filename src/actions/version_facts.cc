@@ -28,6 +28,7 @@ AssetFacts asset_of(const std::string& account, const nats::StreamDetail& stream
                    .consumers = stream.state.consumer_count};
   const std::pair<const char*, bool> uses[] = {
       {"compression", !config.compression.empty() && config.compression != "none"},
+      {"size_limit", config.retention == "limits" && (config.max_msgs > 0 || config.max_bytes > 0)},
       {"first_seq", config.first_seq > 1},
       {"subject_transform", is_set(config.subject_transform)},
       {"consumer_limits", is_set(config.consumer_limits)},

@@ -96,6 +96,21 @@ rules:
     hint: do not scale or move streams and consumers during the upgrade, or upgrade to 2.14.7 first
     source: NATS documentation, upgrade to 2.15 (ADR-62)
 
+  - id: discard-new
+    kind: mixed-mesh
+    from: "<2.12"
+    to: ">=2.14"
+    when: { jetstream: clustered, asset_uses: size_limit }
+    severity: warning
+    message: >-
+      since 2.14 a replica stores the messages that a leader before 2.12 rejects because a stream with
+      `discard: new` is full: the stream exceeds its limit, and its replicas can differ; streams
+      with a limit: {who}
+    hint: >-
+      make sure that no stream with `discard: new` is full during the upgrade, also none that is kept
+      online; or upgrade to the last 2.12 release first
+    source: nats-server PR 7608; seen with 2.10.27 and 2.15.1
+
   - id: strict-api
     kind: upgrade
     from: "<2.12"

@@ -121,6 +121,13 @@ TEST_CASE("going up to 2.12 and 2.15 changes what clients may do") {
   CHECK(verdict(with(cluster("2.15.1", "2.15.2"), many), "thousand-consumers") == "");
 }
 
+TEST_CASE("streams that can be full are named before 2.10 runs together with 2.14") {
+  const AssetFacts capped{.name = "APP > CAPPED", .uses = {"size_limit"}};
+  CHECK(verdict(with(cluster("2.10.27", "2.15.1"), capped), "discard-new") == "warning");
+  CHECK(verdict(with(cluster("2.12.5", "2.15.1"), capped), "discard-new") == "");
+  CHECK(verdict(cluster("2.10.27", "2.15.1"), "discard-new") == "");
+}
+
 TEST_CASE("a consumer that its application could not create again is named before") {
   const AssetFacts fewer{.name = "APP > LOGS > C1", .uses = {"num_replicas"}};
   CHECK(verdict(with(cluster("2.9.10", "2.10.27"), fewer), "consumer-replicas") == "warning");
