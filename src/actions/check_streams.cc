@@ -39,13 +39,21 @@ void check_keep_online(StreamChecks& checks,
                                "add the step restore-replicas after each-node"});
   auto candidates = monitor::replication_candidates(checks.plan, now);
   std::map<std::string, std::vector<std::string>> by_obstacle;
-  for (auto& [key, group, obstacle] : candidates) {
+  std::map<std::string, std::vector<std::string>> by_risk;
+  for (auto& [key, group, obstacle, risk] : candidates) {
     if (obstacle.empty())
       obstacle = adds ? access_obstacle(group) : "the playbook has no step add-replicas";
     const auto pattern =
         group.account + "/" + group.stream + (group.consumer.empty() ? "" : "/" + group.consumer);
     by_obstacle[obstacle].push_back(pattern);
     if (obstacle.empty()) checks.plan.policy.jetstream.accept_loss.push_back(pattern);
+    if (obstacle.empty() && !risk.empty()) by_risk[risk].push_back(pattern);
+  }
+  for (const auto& [risk, patterns] : by_risk) {
+    checks.findings.push_back({"",
+                               base::first_few(patterns, kMaxNamedStreams) + ": " + risk,
+                               "or use policy.jetstream.accept_offline instead of keep_online",
+                               Severity::warning});
   }
   for (const auto& [obstacle, patterns] : by_obstacle) {
     const auto names = base::first_few(patterns, kMaxNamedStreams);
@@ -106,12 +114,18 @@ void check_readable(std::vector<Finding>& findings,
                     const monitor::Snapshot& now,
                     const AccessObstacle& access_obstacle) {
   std::set<std::string> obstacles;
-  for (const auto& [name, group] : monitor::raft_groups(now)) {
-    if (plan::matches_asset(patterns, group.account, group.stream))
+  const auto groups = monitor::raft_groups(now);
+  for (const auto& pattern : patterns) {
+    bool matches = false;
+    for (const auto& [name, group] : groups) {
+      if (!plan::matches_asset({pattern}, group.account, group.stream)) continue;
       obstacles.insert(access_obstacle(group));
+      matches = true;
+    }
+    if (!matches)
+      findings.push_back(
+          {"", fmt::format("{}: '{}' applies to no stream", key, pattern), "", Severity::warning});
   }
-  if (obstacles.empty())
-    findings.push_back({"", key + " applies to no stream", "", Severity::warning});
   for (const auto& obstacle : obstacles) {
     if (!obstacle.empty()) findings.push_back({"", key + ": " + obstacle});
   }

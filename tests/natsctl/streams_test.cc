@@ -85,6 +85,14 @@ TEST_SUITE("streams") {
     CHECK(has(decision(queue), "work queue"));
   }
 
+  TEST_CASE_FIXTURE(SingleReplica, "a consumer on 2.9 is scaled up only if the plan asks for it") {
+    versions["D"] = "2.9.10";
+    CHECK(has(decision(), "delivers again"));
+    CHECK(decision([](auto&, auto& stream) { stream.consumer_detail.clear(); }) == "kept online");
+    fixture.plan.policy.jetstream.keep_online.emplace().emplace_back("*");
+    CHECK(decision() == "kept online");
+  }
+
   TEST_CASE("between two readings a message may be removed, but neither change nor appear") {
     const actions::ReplicaContent earlier{"on A", 4, {{1, 11}, {3, 33}}};
     const auto compare = [&](std::vector<actions::ReplicaContent::Message> messages) {

@@ -161,7 +161,7 @@ void check_backup_and_restore(const std::string& from, const std::string& to) {
   const int messages = kFirstMessages + shop.client->publish_many("FILE.more", 20'000, 100);
   const auto last = shop.info("FILE")["state"]["last_seq"].integer();
   REQUIRE(last >= messages);
-  shop.set_policy("backup: backups");
+  shop.set_policy("backup: backups, keep_online: all");
   if (from == to) {
     shop.testbed.change_plan(
         "policy: {", "auth: { user: shop, password_file: password }\npolicy: { playbook: restart,");
@@ -245,11 +245,12 @@ TEST_SUITE("rehearsal: streams") {
     shop.add_stream("SMALL", 1);
     shop.add_stream("LARGE", 1);
     shop.client->publish_many("LARGE.more", 100, 1000);
-    shop.set_policy("keep_online: all, keep_online_max_size: 64KiB");
+    shop.set_policy("keep_online: all, keep_online_max_size: 64KiB, verify_content: [SMALL, TYPO]");
     const std::vector<std::string> check = {"check", shop.testbed.plan()};
     const auto result = shop.expect(run::kPreflightFailed, check);
     CHECK(result.has("SHOP/LARGE cannot be kept online: larger than 64"));
     CHECK(result.has("accept_offline: [SHOP/LARGE]"));
+    CHECK(result.has("verify_content: 'TYPO' applies to no stream"));
     shop.set_policy("accept_offline: [LARGE]");
     shop.expect(0, check);
     shop.testbed.change_plan("use: auto", "use: never");
@@ -274,6 +275,7 @@ TEST_SUITE("rehearsal: streams, slow" * doctest::skip()) {
     shop.add_consumer("FILE1");
     shop.add_consumer("FILE3", kOneReplica);
     shop.add_consumer("WORK", kOneReplica);
+    shop.set_policy("keep_online: all");  // the default leaves out consumers on 2.9
     const auto release_line = [](const std::string& line) {
       const auto release = Release::real(line);
       return fmt::format("version: {}, binary: {}", release.version, release.binary.string());
