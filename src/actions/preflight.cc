@@ -8,6 +8,8 @@
 #include "actions/manual_commands.h"
 #include "base/text.h"
 
+#include <set>
+
 namespace actions {
 
 namespace {
@@ -33,6 +35,24 @@ bool is_covered_by_rule(const Finding& finding, const std::vector<Finding>& rule
   return std::any_of(rules.begin(), rules.end(), [&](const Finding& rule) {
     return rule.severity == Severity::error && rule.what.find(rule_item) != std::string::npos;
   });
+}
+
+// A missing include file fails every check that reads the config. Keeps one finding per member.
+void merge_include_errors(std::vector<Finding>& findings, const gates::ServerConfigs& configs) {
+  std::set<std::string> reported;
+  std::vector<Finding> kept;
+  for (auto& finding : findings) {
+    const bool is_include_error = finding.severity == Severity::error &&
+                                  finding.what.find("parsing include file") != std::string::npos;
+    const auto config = configs.find(finding.node);
+    if (is_include_error && config == configs.end() && !reported.empty()) continue;
+    if (is_include_error && config != configs.end() && !config->second) {
+      if (!reported.insert(finding.node).second) continue;
+      finding.hint = "restore or correct that file";
+    }
+    kept.push_back(std::move(finding));
+  }
+  findings = std::move(kept);
 }
 
 Result<void> apply(Context& context) {
@@ -118,6 +138,7 @@ std::vector<Finding> preflight(plan::Plan plan,
   append(findings, std::move(release_findings));
   append(findings, rule_findings);
   append(findings, check_temp_node(plan, executors, configs));
+  merge_include_errors(findings, configs);
   return merge_unreachable_findings(std::move(findings));
 }
 

@@ -19,6 +19,7 @@
 #include "run/runner.h"
 
 #include <array>
+#include <csignal>
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
@@ -237,6 +238,8 @@ RunSummary run_steps(Session& session,
                      run::Journal& journal,
                      const Execution& execution,
                      const RunOptions& options) {
+  // Ctrl-C also ends the reader in `natsctl upgrade | tee`; the run must still reach a safe point.
+  std::signal(SIGPIPE, SIG_IGN);
   RunSummary result;
   result.run = active_run.run;
   std::optional<base::nanoseconds> time_limit;

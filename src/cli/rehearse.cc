@@ -18,6 +18,7 @@
 #include "report/reports.h"
 
 #include <cerrno>
+#include <csignal>
 #include <cstdlib>
 #include <cstring>
 #include <limits>
@@ -127,6 +128,21 @@ int write_reports(const RehearseOptions& options,
   return done ? run.exit_code : run::kInternalError;
 }
 
+// Reports why the upgrade of a sandbox cannot begin, and returns the exit code.
+int fail_to_begin(const RehearseOptions& options,
+                  const plan::Plan& plan,
+                  const base::Error& error) {
+  if (error.code == base::ErrorCode::canceled) {
+    print_error("interrupted");
+    return run::kInterrupted;
+  }
+  const RunSummary failed{.exit_code = fail(error, run::kPreflightFailed), .run = {}, .events = {}};
+  return write_reports(
+      options,
+      plan.cluster,
+      {.run = failed, .checks = {{.name = "sandbox", .passed = false, .details = error.what}}});
+}
+
 // Compares the data after the upgrade, and adjusts the exit code.
 void compare_data(Session& session, rehearsal::JetStreamLoad& load, Verdict& verdict) {
   const auto data = load.finish(*session.poller, session.globals.graceful());
@@ -192,13 +208,12 @@ void note_omissions(const Model& model, std::vector<std::string> parts, Verdict&
   if (verdict.run.exit_code == run::kSuccess) verdict.run.exit_code = run::kOtherReleases;
 }
 
-// A sandbox with running servers, or the exit code if they could not be started.
+// A sandbox with running servers.
 struct Started {
   std::unique_ptr<SandboxDirectory> directory;
   std::unique_ptr<rehearsal::Sandbox> sandbox;
   std::unique_ptr<rehearsal::JetStreamLoad> load;  // nullptr without streams
   Globals globals;                                 // with a state directory of its own
-  int failed = run::kSuccess;
 };
 
 base::Result<void> start_servers(const Globals& globals, const rehearsal::Sandbox& sandbox) {
@@ -216,36 +231,34 @@ base::Result<void> start_servers(const Globals& globals, const rehearsal::Sandbo
   return actions::up(cluster);
 }
 
-Started start_sandbox(const Globals& globals, const RehearseOptions& options, const Model& model) {
+base::Result<Started> start_sandbox(const Globals& globals,
+                                    const RehearseOptions& options,
+                                    const Model& model) {
   Started started{.directory = {}, .sandbox = {}, .load = {}, .globals = globals};
-  const auto start = [&]() -> base::Result<void> {
-    started.directory = TRY(SandboxDirectory::create());
-    const auto& path = started.directory->path();
-    started.globals.state_dir = path / "natsctl";
-    // The bundled broker has no JetStream.
-    const auto streams =
-        options.bundled_broker ? std::vector<rehearsal::StreamModel>() : model.cluster.streams;
-    std::set<std::string> accounts;
-    for (const auto& stream : streams)
-      accounts.insert(stream.account);
-    started.sandbox = std::make_unique<rehearsal::Sandbox>(
-        TRY(rehearsal::make_sandbox({.plan = model.plan,
-                                     .cluster = model.cluster,
-                                     .releases = model.releases,
-                                     .accounts = accounts,
-                                     .without_secrets = !options.snapshot.empty(),
-                                     .bundled_broker = options.bundled_broker},
-                                    path)));
-    const auto& sandbox = *started.sandbox;
-    TRY(start_servers(started.globals, sandbox));
-    if (streams.empty()) return {};
-    started.load = TRY(rehearsal::JetStreamLoad::start(
-        sandbox.plan,
-        {.streams = streams, .logins = sandbox.logins, .max_bytes = options.max_bytes},
-        globals.graceful()));
-    return {};
-  };
-  if (auto done = start(); !done) started.failed = fail(done.error(), run::kPreflightFailed);
+  started.directory = TRY(SandboxDirectory::create());
+  const auto& path = started.directory->path();
+  started.globals.state_dir = path / "natsctl";
+  // The bundled broker has no JetStream.
+  const auto streams =
+      options.bundled_broker ? std::vector<rehearsal::StreamModel>() : model.cluster.streams;
+  std::set<std::string> accounts;
+  for (const auto& stream : streams)
+    accounts.insert(stream.account);
+  started.sandbox = std::make_unique<rehearsal::Sandbox>(
+      TRY(rehearsal::make_sandbox({.plan = model.plan,
+                                   .cluster = model.cluster,
+                                   .releases = model.releases,
+                                   .accounts = accounts,
+                                   .without_secrets = !options.snapshot.empty(),
+                                   .bundled_broker = options.bundled_broker},
+                                  path)));
+  const auto& sandbox = *started.sandbox;
+  TRY(start_servers(started.globals, sandbox));
+  if (streams.empty()) return started;
+  started.load = TRY(rehearsal::JetStreamLoad::start(
+      sandbox.plan,
+      {.streams = streams, .logins = sandbox.logins, .max_bytes = options.max_bytes},
+      globals.graceful()));
   return started;
 }
 
@@ -266,8 +279,12 @@ int rehearse_with_faults(const Globals& globals,
   std::once_flag first_sandbox;
   std::vector<std::string> left_out;
   const auto start = [&]() -> std::optional<StartedSandbox> {
-    const auto started = std::make_shared<Started>(start_sandbox(quiet, options, model));
-    if (started->failed != run::kSuccess) return std::nullopt;
+    auto sandbox = start_sandbox(quiet, options, model);
+    if (!sandbox) {
+      if (!globals.graceful().stop_requested()) print_error(sandbox.error().what);
+      return std::nullopt;
+    }
+    const auto started = std::make_shared<Started>(*std::move(sandbox));
     std::call_once(first_sandbox, [&] { left_out = started->sandbox->left_out; });
     return StartedSandbox{.plan = started->sandbox->plan,
                           .directory = started->directory->path(),
@@ -288,13 +305,14 @@ int rehearse_with_faults(const Globals& globals,
 }
 
 int rehearse_once(const Globals& globals, const RehearseOptions& options, const Model& model) {
-  const auto started = start_sandbox(globals, options, model);
-  if (started.failed != run::kSuccess) return started.failed;
+  const auto sandbox = start_sandbox(globals, options, model);
+  if (!sandbox) return fail_to_begin(options, model.plan, sandbox.error());
+  const auto& started = *sandbox;
   const auto& plan = started.sandbox->plan;
   monitor::StepLedger ledger;
   const auto clients = rehearsal::ClientLoad::start(
       plan, model.cluster, options.max_clients, ledger, globals.graceful());
-  if (!clients) return fail(clients.error(), run::kPreflightFailed);
+  if (!clients) return fail_to_begin(options, plan, clients.error());
   Session session(started.globals, plan);
   const auto at_start = session.view();
   const auto preview = playbook::make_preview(session.plan, model.playbook, at_start);
@@ -413,6 +431,8 @@ Input read_recorded_cluster(const Globals& globals, const RehearseOptions& optio
 }
 
 int rehearse(const Globals& globals, const RehearseOptions& options) {
+  // Ctrl-C also ends the reader in `natsctl rehearse | tee`; the sandbox must still be removed.
+  std::signal(SIGPIPE, SIG_IGN);
   if (!options.run_options.deadline.empty() &&
       !duration_option("--deadline", options.run_options.deadline))
     return run::kUsageError;
@@ -420,7 +440,7 @@ int rehearse(const Globals& globals, const RehearseOptions& options) {
                                         : read_recorded_cluster(globals, options);
   if (input.failed != run::kSuccess) return input.failed;
   const auto binaries = SandboxDirectory::create();
-  if (!binaries) return fail(binaries.error(), run::kPreflightFailed);
+  if (!binaries) return fail_to_begin(options, input.plan, binaries.error());
   const actions::Executors none = {};
   const auto releases =
       options.bundled_broker
@@ -432,14 +452,14 @@ int rehearse(const Globals& globals, const RehearseOptions& options) {
                                       .executors = input.session ? input.session->executors : none,
                                       .download = download_options(globals),
                                       .directory = (*binaries)->path()});
-  if (!releases) return fail(releases.error(), run::kPreflightFailed);
+  if (!releases) return fail_to_begin(options, input.plan, releases.error());
   input.session.reset();  // stops polling the real cluster
   const Model model{.plan = input.plan,
                     .playbook = input.playbook,
                     .cluster = input.cluster,
                     .releases = *releases};
   const auto sandboxes = check_capacity(options, model, (*binaries)->path().parent_path());
-  if (!sandboxes) return fail(sandboxes.error(), run::kPreflightFailed);
+  if (!sandboxes) return fail_to_begin(options, input.plan, sandboxes.error());
   return options.with_faults ? rehearse_with_faults(globals, options, model, *sandboxes)
                              : rehearse_once(globals, options, model);
 }

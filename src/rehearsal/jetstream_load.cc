@@ -71,6 +71,22 @@ struct Stream {
   bool is_publishable() const { return !subjects.empty(); }
 };
 
+// Returns whether a stream, or this consumer of it, is only in the memory of one server, and the
+// plan accepts its loss.
+bool may_lose(const plan::Plan& plan, const StreamModel& stream, const Json& consumer = {}) {
+  const auto& policy = plan.policy.jetstream;
+  const auto in = [&](const std::vector<std::string>& patterns) {
+    return plan::matches_asset(
+        patterns, stream.account, stream.name(), consumer["durable_name"].text());
+  };
+  const bool in_memory =
+      stream.config["storage"].text() == "memory" || consumer["mem_storage"].boolean();
+  const bool is_single =
+      stream.config["num_replicas"].integer(1) == 1 || consumer["num_replicas"].integer() == 1;
+  return in_memory && is_single && in(policy.accept_loss) &&
+         !(policy.keep_online && in(*policy.keep_online));
+}
+
 // A connection to one account.
 struct Client {
   std::string account;
@@ -448,7 +464,8 @@ struct JetStreamLoad::State {
       const std::lock_guard lock(mutex);
       return stream.ledger.expected(info["state"], steady_clock::now() - started);
     }();
-    auto violations = TRY(compare_messages(index, expected, stop));
+    std::vector<std::string> violations;
+    if (!may_lose(sandbox, stream.model)) violations = TRY(compare_messages(index, expected, stop));
     const auto replicas = info["config"]["num_replicas"].integer();
     const auto original = stream.model.config["num_replicas"].integer(1);
     if (replicas != original)
@@ -462,6 +479,11 @@ struct JetStreamLoad::State {
     const std::lock_guard lock(mutex);
     for (auto& violation : stream.ledger.consumer_violations(consumers))
       violations.push_back(std::move(violation));
+    for (const auto& config : stream.model.consumers) {
+      if (!may_lose(sandbox, stream.model, config)) continue;
+      const auto prefix = fmt::format("consumer {}:", config["durable_name"].text());
+      std::erase_if(violations, [&](const auto& text) { return text.starts_with(prefix); });
+    }
     return violations;
   }
 };

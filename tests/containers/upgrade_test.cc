@@ -172,6 +172,20 @@ TEST_SUITE("rehearsal: containers") {
     upgrade_and_be_killed("podman");
   }
 
+  TEST_CASE("a rehearsal takes the old binary and the configs from containers") {
+    for (const std::string engine : {"docker", "podman"}) {
+      CAPTURE(engine);
+      ComposeCluster cluster(engine, "SIGUSR2");
+      cluster.write_plan(cluster.archive_of(new_server()), true);
+      const auto done = cluster.natsctl.run({"rehearse", cluster.plan()});
+      CAPTURE(done.text);
+      CHECK(done.exit_code == 0);
+      CHECK_FALSE(done.has("downloading"));
+      for (const auto& name : ComposeCluster::kNames)
+        CHECK_FALSE(cluster.restarted(name));
+    }
+  }
+
   TEST_CASE("a temporary process next to containers gives access to the system account") {
     for (const std::string engine : {"docker", "podman"}) {
       CAPTURE(engine);

@@ -68,6 +68,17 @@ TEST_SUITE("rehearsal: hosts behind ssh") {
       CHECK(cluster.starts(i) == 1);  // a completed upgrade is not repeated
   }
 
+  TEST_CASE("a rehearsal takes the old binary and the configs from hosts behind ssh") {
+    lab::Cluster cluster;
+    cluster.write_discovered_plan();
+    const auto done = cluster.natsctl({"rehearse", cluster.plan()});
+    CAPTURE(done.text);
+    CHECK(done.exit_code == 0);
+    CHECK_FALSE(done.has("downloading"));
+    for (std::size_t i = 0; i < cluster.size(); ++i)
+      CHECK_FALSE(cluster.restarted(i));
+  }
+
   TEST_CASE("a temporary node behind ssh gives access to the system account") {
     lab::Cluster cluster;
     cluster.write_discovered_plan();

@@ -42,6 +42,8 @@ void fill(const Testbed& testbed) {
   client.make_stream("ORDERS", 3);
   client.make_stream("WORK", 3, R"({"retention":"workqueue"})");
   client.make_stream("SINGLE", 1);
+  client.make_stream("CACHE", 1, R"({"storage":"memory"})");
+  client.make_consumer("CACHE", "READER");
   client.make_consumer("ORDERS", "READER");
   client.make_consumer("WORK", "WORKER");
   client.publish_many("ORDERS.1", 500, 200);
@@ -138,12 +140,36 @@ TEST_SUITE("rehearsal: rehearse") {
     auto header = base::read_file(Release::broker().binary)->substr(0, sizeof(Elf64_Ehdr));
     header[offsetof(Elf64_Ehdr, e_machine)] = EM_386;
     check_rehearsal_refused(
-        testbed, {"--from-binary", testbed.file("other-cpu", header)}, {"is for 386"});
+        testbed,
+        {"--from-binary", testbed.file("other-cpu", header), "--junit", testbed.path("result.xml")},
+        {"is for 386"});
+    CHECK(base::read_or_empty(testbed.path("result.xml")).find("is for 386") != std::string::npos);
     const auto newer =
         testbed.file("newer.json", R"({"apiVersion":"natsctl/v2","kind":"ClusterSnapshot"})");
     check_rehearsal_refused(testbed, {"--snapshot", newer}, {"update natsctl"});
+    testbed.file("newer.json",
+                 R"({"apiVersion":"natsctl/v1","kind":"ClusterSnapshot","natsctl":"99.0.0"})");
+    check_rehearsal_refused(testbed, {"--snapshot", newer}, {"update natsctl"});
+    const auto empty =
+        testbed.file("empty.json", R"({"apiVersion":"natsctl/v1","kind":"ClusterSnapshot"})");
+    check_rehearsal_refused(testbed, {"--snapshot", empty}, {"A: not in the snapshot"});
     testbed.file("A.conf", testbed.config_of("A") + "include absent.conf\n");
-    check_rehearsal_refused(testbed, {}, {"absent.conf"});
+    check_rehearsal_refused(testbed, {}, {"absent.conf", "1 finding must"});
+  }
+
+  TEST_CASE("a rehearsal removes its sandbox although the reader of its output has ended") {
+    const Testbed testbed;
+    testbed.up();
+    std::filesystem::create_directories(testbed.path("tmp"));
+    const auto result = exec::run_command({.argv = {"sh",
+                                                    "-c",
+                                                    R"("$0" rehearse "$1" --deadline 1ms | true)",
+                                                    support::in_build("natsctl"),
+                                                    testbed.plan()},
+                                           .timeout = std::chrono::minutes(1),
+                                           .environment = {{"TMPDIR", testbed.path("tmp")}}});
+    REQUIRE(result);
+    CHECK(std::filesystem::is_empty(testbed.path("tmp")));
   }
 
   TEST_CASE("the CI examples rehearse a cluster with JetStream without access to it") {
@@ -152,9 +178,10 @@ TEST_SUITE("rehearsal: rehearse") {
       const Testbed testbed(setup);
       testbed.up();
       fill(testbed);
-      testbed.change_plan("policy: {",
-                          "policy: { jetstream: { accept_offline: [SINGLE] }, "
-                          "accept_rules: [raft-delete-range-possible],");
+      testbed.change_plan(
+          "policy: {",
+          "policy: { jetstream: { accept_offline: [SINGLE], accept_loss: [CACHE] }, "
+          "accept_rules: [raft-delete-range-possible],");
       testbed.change_plan("use: always", "use: never");
       const auto ids = testbed.server_ids();
       const auto taken =
@@ -186,7 +213,7 @@ TEST_SUITE("rehearsal: rehearse") {
     CAPTURE(result->output);
     CHECK(result->status == 0);
     CHECK(result->output.find("not checked without access") != std::string::npos);
-    CHECK(result->output.find("3 streams and 2 consumers") != std::string::npos);
+    CHECK(result->output.find("4 streams and 3 consumers") != std::string::npos);
     CHECK(result->output.find("nothing was lost, changed or repeated") != std::string::npos);
     CHECK(std::filesystem::is_empty(*dir / "tmp"));
     CHECK(std::filesystem::exists(*dir / "rehearsal.xml"));
