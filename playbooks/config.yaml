@@ -1,5 +1,5 @@
 # Distribute the new files first (Ansible, a ConfigMap, an editor). Servers keep the old configuration until they reload it.
-# If an edited file contains permissions, whose effect no gate can see, add `permissions` to policy.accept_config_changes.
+# If the config contains permissions, whose effect no gate can see, add `permissions` to policy.accept_config_changes.
 apiVersion: natsctl/v1
 kind: Playbook
 name: config

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/preflight.h"
 #include "actions/server.h"
+#include "actions/server_settings.h"
 #include "base/text.h"
 #include "gates/auth_comparison.h"
 #include "gates/conditions.h"
@@ -145,21 +146,15 @@ void check_client_capacity(std::vector<Finding>& findings,
   }
 }
 
-// A server without a cluster name generates one of 22 letters and digits. Source: nats-server
-// server/route.go, processRouteConnect. Observed on 2.15.1 with a message every 10 ms: 100 messages
-// were lost between two servers that had not been changed.
+// Observed on 2.15.1 with a message every 10 ms: 100 messages were lost between two servers that
+// had not been changed.
 void check_cluster_name(std::vector<Finding>& findings,
                         const plan::Plan& plan,
                         const monitor::Snapshot& now) {
-  constexpr std::size_t kGeneratedNameLength = 22;
   if (plan.nodes.size() < 2) return;
   for (const auto& node : plan.nodes) {
     const auto* varz = varz_of(now, node.name);
-    const auto name = varz ? varz->cluster.name : std::string();
-    const bool is_generated =
-        name.size() == kGeneratedNameLength &&
-        std::all_of(name.begin(), name.end(), [](unsigned char c) { return std::isalnum(c) != 0; });
-    if (!is_generated) continue;
+    if (!varz || !is_generated_cluster_name(varz->cluster.name)) continue;
     findings.push_back({"",
                         "cluster.name is not set: a starting server generates one, and if it sorts "
                         "higher, the other servers drop their routes for a second to adopt it",

@@ -19,7 +19,7 @@ namespace {
 
 enum class Harm {
   none,
-  limits,  // some clients may be denied what they were allowed before
+  limits,  // changes what clients may do
   breaks,  // causes loss of data, quorum or clients, or incompatible servers during the upgrade
 };
 
@@ -39,6 +39,16 @@ Harm when_on(const std::string&, const std::string& on_disk) {
 
 Harm limits_when_on(const std::string&, const std::string& on_disk) {
   return on_disk == "on" ? Harm::limits : Harm::none;
+}
+
+Harm limits_when_off(const std::string&, const std::string& on_disk) {
+  return on_disk == "off" ? Harm::limits : Harm::none;
+}
+
+Harm when_fewer(const std::string& running, const std::string& on_disk) {
+  const auto now = base::parse_int(running);
+  const auto next = base::parse_int(on_disk);
+  return now && next && *next < *now ? Harm::breaks : Harm::none;
 }
 
 Harm when_none(const std::string&, const std::string& on_disk) {
@@ -75,7 +85,8 @@ struct Rule {
 constexpr auto kRules = std::to_array<Rule>({
     {"server_name",
      always,
-     "JetStream treats it as a new server, and waits for the replicas of the previous one"},
+     "JetStream treats it as a new server, and waits for the replicas of the previous one: a run "
+     "would pause after this server"},
     {"listen", when_moved, "clients use the previous address"},
     {"http",
      when_moved,
@@ -83,6 +94,7 @@ constexpr auto kRules = std::to_array<Rule>({
     {"https", when_moved, "your monitoring uses the previous address"},
     {"tls", always, "servers with TLS reject clients without it, and vice versa"},
     {"tls.verify", when_on, "clients without a certificate are rejected"},
+    {"tls.verify", limits_when_off, "clients no longer need a certificate"},
     {"cluster.name",
      always,
      "servers with different cluster names do not connect to each other: a run would pause after "
@@ -100,6 +112,7 @@ constexpr auto kRules = std::to_array<Rule>({
     {"gateway.name", always, "other clusters use the previous name"},
     {"gateway.listen", when_moved, "other clusters use the previous address"},
     {"leafnodes.listen", when_moved, "leaf nodes use the previous address"},
+    {"leafnodes.remotes", when_fewer, "messages no longer flow to and from the removed remote"},
     {"websocket.listen", when_moved, "clients use the previous address"},
     {"mqtt.listen", when_moved, "clients use the previous address"},
     {"system_account",
@@ -109,6 +122,7 @@ constexpr auto kRules = std::to_array<Rule>({
     {"authorization",
      limits_when_on,
      "clients without credentials are rejected, or assigned to the account of no_auth_user"},
+    {"authorization", limits_when_off, "anybody can connect without credentials"},
     {"max_connections", when_lower, "clients beyond the limit are rejected"},
     {"max_subscriptions", when_lower, "clients with more subscriptions are disconnected"},
     {"max_payload", when_lower, "clients that send larger messages are disconnected"},
@@ -138,15 +152,22 @@ std::vector<Change> changed_settings(const Settings& now, const nats::ConfigValu
     const auto& on_disk = setting.second;
     const auto running = now.find(key);
     if (running == now.end() || running->second == on_disk) continue;
-    const auto* rule =
-        std::find_if(kRules.begin(), kRules.end(), [&](const Rule& one) { return one.key == key; });
     Change change{
         .key = key,
         .what = fmt::format(
             "running {}, on disk {}", text_or_none(running->second), text_or_none(on_disk)),
         .reason = {}};
-    if (rule != kRules.end()) change.harm = rule->evaluate(running->second, on_disk);
-    if (change.harm != Harm::none) change.reason = rule->reason;
+    for (const auto& rule : kRules) {
+      if (rule.key != key || change.harm != Harm::none) continue;
+      change.harm = rule.evaluate(running->second, on_disk);
+      if (change.harm != Harm::none) change.reason = rule.reason;
+    }
+    // It still listens there, and only advertises another address.
+    if (key == "listen" && running->second == client_address(config).text()) {
+      change.key = "client_advertise";
+      change.reason = "clients that discover this server must be able to reach that address";
+      change.harm = Harm::limits;
+    }
     changes.push_back(std::move(change));
   }
   return changes;
@@ -228,6 +249,29 @@ std::vector<Change> lost_clients(const std::vector<nats::ConnInfo>& clients,
   return changes;
 }
 
+// Without an import or a mapping, servers, streams and clients are all healthy, and receive nothing.
+base::Result<std::vector<Change>> lost_flows(const monitor::Poller& poller,
+                                             const std::string& node,
+                                             const std::vector<std::string>& accounts,
+                                             const nats::ConfigValue& config) {
+  const auto on_disk = flows_in(config);
+  if (!on_disk) return std::vector<Change>();
+  std::vector<std::string> lost;
+  for (const auto& account : accounts) {
+    const auto accountz = TRY(poller.request(
+        node, monitor::MonitoringEndpoint::accountz, base::Json::object({{"account", account}})));
+    for (const auto& flow : flows_of(accountz["account_detail"])) {
+      if (!on_disk->contains(flow)) lost.push_back(flow);
+    }
+  }
+  if (lost.empty()) return std::vector<Change>();
+  return std::vector<Change>{
+      {.key = "imports_and_mappings",
+       .what = "running, but not on disk: " + base::first_few(lost, 5),
+       .reason = "streams and subscribers no longer receive these messages, without any error",
+       .harm = Harm::breaks}};
+}
+
 base::Result<std::vector<Change>> changes_of(const plan::Node& node,
                                              const monitor::Sample& sample,
                                              const nats::ConfigValue& config,
@@ -236,12 +280,15 @@ base::Result<std::vector<Change>> changes_of(const plan::Node& node,
   if (const auto store = settings.find("jetstream.store_dir"); store != settings.end())
     store->second = gates::absolute_path(node, store->second).string();
   std::vector<nats::ConnInfo> connected;
+  std::vector<Change> changes;
   if (poller) {
     const auto names = TRY(poller->accounts(node.name));
     settings["accounts"] = accounts_text(names, settings["system_account"]);
     connected = TRY(poller->clients(node.name));
+    changes = TRY(lost_flows(*poller, node.name, names, config));
   }
-  auto changes = changed_settings(settings, config);
+  for (auto& change : changed_settings(settings, config))
+    changes.push_back(std::move(change));
   for (auto& change : hidden_streams(sample, config))
     changes.push_back(std::move(change));
   for (auto& change : lost_clients(connected, config))

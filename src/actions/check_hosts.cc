@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/binary_version.h"
+#include "actions/check_files.h"
 #include "actions/complete_releases.h"
 #include "actions/config_digest.h"
 #include "actions/manual_commands.h"
@@ -11,6 +12,7 @@
 #include "exec/for_each_node_parallel.h"
 #include "exec/listeners.h"
 #include "gates/server_config.h"
+#include "monitor/port_check.h"
 #include "monitor/snapshot_summary.h"
 #include "plan/server_drain.h"
 
@@ -97,6 +99,22 @@ void check_process(std::vector<Finding>& findings,
   }
 }
 
+// The process is found by its client address, and observed at its monitoring address (I2). Ports
+// alone do not tell servers apart that differ in their IP address.
+void check_client_address(std::vector<Finding>& findings,
+                          const plan::Node& node,
+                          const monitor::Snapshot& now) {
+  if (node.executor.runs_image()) return;  // it is found by its name
+  const auto info = monitor::fetch_server_info(node.client, std::chrono::milliseconds(500));
+  for (const auto& [other, sample] : now.nodes) {
+    if (!info || other == node.name || !sample.varz || sample.varz->server_id != info->server_id)
+      continue;
+    findings.push_back({node.name,
+                        fmt::format("the server at {} is that of {}", node.client.text(), other),
+                        "client and monitor must belong to the same server"});
+  }
+}
+
 // The size of the previous and the new binary.
 std::uint64_t release_bytes(const plan::Release& release) {
   std::error_code failed;
@@ -173,6 +191,15 @@ void check_new_addresses(std::vector<Finding>& findings,
                          const exec::Facts& facts,
                          const nats::ConfigValue& config) {
   if (node.executor.runs_image()) return;  // it has its own network
+  // With client_advertise, monitoring does not show the port on which the server listens.
+  if (const auto port = client_address(config).port;
+      config.find("client_advertise") && port > 0 && !has(facts.running->listens, port)) {
+    findings.push_back(
+        {node.name,
+         fmt::format(
+             "the next start changes listen: running port {}, on disk {}", node.client.port, port),
+         "clients and natsctl use the previous port; restore it"});
+  }
   const auto now = settings_of(sample);
   for (const auto& [key, text] : settings_in(config)) {
     const bool listens = key == "http" || key == "https" || key.ends_with("listen");
@@ -206,8 +233,10 @@ void check_resources(std::vector<Finding>& findings, const NodeState& state) {
   const auto* sample = now.find(node.name);
   if (!sample || !sample->varz || !facts.running) return;  // a separate finding
   check_new_addresses(findings, node, *sample, facts, config);
-  for (auto& finding : check_modified_files(plan, node, executor, *sample->varz, config))
-    findings.push_back(std::move(finding));
+  for (const auto& more : {check_modified_files(plan, node, executor, *sample->varz, config),
+                           check_certificates(plan, node, executor, config),
+                           check_directories(node, executor, *sample, config)})
+    findings.insert(findings.end(), more.begin(), more.end());
   const bool has_clients = std::any_of(now.nodes.begin(), now.nodes.end(), [](const auto& one) {
     return monitor::client_count(one.second) > 0;
   });
@@ -243,6 +272,7 @@ std::vector<Finding> check_host(const plan::Plan& plan,
   if (!facts->about.empty()) findings.push_back({node.name, facts->about, "", Severity::note});
   const auto* sample = now.find(node.name);
   check_process(findings, node, *facts, sample && sample->varz ? &*sample->varz : nullptr);
+  check_client_address(findings, node, now);
   check_disk_space(findings, node, *facts, plan);
   const auto audit = executor.audit();
   if (!audit) {

@@ -80,7 +80,7 @@ std::vector<Finding> check_members(const plan::Plan& plan, const monitor::Poller
     missing.push_back(server.label());
   const auto clusters = other_clusters(plan, poller.latest());
   for (const auto& cluster : clusters)
-    missing.push_back(fmt::format("'{}{}'", cluster, kWholeCluster));
+    missing.push_back(cluster + kWholeCluster);
   const auto hint = fmt::format("add them to `nodes`, or exclude them with the line {}",
                                 plan.line_excluding(missing));
   if (!servers.empty()) {

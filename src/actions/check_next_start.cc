@@ -146,6 +146,33 @@ void check_disk(std::vector<Finding>& findings, const NextStart& next, const nat
        "free disk space"});
 }
 
+// An account above its limit keeps its streams, which are healthy and reject every message.
+void check_account_usage(std::vector<Finding>& findings,
+                         const NextStart& next,
+                         const nats::Jsz& jsz) {
+  const auto accounts = jetstream_accounts(next.config);
+  for (const auto& account : jsz.account_details) {
+    if (!accounts || !accounts->contains(account.name)) continue;
+    const auto check = [&](const char* key, const auto& limit, std::uint64_t used) {
+      if (!limit || *limit == 0 || used <= *limit) return;
+      findings.push_back(
+          {next.node.name,
+           fmt::format("the streams of account {} will reject messages after the next start: its "
+                       "{} is {}, but they already use {}",
+                       account.name,
+                       key,
+                       bytes(*limit),
+                       bytes(used)),
+           fmt::format("set accounts {{ {}: {{ jetstream: {{ {}: {} }} }} }}, or delete messages",
+                       account.name,
+                       key,
+                       2 * used)});
+    };
+    check("max_file", accounts->at(account.name).file, account.storage);
+    check("max_memory", accounts->at(account.name).memory, account.memory);
+  }
+}
+
 // Account limits count as reserved too: a standalone server does not start if they exceed its own
 // limits, which -t does not detect.
 void check_accounts(std::vector<Finding>& findings,
@@ -195,6 +222,7 @@ void check_store_of(std::vector<Finding>& findings, const NextStart& next) {
   const auto& jsz = next.sample.jetstream->jsz;
   const auto& running = next.sample.varz->jetstream["config"];
   check_disk(findings, next, jsz);
+  check_account_usage(findings, next, jsz);
   if (const auto limit = file_limit(next, options, jsz, running)) {
     check_limit(findings, next, *limit, storage_use(jsz, "file"));
     check_accounts(findings, next, jsz, limit->bytes);

@@ -2,6 +2,8 @@
 #include "actions/config_digest.h"
 
 #include "base/text.h"
+#include "gates/server_args.h"
+#include "gates/server_config.h"
 
 #include <optional>
 #include <set>
@@ -58,6 +60,26 @@ std::set<std::string> files_of(const nats::ConfigValue& config) {
   return files;
 }
 
+// Prints "SECONDS FILE" for each file, and for each symbolic link in its path. Uses the time of the
+// last status change too, since mv, cp -p and rsync -t keep an older modification time.
+constexpr const char* kChangeTimesScript = R"sh(for file; do
+  stat -Lc '%Y %n' -- "$file" && stat -Lc '%Z %n' -- "$file"
+  at=$file
+  while [ -n "$at" ]; do
+    [ -L "$at" ] && echo "$(stat -c %Z -- "$at") $file"
+    case $at in */*) at=${at%/*} ;; *) at= ;; esac
+  done
+done)sh";
+
+// Returns whether the running server was started with another config file than the plan names.
+bool runs_other_file(exec::Executor& executor, const plan::Node& node) {
+  const auto facts = executor.facts();
+  if (!facts || !facts->running) return false;
+  const plan::fs::path file = gates::find_config_argument(facts->running->command);
+  return !file.empty() && !node.config.empty() &&
+         gates::absolute_path(node, file).lexically_normal() != node.config.lexically_normal();
+}
+
 // Returns nothing if it cannot be determined.
 std::optional<std::set<std::string>> find_modified_files(exec::Executor& executor,
                                                          const plan::Node& node,
@@ -68,7 +90,8 @@ std::optional<std::set<std::string>> find_modified_files(exec::Executor& executo
   if (const auto digests = digests_of(executor, node, varz))
     return digests->file == digests->server ? std::set<std::string>() : files;
   if (varz.config_load_time == base::WallTime() || node.executor.runs_image()) return std::nullopt;
-  exec::Command command{{"stat", "-Lc", "%Y %n", "--"}, kCommandTimeout};
+  if (runs_other_file(executor, node)) return files;
+  exec::Command command{{"sh", "-c", kChangeTimesScript, "sh"}, kCommandTimeout};
   command.argv.insert(command.argv.end(), files.begin(), files.end());
   const auto result = executor.run(command);
   if (!result) return std::nullopt;
@@ -83,16 +106,13 @@ std::optional<std::set<std::string>> find_modified_files(exec::Executor& executo
   return modified;
 }
 
-std::set<std::string> files_with_permissions(const nats::ConfigValue& config) {
-  std::set<std::string> files;
-  for (const auto& item : config.items())
-    files.merge(files_with_permissions(item));
-  for (const auto& field : config.fields()) {
-    const auto key = base::lower(field.key);
-    const bool restricts = key.find("permission") != key.npos || key.starts_with("deny_");
-    files.merge(restricts ? files_of(field.value) : files_with_permissions(field.value));
-  }
-  return files;
+bool has_restrictions(const nats::ConfigValue& config) {
+  return std::any_of(config.items().begin(), config.items().end(), has_restrictions) ||
+         std::any_of(config.fields().begin(), config.fields().end(), [](const auto& field) {
+           const auto key = base::lower(field.key);
+           return key.find("permission") != key.npos || key.starts_with("deny_") ||
+                  key == "limits" || has_restrictions(field.value);
+         });
 }
 
 }  // namespace
@@ -122,20 +142,20 @@ std::vector<Finding> check_modified_files(const plan::Plan& plan,
                                           const nats::ConfigValue& config) {
   std::vector<Finding> findings;
   const auto modified = find_modified_files(executor, node, varz, config);
-  const auto unverifiable = plan.policy.accepts_config_change("permissions")
-                                ? std::set<std::string>()
-                                : files_with_permissions(config);
+  // Any file can change them, by a variable or an include.
+  const bool is_unverifiable =
+      has_restrictions(config) && !plan.policy.accepts_config_change("permissions");
   const std::string review =
-      "natsctl cannot verify that clients and leaf nodes keep their permissions; review them, and "
-      "add permissions to policy.accept_config_changes";
-  if (!modified && !unverifiable.empty())
+      "natsctl cannot verify that clients and leaf nodes keep their permissions and limits; "
+      "review them, and add permissions to policy.accept_config_changes";
+  if (!modified && is_unverifiable)
     findings.push_back({node.name,
                         "unknown whether its config was modified after it was loaded",
                         review,
                         Severity::warning});
   for (const auto& file : modified.value_or(std::set<std::string>())) {
-    const auto what = file + " was modified after the server loaded it";
-    if (unverifiable.contains(file)) {
+    const auto what = file + " was modified or replaced after the server loaded its config";
+    if (is_unverifiable) {
       findings.push_back({node.name, what, review});
     } else {
       findings.push_back({node.name,

@@ -2,6 +2,7 @@
 #include "actions/preflight.h"
 
 #include "actions/action_factories.h"
+#include "actions/check_files.h"
 #include "actions/check_streams.h"
 #include "actions/complete_releases.h"
 #include "actions/config_digest.h"
@@ -135,9 +136,11 @@ std::vector<Finding> check_next_config(const plan::Plan& plan,
   const auto configs = gates::read_server_configs(single);
   auto findings = check_configs(single, configs);
   append(findings, check_config_changes(single, now, configs, release, poller));
-  if (const auto* sample = now.find(node); sample && sample->varz && configs.at(node))
-    append(findings,
-           check_modified_files(plan, own, *executors.at(node), *sample->varz, *configs.at(node)));
+  if (const auto* sample = now.find(node); sample && sample->varz && configs.at(node)) {
+    auto& executor = *executors.at(node);
+    append(findings, check_modified_files(plan, own, executor, *sample->varz, *configs.at(node)));
+    append(findings, check_certificates(plan, own, executor, *configs.at(node)));
+  }
   const auto error = find_config_error(single, own, executors.at(node).get());
   if (!error.empty()) findings.push_back({node, error, "correct its config"});
   return findings;

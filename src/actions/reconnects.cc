@@ -41,6 +41,10 @@ base::fs::path rejected_clients_file(const Context& context) {
   return context.run_directory / "rejected-clients";
 }
 
+base::fs::path missing_clients_file(const base::fs::path& run_directory) {
+  return run_directory / "missing-clients";
+}
+
 bool was_refused_before_run(const monitor::Baseline& before, const std::string& refusal) {
   return std::all_of(before.begin(), before.end(), [&](const auto& node) {
     return node.first == monitor::kWholeCluster || node.second.refused_clients.contains(refusal);
@@ -130,12 +134,25 @@ base::Result<void> wait_for_reconnects(const Context& context,
     if (context.clock.now() >= end) break;
     TRY(context.wait(kPollInterval));
   }
-  if (known) TRY(check_not_rejected(context, missing_clients));
+  if (known) {
+    TRY(check_not_rejected(context, missing_clients));
+    const auto file = missing_clients_file(context.run_directory);
+    TRY(base::write_file(file, base::read_or_empty(file) + client_names(missing_clients) + "\n"));
+  }
   context.add_note(known ? fmt::format("clients not reconnected within {}: {}",
                                        base::format_duration(kReconnectTimeout),
                                        client_names(missing_clients))
                          : "unknown whether its clients reconnected: a server does not respond");
   return {};
+}
+
+std::string describe_missing_clients(const base::fs::path& run_directory) {
+  auto names = base::split(base::read_or_empty(missing_clients_file(run_directory)), '\n');
+  std::erase(names, "");
+  if (names.empty()) return {};
+  return fmt::format("; clients not reconnected within {}: {}",
+                     base::format_duration(kReconnectTimeout),
+                     base::join(names, ", "));
 }
 
 base::Result<void> check_rejected_clients_returned(const Context& context) {

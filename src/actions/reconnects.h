@@ -4,6 +4,7 @@
 #include "actions/action.h"
 #include "actions/client_counts.h"
 
+#include <filesystem>
 #include <optional>
 #include <string>
 
@@ -24,6 +25,9 @@ std::optional<Clients> list_clients_by_server(const monitor::Poller& poller,
 base::Result<void> wait_for_reconnects(const Context& context,
                                        const std::string& node,
                                        const std::optional<Clients>& before);
+
+// Returns a suffix for the result of a run that names the clients that wait_for_reconnects() missed.
+std::string describe_missing_clients(const std::filesystem::path& run_directory);
 
 // Fails while a client is absent for which wait_for_reconnects() has failed in this run.
 base::Result<void> check_rejected_clients_returned(const Context& context);

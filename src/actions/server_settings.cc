@@ -104,7 +104,7 @@ void set_listener(Settings& settings, const std::string& key, const ConfigValue*
 }
 
 void set_client_and_monitoring_addresses(Settings& settings, const ConfigValue& config) {
-  const auto clients = address_in(&config, {kDefaultHost, 4222});
+  const auto clients = client_address(config);
   // /varz reports the advertised address. Source: nats-server server/server.go, setInfoHostPort
   const auto reported = text_in(&config, {"client_advertise"});
   const auto advertised = HostPort::parse(reported, clients.port);
@@ -225,7 +225,114 @@ void add_users(Logins& logins, const ConfigValue* users, const std::string& acco
   }
 }
 
+// Servers report references to wildcards ($1, {{wildcard(1)}}) differently, some as "*".
+std::string without_references(const std::string& subject) {
+  auto tokens = base::split(subject, '.');
+  for (auto& token : tokens) {
+    const bool is_number = token.starts_with('$') && base::parse_int(token.substr(1));
+    if (is_number || token.starts_with("{{")) token = "*";
+  }
+  return base::join(tokens, ".");
+}
+
+std::string import_text(const std::string& account,
+                        const std::string& type,
+                        const std::string& exporter,
+                        const std::string& exported,
+                        const std::string& local) {
+  return fmt::format("{} imports {} {} from {} as {}",
+                     account,
+                     type,
+                     without_references(exported),
+                     exporter,
+                     without_references(local.empty() ? exported : local));
+}
+
+std::string mapping_text(const std::string& account,
+                         const std::string& from,
+                         const std::string& to) {
+  return fmt::format("{} maps {} to {}", account, from, without_references(to));
+}
+
+void add_imports(Flows& flows, const std::string& account, const ConfigValue& block) {
+  const auto* imports = block.find("imports");
+  if (!imports) return;
+  for (const auto& import : imports->items()) {
+    const auto* type = import.find("stream") ? "stream" : "service";
+    const auto* source = import.find(type);
+    const auto subject = text_in(source, {"subject"});
+    const auto prefix = text_in(&import, {"prefix"});
+    const auto local = prefix.empty()          ? text_in(&import, {"to"})
+                       : prefix.ends_with('.') ? prefix + subject
+                                               : prefix + "." + subject;
+    flows.insert(import_text(account, type, text_in(source, {"account"}), subject, local));
+  }
+}
+
+void add_mappings(Flows& flows, const std::string& account, const ConfigValue& block) {
+  const auto* mappings = find_any(&block, {"mappings", "maps"});
+  if (!mappings) return;
+  for (const auto& mapping : mappings->fields()) {
+    const auto& value = mapping.value;
+    for (const auto& to : value.is(Kind::list) ? value.items() : std::vector{value}) {
+      flows.insert(
+          mapping_text(account, mapping.key, text_in(&to, {"dest", "destination"}, to.as_text())));
+    }
+  }
+}
+
 }  // namespace
+
+bool is_generated_cluster_name(const std::string& name) {
+  constexpr std::size_t kLength = 22;
+  return name.size() == kLength && std::all_of(name.begin(), name.end(), [](unsigned char c) {
+           return std::isalnum(c) != 0;
+         });
+}
+
+HostPort client_address(const ConfigValue& config) {
+  return address_in(&config, {kDefaultHost, 4222});
+}
+
+std::optional<Flows> flows_in(const ConfigValue& config) {
+  if (has_jwts(config)) return std::nullopt;
+  Flows flows;
+  add_mappings(flows, kGlobalAccount, config);
+  if (const auto* accounts = config.find("accounts")) {
+    for (const auto& account : accounts->fields()) {
+      add_imports(flows, account.key, account.value);
+      add_mappings(flows, account.key, account.value);
+    }
+  }
+  return flows;
+}
+
+Flows flows_of(const base::Json& account) {
+  const auto is_internal = [](const std::string& subject) {
+    return subject.starts_with("$SYS.") || subject.starts_with("$JS.") ||
+           subject.starts_with("$JSC.");
+  };
+  Flows flows;
+  const auto name = account["account_name"].text();
+  for (const auto& import : account["imports"].items()) {
+    const auto type = import["type"].text();
+    // For a service, 2.9 reports the local subject as `subject`, and the exported one as `to`.
+    const bool is_reversed = type == "service" && import.find("local_subject") == nullptr;
+    const auto exported = import[is_reversed ? "to" : "subject"].text();
+    const auto local = import[is_reversed ? "subject" : "local_subject"].text();
+    if (is_internal(exported) && (local.empty() || is_internal(local))) continue;
+    flows.insert(import_text(name, type, import["account"].text(), exported, local));
+  }
+  for (const auto& [from, destinations] : account["mappings"].fields()) {
+    for (const auto& destination : destinations.items()) {
+      // What the weights leave over is mapped to the subject itself.
+      const auto to = destination["subject"].text();
+      if (!is_internal(from) && without_references(to) != from)
+        flows.insert(mapping_text(name, from, to));
+    }
+  }
+  return flows;
+}
 
 std::string accounts_text(std::vector<std::string> names, const std::string& system) {
   std::erase_if(names, [&](const auto& name) { return !is_own_account(name, system); });
@@ -256,6 +363,8 @@ Settings settings_in(const ConfigValue& config) {
   set_listener(settings, "gateway.listen", config.find("gateway"));
   settings["gateway.name"] = text_in(config.find("gateway"), {"name"});
   set_listener(settings, "leafnodes.listen", find_any(&config, {"leafnodes", "leaf"}));
+  const auto* remotes = find_any(find_any(&config, {"leafnodes", "leaf"}), {"remotes"});
+  settings["leafnodes.remotes"] = std::to_string(remotes ? remotes->items().size() : 0);
   set_listener(settings, "websocket.listen", find_any(&config, {"websocket", "ws"}));
   set_listener(settings, "mqtt.listen", config.find("mqtt"));
   set_numbers(settings, config);
@@ -295,7 +404,7 @@ Settings settings_of(const monitor::Sample& sample) {
   const auto& cluster = varz.cluster;
   set_address(settings, "cluster.listen", {cluster.addr, cluster.cluster_port});
   if (cluster.cluster_port > 0) {
-    settings["cluster.name"] = cluster.name;
+    if (!is_generated_cluster_name(cluster.name)) settings["cluster.name"] = cluster.name;
     settings["cluster.tls"] = on_or_off(cluster.tls_required);
     settings["cluster.routes"] = joined(cluster.urls);
     // A server that does not know other servers does not report this list.
@@ -312,6 +421,7 @@ Settings settings_of(const monitor::Sample& sample) {
         settings, key, {reported["host"].text(), static_cast<int>(reported["port"].integer())});
   }
   settings["gateway.name"] = varz.gateway["name"].text();
+  settings["leafnodes.remotes"] = std::to_string(varz.leaf["remotes"].items().size());
   const std::int64_t reported_numbers[] = {varz.max_connections,
                                            varz.max_subscriptions,
                                            varz.max_payload,

@@ -3,10 +3,12 @@
 
 #include "monitor/sample.h"
 #include "nats/config_value.h"
+#include "nats/url.h"
 
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -24,8 +26,26 @@ Settings settings_in(const nats::ConfigValue& config);
 // Reads the settings of a running server from its monitoring data.
 Settings settings_of(const monitor::Sample& sample);
 
+// A server without a cluster name generates one of 22 letters and digits, and adopts that of a
+// server that has one. Source: nats-server server/route.go, processRouteConnect.
+bool is_generated_cluster_name(const std::string& name);
+
 // Returns the value of "accounts": the configured accounts, without the system account.
 std::string accounts_text(std::vector<std::string> names, const std::string& system);
+
+// Returns the address on which the server accepts clients. "listen" in Settings is the advertised
+// one, if there is one, because /varz reports only that.
+nats::HostPort client_address(const nats::ConfigValue& config);
+
+// The imports and subject mappings of accounts, in words: "APP imports stream edge.> from EDGE as
+// edge.>", "APP maps old.* to new.*".
+using Flows = std::set<std::string>;
+
+std::optional<Flows> flows_in(const nats::ConfigValue& config);  // absent with JWTs
+
+// Reads an `account_detail` of /accountz. Omits what servers add by themselves, for JetStream and
+// the system account.
+Flows flows_of(const base::Json& account);
 
 // The jetstream block. Absent limits are chosen at the start.
 struct JetStreamOptions {

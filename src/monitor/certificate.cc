@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "monitor/certificate.h"
 
+#include "base/text.h"
 #include "exec/container_names.h"
 #include "exec/reachability.h"
 
@@ -11,7 +12,7 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
-#include <openssl/x509.h>
+#include <openssl/x509v3.h>
 #include <poll.h>
 #include <sys/socket.h>
 
@@ -34,16 +35,53 @@ using X509Owner = std::unique_ptr<X509, Deleter<X509, X509_free>>;
 using ContextOwner = std::unique_ptr<SSL_CTX, Deleter<SSL_CTX, SSL_CTX_free>>;
 using SessionOwner = std::unique_ptr<SSL, Deleter<SSL, SSL_free>>;
 
+using BioOwner = std::unique_ptr<BIO, Deleter<BIO, BIO_free_all>>;
+
+// Returns what `print` writes.
+template <class Print>
+std::string printed(const Print& print) {
+  const BioOwner text(BIO_new(BIO_s_mem()));
+  print(text.get());
+  char* begin = nullptr;
+  const auto length = BIO_get_mem_data(text.get(), &begin);
+  return {begin, begin + length};
+}
+
+std::string extension_text(const X509* certificate, int kind) {
+  auto* extension = X509_get_ext(certificate, X509_get_ext_by_NID(certificate, kind, -1));
+  if (extension == nullptr) return {};
+  return printed([&](BIO* to) { X509V3_EXT_print(to, extension, 0, 0); });
+}
+
 Certificate read_certificate(X509* certificate) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   unsigned int size = 0;
   X509_digest(certificate, EVP_sha256(), digest.data(), &size);
-  const std::unique_ptr<BIO, int (*)(BIO*)> text(BIO_new(BIO_s_mem()), BIO_free);
-  ASN1_TIME_print(text.get(), X509_get0_notAfter(certificate));
-  char* begin = nullptr;
-  const auto length = BIO_get_mem_data(text.get(), &begin);
-  return {.sha256 = fmt::format("{:02x}", fmt::join(digest.begin(), digest.begin() + size, "")),
-          .expires_at = std::string(begin, static_cast<std::size_t>(length))};
+  Certificate result{
+      .sha256 = fmt::format("{:02x}", fmt::join(digest.begin(), digest.begin() + size, "")),
+      .expires_at = printed([&](BIO* to) { ASN1_TIME_print(to, X509_get0_notAfter(certificate)); }),
+      .is_current = X509_cmp_current_time(X509_get0_notBefore(certificate)) < 0 &&
+                    X509_cmp_current_time(X509_get0_notAfter(certificate)) > 0,
+      .issuer = std::to_string(X509_issuer_name_hash(certificate)) +
+                extension_text(certificate, NID_authority_key_identifier)};
+  for (const auto& word : base::split(extension_text(certificate, NID_subject_alt_name), ',')) {
+    const auto name = base::trim(word);
+    if (name.starts_with("DNS:") || name.starts_with("IP")) result.hosts.emplace(name);
+  }
+  return result;
+}
+
+std::vector<X509Owner> certificates_in(const std::string& pem) {
+  const BioOwner text(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+  std::vector<X509Owner> certificates;
+  while (auto* next = PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr))
+    certificates.emplace_back(next);
+  ERR_clear_error();
+  return certificates;
+}
+
+void free_list(STACK_OF(X509) * list) {
+  sk_X509_free(list);
 }
 
 // TCP connection to a server. `timeout` limits the total time of all operations. The destructor
@@ -110,12 +148,30 @@ int keep_certificate(int, X509_STORE_CTX* store) {
 }  // namespace
 
 Result<Certificate> certificate_in(const std::string& pem) {
-  const std::unique_ptr<BIO, int (*)(BIO*)> text(
-      BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), BIO_free);
-  const X509Owner certificate(PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr));
+  const auto certificates = certificates_in(pem);
+  if (certificates.empty()) return Error(ErrorCode::invalid, "no certificate found");
+  return read_certificate(certificates.front().get());
+}
+
+bool is_signed_by(const std::string& pem, const std::optional<std::string>& authorities) {
+  const auto chain = certificates_in(pem);
+  if (chain.empty()) return false;
+  const std::unique_ptr<X509_STORE, Deleter<X509_STORE, X509_STORE_free>> store(X509_STORE_new());
+  // Like Go, trusts an authority that is not a root.
+  X509_STORE_set_flags(store.get(), X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_NO_CHECK_TIME);
+  if (!authorities) X509_STORE_set_default_paths(store.get());
+  for (const auto& authority : certificates_in(authorities.value_or("")))
+    X509_STORE_add_cert(store.get(), authority.get());
+  const std::unique_ptr<STACK_OF(X509), Deleter<STACK_OF(X509), free_list>> intermediates(
+      sk_X509_new_null());
+  for (const auto& certificate : chain)
+    sk_X509_push(intermediates.get(), certificate.get());
+  const std::unique_ptr<X509_STORE_CTX, Deleter<X509_STORE_CTX, X509_STORE_CTX_free>> verification(
+      X509_STORE_CTX_new());
+  X509_STORE_CTX_init(verification.get(), store.get(), chain.front().get(), intermediates.get());
+  const bool is_signed = X509_verify_cert(verification.get()) == 1;
   ERR_clear_error();
-  if (!certificate) return Error(ErrorCode::invalid, "no certificate found");
-  return read_certificate(certificate.get());
+  return is_signed;
 }
 
 Result<Certificate> served_certificate(const plan::Address& client, base::nanoseconds timeout) {

@@ -5,6 +5,7 @@
 #include "base/units.h"
 #include "plan/plan.h"
 
+#include <set>
 #include <string>
 
 // TLS certificates of servers. A running server presents the certificate that it loaded, which may
@@ -12,14 +13,21 @@
 namespace monitor {
 
 struct Certificate {
-  std::string sha256;      // SHA-256 of the whole certificate, lowercase hex
-  std::string expires_at;  // "Nov 23 08:22:24 2027 GMT"
+  std::string sha256;                // SHA-256 of the whole certificate, lowercase hex
+  std::string expires_at;            // "Nov 23 08:22:24 2027 GMT"
+  bool is_current = false;           // valid now
+  std::string issuer = {};           // its name and the ID of its key; only for comparisons
+  std::set<std::string> hosts = {};  // alternative names: "DNS:nats.example", "IP Address:10.0.0.1"
 
   bool operator==(const Certificate&) const = default;
 };
 
 // Returns the first certificate of a PEM text, which is the server's own.
 base::Result<Certificate> certificate_in(const std::string& pem);
+
+// Returns whether one of the authorities has signed the first certificate of a PEM text, directly or
+// through the following ones. Without `authorities`, uses those of this host. Ignores times.
+bool is_signed_by(const std::string& pem, const std::optional<std::string>& authorities);
 
 // Returns the certificate that a server presents on its client port, without verifying it.
 // ErrorCode::refused if the port does not use TLS.

@@ -2,6 +2,7 @@
 #include "run/runner.h"
 
 #include "actions/preflight.h"
+#include "actions/reconnects.h"
 #include "actions/server.h"
 #include "base/text.h"
 #include "monitor/raft_groups.h"
@@ -242,10 +243,11 @@ Result<Outcome> Runner::final_outcome() {
   const bool is_upgrade = options.find_outdated_servers && state().command == kUpgrade;
   if (auto servers = is_upgrade ? options.find_outdated_servers() : std::string(); !servers.empty())
     return Outcome{.exit_code = kHalted, .text = std::move(servers)};
-  const auto temp_node = describe_running_temp_node();
+  const auto remarks =
+      actions::describe_missing_clients(run_.recorder.directory()) + describe_running_temp_node();
   return Outcome{EventKind::run_finished,
                  kSuccess,
-                 state().verified + temp_node + run_.remove_temp_node_files()};
+                 state().verified + remarks + run_.remove_temp_node_files()};
 }
 
 // Records the outcome, with the traffic ledger and the final state of JetStream.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "actions/manual_commands.h"
 #include "base/digest.h"
 #include "base/files.h"
 #include "exec/make_executor.h"
@@ -140,6 +141,20 @@ TEST_SUITE("exec: process executor") {
     host.again();
     CHECK(host.facts().running->id.pid == server.pid());
     server.signal(SIGCONT);
+  }
+
+  TEST_CASE("the runbook signals the server at the node's address, not another one with its port") {
+    const int port = support::free_port();
+    const support::ServerProcess other({.release = old_server(), .port = port});
+    support::ServerProcess own({.release = old_server(),
+                                .may_fail = true,  // does not listen on 127.0.0.1
+                                .arguments = {"-a", "127.0.0.2"},
+                                .port = port});
+    own.wait_for_log("Server is ready");
+    plan::Node node;
+    node.client = {"127.0.0.2", port};
+    REQUIRE(exec::run_command({{"sh", "-c", actions::manual_signal(node, "KILL")}}));
+    CHECK(own.wait_for_exit() == 128 + SIGKILL);
   }
 
   TEST_CASE("a pid file that is older than its process is ignored") {

@@ -120,6 +120,20 @@ TEST_SUITE("actions: next start") {
     fixture.finds("set jetstream { max_memory_store: 3000000 } in its config");
   }
 
+  TEST_CASE("an account limit below what its streams hold is refused") {
+    NextStartFixture fixture;
+    fixture.resources.free_bytes = 1000 * kMegabyte;
+    fixture.jsz.account_details = {{.name = "APP", .memory = 2000, .storage = 3000}};
+    fixture.config =
+        "jetstream: enabled\naccounts { APP { jetstream { max_file: 3000, max_mem: 2000 } } }";
+    CHECK(fixture.findings() == "");
+    fixture.config =
+        "jetstream: enabled\naccounts { APP { jetstream { max_file: 1000, max_mem: 1000 } } }";
+    fixture.finds("error A: the streams of account APP will reject messages");
+    fixture.finds("max_file: 6000");
+    fixture.finds("max_memory: 4000");
+  }
+
   TEST_CASE("encrypted streams without a key in the config are refused unless that is accepted") {
     NextStartFixture fixture;
     fixture.resources.free_bytes = 1000 * kMegabyte;
@@ -142,6 +156,16 @@ TEST_SUITE("actions: next start") {
     CHECK(*reported.max_memory == 4000);
     CHECK_FALSE(exec::read_resources("memory max\n").max_memory);
     CHECK_FALSE(exec::read_resources("sh: not found\n").free_bytes);
+  }
+
+  TEST_CASE("naming a cluster whose name was generated, as check suggests, is no change") {
+    monitor::Sample sample;
+    auto& cluster = sample.varz.emplace().cluster;
+    cluster.cluster_port = 6222;
+    cluster.name = "shop";
+    CHECK(actions::settings_of(sample).contains("cluster.name"));
+    cluster.name = "GDlTqGGtTMP9XC8T38nCkq";
+    CHECK_FALSE(actions::settings_of(sample).contains("cluster.name"));
   }
 
   TEST_CASE("/varz shows the advertised client address if there is one") {

@@ -7,6 +7,7 @@
 #include <map>
 
 #include <doctest/doctest.h>
+#include <fmt/format.h>
 
 using rehearsal::Testbed;
 using rehearsal::TestbedOptions;
@@ -129,6 +130,25 @@ TEST_CASE("a member that is down is found before anything is touched") {
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CHECK(result.exit_code == 3);
   CHECK(result.has("D"));
+}
+
+TEST_CASE("client addresses that belong to each other's node are found, also with one port") {
+  const Testbed testbed;
+  const auto address = [&](const char* host, const char* node) {
+    return fmt::format("{}:{}", host, testbed.client_port(node));
+  };
+  auto config = testbed.config_of("B");
+  const auto own = address("127.0.0.1", "B");
+  testbed.file("B.conf", config.replace(config.find(own), own.size(), address("127.0.0.2", "A")));
+  testbed.change_plan(own, address("127.0.0.2", "A"));
+  testbed.file("before.yaml", *base::read_file(testbed.plan()));
+  testbed.up();
+  testbed.change_plan("B, client: 127.0.0.2", "B, client: 127.0.0.1");
+  testbed.change_plan("A, client: 127.0.0.1", "A, client: 127.0.0.2");
+  const auto result = testbed.natsctl({"check", testbed.plan()});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 3);
+  CHECK(result.has("is that of B"));
 }
 
 TEST_CASE("a member with other users is found before anything is touched") {

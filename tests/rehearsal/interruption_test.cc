@@ -160,6 +160,23 @@ TEST_CASE("clients that know only one server are reported and do not keep it dow
     CHECK(client->longest_gap().count() < 6);
 }
 
+TEST_CASE("a server whose advertised address is blocked is reported") {
+  auto options = rehearsal::quick();
+  options.from = Release::real("2.10");
+  options.to = Release::real("newest");
+  const Testbed testbed(options);
+  const auto blocked = fmt::format("127.0.0.2:{}", testbed.client_port("B"));
+  testbed.file("B.conf", testbed.config_of("B") + "client_advertise: '" + blocked + "'\n");
+  testbed.up();
+  Clients clients;
+  clients.push_back(std::make_unique<PinnedClient>(std::vector{testbed.client_port("A")}));
+  wait_until_served(clients);
+  const auto checked = testbed.natsctl({"check", testbed.plan()});
+  CAPTURE(checked.text);
+  CHECK(checked.has("B: advertised addresses unreachable from this host"));
+  CHECK(checked.has(blocked));
+}
+
 TEST_CASE("a single server is restarted only if the plan accepts the brief downtime") {
   auto options = rehearsal::quick();
   options.members = {"A"};

@@ -83,6 +83,25 @@ TEST_CASE("servers that the plan lacks are found, excluded by name, and noticed 
   CHECK(testbed.version("D") == options.from.version);
 }
 
+TEST_CASE("a cluster behind gateways must be in the plan, or excluded as a whole") {
+  auto options = rehearsal::quick();
+  options.members = {"A", "B", "D"};
+  options.clusters = {{"A", "east"}, {"B", "east"}, {"D", "west"}};
+  options.users = rehearsal::two_accounts();
+  const Testbed testbed(options);
+  testbed.up();
+  forget(testbed, "D");
+  const auto checked = testbed.natsctl({"check", testbed.plan()});
+  CAPTURE(checked.text);
+  CHECK(checked.exit_code == 3);
+  const auto at = checked.text.find("excluded_servers: [");
+  REQUIRE(at != std::string::npos);
+  const auto line = checked.text.substr(at, checked.text.find(']', at) + 1 - at);
+  testbed.file("plan.yaml", *base::read_file(testbed.plan()) + line + "\n");
+  const auto excluded = testbed.natsctl({"check", testbed.plan()});
+  CHECK_MESSAGE(excluded.exit_code == 0, excluded.text);
+}
+
 TEST_CASE("servers without reachable monitoring are found, and discover prints what to add") {
   support::ServerSettings settings{
       .release = Release::real("2.9"), .name = "n1", .clustered = true};

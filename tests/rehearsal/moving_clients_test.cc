@@ -197,6 +197,7 @@ TEST_CASE("a client that does not reconnect is reported, and a drained server ke
   const auto upgraded = cluster.testbed.natsctl({"upgrade", "--yes", cluster.testbed.plan()});
   CAPTURE(upgraded.text);
   CHECK(upgraded.exit_code == 0);
+  CHECK(upgraded.has("; clients not reconnected within 30s: gone-for-good"));  // in the result
   CHECK(cluster.testbed.natsctl({"report"}).has("gone-for-good (127.0.0.1)"));
   const auto journal = cluster.testbed.natsctl({"journal"});
   CAPTURE(journal.text);

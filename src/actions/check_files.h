@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actions/preflight.h"
+#include "exec/executor.h"
+
+// Checks the files to which a config refers, where `nats-server -t` does not.
+namespace actions {
+
+// Reports certificates on disk that clients or other servers would reject. No gate notices them
+// after a reload, because open connections stay open.
+std::vector<Finding> check_certificates(const plan::Plan& plan,
+                                        const plan::Node& node,
+                                        exec::Executor& executor,
+                                        const nats::ConfigValue& config);
+
+// Reports directories that the next start of a plain process would not find: those of its log file
+// and pid file, and that of its streams.
+std::vector<Finding> check_directories(const plan::Node& node,
+                                       exec::Executor& executor,
+                                       const monitor::Sample& sample,
+                                       const nats::ConfigValue& config);
+
+}  // namespace actions

@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Changes on disk after which every server is healthy and every gate passes, although clients have
+// lost something. Only `check` can find them.
+#include "base/files.h"
+#include "tests/rehearsal/jetstream_client.h"
+#include "tests/rehearsal/testbed.h"
+#include "tests/support/certificates.h"
+#include "tests/support/eventually.h"
+#include "tests/support/ports.h"
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+namespace {
+
+namespace fs = std::filesystem;
+
+// Two running servers of a release. The tests edit the config of A.
+struct RunningPair {
+  rehearsal::Testbed testbed;
+
+  explicit RunningPair(const std::string& config, const std::string& release = "2.10")
+      : testbed(options(config, release)) {}
+
+  static rehearsal::TestbedOptions options(const std::string& config, const std::string& release) {
+    rehearsal::TestbedOptions options;
+    options.from = support::Release::real(release);
+    options.to = support::Release::real("newest");
+    options.users = config;
+    return options;
+  }
+
+  void edit(const std::string& from, const std::string& to) const {
+    auto text = *base::read_file(testbed.path("A.conf"));
+    const auto at = text.find(from);
+    REQUIRE(at != std::string::npos);
+    testbed.file("A.conf", text.replace(at, from.size(), to));
+  }
+
+  rehearsal::CommandOutput check() const {
+    return testbed.natsctl({"check", "--playbook", "restart", testbed.before()});
+  }
+
+  void passes() const {
+    const auto result = check();
+    CHECK_MESSAGE(result.exit_code == 0, result.text);
+  }
+
+  void refuses(const std::vector<std::string>& parts) const {
+    const auto result = check();
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 3);
+    for (const auto& part : parts)
+      CHECK_MESSAGE(result.has(part), part);
+  }
+};
+
+}  // namespace
+
+TEST_SUITE_BEGIN("rehearsal: silent changes");
+
+TEST_CASE("imports and mappings that the config on disk lacks are refused, and no others") {
+  for (const auto* release : {"2.9", "2.10"}) {
+    CAPTURE(release);
+    const RunningPair pair(R"(no_auth_user: app
+        mappings { g: h }
+        accounts {
+          EDGE { exports: [ { stream: 'edge.>' }, { service: 'q.>' } ] }
+          APP {
+            users: [ { user: app } ]
+            imports: [ { stream: { account: EDGE, subject: 'edge.a.>' }, prefix: p }
+                       { stream: { account: EDGE, subject: 'edge.b.*' }, to: 'b.$1' }
+                       { stream: { account: EDGE, subject: edge.c } }
+                       { service: { account: EDGE, subject: q.1 }, to: ask }
+                       { service: { account: EDGE, subject: 'q.2.*' }, to: 'two.*' }
+                       { service: { account: EDGE, subject: 'q.3.*' } } ]
+            mappings { 'old.*': 'new.{{wildcard(1)}}', 'w.*': [ { dest: 'x.$1', weight: 40% } ] }
+          }
+        })",
+                           release);
+    pair.testbed.up();
+    pair.passes();
+    pair.edit("{ stream: { account: EDGE, subject: edge.c } }", "");
+    pair.edit("to: ask", "to: asks");
+    pair.edit("'new.", "'newer.");
+    pair.refuses({"APP imports stream edge.c from EDGE",
+                  "APP imports service q.1 from EDGE as ask",
+                  "APP maps old.* to new.*",
+                  "accept_config_changes: [imports_and_mappings]"});
+  }
+}
+
+TEST_CASE("an upgrade does not remove authentication, a leaf node remote or the client port") {
+  const auto remote = fmt::format("leafnodes {{ remotes: [ {{ url: 'nats://127.0.0.1:{}' }} ] }}",
+                                  support::free_port());
+  const RunningPair pair("authorization { token: secret }\n" + remote, "2.9");
+  const auto port = pair.testbed.client_port("A");
+  pair.testbed.up();
+  pair.edit("authorization { token: secret }", "log_file: /no/such/directory/log");
+  pair.edit(remote, fmt::format("client_advertise: 'a.example:{}'", port));
+  const auto result = pair.testbed.natsctl({"check", pair.testbed.plan()});
+  CAPTURE(result.text);
+  CHECK(result.has("accept_config_changes: [authorization, client_advertise, leafnodes.remotes]"));
+  CHECK(result.has("the directory of its log_file, /no/such/directory, does not exist"));
+  CHECK_FALSE(result.has("changes listen"));
+
+  // Monitoring shows only the advertised address.
+  pair.edit("a.example", "127.0.0.1");
+  pair.edit(fmt::format("listen: \"127.0.0.1:{}\"", port),
+            fmt::format("listen: \"127.0.0.1:{}\"", support::free_port()));
+  pair.refuses({fmt::format("changes listen: running port {}", port)});
+}
+
+TEST_CASE("permissions and limits do not change unnoticed through a file with an older date") {
+  const RunningPair pair("no_auth_user: app\ninclude current/users.conf");
+  const auto& testbed = pair.testbed;
+  const auto accounts = [](const std::string& limits) {
+    return "accounts { APP { users: [ { user: app } ], " + limits + " } }\n";
+  };
+  testbed.file("first/users.conf", accounts(""));
+  testbed.file("second/users.conf", accounts("limits { max_payload: 1 }"));
+  testbed.file("other.conf", testbed.config_of("A") + "\n" + accounts("limits { max_subs: 1 }"));
+  fs::create_symlink("first", testbed.path("current"));
+  testbed.up();
+  pair.passes();
+  // Times are compared in whole seconds.
+  const auto is_found = [&](const std::function<void()>& change) {
+    support::eventually(
+        "check finds it",
+        [&] {
+          change();
+          const auto result = pair.check();
+          return result.exit_code == 3 && result.has("add permissions to policy");
+        },
+        std::chrono::seconds(30));
+  };
+  SUBCASE("a symbolic link") {
+    is_found([&] {
+      fs::remove(testbed.path("current"));
+      fs::create_symlink("second", testbed.path("current"));
+    });
+  }
+  SUBCASE("a copy that keeps the modification time") {
+    is_found([&] {
+      const auto file = testbed.file("first/users.conf", accounts("limits { max_payload: 1 }"));
+      fs::last_write_time(file, fs::last_write_time(testbed.path("second/users.conf")));
+    });
+  }
+  SUBCASE("a plan that names another config than the server runs") {
+    testbed.change_plan("A.conf", "other.conf");
+    const auto result = testbed.natsctl({"check", testbed.plan()});
+    CHECK_MESSAGE(result.has("other.conf was modified or replaced"), result.text);
+  }
+}
+
+TEST_CASE("a certificate that clients or other servers would reject is not loaded") {
+  const support::Authority authority;
+  const support::Authority stranger;
+  const auto clients = authority.issue("clients", "server");
+  const auto routes = authority.issue("routes", "server");
+  auto options = RunningPair::options(authority.tls_block(clients), "2.10");
+  options.cluster = authority.tls_block(routes);
+  const rehearsal::Testbed testbed(options);
+  testbed.up();
+  const auto refused = [&](const std::string& part) {
+    const auto result =
+        testbed.natsctl({"upgrade", "--yes", "--playbook", "tls-rotate", testbed.before()});
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 3);
+    CHECK_MESSAGE(result.has(part), part);
+  };
+  const auto replace_by_stranger = [&](const support::Certificate& certificate) {
+    const auto other = stranger.issue("other", "server");
+    fs::copy_file(other.cert, certificate.cert, fs::copy_options::overwrite_existing);
+    fs::copy_file(other.key, certificate.key, fs::copy_options::overwrite_existing);
+  };
+  authority.shorten(clients, std::chrono::seconds(-1));
+  refused("clients.pem is not valid now");
+  authority.issue("clients", "server", {}, "elsewhere");
+  refused("lacks DNS:localhost");
+  replace_by_stranger(clients);
+  replace_by_stranger(routes);
+  testbed.file("before.yaml",
+               *base::read_file(testbed.before()) +
+                   fmt::format("auth: {{ ca: {} }}\n", authority.file().string()));
+  refused("clients.pem is not signed by an authority in");
+  refused("routes.pem is not signed by an authority in");
+}
+
+TEST_CASE("authorities that no longer include that of the clients are not loaded") {
+  const support::Authority authority;
+  const support::Authority of_clients;
+  const auto server = authority.issue("server", "server");
+  const auto client = of_clients.issue("client", "client");
+  auto options = RunningPair::options(of_clients.tls_block(server, "verify: true"), "2.10");
+  options.plan = fmt::format("auth: {{ ca: {}, cert: {}, key: {} }}\n",
+                             authority.file().string(),
+                             client.cert.string(),
+                             client.key.string());
+  const rehearsal::Testbed testbed(options);
+  testbed.up();
+  const std::vector<std::string> check = {"check", "--playbook", "tls-rotate", testbed.before()};
+  CHECK(testbed.natsctl(check).exit_code == 0);
+  fs::copy_file(authority.file(), of_clients.file(), fs::copy_options::overwrite_existing);
+  const auto result = testbed.natsctl(check);
+  CHECK_MESSAGE(result.has("client.pem is not signed by an authority in"), result.text);
+}
+
+TEST_CASE("a store that is no longer at its path is refused") {
+  auto options = RunningPair::options("", "2.10");
+  options.members = {"A"};
+  options.jetstream = true;
+  const rehearsal::Testbed testbed(options);
+  const auto config = testbed.config_of("A");
+  testbed.file("A.conf", config.substr(0, config.find("cluster {")));
+  testbed.up();
+  rehearsal::JetStreamClient({testbed.urls()}).make_stream("ORDERS", 1);
+  fs::rename(testbed.path("jetstream/A"), testbed.path("jetstream/moved"));
+  const auto result = testbed.natsctl({"check", testbed.before()});
+  CHECK_MESSAGE(result.has("the next start will not find its streams"), result.text);
+}
+
+TEST_SUITE_END();
