@@ -31,6 +31,11 @@ SessionLimits make_session_limits(const Mesh& mesh, const ClusterSettings& setti
   return limits;
 }
 
+InterestRegistry::Origins origins_for(const nats::ServerInfo& info) {
+  if (!info.lnoc) return InterestRegistry::Origins::merged;
+  return info.lnocu ? InterestRegistry::Origins::separate : InterestRegistry::Origins::if_unique;
+}
+
 }  // namespace
 
 RouteSession& RouteSession::make(Worker& worker,
@@ -392,15 +397,6 @@ void RouteSession::on_own_info(const nats::ServerInfo& info) {
 }
 
 // ---- registration in the route pool
-
-namespace {
-
-InterestRegistry::Origins origins_for(const nats::ServerInfo& info) {
-  if (!info.lnoc) return InterestRegistry::Origins::merged;
-  return info.lnocu ? InterestRegistry::Origins::separate : InterestRegistry::Origins::if_unique;
-}
-
-}  // namespace
 
 bool RouteSession::reject(const std::string& reason) {
   log::error("{} - {}", label(), reason);

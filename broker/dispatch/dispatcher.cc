@@ -15,6 +15,41 @@ namespace broker {
 
 namespace {
 
+using base::Json;
+
+// Prefix of reply subjects of requests to other accounts: "_R_.hpyFmb.HTFB5j".
+constexpr std::string_view kServiceReplies = "_R_.";
+
+// Prefix of reply subjects of requests to other accounts, which have no other subscribers.
+constexpr std::string_view kServiceReplyPrefix = "_R_.";
+
+constexpr std::string_view kRequestInfo = "Nats-Request-Info";
+
+// Reply subjects with this prefix carry acknowledgment data and must not be rewritten.
+constexpr std::string_view kAckPrefix = "$JS.ACK.";
+
+// Max chain of service imports; a longer one is treated as a cycle.
+constexpr int kMaxImportDepth = 8;
+
+// Latency status of a request without responders.
+constexpr int kNoRespondersStatus = 503;
+
+constexpr char kNoEcho[] = "Not delivered because of no echo";
+constexpr char kDenied[] = "Not delivered because subscription denies this subject";
+constexpr char kSubscriptionClosed[] = "Not delivered because subscription is closed";
+constexpr char kClientClosed[] = "Not delivered because client is closed";
+constexpr char kExceeded[] = "Not delivered because auto-unsubscribe exceeded";
+
+constexpr int kNoReplyStatus = 400;
+constexpr int kRequesterGoneStatus = 408;
+constexpr int kTimeoutStatus = 504;
+
+// Min interval between sweeps.
+constexpr base::nanoseconds kMinSweepInterval = std::chrono::milliseconds(10);
+
+// Max number of pending latency samples for other servers.
+constexpr std::size_t kMaxRemoteSamples = 4096;
+
 const InterestSource kClients;
 
 InterestSource interest_source(const Subscription& subscription) {
@@ -43,6 +78,105 @@ bool is_from_client(const Publisher& publisher) {
   using Kind = ConnectionHandle::Kind;
   return publisher.from == nullptr || publisher.from->kind == Kind::client ||
          publisher.from->kind == Kind::internal;
+}
+
+ServerDelivery& find_or_add_delivery(std::vector<ServerDelivery>& deliveries,
+                                     const std::shared_ptr<ConnectionHandle>& to,
+                                     const ImportedStream* imported) {
+  for (ServerDelivery& delivery : deliveries) {
+    if (*delivery.to == to && delivery.imported == imported) return delivery;
+  }
+  return deliveries.emplace_back(ServerDelivery{&to, {}, imported});
+}
+
+// Returns 0 for closed members: a closed connection may still have many subscriptions here.
+std::size_t weight_of(const Subscription& member) {
+  if (!member.to->open.load(std::memory_order_relaxed)) return 0;
+  const auto weight = member.weight.load(std::memory_order_relaxed);
+  return weight > 0 ? static_cast<std::size_t>(weight) : 0;
+}
+
+std::size_t weight_of(const std::vector<SubscriptionPtr>& members) {
+  std::size_t weight = 0;
+  for (const SubscriptionPtr& member : members)
+    weight += weight_of(*member);
+  return weight;
+}
+
+// Returns the member at position `number` when each member is repeated by its weight; null if
+// `number` is out of range.
+const Subscription* weighted_choice(const std::vector<SubscriptionPtr>& members,
+                                    std::size_t number) {
+  for (const SubscriptionPtr& member : members) {
+    const std::size_t weight = weight_of(*member);
+    if (number < weight) return member.get();
+    number -= weight;
+  }
+  return nullptr;
+}
+
+void add_name(std::string& names, std::string_view name) {
+  if (!names.empty()) names += ' ';
+  names += name;
+}
+
+// Returns whether the message already passed this service import, or too many of them.
+bool is_import_cycle(const Publisher& publisher, const ActiveServiceImport& service_import) {
+  int depth = 0;
+  for (const Publisher* each = &publisher; each != nullptr && each->service_import != nullptr;
+       each = each->previous) {
+    const bool same = each->service_import->from != nullptr &&
+                      each->service_import->to == service_import.to &&
+                      each->service_import->service == service_import.service;
+    if (same || ++depth >= kMaxImportDepth) return true;
+  }
+  return false;
+}
+
+// Returns the Nats-Request-Info header for the next account. An intermediate account adds its own
+// name and cannot disclose what the previous import withheld.
+std::string request_info_for(const Requester& requester,
+                             const ActiveServiceImport& service_import,
+                             const ActiveServiceImport* previous_import,
+                             std::string_view headers) {
+  if (previous_import == nullptr) return requester.request_info(service_import.disclosure);
+  auto previous_info = Json::parse(find_header(headers, kRequestInfo));
+  if (!previous_info)
+    previous_info = Json::parse(requester.request_info(previous_import->disclosure));
+  Json info = Json::object();
+  for (const auto& [name, value] : previous_info->fields()) {
+    info.set(name, value);
+    if (name == "acc") info.set("svc", service_import.from->name());
+  }
+  if (previous_import->disclosure != RequestorDetail::everything &&
+      service_import.disclosure != RequestorDetail::account) {
+    const auto server_info =
+        Json::parse(requester.request_info(RequestorDetail::account_and_server));
+    for (const char* name : {"server", "cluster"}) {
+      if (const Json* field = server_info ? server_info->find(name) : nullptr)
+        info.set(name, *field);
+    }
+  }
+  return info.dump();
+}
+
+// Returns why a subscription does not receive the message, in nats-server's words; empty if it
+// does.
+std::string_view undeliverable_reason(const Publisher& publisher,
+                                      const Subscription& to,
+                                      std::string_view subject) {
+  const std::int64_t max_messages = to.max.load(std::memory_order_relaxed);
+  if (!publisher.echo && publisher.from == to.to.get()) return kNoEcho;
+  if (to.except != nullptr && to.except->match(subject)) return kDenied;
+  if (to.closed.load(std::memory_order_relaxed)) return kSubscriptionClosed;
+  if (!to.to->open.load(std::memory_order_relaxed)) return kClientClosed;
+  return max_messages > 0 && to.delivered.load(std::memory_order_relaxed) >= max_messages
+             ? kExceeded
+             : "";
+}
+
+base::WallTime wall_now() {
+  return std::chrono::system_clock::now();
 }
 
 }  // namespace
@@ -215,54 +349,7 @@ void Dispatcher::set_queue_weight(Account& account,
                 weight - before);
 }
 
-// Queue groups and forwarding to other servers.
-
-namespace {
-
-// Prefix of reply subjects of requests to other accounts: "_R_.hpyFmb.HTFB5j".
-constexpr std::string_view kServiceReplies = "_R_.";
-
-ServerDelivery& find_or_add_delivery(std::vector<ServerDelivery>& deliveries,
-                                     const std::shared_ptr<ConnectionHandle>& to,
-                                     const ImportedStream* imported) {
-  for (ServerDelivery& delivery : deliveries) {
-    if (*delivery.to == to && delivery.imported == imported) return delivery;
-  }
-  return deliveries.emplace_back(ServerDelivery{&to, {}, imported});
-}
-
-// Returns 0 for closed members: a closed connection may still have many subscriptions here.
-std::size_t weight_of(const Subscription& member) {
-  if (!member.to->open.load(std::memory_order_relaxed)) return 0;
-  const auto weight = member.weight.load(std::memory_order_relaxed);
-  return weight > 0 ? static_cast<std::size_t>(weight) : 0;
-}
-
-std::size_t weight_of(const std::vector<SubscriptionPtr>& members) {
-  std::size_t weight = 0;
-  for (const SubscriptionPtr& member : members)
-    weight += weight_of(*member);
-  return weight;
-}
-
-// Returns the member at position `number` when each member is repeated by its weight; null if
-// `number` is out of range.
-const Subscription* weighted_choice(const std::vector<SubscriptionPtr>& members,
-                                    std::size_t number) {
-  for (const SubscriptionPtr& member : members) {
-    const std::size_t weight = weight_of(*member);
-    if (number < weight) return member.get();
-    number -= weight;
-  }
-  return nullptr;
-}
-
-void add_name(std::string& names, std::string_view name) {
-  if (!names.empty()) names += ' ';
-  names += name;
-}
-
-}  // namespace
+// ---- queue groups, and forwarding to other servers
 
 // Forwarding rules for a message, derived from its source.
 struct Dispatcher::ForwardingRules {
@@ -476,14 +563,7 @@ unsigned Dispatcher::forward_to_gateways(const PublishContext& context) {
   return taken;
 }
 
-// Requests from other clusters and their replies.
-
-namespace {
-
-// Prefix of reply subjects of requests to other accounts, which have no other subscribers.
-constexpr std::string_view kServiceReplyPrefix = "_R_.";
-
-}  // namespace
+// ---- requests from other clusters, and their replies
 
 // Delivers a request with a routed reply; the responder receives the original reply subject.
 bool Dispatcher::deliver_gateway_request(const PublishContext& context,
@@ -542,64 +622,7 @@ unsigned Dispatcher::deliver_routed_reply(const PublishContext& context,
   return receivers + forward_to_imports(answer, match.service_imports, ImportFilter::responses);
 }
 
-// Service and stream imports: messages between accounts.
-
-namespace {
-
-using base::Json;
-
-constexpr std::string_view kRequestInfo = "Nats-Request-Info";
-
-// Reply subjects with this prefix carry acknowledgment data and must not be rewritten.
-constexpr std::string_view kAckPrefix = "$JS.ACK.";
-
-// Max chain of service imports; a longer one is treated as a cycle.
-constexpr int kMaxImportDepth = 8;
-
-// Latency status of a request without responders.
-constexpr int kNoRespondersStatus = 503;
-
-// Returns whether the message already passed this service import, or too many of them.
-bool is_import_cycle(const Publisher& publisher, const ActiveServiceImport& service_import) {
-  int depth = 0;
-  for (const Publisher* each = &publisher; each != nullptr && each->service_import != nullptr;
-       each = each->previous) {
-    const bool same = each->service_import->from != nullptr &&
-                      each->service_import->to == service_import.to &&
-                      each->service_import->service == service_import.service;
-    if (same || ++depth >= kMaxImportDepth) return true;
-  }
-  return false;
-}
-
-// Returns the Nats-Request-Info header for the next account. An intermediate account adds its own
-// name and cannot disclose what the previous import withheld.
-std::string request_info_for(const Requester& requester,
-                             const ActiveServiceImport& service_import,
-                             const ActiveServiceImport* previous_import,
-                             std::string_view headers) {
-  if (previous_import == nullptr) return requester.request_info(service_import.disclosure);
-  auto previous_info = Json::parse(find_header(headers, kRequestInfo));
-  if (!previous_info)
-    previous_info = Json::parse(requester.request_info(previous_import->disclosure));
-  Json info = Json::object();
-  for (const auto& [name, value] : previous_info->fields()) {
-    info.set(name, value);
-    if (name == "acc") info.set("svc", service_import.from->name());
-  }
-  if (previous_import->disclosure != RequestorDetail::everything &&
-      service_import.disclosure != RequestorDetail::account) {
-    const auto server_info =
-        Json::parse(requester.request_info(RequestorDetail::account_and_server));
-    for (const char* name : {"server", "cluster"}) {
-      if (const Json* field = server_info ? server_info->find(name) : nullptr)
-        info.set(name, *field);
-    }
-  }
-  return info.dump();
-}
-
-}  // namespace
+// ---- service and stream imports: messages between accounts
 
 // `service_imports` is copied on purpose: publishing to another account may evict the match that
 // contains it from the cache.
@@ -745,32 +768,7 @@ void Dispatcher::subscribe_to_responses(Account& account) {
   });
 }
 
-// Traced messages: delivered as usual, with an event for each step.
-
-namespace {
-
-constexpr char kNoEcho[] = "Not delivered because of no echo";
-constexpr char kDenied[] = "Not delivered because subscription denies this subject";
-constexpr char kSubscriptionClosed[] = "Not delivered because subscription is closed";
-constexpr char kClientClosed[] = "Not delivered because client is closed";
-constexpr char kExceeded[] = "Not delivered because auto-unsubscribe exceeded";
-
-// Returns why a subscription does not receive the message, in nats-server's words; empty if it
-// does.
-std::string_view undeliverable_reason(const Publisher& publisher,
-                                      const Subscription& to,
-                                      std::string_view subject) {
-  const std::int64_t max_messages = to.max.load(std::memory_order_relaxed);
-  if (!publisher.echo && publisher.from == to.to.get()) return kNoEcho;
-  if (to.except != nullptr && to.except->match(subject)) return kDenied;
-  if (to.closed.load(std::memory_order_relaxed)) return kSubscriptionClosed;
-  if (!to.to->open.load(std::memory_order_relaxed)) return kClientClosed;
-  return max_messages > 0 && to.delivered.load(std::memory_order_relaxed) >= max_messages
-             ? kExceeded
-             : "";
-}
-
-}  // namespace
+// ---- traced messages: delivered as usual, with an event for each step
 
 bool Dispatcher::deliver_traced(const PublishContext& context,
                                 const SubscriptionPtr& subscription) {
@@ -829,25 +827,7 @@ void Dispatcher::publish_trace(Account& account, const MessageTrace& trace) cons
   if (trace_publisher_) trace_publisher_(account, trace.to(), trace.report());
 }
 
-// Service latency and requests without a response.
-
-namespace {
-
-constexpr int kNoReplyStatus = 400;
-constexpr int kRequesterGoneStatus = 408;
-constexpr int kTimeoutStatus = 504;
-
-// Min interval between sweeps.
-constexpr base::nanoseconds kMinSweepInterval = std::chrono::milliseconds(10);
-
-// Max number of pending latency samples for other servers.
-constexpr std::size_t kMaxRemoteSamples = 4096;
-
-base::WallTime wall_now() {
-  return std::chrono::system_clock::now();
-}
-
-}  // namespace
+// ---- service latency, and requests without a response
 
 // Returns null if the request is not sampled, or if it has no reply subject, which is reported to
 // the exporter as a failure.

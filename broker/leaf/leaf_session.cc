@@ -34,6 +34,14 @@ constexpr std::string_view kRequestInfo = "Nats-Request-Info";
 constexpr base::nanoseconds kLoopReconnectDelay = std::chrono::seconds(30);
 constexpr base::nanoseconds kMinVersionReconnectDelay = std::chrono::seconds(5);
 
+constexpr char kHandshakeRecord = 0x16;
+
+// Timeout of the dialing side for the reply to CONNECT.
+// Source: nats-server server/leafnode.go (connectProcessTimeout)
+constexpr base::nanoseconds kConnectInfoTimeout = std::chrono::seconds(2);
+
+constexpr std::string_view kSpacesInName = "cluster name cannot contain spaces or tabs";
+
 SessionLimits make_session_limits(const ClientLimits& clients, const LeafSettings& settings) {
   SessionLimits limits;
   limits.parser = server_parser_limits(clients.max_control_line);
@@ -51,6 +59,46 @@ std::shared_ptr<const TlsContext> tls_of(const LeafTls& tls,
                                          ConnectionType connection_type) {
   if (!dialed) return connection_type == ConnectionType::leafnode ? tls.listener : nullptr;
   return dialed->remote < tls.remotes.size() ? tls.remotes[dialed->remote] : nullptr;
+}
+
+SubjectRules make_subject_rules(const std::optional<nats::SubjectPermissions>& permissions,
+                                const std::vector<std::string>& denied) {
+  SubjectRules rules;
+  if (permissions && !permissions->allow.empty()) rules.allow = permissions->allow;
+  if (permissions) rules.deny = permissions->deny;
+  rules.deny.insert(rules.deny.end(), denied.begin(), denied.end());
+  return rules;
+}
+
+// Returns whether `version` is older than `min_version`. An invalid version counts as older.
+bool is_older(const std::string& version, const std::string& min_version) {
+  const auto actual = nats::Version::parse(version);
+  const auto required = nats::Version::parse(min_version);
+  return !actual || (required && *actual < *required);
+}
+
+bool has_spaces(const std::string& name) {
+  return name.find(' ') != std::string::npos;
+}
+
+// Returns whether a leaf node is accepted without authentication. Users of accounts can
+// authenticate as leaf nodes, but credentials are optional. The single user, password or token for
+// clients does not apply to leaf nodes.
+// Source: nats-server server/auth.go (isLeafNodeAuthorized), observed on 2.10.27
+bool allows_anonymous(const Authenticator& authenticator,
+                      const LeafSettings& settings,
+                      const Credentials& given) {
+  const AuthRules& rules = authenticator.rules();
+  if (!authenticator.configured()) return true;
+  // These methods authenticate every leaf node.
+  if (rules.callout || !settings.users.empty() || rules.map_certificates) return false;
+  const bool has_no_user = given.user.empty() && given.nkey.empty();
+  return rules.users.empty() || (has_no_user && rules.no_auth_user.empty());
+}
+
+std::optional<nats::SubjectPermissions> to_wire(const SubjectRules& rules) {
+  if (!rules.allow && rules.deny.empty()) return std::nullopt;
+  return nats::SubjectPermissions{rules.allow.value_or(std::vector<std::string>{}), rules.deny};
 }
 
 }  // namespace
@@ -353,38 +401,6 @@ void for_each_leaf(Worker& worker, const std::function<void(LeafSession&)>& call
 }
 
 // ---- handshake
-
-namespace {
-
-constexpr char kHandshakeRecord = 0x16;
-
-// Timeout of the dialing side for the reply to CONNECT.
-// Source: nats-server server/leafnode.go (connectProcessTimeout)
-constexpr base::nanoseconds kConnectInfoTimeout = std::chrono::seconds(2);
-
-constexpr std::string_view kSpacesInName = "cluster name cannot contain spaces or tabs";
-
-SubjectRules make_subject_rules(const std::optional<nats::SubjectPermissions>& permissions,
-                                const std::vector<std::string>& denied) {
-  SubjectRules rules;
-  if (permissions && !permissions->allow.empty()) rules.allow = permissions->allow;
-  if (permissions) rules.deny = permissions->deny;
-  rules.deny.insert(rules.deny.end(), denied.begin(), denied.end());
-  return rules;
-}
-
-// Returns whether `version` is older than `min_version`. An invalid version counts as older.
-bool is_older(const std::string& version, const std::string& min_version) {
-  const auto actual = nats::Version::parse(version);
-  const auto required = nats::Version::parse(min_version);
-  return !actual || (required && *actual < *required);
-}
-
-bool has_spaces(const std::string& name) {
-  return name.find(' ') != std::string::npos;
-}
-
-}  // namespace
 
 // Starts an inbound connection, or an outbound one that begins with the TLS handshake. With TLS,
 // `handshake_first` determines whether INFO is sent in plaintext before the handshake.
@@ -748,25 +764,6 @@ void LeafSession::update_compression() {
 //
 // Uses the users of the leafnodes block or, if there are none, the rules for clients.
 
-namespace {
-
-// Returns whether a leaf node is accepted without authentication. Users of accounts can
-// authenticate as leaf nodes, but credentials are optional. The single user, password or token for
-// clients does not apply to leaf nodes.
-// Source: nats-server server/auth.go (isLeafNodeAuthorized), observed on 2.10.27
-bool allows_anonymous(const Authenticator& authenticator,
-                      const LeafSettings& settings,
-                      const Credentials& given) {
-  const AuthRules& rules = authenticator.rules();
-  if (!authenticator.configured()) return true;
-  // These methods authenticate every leaf node.
-  if (rules.callout || !settings.users.empty() || rules.map_certificates) return false;
-  const bool has_no_user = given.user.empty() && given.nkey.empty();
-  return rules.users.empty() || (has_no_user && rules.no_auth_user.empty());
-}
-
-}  // namespace
-
 Credentials LeafSession::credentials() {
   Credentials given{connect_.user, connect_.password, connect_.token};
   given.nkey = connect_.nkey;
@@ -896,15 +893,6 @@ void LeafSession::reject_login(const AuthFailure& failure) {
 }
 
 // ---- binding to an account
-
-namespace {
-
-std::optional<nats::SubjectPermissions> to_wire(const SubjectRules& rules) {
-  if (!rules.allow && rules.deny.empty()) return std::nullopt;
-  return nats::SubjectPermissions{rules.allow.value_or(std::vector<std::string>{}), rules.deny};
-}
-
-}  // namespace
 
 void LeafSession::bind(Account& account, const LeafPermissions::Rules& rules) {
   const std::int64_t max_leafs = account.settings()->rules.limits.max_leafnodes;

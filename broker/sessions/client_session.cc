@@ -24,6 +24,22 @@ namespace broker {
 
 namespace {
 
+// Timeout for the PROXY header, or the first bytes of the client. Source: nats-server
+// server/client_proxyproto.go
+constexpr base::nanoseconds kPreambleTimeout = std::chrono::seconds(10);
+
+// Max number of cached permission checks. Source: nats-server server/client.go (maxPermCacheSize),
+// which has a limit of 128 because it searches them linearly.
+constexpr std::size_t kMaxCachedPermissions = 1024;
+
+// Prefixes that servers add to reply subjects when they forward a request. Clients must not use
+// them. Source: nats-server server/client.go (isReservedReply)
+constexpr std::array<std::string_view, 3> kReservedReplies = {"_R_.", "$JS.ACK.", kRoutedReplies};
+
+// Queue group of servers that respond to system requests. Source: nats-server server/events.go
+// (sysGroup)
+constexpr std::string_view kSystemQueue = "_sys_";
+
 // Returns `"v1.30.0:python3:orders"`, without the parts missing in CONNECT.
 std::string client_text(const nats::ClientConnect& connect) {
   std::vector<std::string> words;
@@ -33,9 +49,59 @@ std::string client_text(const nats::ClientConnect& connect) {
   return words.empty() ? std::string{} : fmt::format(" - \"{}\"", base::join(words, ":"));
 }
 
-// Timeout for the PROXY header, or the first bytes of the client. Source: nats-server
-// server/client_proxyproto.go
-constexpr base::nanoseconds kPreambleTimeout = std::chrono::seconds(10);
+// Returns the lower of two limits; negative values mean no limit.
+std::int64_t min_limit(std::int64_t a, std::int64_t b) {
+  if (a < 0 || b < 0) return std::max(a, b);
+  return std::min(a, b);
+}
+
+bool is_reserved_reply(std::string_view reply) {
+  if (reply.empty()) return false;
+  for (const std::string_view prefix : kReservedReplies) {
+    if (reply.starts_with(prefix)) return true;
+  }
+  return false;
+}
+
+std::string violation(std::string_view subject, std::string_view queue) {
+  if (queue.empty())
+    return fmt::format("Permissions Violation for Subscription to \"{}\"", subject);
+  return fmt::format(
+      "Permissions Violation for Subscription to \"{}\" using queue \"{}\"", subject, queue);
+}
+
+using DeniedSubjects = std::shared_ptr<const SubjectSet>;
+
+bool are_equal_sets(const DeniedSubjects& a, const DeniedSubjects& b) {
+  if (a == nullptr || b == nullptr) return a == b;
+  return *a == *b;
+}
+
+Permissions::SubscribeAccess subscribe_permission(const Identity& identity,
+                                                  std::string_view subject,
+                                                  std::string_view queue) {
+  if (queue == kSystemQueue) return Permissions::SubscribeAccess::denied;
+  if (identity.permissions == nullptr) return Permissions::SubscribeAccess::allowed;
+  return identity.permissions->may_subscribe(subject, queue);
+}
+
+// Combines members of one queue group that are removed together, so that other servers receive one
+// update. Skips members with a message limit, which a publisher may be removing concurrently.
+void merge_queue_members(const std::vector<SubscriptionPtr>& subscriptions) {
+  std::map<std::pair<std::string_view, std::string_view>, Subscription*> groups;
+  for (const SubscriptionPtr& subscription : subscriptions) {
+    if (subscription->queue.empty() || subscription->max > 0) continue;
+    const auto [group, is_new] =
+        groups.try_emplace({subscription->subject, subscription->queue}, subscription.get());
+    if (is_new) continue;
+    ++group->second->weight;
+    subscription->weight = 0;
+  }
+}
+
+std::int64_t count_tokens(std::string_view subject) {
+  return 1 + std::count(subject.begin(), subject.end(), '.');
+}
 
 }  // namespace
 
@@ -299,17 +365,7 @@ void ClientSession::on_close(CloseReason reason) {
   clients_.notify_closed(state_);
 }
 
-// Client authentication: maps CONNECT credentials to an identity and tracks its expiry.
-
-namespace {
-
-// Returns the lower of two limits; negative values mean no limit.
-std::int64_t min_limit(std::int64_t a, std::int64_t b) {
-  if (a < 0 || b < 0) return std::max(a, b);
-  return std::min(a, b);
-}
-
-}  // namespace
+// ---- authentication: maps CONNECT credentials to an identity and tracks its expiry
 
 void ClientSession::apply_cookies(nats::ClientConnect& connect) const {
   if (cookies_ == nullptr) return;
@@ -643,25 +699,7 @@ void ClientSession::reload(std::shared_ptr<const ClientRules> rules) {
   check_password(AuthTrigger::reload);
 }
 
-namespace {
-
-// Max number of cached permission checks. Source: nats-server server/client.go (maxPermCacheSize),
-// which has a limit of 128 because it searches them linearly.
-constexpr std::size_t kMaxCachedPermissions = 1024;
-
-// Prefixes that servers add to reply subjects when they forward a request. Clients must not use
-// them. Source: nats-server server/client.go (isReservedReply)
-constexpr std::array<std::string_view, 3> kReservedReplies = {"_R_.", "$JS.ACK.", kRoutedReplies};
-
-bool is_reserved_reply(std::string_view reply) {
-  if (reply.empty()) return false;
-  for (const std::string_view prefix : kReservedReplies) {
-    if (reply.starts_with(prefix)) return true;
-  }
-  return false;
-}
-
-}  // namespace
+// ---- publishing
 
 void ClientSession::on_publish(const Operation& operation) {
   count_received(operation.body.size());
@@ -824,54 +862,6 @@ void ClientSession::on_batch_end() {
   if (worker().outbox().take_congestion()) stall_reads();
 }
 
-namespace {
-
-// Queue group of servers that respond to system requests. Source: nats-server server/events.go
-// (sysGroup)
-constexpr std::string_view kSystemQueue = "_sys_";
-
-std::string violation(std::string_view subject, std::string_view queue) {
-  if (queue.empty())
-    return fmt::format("Permissions Violation for Subscription to \"{}\"", subject);
-  return fmt::format(
-      "Permissions Violation for Subscription to \"{}\" using queue \"{}\"", subject, queue);
-}
-
-using DeniedSubjects = std::shared_ptr<const SubjectSet>;
-
-bool are_equal_sets(const DeniedSubjects& a, const DeniedSubjects& b) {
-  if (a == nullptr || b == nullptr) return a == b;
-  return *a == *b;
-}
-
-Permissions::SubscribeAccess subscribe_permission(const Identity& identity,
-                                                  std::string_view subject,
-                                                  std::string_view queue) {
-  if (queue == kSystemQueue) return Permissions::SubscribeAccess::denied;
-  if (identity.permissions == nullptr) return Permissions::SubscribeAccess::allowed;
-  return identity.permissions->may_subscribe(subject, queue);
-}
-
-// Combines members of one queue group that are removed together, so that other servers receive one
-// update. Skips members with a message limit, which a publisher may be removing concurrently.
-void merge_queue_members(const std::vector<SubscriptionPtr>& subscriptions) {
-  std::map<std::pair<std::string_view, std::string_view>, Subscription*> groups;
-  for (const SubscriptionPtr& subscription : subscriptions) {
-    if (subscription->queue.empty() || subscription->max > 0) continue;
-    const auto [group, is_new] =
-        groups.try_emplace({subscription->subject, subscription->queue}, subscription.get());
-    if (is_new) continue;
-    ++group->second->weight;
-    subscription->weight = 0;
-  }
-}
-
-std::int64_t count_tokens(std::string_view subject) {
-  return 1 + std::count(subject.begin(), subject.end(), '.');
-}
-
-}  // namespace
-
 // Returns false if the subscription is rejected; the client is notified.
 bool ClientSession::check_subscribe(const Operation& operation,
                                     Permissions::SubscribeAccess& permission) {
@@ -902,6 +892,8 @@ bool ClientSession::check_subscribe(const Operation& operation,
   }
   return true;
 }
+
+// ---- subscriptions
 
 void ClientSession::on_subscribe(const Operation& operation) {
   auto permission = Permissions::SubscribeAccess::allowed;
@@ -1038,7 +1030,7 @@ SubscriptionPtr ClientSession::copy_subscription(const Subscription& old,
   return subscription;
 }
 
-// Snapshots for monitoring and events.
+// ---- snapshots for monitoring and events
 
 std::string ClientSession::request_info(RequestorDetail disclosure) const {
   const nats::ServerInfo& info = rules_->info;

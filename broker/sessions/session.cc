@@ -79,6 +79,19 @@ std::string make_label(const PendingConnection& link,
   return fmt::format("{}{} - {}:{}", from, to_string(link.remote), id_prefix, id);
 }
 
+std::uint64_t& slow_consumer_counter(Counters& counters, ConnectionHandle::Kind kind) {
+  switch (kind) {
+    case ConnectionHandle::Kind::route:
+      return counters.slow_routes;
+    case ConnectionHandle::Kind::leaf:
+      return counters.slow_leafs;
+    case ConnectionHandle::Kind::gateway:
+      return counters.slow_gateways;
+    default:
+      return counters.slow_clients;
+  }
+}
+
 }  // namespace
 
 Session::Session(SessionParams params)
@@ -410,24 +423,7 @@ void Session::check_revocation(PeerStatus& status, const PeerStatusRules& rules,
   });
 }
 
-// Slow consumers.
-
-namespace {
-
-std::uint64_t& slow_consumer_counter(Counters& counters, ConnectionHandle::Kind kind) {
-  switch (kind) {
-    case ConnectionHandle::Kind::route:
-      return counters.slow_routes;
-    case ConnectionHandle::Kind::leaf:
-      return counters.slow_leafs;
-    case ConnectionHandle::Kind::gateway:
-      return counters.slow_gateways;
-    default:
-      return counters.slow_clients;
-  }
-}
-
-}  // namespace
+// ---- slow consumers
 
 void Session::on_write_timeout() {
   ++slow_consumer_counter(worker_.counters(), destination_->kind);

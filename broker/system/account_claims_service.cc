@@ -40,6 +40,22 @@ constexpr ResponseTexts kCache = {"jwt updated cache",
                                   "jwt update cache resulted in error",
                                   "jwt update cache validation failed"};
 
+// Returns the reason to reject the request; empty if it is valid.
+std::string rejection_reason(const Claims& claims,
+                             const OperatorClaims& trusted,
+                             const std::string& system_account) {
+  if (claims.subject != claims.issuer) return "not self signed";
+  const auto keys = trusted.trusted_keys();
+  if (std::find(keys.begin(), keys.end(), claims.issuer) == keys.end()) return "not trusted";
+  const base::Json& accounts = claims.body["nats"]["accounts"];
+  if (!accounts.is_array()) return "malformed request";
+  for (const base::Json& account : accounts.items()) {
+    if (!nats::is_nkey(account.text(), nats::NkeyKind::account)) return "malformed request";
+    if (account.text() == system_account) return "not allowed to delete system account";
+  }
+  return {};
+}
+
 }  // namespace
 
 Reply update_claims(const ServiceContext& context, const ServiceRequest& request) {
@@ -299,27 +315,7 @@ void AccountClaimsService::merge(const std::string& packed) {
   }
 }
 
-// $SYS.REQ.CLAIMS.DELETE: removes accounts from the directory on behalf of an operator.
-
-namespace {
-
-// Returns the reason to reject the request; empty if it is valid.
-std::string rejection_reason(const Claims& claims,
-                             const OperatorClaims& trusted,
-                             const std::string& system_account) {
-  if (claims.subject != claims.issuer) return "not self signed";
-  const auto keys = trusted.trusted_keys();
-  if (std::find(keys.begin(), keys.end(), claims.issuer) == keys.end()) return "not trusted";
-  const base::Json& accounts = claims.body["nats"]["accounts"];
-  if (!accounts.is_array()) return "malformed request";
-  for (const base::Json& account : accounts.items()) {
-    if (!nats::is_nkey(account.text(), nats::NkeyKind::account)) return "malformed request";
-    if (account.text() == system_account) return "not allowed to delete system account";
-  }
-  return {};
-}
-
-}  // namespace
+// ---- $SYS.REQ.CLAIMS.DELETE: removes accounts from the directory on behalf of an operator
 
 Reply AccountClaimsService::remove(const ServiceRequest& request) {
   const auto claims = decode_token(request.payload);

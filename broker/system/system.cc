@@ -19,6 +19,8 @@ constexpr base::nanoseconds kFirstStatistics = std::chrono::milliseconds(250);
 constexpr base::nanoseconds kStatisticsInterval = std::chrono::seconds(10);
 constexpr base::nanoseconds kOrphansInterval = std::chrono::seconds(90);
 
+constexpr base::nanoseconds kConnectionsInterval = std::chrono::seconds(30);
+
 // Returns the account in "$SYS.REQ.ACCOUNT.<account>.NAME".
 std::string account_in(const std::string& subject) {
   const auto tokens = base::split(subject, '.');
@@ -346,14 +348,7 @@ void import_system_services(Dispatcher& dispatcher, Account& account, Account& s
          RequestorDetail::account_and_server);
 }
 
-// Events about connections: connects and disconnects of clients and leaf nodes, and the connection
-// count of each account.
-
-namespace {
-
-constexpr base::nanoseconds kConnectionsInterval = std::chrono::seconds(30);
-
-}  // namespace
+// ---- events: connects and disconnects of clients and leaf nodes, and counts per account
 
 bool is_unused(Account& account) {
   return account.clients() == 0 && account.leafs() == 0;

@@ -108,10 +108,6 @@ void rotate(State& s) {
   if (s.settings.keep_files > 0) remove_old_files(s.settings);
 }
 
-}  // namespace
-
-namespace {
-
 // Fails if the file cannot be opened. Needed because spdlog creates missing directories, whereas
 // nats-server reports an error.
 Result<void> check_file(const std::string& file) {

@@ -38,6 +38,106 @@ using base::Result;
 constexpr int kMaxRemoveAttempts = 20;
 constexpr base::nanoseconds kRemoveRetryInterval = std::chrono::milliseconds(500);
 
+constexpr base::nanoseconds kContainerStartTimeout =
+    std::chrono::seconds(15);  // usually takes one second
+
+constexpr base::nanoseconds kImagePullTimeout =
+    std::chrono::minutes(10);  // an image of 20 MiB over a slow connection
+constexpr base::nanoseconds kImageTrialTimeout = std::chrono::seconds(30);
+constexpr std::string_view kTrialSuffix = ".natsctl-trial-";
+
+constexpr std::chrono::seconds kDrainTimeout{3600};  // longer than any lame duck mode
+constexpr base::nanoseconds kStopStartTimeout = std::chrono::seconds(1);
+constexpr base::nanoseconds kLameDuckStartTimeout = std::chrono::seconds(5);
+constexpr base::nanoseconds kLameDuckPollInterval = std::chrono::milliseconds(20);
+constexpr timeval kIdleClientTimeout{2, 0};
+
+// Arguments: FILE CHANGE. Atomically replaces the file with stdin; preserves symbolic links, owner
+// and mode. If CHANGE is "no", only checks whether this is possible.
+constexpr const char* kReplaceFileScript =
+    "file=$(readlink -f \"$1\") && part=$file.natsctl-$$ || exit 1\n[ -w \"$file\" ] && [ -w "
+    "\"$(dirname \"$file\")\" ] || { echo \"cannot be written\"; exit 1; }\n[ \"$2\" = no ] && "
+    "exit 0\ncp -p \"$file\" \"$part\" && cat >\"$part\" && sync \"$part\" && mv -f \"$part\" "
+    "\"$file\" && exit 0\nrm -f \"$part\"; exit 1";
+
+constexpr int kMaxLinks = 8;  // max number of symbolic links to follow, to detect cycles
+constexpr std::size_t kFrameHeaderBytes = 8;
+constexpr unsigned kSecretMode = 0600;
+constexpr unsigned kSharedMode = 0644;
+
+std::string image_path(const std::string& name) {
+  // Slashes in the name are part of the path: library/nats.
+  return "/images/" + name + "/json";
+}
+
+// Adds the default tag. Without a tag or digest, engines pull all tags.
+std::string with_tag(const std::string& image) {
+  const auto last = image.rfind('/');
+  const auto tag = image.find_first_of(":@", last == std::string::npos ? 0 : last);
+  return tag == std::string::npos ? image + ":latest" : image;
+}
+
+// Returns the error in the progress output of an engine, which has one JSON object per line.
+std::string find_engine_error(const std::string& progress) {
+  for (const auto& line : base::split(progress, '\n')) {
+    const auto json = Json::parse(base::trim(line));
+    if (json && (*json)["error"].is_text()) return (*json)["error"].text();
+  }
+  return {};
+}
+
+// An idle client connection. Without clients, a server in lame duck mode exits immediately; with
+// one, it waits at least for the grace period. An unauthenticated client counts too, until the
+// authentication timeout of two seconds.
+// Source: nats-server server/server.go lameDuckMode, auth_timeout.
+class IdleClient {
+ public:
+  // Connects to the server. Returns whether the server has sent its greeting.
+  bool connect(const plan::Address& server) {
+    const auto found = socket_addresses(server);
+    if (!found) return false;
+    socket_.reset(::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    ::setsockopt(*socket_, SOL_SOCKET, SO_RCVTIMEO, &kIdleClientTimeout, sizeof kIdleClientTimeout);
+    ::setsockopt(*socket_, SOL_SOCKET, SO_SNDTIMEO, &kIdleClientTimeout, sizeof kIdleClientTimeout);
+    char first = 0;
+    return ::connect(*socket_, found->ai_addr, found->ai_addrlen) == 0 &&
+           ::recv(*socket_, &first, 1, 0) == 1;
+  }
+
+ private:
+  base::Descriptor socket_;
+};
+
+std::string archive_path(const Container& container, const plan::fs::path& file) {
+  return "/containers/" + container.id + "/archive?path=" + base::url_encode(file.string());
+}
+
+Result<TarFile> read_archived_file(Engine& engine,
+                                   const Container& container,
+                                   plan::fs::path file) {
+  for (int links = 0; links <= kMaxLinks; ++links) {
+    const auto archive = TRY(engine.request({.path = archive_path(container, file)}));
+    auto found = read_tar(archive);
+    if (!found) return std::move(found).error().in(file.string());
+    if (found->link.empty()) return found;
+    file = (file.parent_path() / found->link).lexically_normal();
+  }
+  return Error(ErrorCode::invalid, file.string() + ": too many symbolic links");
+}
+
+// Returns the path on the engine's host of a container's file in a bind mount.
+plan::fs::path host_path(const Container& container, const plan::fs::path& file) {
+  for (const auto& mount : container.response["Mounts"].items()) {
+    const plan::fs::path container_ports = mount["Destination"].text();
+    if (mount["Type"].text() != "bind" ||
+        (file != container_ports && !base::is_below(file, container_ports)))
+      continue;
+    const plan::fs::path source = mount["Source"].text();
+    return file == container_ports ? source : source / file.lexically_relative(container_ports);
+  }
+  return {};
+}
+
 }  // namespace
 
 std::unique_ptr<Executor> engine_host_executor(const plan::Node& node) {
@@ -282,14 +382,7 @@ Result<void> ContainerExecutor::forget() {
   return host_->forget();
 }
 
-// Lifecycle operations of ContainerExecutor.
-
-namespace {
-
-constexpr base::nanoseconds kContainerStartTimeout =
-    std::chrono::seconds(15);  // usually takes one second
-
-}  // namespace
+// ---- lifecycle
 
 Result<void> ContainerExecutor::hold(const Container& container) {
   auto record = TRY(this->record());
@@ -406,38 +499,7 @@ Result<bool> ContainerExecutor::runs(const ProcessId& id) {
   return found && process_of(*found) == id;
 }
 
-// Image operations of ContainerExecutor: staged images, the output of their binaries, and the
-// settings of containers created from them.
-
-namespace {
-
-constexpr base::nanoseconds kImagePullTimeout =
-    std::chrono::minutes(10);  // an image of 20 MiB over a slow connection
-constexpr base::nanoseconds kImageTrialTimeout = std::chrono::seconds(30);
-constexpr std::string_view kTrialSuffix = ".natsctl-trial-";
-
-std::string image_path(const std::string& name) {
-  // Slashes in the name are part of the path: library/nats.
-  return "/images/" + name + "/json";
-}
-
-// Adds the default tag. Without a tag or digest, engines pull all tags.
-std::string with_tag(const std::string& image) {
-  const auto last = image.rfind('/');
-  const auto tag = image.find_first_of(":@", last == std::string::npos ? 0 : last);
-  return tag == std::string::npos ? image + ":latest" : image;
-}
-
-// Returns the error in the progress output of an engine, which has one JSON object per line.
-std::string find_engine_error(const std::string& progress) {
-  for (const auto& line : base::split(progress, '\n')) {
-    const auto json = Json::parse(base::trim(line));
-    if (json && (*json)["error"].is_text()) return (*json)["error"].text();
-  }
-  return {};
-}
-
-}  // namespace
+// ---- images: staging, the output of their binaries, and the settings of their containers
 
 Result<ServerContext> ContainerExecutor::context() {
   const auto current = TRY(container());
@@ -615,39 +677,7 @@ Result<CommandResult> ContainerExecutor::try_image(const Command& command, const
   return result;
 }
 
-// Stops servers that Podman would otherwise restart.
-
-namespace {
-
-constexpr std::chrono::seconds kDrainTimeout{3600};  // longer than any lame duck mode
-constexpr base::nanoseconds kStopStartTimeout = std::chrono::seconds(1);
-constexpr base::nanoseconds kLameDuckStartTimeout = std::chrono::seconds(5);
-constexpr base::nanoseconds kLameDuckPollInterval = std::chrono::milliseconds(20);
-constexpr timeval kIdleClientTimeout{2, 0};
-
-// An idle client connection. Without clients, a server in lame duck mode exits immediately; with
-// one, it waits at least for the grace period. An unauthenticated client counts too, until the
-// authentication timeout of two seconds.
-// Source: nats-server server/server.go lameDuckMode, auth_timeout.
-class IdleClient {
- public:
-  // Connects to the server. Returns whether the server has sent its greeting.
-  bool connect(const plan::Address& server) {
-    const auto found = socket_addresses(server);
-    if (!found) return false;
-    socket_.reset(::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
-    ::setsockopt(*socket_, SOL_SOCKET, SO_RCVTIMEO, &kIdleClientTimeout, sizeof kIdleClientTimeout);
-    ::setsockopt(*socket_, SOL_SOCKET, SO_SNDTIMEO, &kIdleClientTimeout, sizeof kIdleClientTimeout);
-    char first = 0;
-    return ::connect(*socket_, found->ai_addr, found->ai_addrlen) == 0 &&
-           ::recv(*socket_, &first, 1, 0) == 1;
-  }
-
- private:
-  base::Descriptor socket_;
-};
-
-}  // namespace
+// ---- stopping servers that Podman would otherwise restart
 
 // Sends the signal, and stops the container through Podman once lame duck mode has started, because
 // the server then ignores the SIGTERM.
@@ -710,19 +740,7 @@ Result<void> ContainerExecutor::signal_through_podman(Signal signal, const Conta
   return {};
 }
 
-// Updates the Compose file of a container on the engine's host.
-
-namespace {
-
-// Arguments: FILE CHANGE. Atomically replaces the file with stdin; preserves symbolic links, owner
-// and mode. If CHANGE is "no", only checks whether this is possible.
-constexpr const char* kReplaceFileScript =
-    "file=$(readlink -f \"$1\") && part=$file.natsctl-$$ || exit 1\n[ -w \"$file\" ] && [ -w "
-    "\"$(dirname \"$file\")\" ] || { echo \"cannot be written\"; exit 1; }\n[ \"$2\" = no ] && "
-    "exit 0\ncp -p \"$file\" \"$part\" && cat >\"$part\" && sync \"$part\" && mv -f \"$part\" "
-    "\"$file\" && exit 0\nrm -f \"$part\"; exit 1";
-
-}  // namespace
+// ---- the Compose file on the engine's host
 
 Result<void> ContainerExecutor::update_compose(const Container& current,
                                                const std::string& image,
@@ -785,47 +803,9 @@ std::vector<std::string> ContainerExecutor::manual_follow_ups() {
                   reason.empty() ? "" : " (natsctl could not update it: " + reason + ")")};
 }
 
-// File and lease operations of ContainerExecutor: through the engine's archive API for files in the
-// container, and directly on the engine's host for files below DIR.
-
-namespace {
-
-constexpr int kMaxLinks = 8;  // max number of symbolic links to follow, to detect cycles
-constexpr std::size_t kFrameHeaderBytes = 8;
-constexpr unsigned kSecretMode = 0600;
-constexpr unsigned kSharedMode = 0644;
-
-std::string archive_path(const Container& container, const plan::fs::path& file) {
-  return "/containers/" + container.id + "/archive?path=" + base::url_encode(file.string());
-}
-
-Result<TarFile> read_archived_file(Engine& engine,
-                                   const Container& container,
-                                   plan::fs::path file) {
-  for (int links = 0; links <= kMaxLinks; ++links) {
-    const auto archive = TRY(engine.request({.path = archive_path(container, file)}));
-    auto found = read_tar(archive);
-    if (!found) return std::move(found).error().in(file.string());
-    if (found->link.empty()) return found;
-    file = (file.parent_path() / found->link).lexically_normal();
-  }
-  return Error(ErrorCode::invalid, file.string() + ": too many symbolic links");
-}
-
-// Returns the path on the engine's host of a container's file in a bind mount.
-plan::fs::path host_path(const Container& container, const plan::fs::path& file) {
-  for (const auto& mount : container.response["Mounts"].items()) {
-    const plan::fs::path container_ports = mount["Destination"].text();
-    if (mount["Type"].text() != "bind" ||
-        (file != container_ports && !base::is_below(file, container_ports)))
-      continue;
-    const plan::fs::path source = mount["Source"].text();
-    return file == container_ports ? source : source / file.lexically_relative(container_ports);
-  }
-  return {};
-}
-
-}  // namespace
+// ---- files and the lease
+//
+// Uses the engine's archive API for files in the container, and its host for files below DIR.
 
 std::string text_of_logs(const std::string& raw) {
   std::string text;

@@ -29,6 +29,12 @@ constexpr base::nanoseconds kReconnectTimeout =
 constexpr base::nanoseconds kReconnectInterval = std::chrono::seconds(1);  // between two attempts
 constexpr int kMaxErrorLines = 5;
 
+// prevents an upload from resuming that of another binary
+constexpr std::size_t kDigestPrefixLength = 12;
+constexpr base::nanoseconds kUploadTimeout =
+    std::chrono::minutes(30);    // 15 MB over a slow connection
+constexpr int kMaxAttempts = 5;  // attempts after a lost connection; each resumes the upload
+
 // A version is used as a directory name and as a word in a list.
 Result<void> check_release_name(const std::string& version) {
   const bool is_valid = !version.empty() && version.front() != '.' &&
@@ -48,6 +54,18 @@ Command with_input(std::string text) {
   Command command;
   command.input = std::move(text);
   return command;
+}
+
+// All leases have the same size, so that one can be replaced in place, also on a full disk.
+std::string padded(std::string lease) {
+  constexpr std::size_t kLeaseBytes = 1024;
+  lease.insert(lease.size() - 1, kLeaseBytes - std::min(kLeaseBytes, lease.size()), ' ');
+  return lease;
+}
+
+std::uint64_t parse_number(const std::string& text) {
+  const auto parsed = base::parse_int(text);
+  return parsed ? static_cast<std::uint64_t>(*parsed) : 0;
 }
 
 }  // namespace
@@ -406,29 +424,7 @@ Error host_error(const std::string& host,
   return {code, fmt::format("{}: {}{}", host, what, remedy.empty() ? "" : " (" + remedy + ")")};
 }
 
-// File operations of HostExecutor: resumable uploads of releases, and the node lease.
-
-namespace {
-
-// prevents an upload from resuming that of another binary
-constexpr std::size_t kDigestPrefixLength = 12;
-constexpr base::nanoseconds kUploadTimeout =
-    std::chrono::minutes(30);    // 15 MB over a slow connection
-constexpr int kMaxAttempts = 5;  // attempts after a lost connection; each resumes the upload
-
-// All leases have the same size, so that one can be replaced in place, also on a full disk.
-std::string padded(std::string lease) {
-  constexpr std::size_t kLeaseBytes = 1024;
-  lease.insert(lease.size() - 1, kLeaseBytes - std::min(kLeaseBytes, lease.size()), ' ');
-  return lease;
-}
-
-std::uint64_t parse_number(const std::string& text) {
-  const auto parsed = base::parse_int(text);
-  return parsed ? static_cast<std::uint64_t>(*parsed) : 0;
-}
-
-}  // namespace
+// ---- resumable uploads of releases, and the node lease
 
 Result<void> HostExecutor::stage(const plan::Release& release) {
   TRY(check_binary(release));

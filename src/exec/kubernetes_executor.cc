@@ -34,12 +34,54 @@ constexpr base::nanoseconds kPatchRetryInterval = std::chrono::milliseconds(50);
 constexpr const char* kLastOutput = "last-output";
 constexpr base::nanoseconds kOutputTimeout = std::chrono::seconds(5);
 
+constexpr base::nanoseconds kPodPollInterval = std::chrono::milliseconds(300);
+constexpr base::nanoseconds kControllerTimeout = std::chrono::minutes(1);
+// min grace period after which the kubelet kills the process
+constexpr std::chrono::seconds kMinGracePeriod(1);
+constexpr base::nanoseconds kDrainPollInterval = std::chrono::milliseconds(20);
+constexpr int kMaxPodErrorLines = 15;
+// conflicts: the kubelet updates a terminating Pod several times a second
+constexpr int kMaxPodUpdateAttempts = 20;
+
+constexpr base::nanoseconds kPodImagePullTimeout =
+    std::chrono::minutes(10);  // an image of 20 MiB over a slow connection
+// allows for a retry by the kubelet
+constexpr base::nanoseconds kImageErrorTimeout = std::chrono::seconds(20);
+constexpr base::nanoseconds kTrialPollInterval = std::chrono::milliseconds(300);
+
 // Returns whether the output is the kubelet's message that it has deleted the log. The message
 // takes the place of the log.
 // Source: kubernetes pkg/kubelet/kuberuntime/kuberuntime_container.go, GetContainerLogs
 bool is_log_deleted(const std::string& output) {
   return output.find("unable to retrieve container logs for") != std::string::npos ||
          output.starts_with("rpc error:");
+}
+
+// A volume source that is readable through the API: {"name": …, "items": […]}.
+struct Source {
+  std::string kind;  // "configmap", "secret"; empty: other
+  Json spec;
+};
+
+std::vector<Source> sources_of(const Json& volume) {
+  std::vector<Source> result;
+  const auto add = [&](const Json& from) {
+    if (const auto* map = from.find("configMap")) result.push_back({"configmap", *map});
+    if (const auto* secret = from.find("secret")) result.push_back({"secret", *secret});
+  };
+  add(volume);
+  for (const auto& source : volume["projected"]["sources"].items())
+    add(source);
+  return result;
+}
+
+// Returns the key of the file that the source mounts as `path`.
+std::string key_of(const Source& source, const std::string& path) {
+  const auto& items = source.spec["items"].items();
+  for (const auto& item : items) {
+    if (item["path"].text() == path) return item["key"].text();
+  }
+  return items.empty() ? path : "";
 }
 
 }  // namespace
@@ -302,21 +344,7 @@ Result<void> KubernetesExecutor::restore_update_strategy() {
   });
 }
 
-// Lifecycle operations of KubernetesExecutor: deleting the Pod stops the server, and the next Pod
-// of that name starts it.
-
-namespace {
-
-constexpr base::nanoseconds kPodPollInterval = std::chrono::milliseconds(300);
-constexpr base::nanoseconds kControllerTimeout = std::chrono::minutes(1);
-// min grace period after which the kubelet kills the process
-constexpr std::chrono::seconds kMinGracePeriod(1);
-constexpr base::nanoseconds kDrainPollInterval = std::chrono::milliseconds(20);
-constexpr int kMaxPodErrorLines = 15;
-// conflicts: the kubelet updates a terminating Pod several times a second
-constexpr int kMaxPodUpdateAttempts = 20;
-
-}  // namespace
+// ---- lifecycle: deleting the Pod stops the server, and the next Pod of that name starts it
 
 // Adds or removes natsctl's finalizer. Preserves other finalizers, and retries if the Pod was
 // changed concurrently.
@@ -521,18 +549,7 @@ Result<ProcessId> KubernetesExecutor::wait_for_next_pod(const std::string& image
   }
 }
 
-// Image operations of KubernetesExecutor: the availability of images on the Pod's Kubernetes node,
-// and the output of their binaries.
-
-namespace {
-
-constexpr base::nanoseconds kPodImagePullTimeout =
-    std::chrono::minutes(10);  // an image of 20 MiB over a slow connection
-// allows for a retry by the kubelet
-constexpr base::nanoseconds kImageErrorTimeout = std::chrono::seconds(20);
-constexpr base::nanoseconds kTrialPollInterval = std::chrono::milliseconds(300);
-
-}  // namespace
+// ---- images: their availability on the Pod's Kubernetes node, and the output of their binaries
 
 Result<std::vector<AuditFinding>> KubernetesExecutor::audit_release(const plan::Release& release) {
   const auto stateful_set = TRY(set());
@@ -665,7 +682,7 @@ Result<CommandResult> KubernetesExecutor::wait_for_trial(const Json& trial,
   }
 }
 
-// KubernetesExecutor::audit(): collects the input for pod_audit.h.
+// ---- audit: collects the input for pod_audit.h
 
 Result<std::vector<AuditFinding>> KubernetesExecutor::audit() {
   const auto stateful_set = TRY(set());
@@ -691,38 +708,7 @@ Result<std::vector<AuditFinding>> KubernetesExecutor::audit() {
   return exec::audit(stateful_set, server_pod, node_, audit_context);
 }
 
-// File and lease operations of KubernetesExecutor.
-
-namespace {
-
-// A volume source that is readable through the API: {"name": …, "items": […]}.
-struct Source {
-  std::string kind;  // "configmap", "secret"; empty: other
-  Json spec;
-};
-
-std::vector<Source> sources_of(const Json& volume) {
-  std::vector<Source> result;
-  const auto add = [&](const Json& from) {
-    if (const auto* map = from.find("configMap")) result.push_back({"configmap", *map});
-    if (const auto* secret = from.find("secret")) result.push_back({"secret", *secret});
-  };
-  add(volume);
-  for (const auto& source : volume["projected"]["sources"].items())
-    add(source);
-  return result;
-}
-
-// Returns the key of the file that the source mounts as `path`.
-std::string key_of(const Source& source, const std::string& path) {
-  const auto& items = source.spec["items"].items();
-  for (const auto& item : items) {
-    if (item["path"].text() == path) return item["key"].text();
-  }
-  return items.empty() ? path : "";
-}
-
-}  // namespace
+// ---- files and the lease
 
 bool KubernetesExecutor::is_local_file(const plan::fs::path& file) const {
   return base::is_below(file, dir_);

@@ -66,10 +66,6 @@ std::string crc16(std::string_view bytes) {
   return {static_cast<char>(crc & 0xffU), static_cast<char>(crc >> 8U)};
 }
 
-}  // namespace
-
-namespace {
-
 struct Seed {
   NkeyKind kind;
   std::string key;  // private key
