@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/accounts/authenticator.h"
 
+#include "base/contains.h"
 #include "base/log.h"
 #include "broker/accounts/distinguished_name.h"
 #include "broker/accounts/password.h"
@@ -15,10 +16,6 @@ namespace {
 
 std::shared_ptr<const Permissions> make_permissions(const std::optional<PermissionRules>& rules) {
   return rules ? std::make_shared<const Permissions>(*rules) : nullptr;
-}
-
-bool contains_name(const std::vector<std::string>& names, const std::string& name) {
-  return std::find(names.begin(), names.end(), name) != names.end();
 }
 
 const std::string* find_user(const std::vector<std::string>& users, const std::string& name) {
@@ -188,14 +185,14 @@ const CalloutRules* Authenticator::service_for(const Credentials& credentials,
   const std::string& presented_name = !credentials.nkey.empty()   ? credentials.nkey
                                       : !credentials.user.empty() ? credentials.user
                                                                   : credentials.token;
-  if (contains_name(callout.users,
-                    identity && !identity->user.empty() ? identity->user : presented_name)) {
+  if (base::contains(callout.users,
+                     identity && !identity->user.empty() ? identity->user : presented_name)) {
     return nullptr;
   }
   const bool has_account = identity && identity->account != anonymous_.account;
   const bool is_exempt = has_account && credentials.connection_type != ConnectionType::leafnode &&
                          !callout.allowed_accounts.empty() &&
-                         !contains_name(callout.allowed_accounts, identity->account->name());
+                         !base::contains(callout.allowed_accounts, identity->account->name());
   return is_exempt ? nullptr : &callout;
 }
 

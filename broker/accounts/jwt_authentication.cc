@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/accounts/jwt_authentication.h"
 
+#include "base/contains.h"
 #include "broker/accounts/claimed_user.h"
 #include "broker/claims/networks.h"
 #include "nats/nkey.h"
@@ -65,7 +66,7 @@ base::Result<Identity> identify(OperatorAccounts& accounts,
   UserClaims& user = *decoded;
   if (check(user, accounts.now_seconds()).block(true)) return refused("User JWT no longer valid");
   const auto& pinned = accounts.rules().pinned_accounts;
-  if (!pinned.empty() && std::find(pinned.begin(), pinned.end(), user.account()) == pinned.end()) {
+  if (!pinned.empty() && !base::contains(pinned, user.account())) {
     accounts.count_pinned_account_failure();
     return refused("Account " + user.account() + " not listed as operator pinned account");
   }
@@ -107,8 +108,7 @@ bool is_outdated(const JwtLogin& login) {
 bool needs_auth_callout(const Identity& identity) {
   const auto& authorization = identity.grant->account_claims->claims.authorization;
   const auto& users = authorization.users;
-  return authorization.is_enabled() &&
-         std::find(users.begin(), users.end(), identity.user) == users.end();
+  return authorization.is_enabled() && !base::contains(users, identity.user);
 }
 
 ClaimStatus claim_status(const Identity& identity, const KnownClaims& now) {

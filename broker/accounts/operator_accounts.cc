@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/accounts/operator_accounts.h"
 
+#include "base/contains.h"
 #include "base/log.h"
 #include "nats/nkey.h"
-
-#include <algorithm>
 
 namespace broker {
 
@@ -17,14 +16,10 @@ using base::ErrorCode;
 // Source: nats-server server/server.go (updateAccount)
 constexpr std::chrono::seconds kMinClaimsAge{1};
 
-bool contains_key(const std::vector<std::string>& keys, const std::string& key) {
-  return std::find(keys.begin(), keys.end(), key) != keys.end();
-}
-
 }  // namespace
 
 bool OperatorRules::trusts(const std::string& key) const {
-  return contains_key(trusted_keys, key);
+  return base::contains(trusted_keys, key);
 }
 
 OperatorAccounts::OperatorAccounts(OperatorRules rules,
@@ -48,7 +43,7 @@ base::Result<std::shared_ptr<const KnownClaims>> OperatorAccounts::verify(
   if (check(claims, now_seconds()).block(true)) return invalid;
   if (claims.claims.subject != key) return invalid;
   auto known = std::make_shared<KnownClaims>();
-  known->own_key_signs = !contains_key(rules_.strict_keys, claims.claims.issuer);
+  known->own_key_signs = !base::contains(rules_.strict_keys, claims.claims.issuer);
   known->claims = std::move(claims);
   known->token = token;
   known->updated = now_();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/accounts/sharing_check.h"
 
+#include "base/contains.h"
 #include "base/text.h"
 #include "broker/subjects/subject.h"
 
@@ -44,8 +45,7 @@ bool grants_access(const ExportAccess& access,
            tokens[access.account_position - 1] == importer;
   }
   if (access.token_required) return permitted;
-  return std::find(access.accounts.begin(), access.accounts.end(), importer) !=
-         access.accounts.end();
+  return base::contains(access.accounts, importer);
 }
 
 template <class Exports, class Import>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/cluster/gossip.h"
 
+#include "base/contains.h"
 #include "broker/protocol/lines.h"
 
 #include <algorithm>
@@ -18,7 +19,7 @@ std::vector<std::string> collect_urls(const Mesh& mesh,
   for (const Peer& peer : mesh.table().all()) {
     if (peer.lame_duck) continue;
     for (const std::string& url : peer.info.*peer_urls) {
-      if (std::find(urls.begin(), urls.end(), url) == urls.end()) urls.push_back(url);
+      if (!base::contains(urls, url)) urls.push_back(url);
     }
   }
   return urls;
@@ -77,7 +78,7 @@ std::vector<std::string> leafnode_urls(const Mesh& mesh) {
   std::vector<std::string> urls;
   for (const Peer& peer : mesh.table().all()) {
     for (const std::string& url : peer.info.leafnode_urls) {
-      if (std::find(urls.begin(), urls.end(), url) == urls.end()) urls.push_back(url);
+      if (!base::contains(urls, url)) urls.push_back(url);
     }
   }
   return urls;

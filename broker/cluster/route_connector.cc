@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/cluster/route_connector.h"
 
+#include "base/contains.h"
 #include "base/log.h"
 #include "broker/cluster/gossip.h"
 #include "broker/cluster/route_session.h"
 #include "broker/dispatch/reconnector.h"
 
-#include <algorithm>
 #include <random>
 
 namespace broker {
@@ -17,10 +17,6 @@ namespace {
 
 std::string key(const nats::Url& url) {
   return url.address().text();
-}
-
-bool contains(const std::vector<nats::Url>& routes, const nats::Url& url) {
-  return std::find(routes.begin(), routes.end(), url) != routes.end();
 }
 
 }  // namespace
@@ -104,15 +100,15 @@ void RouteConnector::stop() {
 void RouteConnector::reload(const ClusterSettings& before) {
   const auto settings = mesh_.settings();
   for (const nats::Url& url : before.routes) {
-    if (contains(settings->routes, url)) continue;
+    if (base::contains(settings->routes, url)) continue;
     pending_.erase(key(url));
     for (const Peer& peer : mesh_.table().connections()) {
-      if (contains(peer.configured, url)) mesh_.close(peer, CloseReason::route_removed);
+      if (base::contains(peer.configured, url)) mesh_.close(peer, CloseReason::route_removed);
     }
   }
   // Added routes come last: one may have the address of a removed route, with a different password.
   for (const nats::Url& url : settings->routes) {
-    if (!contains(before.routes, url)) solicit({url, true}, {}, false);
+    if (!base::contains(before.routes, url)) solicit({url, true}, {}, false);
   }
 }
 
@@ -177,7 +173,7 @@ void RouteConnector::solicit(const RouteTarget& target, base::nanoseconds after,
   if (stopped_) return;
   if (reconnect)
     log::debug("Attempting reconnect for solicited route \"{}\"", target.url.redacted());
-  if (target.configured && !contains(mesh_.settings()->routes, target.url)) return;
+  if (target.configured && !base::contains(mesh_.settings()->routes, target.url)) return;
   if (is_own_address(target.url)) {
     log::debug("Detected route to self, ignoring \"{}\"", target.url.redacted());
     return;

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/cluster/route_pool.h"
 
-#include <algorithm>
+#include "base/contains.h"
+
 #include <cstdint>
 
 namespace broker {
 
 bool RoutePool::has_dedicated_route(std::string_view account) const {
-  return std::find(accounts.begin(), accounts.end(), account) != accounts.end();
+  return base::contains(accounts, account);
 }
 
 // Uses the 32-bit FNV-1a hash, like nats-server.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/cluster/route_table.h"
 
+#include "base/contains.h"
+
 #include <algorithm>
 #include <unordered_set>
 
@@ -45,8 +47,7 @@ RouteTable::Outcome RouteTable::add(Peer& peer, int pool_size) {
   const std::string& id = peer.info.server_id;
   auto& configured = servers_[id].configured;
   for (const nats::Url& url : peer.configured) {
-    if (std::find(configured.begin(), configured.end(), url) == configured.end())
-      configured.push_back(url);
+    if (!base::contains(configured, url)) configured.push_back(url);
   }
   const bool has_connection = has_pooled_connection(id);
   if (peer.has_pool && peer.dialed_here && is_pooled(peer)) {
@@ -101,8 +102,7 @@ void RouteTable::remove_from_pool(std::string_view server_id, const std::string&
   const auto server = servers_.find(server_id);
   if (server == servers_.end()) return;
   auto& accounts = server->second.dedicated_accounts;
-  if (std::find(accounts.begin(), accounts.end(), account) == accounts.end())
-    accounts.push_back(account);
+  if (!base::contains(accounts, account)) accounts.push_back(account);
 }
 
 void RouteTable::return_to_pool(const std::string& account) {

@@ -18,9 +18,6 @@ namespace {
 using base::Json;
 
 // Prefix of reply subjects of requests to other accounts: "_R_.hpyFmb.HTFB5j".
-constexpr std::string_view kServiceReplies = "_R_.";
-
-// Prefix of reply subjects of requests to other accounts, which have no other subscribers.
 constexpr std::string_view kServiceReplyPrefix = "_R_.";
 
 constexpr std::string_view kRequestInfo = "Nats-Request-Info";
@@ -173,10 +170,6 @@ std::string_view undeliverable_reason(const Publisher& publisher,
   return max_messages > 0 && to.delivered.load(std::memory_order_relaxed) >= max_messages
              ? kExceeded
              : "";
-}
-
-base::WallTime wall_now() {
-  return std::chrono::system_clock::now();
 }
 
 }  // namespace
@@ -423,7 +416,7 @@ Dispatcher::ForwardingRules Dispatcher::forwarding_rules(const PublishContext& c
   switch (from->kind) {
     case ConnectionHandle::Kind::route:
       rules.to_routes = false;
-      rules.to_hub = context.message.subject.starts_with(kServiceReplies);
+      rules.to_hub = context.message.subject.starts_with(kServiceReplyPrefix);
       if (context.arrival != nullptr) rules.origin = context.arrival->origin;
       break;
     case ConnectionHandle::Kind::leaf:
@@ -845,7 +838,7 @@ std::shared_ptr<const LatencySample> Dispatcher::start_latency_sample(
       LatencySample{service_import.latency->subject,
                     context.publisher.requester->request_info(disclosure),
                     *std::move(sampled_headers),
-                    wall_now()});
+                    base::wall_now()});
   if (!context.message.reply.empty()) return sample;
   report_failed_request(context.worker, *service_import.to, {.sample = sample}, kNoReplyStatus);
   return nullptr;
@@ -857,7 +850,7 @@ void Dispatcher::report_latency(const PublishContext& context,
   const Requester* responder = context.publisher.requester;
   const std::string info =
       responder != nullptr ? responder->request_info(RequestorDetail::everything) : std::string();
-  const Json message = latency_answered(*request.sample, info, wall_now());
+  const Json message = latency_answered(*request.sample, info, base::wall_now());
   const bool is_remote = responder == nullptr && context.publisher.from == nullptr;
   if (!is_remote)
     return publish_latency(context.worker, context.account, request.sample->subject, message);
@@ -873,7 +866,7 @@ void Dispatcher::report_latency(const PublishContext& context,
     publish_latency(context.worker,
                     context.account,
                     request.sample->subject,
-                    latency_merged(message, *half, wall_now()));
+                    latency_merged(message, *half, base::wall_now()));
   }
 }
 
@@ -891,7 +884,7 @@ void Dispatcher::on_remote_latency(Worker& worker, Account& account, const Json&
     publish_latency(worker,
                     account,
                     (*sample)["subject"].text(),
-                    latency_merged(*sample, half["m2"], wall_now()));
+                    latency_merged(*sample, half["m2"], base::wall_now()));
   }
 }
 
@@ -902,7 +895,7 @@ void Dispatcher::report_failed_request(Worker& worker,
   publish_latency(worker,
                   account,
                   request.sample->subject,
-                  latency_failed(*request.sample, status, wall_now()));
+                  latency_failed(*request.sample, status, base::wall_now()));
 }
 
 void Dispatcher::publish_latency(Worker& worker,
@@ -924,7 +917,7 @@ void Dispatcher::record_remote_sample(const PublishContext& context) {
   if (hash_.empty() || find_export(services, context.message.subject) == nullptr) return;
   const std::lock_guard lock(mutex_);
   if (remote_samples_.size() >= kMaxRemoteSamples) remote_samples_.clear();
-  remote_samples_[std::string(reply)] = wall_now();
+  remote_samples_[std::string(reply)] = base::wall_now();
 }
 
 // Sends this server's half of the sample when the response to a recorded request is sent.
@@ -943,7 +936,7 @@ void Dispatcher::send_latency_half(const PublishContext& context) {
                    context.message.subject,
                    context.publisher.requester->request_info(RequestorDetail::everything),
                    received,
-                   wall_now());
+                   base::wall_now());
   // Deferred, so that the response itself is written to routes first.
   context.worker.post([this, subject = latency_subject(context.message.subject), half](
                           Worker& worker) { publish_latency(worker, *system_, subject, half); });

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/gateway/gateway_context.h"
 
+#include "base/contains.h"
 #include "broker/dispatch/delivery.h"
 #include "broker/dispatch/message_trace.h"
 #include "broker/dispatch/routed_reply_table.h"
@@ -8,8 +9,6 @@
 #include "broker/gateway/gateway_session.h"
 #include "broker/protocol/lines.h"
 #include "broker/protocol/scan.h"
-
-#include <algorithm>
 
 namespace broker {
 
@@ -177,10 +176,6 @@ namespace {
 
 using Destinations = std::vector<GatewayInterest::Destination>;
 
-bool is_listed(const std::vector<std::string_view>& names, std::string_view name) {
-  return std::find(names.begin(), names.end(), name) != names.end();
-}
-
 bool accepts(const Subscription& subscription, std::string_view subject) {
   return !subscription.closed.load(std::memory_order_relaxed) &&
          subscription.to->open.load(std::memory_order_relaxed) &&
@@ -223,7 +218,7 @@ unsigned GatewayContext::send(const GatewayMessage& outgoing) {
     if (accepts(*subscription, subject)) find_or_add_destination(destinations, subscription->to);
   }
   for (const MatchedGroup& group : match.groups) {
-    if (is_listed(outgoing.served, group.queue)) continue;
+    if (base::contains(outgoing.served, group.queue)) continue;
     if (outgoing.only_named && !has_token(outgoing.named, group.queue)) continue;
     const SubscriptionPtr* chosen = nearest(group, subject);
     if (chosen == nullptr) continue;

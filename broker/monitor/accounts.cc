@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/contains.h"
 #include "base/text.h"
 #include "broker/monitor/account_detail.h"
 #include "broker/monitor/endpoints.h"
@@ -14,7 +15,8 @@ namespace {
 using base::Json;
 
 Json page_head(const MonitorContext& context) {
-  return Json::object({{"server_id", context.server.id()}, {"now", base::format_time(wall_now())}});
+  return Json::object(
+      {{"server_id", context.server.id()}, {"now", base::format_time(base::wall_now())}});
 }
 
 Json traffic(std::uint64_t messages, std::uint64_t bytes) {
@@ -63,7 +65,7 @@ base::Result<Answer> accstatz_page(const MonitorContext& context, const Query& q
   const auto names = query.text("accs").empty() ? std::vector<std::string>{}
                                                 : base::split(query.text("accs"), ',');
   const auto is_selected = [&](const std::string& name) {
-    return names.empty() || std::find(names.begin(), names.end(), name) != names.end();
+    return names.empty() || base::contains(names, name);
   };
   auto activity =
       TRY(activity_by_account(context.server.workers(), context.monitor_state.closed_activity));

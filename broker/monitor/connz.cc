@@ -193,7 +193,7 @@ base::Result<Answer> connz_page(const MonitorContext& context, const Query& quer
   sort_by(connz_query.sort, all);
   nats::Connz connz;
   connz.server_id = context.server.id();
-  connz.now = wall_now();
+  connz.now = base::wall_now();
   connz.total = static_cast<std::int64_t>(all.size());
   connz.offset = connz_query.page.offset;
   connz.limit = connz_query.page.limit;

@@ -58,7 +58,7 @@ Json account_interest(const AccountInterest& account, Detail detail, std::uint64
 }
 
 Json connection(const GatewayState& gateway, bool configured, const GatewayzQuery& query) {
-  nats::ConnInfo info = connection_info(gateway.session, wall_now());
+  nats::ConnInfo info = connection_info(gateway.session, base::wall_now());
   info.kind = "Gateway";
   info.version.clear();
   Json json = Json::object({{"configured", configured}, {"connection", info.to_json()}});
@@ -109,8 +109,8 @@ Json inbound(const std::vector<GatewayState>& states, const GatewayzQuery& query
 
 base::Result<Answer> gatewayz_page(const MonitorContext& context, const Query& query) {
   const GatewayzQuery gateway_query = TRY(read_gatewayz_query(query));
-  Json page =
-      Json::object({{"server_id", context.server.id()}, {"now", base::format_time(wall_now())}});
+  Json page = Json::object(
+      {{"server_id", context.server.id()}, {"now", base::format_time(base::wall_now())}});
   const Gateways* gateways = context.server.gateways();
   if (gateways == nullptr) {
     page.set("outbound_gateways", Json::object());

@@ -46,7 +46,7 @@ base::Result<Answer> leafz_page(const MonitorContext& context, const Query& quer
   for (const LeafState& leaf : leafs)
     list.push(to_json(leaf, with_subjects));
   return Answer::json(Json::object({{"server_id", context.server.id()},
-                                    {"now", base::format_time(wall_now())},
+                                    {"now", base::format_time(base::wall_now())},
                                     {"leafnodes", leafs.size()},
                                     {"leafs", std::move(list)}}));
 }

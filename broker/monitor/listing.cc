@@ -15,10 +15,6 @@ std::string sid_of(const SessionState& state, const Subscription& subscription) 
 
 }  // namespace
 
-base::WallTime wall_now() {
-  return std::chrono::time_point_cast<base::nanoseconds>(std::chrono::system_clock::now());
-}
-
 std::string age(base::WallTime since, base::WallTime until) {
   return base::format_uptime(std::chrono::duration_cast<std::chrono::seconds>(until - since));
 }

@@ -13,8 +13,6 @@ namespace broker {
 
 enum class Detail { none, subjects, full };
 
-base::WallTime wall_now();
-
 // The time between both, e.g. "3s".
 std::string age(base::WallTime since, base::WallTime until);
 

@@ -58,7 +58,7 @@ base::Result<Answer> routez_page(const MonitorContext& context, const Query& que
   nats::Routez routez;
   routez.server_id = context.server.id();
   routez.server_name = context.server.name();
-  routez.now = wall_now();
+  routez.now = base::wall_now();
   routez.import = settings.import_permissions;
   routez.export_ = settings.export_permissions;
   routez.num_routes = static_cast<std::int64_t>(routes.size());

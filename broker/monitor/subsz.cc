@@ -86,7 +86,7 @@ base::Result<Answer> subsz_page(const MonitorContext& context, const Query& quer
   auto entries = page.cut(all);
   const auto total = static_cast<std::int64_t>(entries.size());
   subsz.page = nats::SubszPage{.server_id = context.server.id(),
-                               .now = wall_now(),
+                               .now = base::wall_now(),
                                .total = total,
                                .offset = page.offset,
                                .limit = page.limit,

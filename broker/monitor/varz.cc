@@ -12,17 +12,13 @@ namespace {
 
 constexpr double kTlsTimeoutSeconds = 2;  // nats-server reports its default even without TLS
 
-double seconds(base::nanoseconds duration) {
-  return std::chrono::duration<double>(duration).count();
-}
-
 std::int64_t number(std::uint64_t value) {
   return static_cast<std::int64_t>(value);
 }
 
 base::Json gateway_varz(const Gateways& gateways, const RemoteCluster& remote) {
   base::Json varz = base::Json::object({{"name", remote.name}});
-  if (remote.tls) varz.set("tls_timeout", seconds(remote.tls->timeout));
+  if (remote.tls) varz.set("tls_timeout", base::to_seconds(remote.tls->timeout));
   std::vector<std::string> urls;
   for (const nats::Url& url : remote.urls)
     urls.push_back(url.address().text());
@@ -44,10 +40,10 @@ nats::ClusterVarz cluster_varz(const MonitorContext& context) {
   varz.name = cluster->name();
   varz.addr = settings.host;
   varz.cluster_port = cluster->address().port;
-  varz.auth_timeout = seconds(settings.auth_timeout);
+  varz.auth_timeout = base::to_seconds(settings.auth_timeout);
   for (const nats::Url& route : settings.routes)
     varz.urls.push_back(route.address().text());
-  varz.tls_timeout = settings.tls ? seconds(settings.tls->timeout) : kTlsTimeoutSeconds;
+  varz.tls_timeout = settings.tls ? base::to_seconds(settings.tls->timeout) : kTlsTimeoutSeconds;
   varz.tls_required = settings.tls.has_value();
   varz.tls_verify = settings.tls.has_value();
   varz.pool_size = cluster->settings()->pool.size;
@@ -78,7 +74,7 @@ base::Json websocket_varz(const MonitorContext& context) {
     varz.set("handshake_timeout", settings.handshake_timeout.count());
   }
   if (settings.auth_timeout && settings.auth_timeout->count() > 0) {
-    varz.set("auth_timeout", seconds(*settings.auth_timeout));
+    varz.set("auth_timeout", base::to_seconds(*settings.auth_timeout));
   }
   flag("no_tls", settings.no_tls);
   flag("tls_map", settings.tls && settings.tls->map);
@@ -98,8 +94,9 @@ base::Json gateway_varz(const MonitorContext& context) {
   varz.set("name", settings.name);
   varz.set("host", settings.host);
   varz.set("port", gateways->address().port);
-  varz.set("auth_timeout", seconds(settings.auth_timeout));
-  varz.set("tls_timeout", settings.tls ? seconds(settings.tls->timeout) : kTlsTimeoutSeconds);
+  varz.set("auth_timeout", base::to_seconds(settings.auth_timeout));
+  varz.set("tls_timeout",
+           settings.tls ? base::to_seconds(settings.tls->timeout) : kTlsTimeoutSeconds);
   if (settings.tls) varz.set("tls_required", true);
   if (settings.tls) varz.set("tls_verify", true);
   if (!settings.advertise.empty()) varz.set("advertise", settings.advertise);
@@ -122,8 +119,9 @@ base::Json leaf_varz(const MonitorContext& context) {
   if (settings->listens()) {
     json.set("host", settings->host);
     json.set("port", leafs->port());
-    json.set("auth_timeout", seconds(settings->auth_timeout));
-    json.set("tls_timeout", settings->tls ? seconds(settings->tls->timeout) : kTlsTimeoutSeconds);
+    json.set("auth_timeout", base::to_seconds(settings->auth_timeout));
+    json.set("tls_timeout",
+             settings->tls ? base::to_seconds(settings->tls->timeout) : kTlsTimeoutSeconds);
     if (settings->tls) json.set("tls_required", true);
     if (settings->tls && settings->tls->verify) json.set("tls_verify", true);
   }
@@ -134,7 +132,7 @@ base::Json leaf_varz(const MonitorContext& context) {
     base::Json each = base::Json::object();
     each.set("local_account",
              remote.account.empty() ? std::string(nats::kGlobalAccount) : remote.account);
-    if (remote.tls) each.set("tls_timeout", seconds(remote.tls->timeout));
+    if (remote.tls) each.set("tls_timeout", base::to_seconds(remote.tls->timeout));
     std::vector<std::string> urls;
     for (const nats::Url& url : remote.urls)
       urls.push_back(url.address().text());
@@ -192,7 +190,7 @@ void add_settings(nats::Varz& varz, const MonitorContext& context) {
   varz.http_port = context.monitor_state.http_port;
   varz.http_base_path = options->http_base_path == "/" ? std::string{} : options->http_base_path;
   varz.https_port = context.monitor_state.https_port;
-  varz.auth_timeout = seconds(context.server.clients().rules()->limits.auth_timeout);
+  varz.auth_timeout = base::to_seconds(context.server.clients().rules()->limits.auth_timeout);
   varz.max_control_line = number(options->limits.max_control_line);
   varz.max_payload = number(options->limits.max_payload);
   varz.max_pending = number(options->limits.max_pending);
@@ -200,7 +198,8 @@ void add_settings(nats::Varz& varz, const MonitorContext& context) {
   varz.websocket = websocket_varz(context);
   varz.gateway = gateway_varz(context);
   varz.leaf = leaf_varz(context);
-  varz.tls_timeout = options->tls ? seconds(options->tls->settings.timeout) : kTlsTimeoutSeconds;
+  varz.tls_timeout =
+      options->tls ? base::to_seconds(options->tls->settings.timeout) : kTlsTimeoutSeconds;
   varz.tls_required = options->tls && !options->allow_non_tls;
   varz.tls_verify = options->tls && options->tls->settings.verify;
   varz.write_deadline = options->limits.write_deadline;
@@ -221,7 +220,7 @@ void add_settings(nats::Varz& varz, const MonitorContext& context) {
 void add_state(nats::Varz& varz, const MonitorContext& context, const Counters& counters) {
   Server& server = context.server;
   varz.start = server.started();
-  varz.now = wall_now();
+  varz.now = base::wall_now();
   varz.uptime = age(varz.start, varz.now);
   varz.mem = context.monitor_state.usage.resident_bytes();
   varz.cores = static_cast<int>(std::thread::hardware_concurrency());

@@ -13,10 +13,6 @@ namespace {
 
 namespace log = base::log;
 
-base::WallTime current_time() {
-  return std::chrono::time_point_cast<base::nanoseconds>(std::chrono::system_clock::now());
-}
-
 // Whether the rules accept a certificate that failed the check; logs a warning if so.
 bool pass_with_warning(const OcspSubject& subject, const PeerStatusRules& rules) {
   if (!rules.warn_only) return false;
@@ -45,14 +41,14 @@ std::optional<OcspResponse> PeerStatus::find_cached(const OcspSubject& subject,
   if (found == responses_.end()) return std::nullopt;
   const OcspResponse response = found->second;
   const bool is_kept = preserve_revoked_ && response.status == OcspStatus::revoked;
-  if (!is_current(response, rules, current_time()) && !is_kept) responses_.erase(found);
+  if (!is_current(response, rules, base::wall_now()) && !is_kept) responses_.erase(found);
   return response;
 }
 
 bool PeerStatus::is_certificate_good(const OcspSubject& subject, const PeerStatusRules& rules) {
   auto response = find_cached(subject, rules);
   const bool was_revoked = response && response->status == OcspStatus::revoked;
-  if (!response || !is_current(*response, rules, current_time())) {
+  if (!response || !is_current(*response, rules, base::wall_now())) {
     const auto bytes = query_responders(subject.responders, subject, rules.timeout);
     if (!bytes) {
       log::warn("Attempt to obtain OCSP response from CA responder for [{}] failed: {}",
@@ -72,7 +68,7 @@ bool PeerStatus::is_certificate_good(const OcspSubject& subject, const PeerStatu
           "Could not parse OCSP CA response for [{}]: {}", subject.name, new_response.error().what);
       return pass_with_warning(subject, rules);
     }
-    if (!is_current(*new_response, rules, current_time())) {
+    if (!is_current(*new_response, rules, base::wall_now())) {
       log::warn("New OCSP CA response obtained for [{}] but not current", subject.name);
       return pass_with_warning(subject, rules);
     }

@@ -21,10 +21,6 @@ constexpr base::nanoseconds kFetchTimeout = std::chrono::seconds(30);
 constexpr base::nanoseconds kDefaultRefreshInterval = std::chrono::hours(24);
 constexpr base::nanoseconds kRetryInterval = std::chrono::minutes(2);
 
-base::WallTime wall_clock() {
-  return std::chrono::time_point_cast<base::nanoseconds>(std::chrono::system_clock::now());
-}
-
 std::string until(const OcspResponse& response) {
   return base::format_time(response.next_update.value_or(base::WallTime{}));
 }
@@ -32,12 +28,12 @@ std::string until(const OcspResponse& response) {
 // Half of the remaining validity.
 base::nanoseconds next_refresh(const OcspResponse& response) {
   if (!response.next_update) return kDefaultRefreshInterval;
-  const base::nanoseconds left = (*response.next_update - wall_clock()) / 2;
+  const base::nanoseconds left = (*response.next_update - base::wall_now()) / 2;
   return left < base::nanoseconds(0) ? kRetryInterval : left;
 }
 
 base::Result<void> check_current(const OcspResponse& response) {
-  const base::WallTime now = wall_clock();
+  const base::WallTime now = base::wall_now();
   if (response.next_update && *response.next_update < now) {
     return Error(ErrorCode::invalid, "invalid ocsp NextUpdate, is past time: " + until(response));
   }

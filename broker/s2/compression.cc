@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/s2/compression.h"
 
+#include "base/contains.h"
 #include "base/text.h"
 
 #include <algorithm>
@@ -111,7 +112,7 @@ base::Result<std::string> choose_mode(std::string_view own, std::string_view pee
   if (peer_mode == kAcceptCompression) {
     return std::string(own == kAcceptCompression ? kCompressionOff : own);
   }
-  if (std::find(kKnown.begin(), kKnown.end(), peer_mode) == kKnown.end()) {
+  if (!base::contains(kKnown, peer_mode)) {
     return invalid_compression("unsupported route compression mode \"" + std::string(peer_mode) +
                                "\"");
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Remotes of the leafnodes block: the hubs to connect to.
+#include "base/contains.h"
 #include "base/text.h"
 #include "broker/server/leaf_options.h"
 #include "broker/server/options.h"
@@ -9,8 +10,6 @@
 #include "broker/server/tls_options.h"
 #include "broker/subjects/subject.h"
 #include "nats/nkey.h"
-
-#include <algorithm>
 
 namespace broker {
 namespace {
@@ -46,7 +45,7 @@ void read_urls(const ConfigField& field, LeafRemoteSettings& remote, ConfigRepor
   std::vector<std::string> seen;
   for (const ConfigValue& item : value.items()) {
     const std::string text = item.is(Kind::text) ? item.as_text() : std::string();
-    if (!text.empty() && std::find(seen.begin(), seen.end(), text) != seen.end()) {
+    if (!text.empty() && base::contains(seen, text)) {
       report.warn(item, "invalid use of field \"" + text + "\": Duplicate leafnode entry detected");
       continue;
     }

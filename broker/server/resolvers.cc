@@ -19,9 +19,7 @@ base::Result<std::unique_ptr<DirJwtStore>> open_jwt_store(const ResolverSettings
   if (cache || (settings.allow_delete && settings.hard_delete)) {
     store_settings.removal = DirJwtStore::Removal::erase;
   }
-  return DirJwtStore::open(std::move(store_settings), [] {
-    return std::chrono::time_point_cast<base::nanoseconds>(std::chrono::system_clock::now());
-  });
+  return DirJwtStore::open(std::move(store_settings), base::wall_now);
 }
 
 }  // namespace

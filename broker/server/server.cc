@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/server/server.h"
 
+#include "base/contains.h"
 #include "broker/accounts/claimed_rules.h"
 #include "broker/cluster/route_session.h"
 #include "broker/dispatch/account_sharing.h"
@@ -22,10 +23,6 @@
 namespace broker {
 
 namespace {
-
-base::WallTime wall_now() {
-  return std::chrono::time_point_cast<base::nanoseconds>(std::chrono::system_clock::now());
-}
 
 // One worker per core by default; GOMAXPROCS overrides it, as in nats-server. Hosts with two cores
 // get one worker: the other core is needed by the kernel's network stack and by local clients, and
@@ -61,7 +58,7 @@ Server::Server(Options options, Reread reread)
     : key_(nats::make_nkey(nats::NkeyKind::server)),
       id_(key_.public_key),
       name_(options.server_name.empty() ? id_ : options.server_name),
-      started_(wall_now()),
+      started_(base::wall_now()),
       reread_(std::move(reread)),
       handshake_rate_(make_handshake_rate(control_, options)),
       accounts_(options.system_account.empty() ? nats::kSystemAccount : options.system_account),
@@ -620,9 +617,8 @@ void Server::on_cluster_changed() {
   if (!leafs_ || !cluster_) return;
   ClusterState state = cluster_->state();
   const auto own = own_websocket_urls();
-  std::erase_if(state.websocket_urls, [&](const std::string& url) {
-    return std::find(own.begin(), own.end(), url) != own.end();
-  });
+  std::erase_if(state.websocket_urls,
+                [&](const std::string& url) { return base::contains(own, url); });
   leafs_->set_cluster(std::move(state.name),
                       {std::move(state.leafnode_urls), std::move(state.websocket_urls)});
 }
@@ -709,8 +705,7 @@ void Server::apply_reload(const Options& before,
   {
     const std::lock_guard lock(mutex_);
     options_ = std::make_shared<const Options>(after);
-    options_loaded_ =
-        std::chrono::time_point_cast<base::nanoseconds>(std::chrono::system_clock::now());
+    options_loaded_ = base::wall_now();
   }
   const auto update_authenticator = [&](const AuthRules& rules, ConnectionType connection_type) {
     auto authenticator = clients_.rules(connection_type)->authenticator;
@@ -820,10 +815,8 @@ base::Result<std::shared_ptr<OperatorAccounts>> Server::make_trusted(const Optio
   std::shared_ptr<OperatorAccounts> trusted;
   if (!options.auth.trust.enabled()) return trusted;
   auto resolver = TRY(make_resolver(options.trust));
-  trusted =
-      std::make_shared<OperatorAccounts>(options.auth.trust, accounts_, std::move(resolver), [] {
-        return std::chrono::time_point_cast<base::nanoseconds>(std::chrono::system_clock::now());
-      });
+  trusted = std::make_shared<OperatorAccounts>(
+      options.auth.trust, accounts_, std::move(resolver), base::wall_now);
   trusted->set_change_listener([this, weak = std::weak_ptr(trusted)](Account& account) {
     on_claims_changed(account);
     workers_.fetch_thread().submit([this, weak, &account] {

@@ -21,10 +21,6 @@ std::string inbox_token() {
   return nats::base32(base::random_bytes(kLetters)).substr(0, kLetters);
 }
 
-base::WallTime wall_now() {
-  return std::chrono::time_point_cast<base::nanoseconds>(std::chrono::system_clock::now());
-}
-
 std::int64_t to_seconds(base::WallTime time) {
   return std::chrono::floor<std::chrono::seconds>(time.time_since_epoch()).count();
 }
@@ -120,7 +116,7 @@ void Callout::authenticate(CalloutRequest callout_request, Done done) {
         request.server.id = server_.public_key;
         const std::string key = service_key(callout_request);
         if (!key.empty()) request.server.xkey = curve_.public_key;
-        const base::WallTime now = wall_now();
+        const base::WallTime now = base::wall_now();
         const std::string& audience =
             callout_request.rules ? callout_request.rules->issuer : callout_request.account->name();
         InternalMessage message{kCalloutSubject, inbox_prefix_ + inbox_token()};
@@ -214,7 +210,7 @@ void Callout::finish(const Pending& pending, std::string response) {
     response = *std::move(opened);
   }
   const auto identity =
-      verify_callout_response(pending.callout, response, encrypted, accounts_, wall_now());
+      verify_callout_response(pending.callout, response, encrypted, accounts_, base::wall_now());
   if (!identity) return fail(identity.error().what);
   pending.done({*identity});
 }

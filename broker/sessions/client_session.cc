@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/sessions/client_session.h"
 
+#include "base/contains.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -683,8 +684,7 @@ void ClientSession::reload(std::shared_ptr<const ClientRules> rules) {
   update_account();
   if (identity_.account == nullptr) update_limits();
   const auto& proxies = rules_->authenticator->rules().trusted_proxies;
-  if (!state_.proxy.empty() &&
-      std::find(proxies.begin(), proxies.end(), state_.proxy.text()) == proxies.end())
+  if (!state_.proxy.empty() && !base::contains(proxies, state_.proxy.text()))
     return reject_login(proxy_auth_failure(account_or_global(), CloseReason::proxy_not_trusted));
   const bool is_operator_mode = rules_->authenticator->trusted() != nullptr;
   if (!is_operator_mode && rules_->authenticator->rules() == previous->authenticator->rules())

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/subjects/sublist.h"
 
+#include "base/contains.h"
 #include "broker/subjects/subject.h"
 #include "broker/subjects/text_hash.h"
 
@@ -20,8 +21,7 @@ bool has_empty_token(std::string_view subject) {
 }
 
 void add_route(Match& match, const std::shared_ptr<ConnectionHandle>& to) {
-  if (std::find(match.routes.begin(), match.routes.end(), to) == match.routes.end())
-    match.routes.push_back(to);
+  if (!base::contains(match.routes, to)) match.routes.push_back(to);
 }
 
 // Selects the list of a group that `member` belongs to. Interest of other servers on behalf of

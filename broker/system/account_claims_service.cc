@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/system/account_claims_service.h"
 
+#include "base/contains.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "broker/system/claims_responses.h"
 #include "broker/system/other_servers.h"
 #include "nats/nkey.h"
-
-#include <algorithm>
 
 namespace broker {
 
@@ -46,7 +45,7 @@ std::string rejection_reason(const Claims& claims,
                              const std::string& system_account) {
   if (claims.subject != claims.issuer) return "not self signed";
   const auto keys = trusted.trusted_keys();
-  if (std::find(keys.begin(), keys.end(), claims.issuer) == keys.end()) return "not trusted";
+  if (!base::contains(keys, claims.issuer)) return "not trusted";
   const base::Json& accounts = claims.body["nats"]["accounts"];
   if (!accounts.is_array()) return "malformed request";
   for (const base::Json& account : accounts.items()) {

@@ -19,7 +19,7 @@ constexpr std::size_t kEventIdLetters = 22;
 Json typed(const ServiceContext& context, std::string_view type) {
   return Json::object({{"type", "io.nats.server.advisory.v1." + std::string(type)},
                        {"id", random_token(kEventIdLetters)},
-                       {"timestamp", base::format_time(wall_now())},
+                       {"timestamp", base::format_time(base::wall_now())},
                        {"server", context.stamp.next()}});
 }
 
@@ -79,7 +79,7 @@ Json disconnect_event(const ServiceContext& context,
                       const SessionState& client,
                       std::string_view reason) {
   SessionState disconnected = client;
-  if (!disconnected.stop) disconnected.stop = wall_now();
+  if (!disconnected.stop) disconnected.stop = base::wall_now();
   Json event = typed(context, "client_disconnect");
   event.set("client", client_json(disconnected));
   event.set("sent", traffic(client.traffic.in_messages, client.traffic.in_bytes));

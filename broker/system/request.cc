@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/system/request.h"
 
+#include "base/contains.h"
 #include "base/text.h"
 #include "broker/server/identity_options.h"
 
@@ -88,8 +89,7 @@ base::Result<bool> is_addressed_to(const Server& server, const Json& payload) {
   const auto options = server.options();
   const auto has_tag = [&](const std::string& tag) {
     const auto& server_tags = options->tags;
-    return std::find(server_tags.begin(), server_tags.end(), normalize_tag(tag)) !=
-           server_tags.end();
+    return base::contains(server_tags, normalize_tag(tag));
   };
   const auto tags = payload["tags"].texts();
   return is_match && std::all_of(tags.begin(), tags.end(), has_tag) &&

@@ -17,7 +17,7 @@ base::Json ServerStamp::next() {
   stamp.set("jetstream", false);
   stamp.set("flags", 0);
   stamp.set("seq", ++sequence_);
-  stamp.set("time", base::format_time(wall_now()));
+  stamp.set("time", base::format_time(base::wall_now()));
   return stamp;
 }
 

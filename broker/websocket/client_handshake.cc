@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/websocket/client_handshake.h"
 
+#include "base/contains.h"
 #include "base/text.h"
 #include "broker/websocket/upgrade.h"
-
-#include <algorithm>
 
 namespace broker {
 
@@ -19,7 +18,7 @@ std::vector<std::string> compression_offer(const HttpResponse& response) {
     auto words = base::split(extension, ';');
     for (std::string& word : words)
       word = base::lower(base::trim(word));
-    if (std::find(words.begin(), words.end(), "permessage-deflate") != words.end()) return words;
+    if (base::contains(words, "permessage-deflate")) return words;
   }
   return {};
 }
@@ -49,9 +48,7 @@ base::Result<WebsocketResponse> parse_websocket_response(std::string_view head,
   WebsocketResponse options;
   if (request.compression) {
     const auto offer = compression_offer(response);
-    const auto has_parameter = [&](const char* word) {
-      return std::find(offer.begin(), offer.end(), word) != offer.end();
-    };
+    const auto has_parameter = [&](const char* word) { return base::contains(offer, word); };
     options.compression = !offer.empty();
     const bool no_context =
         has_parameter("server_no_context_takeover") && has_parameter("client_no_context_takeover");

@@ -3,6 +3,7 @@
 
 #include "base/base64.h"
 #include "base/clock.h"
+#include "base/contains.h"
 #include "base/digest.h"
 #include "base/text.h"
 
@@ -99,7 +100,7 @@ std::optional<std::string> check_origin(const HttpRequest& request,
     if (!(*origin == Origin{scheme, own->first, own->second})) return "not same origin";
   }
   const auto& allowed = settings.allowed_origins;
-  if (allowed.empty() || std::find(allowed.begin(), allowed.end(), *origin) != allowed.end()) {
+  if (allowed.empty() || base::contains(allowed, *origin)) {
     return std::nullopt;
   }
   return "not in the allowed list";

@@ -2,6 +2,7 @@
 #include "actions/server_settings.h"
 
 #include "base/text.h"
+#include "nats/protocol.h"
 #include "nats/url.h"
 #include "plan/server_drain.h"
 
@@ -21,8 +22,6 @@ using Keys = std::vector<std::string_view>;
 
 constexpr const char* kOff = "off";
 constexpr const char* kOn = "on";
-constexpr const char* kGlobalAccount = "$G";
-constexpr const char* kDefaultHost = "0.0.0.0";
 
 const ConfigValue* find_any(const ConfigValue* map, const Keys& keys) {
   for (const auto key : keys) {
@@ -76,7 +75,7 @@ void read_listen(const ConfigValue* value, HostPort& to) {
 
 std::string address_text(const HostPort& address) {
   if (address.port == 0) return kOff;
-  return HostPort{address.host.empty() ? kDefaultHost : address.host, address.port}.text();
+  return HostPort{address.host.empty() ? nats::kDefaultHost : address.host, address.port}.text();
 }
 
 // A port chosen by the system is not comparable.
@@ -100,11 +99,11 @@ HostPort address_in(const ConfigValue* block,
 }
 
 void set_listener(Settings& settings, const std::string& key, const ConfigValue* block) {
-  set_address(settings, key, address_in(block, {kDefaultHost, 0}));
+  set_address(settings, key, address_in(block, {nats::kDefaultHost, 0}));
 }
 
 void set_client_and_monitoring_addresses(Settings& settings, const ConfigValue& config) {
-  const auto clients = address_in(&config, {kDefaultHost, 4222});
+  const auto clients = address_in(&config, {nats::kDefaultHost, 4222});
   // /varz reports the advertised address. Source: nats-server server/server.go, setInfoHostPort
   const auto reported = text_in(&config, {"client_advertise"});
   const auto advertised = HostPort::parse(reported, clients.port);
@@ -198,7 +197,7 @@ std::vector<std::string> account_names(const ConfigValue& config) {
 }
 
 bool is_own_account(const std::string& name, const std::string& system) {
-  return name != kGlobalAccount && name != "$SYS" && name != system;
+  return name != nats::kGlobalAccount && name != "$SYS" && name != system;
 }
 
 constexpr const char* kDefaultStore = "/tmp/nats/jetstream";
@@ -349,9 +348,9 @@ std::optional<Logins> logins_in(const ConfigValue& config) {
     return std::nullopt;
   Logins logins;
   const auto single = text_in(authorization, {"user", "username"});
-  if (!single.empty()) logins.accounts[single] = kGlobalAccount;
+  if (!single.empty()) logins.accounts[single] = nats::kGlobalAccount;
   logins.token = find_any(authorization, {"token"}) != nullptr;
-  add_users(logins, find_any(authorization, {"users"}), kGlobalAccount);
+  add_users(logins, find_any(authorization, {"users"}), nats::kGlobalAccount);
   const auto system = system_account_in(config);
   if (const auto* accounts = config.find("accounts")) {
     for (const auto& account : accounts->fields())
@@ -366,7 +365,7 @@ std::optional<Logins> logins_in(const ConfigValue& config) {
   if (no_auth_user != logins.accounts.end()) {
     logins.anonymous = no_auth_user->second;
   } else if (only_system) {
-    logins.anonymous = kGlobalAccount;
+    logins.anonymous = nats::kGlobalAccount;
   }
   return logins;
 }
@@ -378,7 +377,7 @@ std::optional<std::map<std::string, AccountLimits>> jetstream_accounts(const Con
   const auto names = account_names(config);
   const bool global = std::none_of(
       names.begin(), names.end(), [&](const auto& name) { return is_own_account(name, system); });
-  if (global) result[kGlobalAccount];
+  if (global) result[nats::kGlobalAccount];
   const auto* accounts = config.find("accounts");
   if (!accounts) return result;
   for (const auto& account : accounts->fields()) {

@@ -100,6 +100,10 @@ std::string format_go_duration(nanoseconds duration) {
   return fmt::format("{}h{}m{}", minutes / 60, minutes % 60, seconds);
 }
 
+std::string format_seconds(nanoseconds duration) {
+  return fmt::format("{:.1f}s", to_seconds(duration));
+}
+
 std::string format_uptime(std::chrono::seconds duration) {
   const auto s = duration.count();
   const auto days = s / 86'400;

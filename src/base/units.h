@@ -27,6 +27,13 @@ std::string format_go_duration(nanoseconds duration);
 // Formats whole seconds like nats-server's uptime and idle times: "1y2d3h4m5s", "3s".
 std::string format_uptime(std::chrono::seconds duration);
 
+// Formats seconds with one decimal: "12.5s".
+std::string format_seconds(nanoseconds duration);
+
+inline double to_seconds(nanoseconds duration) {
+  return std::chrono::duration<double>(duration).count();
+}
+
 // Formats for display: "64MiB", "8 KiB", "812 B".
 std::string format_bytes(std::uint64_t bytes);
 
@@ -35,5 +42,10 @@ std::string format_bytes(std::uint64_t bytes);
 using WallTime = std::chrono::sys_time<nanoseconds>;
 std::string format_time(WallTime time);
 Result<WallTime> parse_time(std::string_view text);
+
+// Returns the system time. Code whose tests control the time uses Clock::wall() instead.
+inline WallTime wall_now() {
+  return std::chrono::system_clock::now();
+}
 
 }  // namespace base

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/yaml.h"
 
+#include "base/contains.h"
 #include "base/printable.h"
 #include "base/text.h"
 
@@ -229,11 +230,10 @@ Yaml YamlMap::optional(const std::string& key) {
 
 void YamlMap::finish() {
   for (const auto& [name, field] : fields_) {
-    if (std::find(known_.begin(), known_.end(), name) != known_.end()) continue;
+    if (base::contains(known_, name)) continue;
     const auto dot = name.find('.');
     const auto first = name.substr(0, dot);
-    if (dot != std::string::npos &&
-        std::find(known_.begin(), known_.end(), first) != known_.end()) {
+    if (dot != std::string::npos && base::contains(known_, first)) {
       Yaml at = field;
       at.path_ = yaml_.path_;
       at.add_problem(fmt::format("unknown key '{}'", name),

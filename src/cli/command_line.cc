@@ -2,10 +2,10 @@
 #include "cli/command_line.h"
 
 #include "base/build_info.h"
+#include "base/contains.h"
 #include "base/log.h"
 #include "base/text.h"
 
-#include <algorithm>
 #include <map>
 
 #include <CLI/CLI.hpp>
@@ -148,7 +148,7 @@ std::string hint_for(const CLI::App& app, int argc, char** argv) {
   bool may_be_value = false;  // the argument after an option may be its value
   for (int i = 1; i < argc; ++i) {
     const std::string word = argv[i];
-    if (std::find(names.begin(), names.end(), word) != names.end())
+    if (base::contains(names, word))
       return fmt::format(
           "usage: {}; see natsctl {} --help", usage_of(*app.get_subcommand(word)), word);
     const bool is_option = word.starts_with("-");

@@ -3,6 +3,7 @@
 // Inspects running servers on this host, over ssh, in containers and in Pods, to write a plan.
 #include "cli/server_discovery.h"
 
+#include "base/contains.h"
 #include "base/environment.h"
 #include "cli/command.h"
 #include "cli/reported_servers.h"
@@ -282,8 +283,7 @@ std::vector<plan::Address> addresses_of(const exec::DiscoveredProcess& server,
     for (const auto& listener : server.listens) {
       const bool is_wildcard = listener.host.empty() || listener.host == "0.0.0.0";
       const plan::Address address{is_wildcard ? wildcard_host : listener.host, listener.port};
-      if (std::find(result.begin(), result.end(), address) == result.end())
-        result.push_back(address);
+      if (!base::contains(result, address)) result.push_back(address);
     }
   }
   return result;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "exec/container_discovery.h"
 
+#include "base/contains.h"
 #include "base/text.h"
 #include "exec/container_executor.h"
 #include "exec/container_ports.h"
@@ -47,7 +48,7 @@ std::vector<plan::Address> reachable_addresses(const Container& container,
   std::vector<plan::Address> result;
   for (const auto& item : published_ports(container)) {
     const bool is_wildcard = item.host_address.host == "0.0.0.0" || item.host_address.host == "::";
-    if (std::find(ports.begin(), ports.end(), item.container_port) != ports.end())
+    if (base::contains(ports, item.container_port))
       result.push_back({is_wildcard ? host : item.host_address.host, item.host_address.port});
   }
   for (const auto port : ports) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "exec/container_executor.h"
 
+#include "base/contains.h"
 #include "base/files.h"
 #include "base/text.h"
 #include "exec/compose_file.h"
@@ -698,8 +699,7 @@ Result<void> ContainerExecutor::start_lame_duck(const Container& container) {
     const auto container_ports = listening_ports(container);
     if (!container_ports) break;
     const auto ports = to_plan_ports(container, *container_ports, node_.client.host);
-    if (std::find(ports.begin(), ports.end(), node_.client.port) == ports.end())
-      return stop_through_podman(kDrainTimeout);
+    if (!base::contains(ports, node_.client.port)) return stop_through_podman(kDrainTimeout);
     std::this_thread::sleep_for(kLameDuckPollInterval);
   }
   return Error(ErrorCode::timeout, container.name + " did not enter lame duck mode");

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "exec/container_ports.h"
 
+#include "base/contains.h"
 #include "base/files.h"
 #include "base/text.h"
 #include "exec/listeners.h"
 #include "exec/proc.h"
 
-#include <algorithm>
 #include <set>
 
 #include <fmt/core.h>
@@ -37,8 +37,7 @@ std::vector<int> processes_of(const Container& container) {
 std::optional<std::vector<int>> container_listening_ports(const Container& container) {
   const auto pids = processes_of(container);
   // If the PID reported by the engine is not among them, they are not the container's processes.
-  if (container.id.empty() || std::find(pids.begin(), pids.end(), container.pid) == pids.end())
-    return std::nullopt;
+  if (container.id.empty() || !base::contains(pids, container.pid)) return std::nullopt;
   std::set<std::uint64_t> sockets;
   for (const auto pid : pids)
     sockets.merge(read_sockets(pid));
@@ -83,10 +82,7 @@ std::vector<int> to_plan_ports(const Container& container,
                                const std::vector<int>& container_ports,
                                const std::string& host) {
   const auto container_addresses = addresses_of(container);
-  const bool is_own_address =
-      host == container.name ||
-      std::find(container_addresses.begin(), container_addresses.end(), host) !=
-          container_addresses.end();
+  const bool is_own_address = host == container.name || base::contains(container_addresses, host);
   if (has_host_network(container) || is_own_address) return container_ports;
   const auto published = published_ports(container);
   std::set<int> result;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "exec/container_spec.h"
 
+#include "base/contains.h"
 #include "base/text.h"
 #include "exec/container_set.h"
 
@@ -33,9 +34,7 @@ Json without_image_defaults(const Json& config, const Json& image) {
   const auto image_environment = image["Env"].items();
   const auto hostname_entry = "HOSTNAME=" + config["Hostname"].text();  // added by Podman
   for (const auto& entry : config["Env"].items()) {
-    const bool is_image_default =
-        std::find(image_environment.begin(), image_environment.end(), entry) !=
-        image_environment.end();
+    const bool is_image_default = base::contains(image_environment, entry);
     if (!is_image_default && entry.text() != hostname_entry) environment.push(entry);
   }
   result.set("Env", environment);

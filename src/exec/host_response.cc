@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "exec/host_response.h"
 
+#include "base/contains.h"
 #include "base/text.h"
 
 #include <algorithm>
@@ -177,8 +178,7 @@ Facts read_facts(const HostResponse& response, const plan::fs::path& dir) {
   for (const auto& line : response.values("listener")) {
     const auto listener = parse_listener(line);
     all_ports.insert(listener.port);
-    if (std::find(sockets.begin(), sockets.end(), listener.inode) != sockets.end())
-      server_ports.insert(listener.port);
+    if (base::contains(sockets, listener.inode)) server_ports.insert(listener.port);
   }
   facts.busy_ports.assign(all_ports.begin(), all_ports.end());
   const auto id = response.process();
@@ -251,7 +251,7 @@ std::vector<DiscoveredProcess> read_servers(const HostResponse& response) {
     for (const auto& line : response.values("listener")) {
       const auto listener = parse_listener(line);
       server.busy_ports.insert(listener.port);
-      if (std::find(sockets.begin(), sockets.end(), listener.inode) == sockets.end()) continue;
+      if (!base::contains(sockets, listener.inode)) continue;
       server.listens.push_back(
           {parse_kernel_address(line.substr(0, line.find(':'))), listener.port});
     }

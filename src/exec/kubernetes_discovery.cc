@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "exec/kubernetes_discovery.h"
 
-#include <algorithm>
+#include "base/contains.h"
 
 #include <fmt/core.h>
 
@@ -53,8 +53,7 @@ DiscoveredPod make_discovered_pod(const StatefulSet& set,
     if (port["protocol"].text("TCP") == "TCP")
       result.ports.push_back(static_cast<int>(port["containerPort"].integer()));
   }
-  if (std::find(result.ports.begin(), result.ports.end(), kDefaultMonitorPort) ==
-      result.ports.end())
+  if (!base::contains(result.ports, kDefaultMonitorPort))
     result.ports.push_back(kDefaultMonitorPort);
   result.command = container_spec["command"].texts();
   if (result.command.empty()) result.command = {"nats-server"};  // entry point of the image

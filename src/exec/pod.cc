@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "exec/pod.h"
 
+#include "base/contains.h"
 #include "base/digest.h"
 #include "base/text.h"
 
@@ -80,7 +81,7 @@ Pod read_pod(const Json& object, const std::string& container) {
   pod.revision = meta["labels"]["controller-revision-hash"].text();
   pod.terminating = meta["deletionTimestamp"].is_text();
   const auto finalizers = meta["finalizers"].texts();
-  pod.held = std::find(finalizers.begin(), finalizers.end(), kHoldFinalizer) != finalizers.end();
+  pod.held = base::contains(finalizers, kHoldFinalizer);
   const auto& status = container_status(object, container);
   const auto& running = status["state"]["running"];
   pod.running = running.is_object();
@@ -120,7 +121,7 @@ bool is_image_error(const Pod& pod) {
                                                     "ErrImageNeverPull",
                                                     "ImageInspectError",
                                                     "RegistryUnavailable"};
-  return std::find(kReasons.begin(), kReasons.end(), pod.reason) != kReasons.end();
+  return base::contains(kReasons, pod.reason);
 }
 
 StatefulSet read_stateful_set(const Json& object, const std::string& container) {

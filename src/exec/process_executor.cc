@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "exec/process_executor.h"
 
+#include "base/contains.h"
 #include "base/files.h"
 #include "base/reserve.h"
 #include "base/text.h"
@@ -45,7 +46,7 @@ int signal_number(Signal signal) {
 
 bool listens_on(int pid, int port) {
   const auto ports = read_listening_ports(pid);
-  return std::find(ports.begin(), ports.end(), port) != ports.end();
+  return base::contains(ports, port);
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "exec/server_context.h"
 
+#include "base/contains.h"
 #include "base/text.h"
 #include "exec/host_script.h"
 #include "exec/shell.h"
@@ -43,7 +44,7 @@ bool is_exportable(const std::string& name) {
              name.begin(),
              name.end(),
              [](char c) { return std::isalnum(static_cast<unsigned char>(c)) || c == '_'; }) &&
-         std::find(kShellVariables.begin(), kShellVariables.end(), name) == kShellVariables.end();
+         !base::contains(kShellVariables, name);
 }
 
 // Returns script lines that pass on the variables that a shell cannot export. `env -S` reads them
@@ -142,10 +143,7 @@ void ServerContext::remove_supervisor_attributes() {
   std::string remaining;
   for (const auto& line : base::split(attributes, '\n')) {
     const auto name = std::string_view(line).substr(0, line.find(' '));
-    if (!line.empty() &&
-        std::find(kSupervisorAttributes.begin(), kSupervisorAttributes.end(), name) ==
-            kSupervisorAttributes.end())
-      remaining += line + "\n";
+    if (!line.empty() && !base::contains(kSupervisorAttributes, name)) remaining += line + "\n";
   }
   attributes = std::move(remaining);
 }

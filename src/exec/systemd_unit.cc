@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "exec/systemd_unit.h"
 
+#include "base/contains.h"
 #include "base/text.h"
 
 #include <algorithm>
@@ -271,8 +272,7 @@ bool is_automatic_variable(const SystemdUnit& unit, const std::string& name) {
       "*|"
       "(RUNTIME|STATE|CACHE|LOGS|CONFIGURATION|CREDENTIALS)_DIRECTORY");
   const auto& inherited = unit.inherited_variables;
-  return std::regex_match(name, automatic) ||
-         std::find(inherited.begin(), inherited.end(), name) != inherited.end();
+  return std::regex_match(name, automatic) || base::contains(inherited, name);
 }
 
 // The config may refer to any variable, and all other checks use those of the running server.

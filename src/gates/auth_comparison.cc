@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gates/auth_comparison.h"
 
+#include "base/contains.h"
 #include "base/text.h"
 #include "gates/evaluation.h"
 #include "gates/server_config.h"
@@ -94,7 +95,7 @@ ConfigValue canonical(const ConfigValue& value, const std::string& key = {}) {
       if (key == kAccounts && field.used_as_variable) continue;
       const auto name = key == kCallout ? canonical_key(field.key, kCalloutAliases)
                                         : canonical_key(field.key, kKeyAliases);
-      if (std::find(kIgnoredKeys.begin(), kIgnoredKeys.end(), name) != kIgnoredKeys.end()) continue;
+      if (base::contains(kIgnoredKeys, name)) continue;
       // Specific to a server.
       if (key == "resolver" && (name == "dir" || name == "interval")) continue;
       fields[name] = canonical(field.value, name);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/contains.h"
 #include "base/text.h"
 #include "gates/evaluation.h"
 #include "monitor/snapshot_summary.h"
@@ -84,7 +85,7 @@ bool is_temp_node_url(const std::string& url,
   if (!sample || !sample->varz || !url.ends_with(":" + std::to_string(temp.client.port)))
     return false;
   const auto& own = sample->varz->connect_urls;
-  return std::find(own.begin(), own.end(), url) != own.end();
+  return base::contains(own, url);
 }
 
 std::vector<ConditionResult> temp_node_advertised(const GateContext& context) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gates/conditions.h"
 
+#include "base/contains.h"
 #include "base/text.h"
 #include "gates/evaluation.h"
 
@@ -101,7 +102,7 @@ std::string collect_hints(const std::vector<ConditionResult>& results) {
   for (const auto& result : results) {
     const auto hint = hint_for(result);
     if (result.status != ConditionStatus::not_met || hint.empty()) continue;
-    if (std::find(hints.begin(), hints.end(), hint) == hints.end()) hints.push_back(hint);
+    if (!base::contains(hints, hint)) hints.push_back(hint);
   }
   return base::join(hints, "; ");
 }

@@ -10,17 +10,13 @@ namespace {
 // Max number of unhealthy groups reported by each condition.
 constexpr std::size_t kMaxReportedGroups = 5;
 
-std::string format_seconds(base::nanoseconds time) {
-  return fmt::format("{:.1f}s", std::chrono::duration<double>(time).count());
-}
-
 // The max age of JetStream data is extended by its poll interval.
 std::string find_data_problem(const GateContext& context, const monitor::Sample& sample) {
   if (!sample.jetstream)
     return "no /jsz" + (sample.error.empty() ? std::string() : ": " + sample.error);
   const auto age = context.time - sample.jetstream->taken;
   if (age <= context.plan.policy.gates.max_sample_age + sample.jetstream_every) return {};
-  return fmt::format("JetStream data is {} old", format_seconds(age));
+  return fmt::format("JetStream data is {} old", base::format_seconds(age));
 }
 
 void add_node(JetStreamContext& jetstream, const GateContext& context, const std::string& node) {
@@ -105,8 +101,9 @@ MetaView meta_view(const GateContext& context,
 std::string peer_problem(const nats::RaftPeer& peer, const std::string& leader) {
   if (peer.offline) return fmt::format("its leader {} reports it as offline", leader);
   if (peer.active >= kMaxPeerSilence) {
-    return fmt::format(
-        "its leader {} has had no contact with it for {}", leader, format_seconds(peer.active));
+    return fmt::format("its leader {} has had no contact with it for {}",
+                       leader,
+                       base::format_seconds(peer.active));
   }
   if (!peer.current || peer.lag > 0) {
     return fmt::format("its leader {} reports it as {}current, {} entries behind",

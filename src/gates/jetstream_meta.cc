@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/contains.h"
 #include "base/text.h"
 #include "gates/jetstream_context.h"
 
@@ -101,8 +102,7 @@ std::string peer_mismatch_hints(const Names& members, const nats::MetaCluster& m
   Names missing = members;
   std::erase(missing, meta.leader);
   for (const auto& peer : meta.replicas) {
-    if (std::find(members.begin(), members.end(), peer.name) == members.end())
-      hints.push_back(unexpected_peer_hint(peer));
+    if (!base::contains(members, peer.name)) hints.push_back(unexpected_peer_hint(peer));
     std::erase(missing, peer.name);
   }
   if (!missing.empty())

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/contains.h"
 #include "base/text.h"
 #include "base/yaml_writer.h"
 #include "gates/jetstream_context.h"
@@ -41,12 +42,12 @@ void check_routes(ConditionResults& results,
   const auto missing = missing_routes(context, *now.sample, mesh);
   std::vector<std::string> connected;
   for (const auto& name : expected) {
-    if (std::find(missing.begin(), missing.end(), name) == missing.end()) connected.push_back(name);
+    if (!base::contains(missing, name)) connected.push_back(name);
   }
   auto text = "routes to " + join_names(connected);
   for (const auto& peer : now.sample->routez->peers) {
     const auto name = peer.remote_name.value_or("");
-    if (std::find(missing.begin(), missing.end(), name) == missing.end()) continue;
+    if (!base::contains(missing, name)) continue;
     text += " (and to a former process of " + name + ")";
     break;
   }

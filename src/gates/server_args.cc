@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gates/server_args.h"
 
+#include "base/contains.h"
 #include "base/text.h"
 #include "nats/url.h"
 
@@ -175,10 +176,8 @@ std::vector<Argument> parse_arguments(const std::vector<std::string>& args) {
     }
     const auto* flag =
         std::find_if(kFlags.begin(), kFlags.end(), [&](const Flag& f) { return f.name == name; });
-    const bool has_no_value =
-        std::find(kFlagsWithoutValue.begin(), kFlagsWithoutValue.end(), name) !=
-            kFlagsWithoutValue.end() ||
-        (flag != kFlags.end() && flag->kind == Kind::flag);
+    const bool has_no_value = base::contains(kFlagsWithoutValue, name) ||
+                              (flag != kFlags.end() && flag->kind == Kind::flag);
     std::string value;
     if (!has_no_value && i + 1 < args.size()) value = args[++i];
     result.push_back({std::move(name), std::move(value)});

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gates/server_config.h"
 
+#include "base/contains.h"
 #include "base/text.h"
 #include "exec/for_each_node_parallel.h"
 #include "exec/make_executor.h"
@@ -68,18 +69,13 @@ constexpr auto kPathKeys = std::to_array<std::string_view>(
 constexpr auto kBlocksWithoutPaths =
     std::to_array<std::string_view>({"accounts", "mappings", "maps", "resolver_preload"});
 
-template <class Names>
-bool contains(const Names& names, std::string_view name) {
-  return std::find(names.begin(), names.end(), name) != names.end();
-}
-
 void make_absolute(ConfigValue& value, ServerProcessContext& process) {
   for (auto& item : value.items())
     make_absolute(item, process);
   for (auto& field : value.fields()) {
     const auto key = base::lower(field.key);
-    if (contains(kBlocksWithoutPaths, key)) continue;
-    if (contains(kPathKeys, key) && field.value.is(ConfigValue::Kind::text)) {
+    if (base::contains(kBlocksWithoutPaths, key)) continue;
+    if (base::contains(kPathKeys, key) && field.value.is(ConfigValue::Kind::text)) {
       field.value = ConfigValue::text(process.absolute(field.value.as_text()).string());
     } else {
       make_absolute(field.value, process);

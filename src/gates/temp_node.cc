@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/contains.h"
 #include "gates/evaluation.h"
 #include "monitor/snapshot_summary.h"
 
@@ -88,7 +89,7 @@ void check_same_cluster(ConditionResults& results,
   const bool has_route = std::any_of(peers.begin(), peers.end(), [&](const auto& peer) {
     return is_temp_node_route(peer, context);
   });
-  const bool is_advertised = std::find(urls.begin(), urls.end(), temp.client.text()) != urls.end();
+  const bool is_advertised = base::contains(urls, temp.client.text());
   std::string text = has_route ? "a route to a server that is not a member" : expected;
   if (!has_route && is_advertised) text = "still advertises " + temp.client.text();
   results.add(member, !has_route && !is_advertised, text, expected);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "monitor/replication.h"
 
+#include "base/contains.h"
 #include "base/text.h"
 #include "nats/version.h"
 
@@ -43,7 +44,7 @@ bool has_placement_tags(const Sample& sample, const nats::StreamSettings& stream
   const auto required = stream.placement["tags"].texts();
   const auto& tags = sample.varz->tags;
   return std::all_of(required.begin(), required.end(), [&](const std::string& tag) {
-    return std::find(tags.begin(), tags.end(), base::lower(tag)) != tags.end();
+    return base::contains(tags, base::lower(tag));
   });
 }
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "monitor/system_account.h"
 
+#include "base/contains.h"
 #include "monitor/nats_connection.h"
 #include "monitor/temp_node_access.h"
 
-#include <algorithm>
 #include <atomic>
 #include <mutex>
 
@@ -75,9 +75,7 @@ struct SystemAccount::State {
     }
     // Use the avoided server if no other one is available.
     if (link && !link->leaving) return link;
-    if (std::find(settings.servers.begin(), settings.servers.end(), avoided) ==
-        settings.servers.end())
-      return last;
+    if (!base::contains(settings.servers, avoided)) return last;
     auto opened = open(avoided);
     if (opened) return link = *std::move(opened);
     return last;

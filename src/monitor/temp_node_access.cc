@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "monitor/temp_node_access.h"
 
+#include "base/contains.h"
 #include "exec/make_executor.h"
 #include "nats/config_parser.h"
-
-#include <algorithm>
 
 namespace monitor {
 
@@ -18,7 +17,7 @@ std::string access_user_of(const std::string& account) {
 bool is_access_only(const Sample& sample) {
   if (!sample.varz) return false;
   const auto& tags = sample.varz->tags;
-  return std::find(tags.begin(), tags.end(), kAccessOnlyTag) != tags.end();
+  return base::contains(tags, kAccessOnlyTag);
 }
 
 base::Result<std::string> read_access_password(const plan::TempNode& temp) {

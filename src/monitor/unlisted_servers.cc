@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "monitor/unlisted_servers.h"
 
+#include "base/contains.h"
 #include "base/text.h"
 #include "monitor/port_check.h"
 
@@ -41,8 +42,7 @@ std::vector<plan::Address> client_addresses(const Snapshot& now,
                                             const std::vector<UnlistedServer>& unlisted) {
   std::vector<plan::Address> addresses;
   const auto add = [&](const plan::Address& address) {
-    if (std::find(addresses.begin(), addresses.end(), address) == addresses.end())
-      addresses.push_back(address);
+    if (!base::contains(addresses, address)) addresses.push_back(address);
   };
   for (const auto& [node, sample] : now.nodes) {
     if (!sample.varz) continue;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nats/config_parser.h"
 
+#include "base/contains.h"
 #include "base/files.h"
 #include "nats/config_lexer.h"
 
@@ -218,8 +219,7 @@ class Parser {
     const std::string what =
         "variable reference for '" + name + "' on line " + std::to_string(line);
     const auto& pending_variables = context_.variables;
-    if (std::find(pending_variables.begin(), pending_variables.end(), name) !=
-        pending_variables.end()) {
+    if (base::contains(pending_variables, name)) {
       return base::Error(base::ErrorCode::invalid, "variable reference cycle for '" + name + "'");
     }
     if (const auto found = context_.environment(name)) {

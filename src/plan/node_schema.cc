@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/contains.h"
 #include "base/text.h"
 #include "plan/plan_schema.h"
 
@@ -128,8 +129,7 @@ Codec<ExecutorSpec> executor_value() {
   codec.read = [read](ExecutorSpec& spec, const base::Yaml& yaml, Source& source) {
     const auto type = field_of(yaml, "type");
     const auto word = type ? type.text() : spec.type;
-    if (std::find(kTypes.begin(), kTypes.end(), word) != kTypes.end())
-      return read(spec, yaml, source);
+    if (base::contains(kTypes, word)) return read(spec, yaml, source);
     type.add_problem(
         fmt::format("unknown executor '{}'", word),
         word == "systemd"

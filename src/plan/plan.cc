@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plan/plan.h"
 
+#include "base/contains.h"
 #include "base/text.h"
 #include "base/yaml_writer.h"
 
@@ -42,8 +43,7 @@ fs::path TempNode::config_file() const {
 }
 
 bool Policy::accepts_config_change(const std::string& key) const {
-  return std::find(accept_config_changes.begin(), accept_config_changes.end(), key) !=
-         accept_config_changes.end();
+  return base::contains(accept_config_changes, key);
 }
 
 const std::string& Plan::cluster_of(const std::string& node) const {
@@ -56,7 +56,7 @@ std::vector<std::string> Plan::clusters() const {
   std::vector<std::string> names;
   for (const auto& node : nodes) {
     const auto& name = cluster_of(node.name);
-    if (std::find(names.begin(), names.end(), name) == names.end()) names.push_back(name);
+    if (!base::contains(names, name)) names.push_back(name);
   }
   return names;
 }
@@ -85,8 +85,7 @@ bool Plan::is_member(const std::string& name) const {
 }
 
 bool Plan::excludes(const std::string& server) const {
-  return std::find(excluded_servers.begin(), excluded_servers.end(), server) !=
-         excluded_servers.end();
+  return base::contains(excluded_servers, server);
 }
 
 std::string Plan::line_excluding(const std::vector<std::string>& servers) const {

@@ -15,10 +15,6 @@ constexpr auto kNoticeableWait = std::chrono::milliseconds(250);
 
 using StepFilter = std::function<bool(const std::string& step)>;
 
-std::string seconds_text(base::nanoseconds duration) {
-  return fmt::format("{:.1f}s", std::chrono::duration<double>(duration).count());
-}
-
 // "-" if the forecast has none of the steps.
 std::string expected_duration(const playbook::Forecast& forecast, const StepFilter& includes) {
   base::nanoseconds sum{};
@@ -28,7 +24,7 @@ std::string expected_duration(const playbook::Forecast& forecast, const StepFilt
     sum += row.takes;
     found = true;
   }
-  return found ? seconds_text(sum) : "-";
+  return found ? base::format_seconds(sum) : "-";
 }
 
 std::string expected_clients(const playbook::Forecast& forecast, const std::string& node) {
@@ -76,7 +72,7 @@ report::Table forecast_table(const playbook::Forecast& sandbox,
     }
     table.rows.push_back({name,
                           expected_duration(sandbox, includes),
-                          seconds_text(took),
+                          base::format_seconds(took),
                           expected_duration(production, includes)});
   };
   for (const auto& row : sandbox.rows) {

@@ -3,6 +3,7 @@
 
 #include "base/files.h"
 #include "nats/nkey.h"
+#include "nats/protocol.h"
 
 #include <fmt/format.h>
 
@@ -12,8 +13,6 @@ namespace {
 
 using base::Result;
 using nats::ConfigValue;
-
-constexpr const char* kGlobalAccount = "$G";
 
 // Returns a user that may do everything in its account, whatever the default permissions are.
 ConfigValue make_user(const std::string& name, const std::string& password) {
@@ -56,7 +55,7 @@ ConfigValue* users_of(ConfigValue& config, const std::string& account) {
       if (field.key == account) return block(field.value, "users", ConfigValue::list());
     }
   }
-  if (account != kGlobalAccount) return nullptr;
+  if (account != nats::kGlobalAccount) return nullptr;
   auto* login = config.find("authorization");
   if (!login && !accounts) return nullptr;
   return users_of_block(*block(config, "authorization", ConfigValue::map()));
@@ -73,7 +72,7 @@ void exempt_from_callout(ConfigValue& config, const std::string& user) {
 }  // namespace
 
 OwnAccounts own_accounts(const ConfigValue& config) {
-  OwnAccounts own{.clients = kGlobalAccount, .system = "$SYS"};
+  OwnAccounts own{.clients = nats::kGlobalAccount, .system = "$SYS"};
   for (const auto* key : {"system_account", "system"}) {
     if (const auto* system = config.find(key)) own.system = system->as_text();
   }
@@ -98,7 +97,7 @@ Result<std::map<std::string, plan::Auth>> add_users(std::vector<SandboxServer>& 
   TRY(base::write_file(file, password, base::FileMode::secret));
   std::map<std::string, plan::Auth> logins;
   for (const auto& account : accounts) {
-    const auto name = account == kGlobalAccount ? "natsctl" : "natsctl-" + account;
+    const auto name = account == nats::kGlobalAccount ? "natsctl" : "natsctl-" + account;
     auto& auth = logins[account];  // stays empty if the servers require no login
     for (auto& server : servers) {
       auto* users = users_of(server.original_config, account);

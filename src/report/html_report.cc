@@ -12,10 +12,6 @@ namespace report {
 
 namespace {
 
-double html_seconds(base::nanoseconds duration) {
-  return std::chrono::duration<double>(duration).count();
-}
-
 std::string_view class_of(const run::RunState& state) {
   if (!state.exit_code) return "warn";
   if (*state.exit_code == run::kSuccess) return "good";
@@ -39,7 +35,7 @@ std::string html_head(const RunResult& result) {
   };
   add_row("exit code", state.exit_code ? std::to_string(*state.exit_code) : "");
   add_row("started", base::format_time(state.started));
-  add_row("duration", fmt::format("{:.1f} s", html_seconds(result.took)));
+  add_row("duration", fmt::format("{:.1f} s", base::to_seconds(result.took)));
   add_row("playbook", state.playbook);
   add_row("temporary node", state.steps.temp_node);
   add_row("traffic", traffic_sentence(result.traffic));
@@ -57,9 +53,9 @@ std::string html_head(const RunResult& result) {
 // Renders when the step ran, as a bar on the time line of the run.
 std::string time_bar(const StepResult& step, const RunResult& result) {
   if (step.end == StepStatus::not_started) return {};
-  const auto total = std::max(html_seconds(result.took), 0.001);
-  const auto offset = 100 * html_seconds(step.started_at - result.state.started) / total;
-  const auto width = 100 * html_seconds(step.took) / total;
+  const auto total = std::max(base::to_seconds(result.took), 0.001);
+  const auto offset = 100 * base::to_seconds(step.started_at - result.state.started) / total;
+  const auto width = 100 * base::to_seconds(step.took) / total;
   const auto* css_class = step.end == StepStatus::failed ? "bad" : step.recovery ? "back" : "";
   return fmt::format(
       R"(<div class="lane"><i class="{}" style="left:{:.2f}%;width:{:.2f}%"></i></div>)",
@@ -80,8 +76,9 @@ std::string steps_table(const RunResult& result) {
     const auto reason = step.reason.empty() ? ""
                                             : fmt::format("<br><span class=\"soft\">{}</span>",
                                                           escaped(step.reason));
-    const auto took =
-        step.end == StepStatus::not_started ? "" : fmt::format("{:.1f} s", html_seconds(step.took));
+    const auto took = step.end == StepStatus::not_started
+                          ? ""
+                          : fmt::format("{:.1f} s", base::to_seconds(step.took));
     text += fmt::format(
         "<tr><td><code>{}</code>{}</td><td class=\"{}\">{}</td><td "
         "class=\"n\">{}</td><td>{}</td><td>{}</td></tr>\n",

@@ -9,15 +9,11 @@ namespace report {
 
 namespace {
 
-double junit_seconds(base::nanoseconds duration) {
-  return std::chrono::duration<double>(duration).count();
-}
-
 std::string step_case(const StepResult& step, const std::string& suite) {
   auto text = fmt::format(R"(    <testcase classname="{}" name="{}" time="{:.3f}")",
                           escaped(suite),
                           escaped(step.id),
-                          junit_seconds(step.took));
+                          base::to_seconds(step.took));
   switch (step.end) {
     case StepStatus::done:
     case StepStatus::already_applied:
@@ -45,7 +41,7 @@ std::string traffic_case(const RunResult& result, const std::string& suite) {
   if (!result.traffic) return {};
   auto text = fmt::format(R"(    <testcase classname="{}" name="no messages lost" time="{:.3f}">)",
                           escaped(suite),
-                          junit_seconds(result.took));
+                          base::to_seconds(result.took));
   const auto error = traffic_error(result);
   const auto summary = escaped(traffic_sentence(result.traffic));
   if (!error.empty())
@@ -86,7 +82,7 @@ std::string junit_report(const std::vector<run::Event>& events,
                   result.steps.size() + (has_traffic ? 1 : 0) + checks.size(),
                   failures,
                   skipped,
-                  junit_seconds(result.took));
+                  base::to_seconds(result.took));
   std::string text = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
   text += fmt::format("<testsuites {}>\n  <testsuite name=\"{}\" {} timestamp=\"{}\">\n",
                       counts,

@@ -8,10 +8,6 @@ namespace report {
 
 namespace {
 
-std::string seconds(base::nanoseconds duration) {
-  return fmt::format("{:.1f}s", std::chrono::duration<double>(duration).count());
-}
-
 std::string head(const RunResult& result) {
   const auto& state = result.state;
   std::string text = fmt::format("run       {}\ncluster   {}\nrelease   {}\nplaybook  {}\n",
@@ -19,8 +15,9 @@ std::string head(const RunResult& result) {
                                  state.cluster,
                                  state.release,
                                  state.playbook);
-  text += fmt::format(
-      "started   {}\nduration  {}\n", base::format_time(state.started), seconds(result.took));
+  text += fmt::format("started   {}\nduration  {}\n",
+                      base::format_time(state.started),
+                      base::format_seconds(result.took));
   text += fmt::format("result    {}", describe_result(state));
   if (state.exit_code) text += fmt::format(" (exit code {})", *state.exit_code);
   text += '\n';
@@ -59,7 +56,7 @@ std::string text_report(const std::vector<run::Event>& events) {
     const bool has_started = step.end != StepStatus::not_started;
     table.rows.push_back({step.id,
                           step_status_name(step.end),
-                          has_started ? seconds(step.took) : "",
+                          has_started ? base::format_seconds(step.took) : "",
                           step.gate,
                           step.reason});
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "verify/invariants.h"
 
+#include "base/contains.h"
 #include "base/text.h"
 #include "monitor/message_ledger.h"
 #include "run/exit_code.h"
@@ -376,9 +377,7 @@ Violations few_leader_changes(const Timeline& timeline) {
 std::string new_lines(const std::string& text, const std::string& other) {
   const auto others = base::split(other, '\n');
   auto lines = base::split(text, '\n');
-  std::erase_if(lines, [&](const auto& line) {
-    return std::find(others.begin(), others.end(), line) != others.end();
-  });
+  std::erase_if(lines, [&](const auto& line) { return base::contains(others, line); });
   return base::join(lines, ", ");
 }
 
