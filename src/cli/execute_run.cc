@@ -111,7 +111,7 @@ run::RunnerOptions runner_options(Session& session,
   result.process = this_process();
   result.take_over = options.take_over;
   result.lease_owner_state = [store = active_run.store](const std::string& text) {
-    const auto owner = run::LockOwner::parse(text);
+    const auto owner = run::LeaseOwner::parse(text);
     std::error_code failure;
     const bool is_known = run::fs::exists(store.journal_of(owner.run), failure);
     // This process holds the lock of its state directory, so a lease from the same directory that

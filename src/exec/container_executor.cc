@@ -879,16 +879,16 @@ std::string ContainerExecutor::last_output(int lines) {
   return raw ? std::string(base::trim(text_of_logs(*raw))) : std::string();
 }
 
-Result<void> ContainerExecutor::take_lock(const Lock& lock, base::WallTime now) {
-  return host_->take_lock(lock, now);
+Result<void> ContainerExecutor::take_lease(const Lease& lease, base::WallTime now) {
+  return host_->take_lease(lease, now);
 }
 
-Result<std::optional<Executor::Lock>> ContainerExecutor::lock() {
-  return host_->lock();
+Result<std::optional<Executor::Lease>> ContainerExecutor::read_lease() {
+  return host_->read_lease();
 }
 
-Result<void> ContainerExecutor::release_lock(const std::string& owner) {
-  return host_->release_lock(owner);
+Result<void> ContainerExecutor::release_lease(const std::string& owner) {
+  return host_->release_lease(owner);
 }
 
 }  // namespace exec

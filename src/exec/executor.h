@@ -176,17 +176,17 @@ class Executor {
                                         bool secret) = 0;
   virtual base::Result<void> remove_file(const plan::fs::path& file) = 0;
 
-  // The node lease: its owner and expiry. take_lock() renews a lease of the same owner and returns
+  // The node lease: its owner and expiry. take_lease() renews a lease of the same owner and returns
   // ErrorCode::refused if another owner's lease has not expired.
-  struct Lock {
+  struct Lease {
     std::string owner;  // run ID
     std::string host;
     base::WallTime expires;
   };
 
-  virtual base::Result<void> take_lock(const Lock& lock, base::WallTime now) = 0;
-  virtual base::Result<std::optional<Lock>> lock() = 0;
-  virtual base::Result<void> release_lock(const std::string& owner) = 0;
+  virtual base::Result<void> take_lease(const Lease& lease, base::WallTime now) = 0;
+  virtual base::Result<std::optional<Lease>> read_lease() = 0;
+  virtual base::Result<void> release_lease(const std::string& owner) = 0;
 };
 
 }  // namespace exec

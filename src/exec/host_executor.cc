@@ -498,39 +498,39 @@ Result<bool> HostExecutor::replace_lease(const std::string& before, const std::s
   return is_replaced;
 }
 
-Result<void> HostExecutor::take_lock(const Lock& lock, base::WallTime now) {
+Result<void> HostExecutor::take_lease(const Lease& lease, base::WallTime now) {
   const auto lease_name = transport_->host() + ":" + lease_.string();
-  const auto new_lease = padded(lock_text(lock));
+  const auto new_lease = padded(format_lease(lease));
   // A renewal usually finds the lease as this object wrote it.
   const auto last_lease = last_lease_;
   const bool renews =
-      !last_lease.empty() && TRY(parse_lock(last_lease, lease_name)).owner == lock.owner;
+      !last_lease.empty() && TRY(parse_lease(last_lease, lease_name)).owner == lease.owner;
   if (renews && TRY(replace_lease(last_lease, new_lease))) return {};
   // If another natsctl changes the lease between read and swap, read it again. This also detects a
   // lease that was taken just before the connection was lost.
   for (int attempt = 0; attempt < kMaxAttempts; ++attempt) {
     const auto text = TRY(lease_text());
     if (text == new_lease) return {};
-    std::optional<Lock> held;
-    if (!text.empty()) held = TRY(parse_lock(text, lease_name));
-    auto allowed = check_lease_available(held, lock, now, lease_name);
+    std::optional<Lease> held;
+    if (!text.empty()) held = TRY(parse_lease(text, lease_name));
+    auto allowed = check_lease_available(held, lease, now, lease_name);
     if (!allowed) return std::move(allowed).error().in(node_.name);
     if (TRY(replace_lease(text, new_lease))) return {};
   }
   return error(ErrorCode::refused, lease_name + ": too many concurrent changes");
 }
 
-Result<std::optional<Executor::Lock>> HostExecutor::lock() {
+Result<std::optional<Executor::Lease>> HostExecutor::read_lease() {
   const auto text = TRY(lease_text());
-  if (text.empty()) return std::optional<Lock>();
-  return std::optional(TRY(parse_lock(text, lease_.string())));
+  if (text.empty()) return std::optional<Lease>();
+  return std::optional(TRY(parse_lease(text, lease_.string())));
 }
 
-Result<void> HostExecutor::release_lock(const std::string& owner) {
+Result<void> HostExecutor::release_lease(const std::string& owner) {
   for (int attempt = 0; attempt < kMaxAttempts; ++attempt) {
     const auto text = TRY(lease_text());
     if (text.empty()) return {};
-    const auto held = TRY(parse_lock(text, lease_.string()));
+    const auto held = TRY(parse_lease(text, lease_.string()));
     if (held.owner != owner || TRY(replace_lease(text, ""))) return {};
   }
   return {};

@@ -4,8 +4,8 @@
 #include "base/base64.h"
 #include "base/files.h"
 #include "base/text.h"
+#include "exec/kubernetes_lease.h"
 #include "exec/last_output.h"
-#include "exec/lease.h"
 #include "exec/pod_audit.h"
 #include "exec/pod_start_timeout.h"
 #include "exec/reachability.h"
@@ -315,7 +315,7 @@ Result<void> KubernetesExecutor::forget() {
     patch.set("metadata", meta);
     return patch;
   }));
-  TRY(remove_lease(kubectl_, lease_of(pod_)));
+  TRY(remove_lease_object(kubectl_, lease_of(pod_)));
   if (found && found->held) TRY(hold(*found, false));
   base::remove_stale_files(dir_);
   TRY(remove_file(dir_ / kLastOutput));
@@ -823,22 +823,22 @@ Result<ServerContext> KubernetesExecutor::context() {
   return context;
 }
 
-Result<std::optional<Executor::Lock>> KubernetesExecutor::lock() {
-  return lease_lock(kubectl_, lease_of(pod_));
+Result<std::optional<Executor::Lease>> KubernetesExecutor::read_lease() {
+  return read_lease_object(kubectl_, lease_of(pod_));
 }
 
-Result<void> KubernetesExecutor::take_lock(const Lock& lock, base::WallTime now) {
-  auto taken = take_lease(kubectl_, lease_of(pod_), lock, now);
+Result<void> KubernetesExecutor::take_lease(const Lease& lease, base::WallTime now) {
+  auto taken = take_lease_object(kubectl_, lease_of(pod_), lease, now);
   if (!taken) return std::move(taken).error().in(node_.name);
   return {};
 }
 
 // A run releases its lease when it ends or pauses, so this also restores the update strategy.
-Result<void> KubernetesExecutor::release_lock(const std::string& owner) {
-  const auto held = TRY(lock());
+Result<void> KubernetesExecutor::release_lease(const std::string& owner) {
+  const auto held = TRY(read_lease());
   if (!held || held->owner != owner) return {};
   TRY(restore_update_strategy());
-  return remove_lease(kubectl_, lease_of(pod_));
+  return remove_lease_object(kubectl_, lease_of(pod_));
 }
 
 }  // namespace exec

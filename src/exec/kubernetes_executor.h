@@ -68,9 +68,9 @@ class KubernetesExecutor final : public Executor {
                                 const std::string& text,
                                 bool secret) override;
   base::Result<void> remove_file(const plan::fs::path& file) override;
-  base::Result<void> take_lock(const Lock& lock, base::WallTime now) override;
-  base::Result<std::optional<Lock>> lock() override;
-  base::Result<void> release_lock(const std::string& owner) override;
+  base::Result<void> take_lease(const Lease& lease, base::WallTime now) override;
+  base::Result<std::optional<Lease>> read_lease() override;
+  base::Result<void> release_lease(const std::string& owner) override;
 
  private:
   base::Result<StatefulSet> set();

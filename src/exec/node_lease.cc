@@ -20,22 +20,23 @@ std::filesystem::path lease_file(const plan::Node& node) {
   return fmt::format("/var/tmp/natsctl-{}.lease", server);
 }
 
-std::string lock_text(const Executor::Lock& lock) {
-  const auto json = base::Json::object(
-      {{"owner", lock.owner}, {"host", lock.host}, {"expires", base::format_time(lock.expires)}});
+std::string format_lease(const Executor::Lease& lease) {
+  const auto json = base::Json::object({{"owner", lease.owner},
+                                        {"host", lease.host},
+                                        {"expires", base::format_time(lease.expires)}});
   return json.dump() + "\n";
 }
 
-Result<Executor::Lock> parse_lock(const std::string& text, const std::string& lease_name) {
+Result<Executor::Lease> parse_lease(const std::string& text, const std::string& lease_name) {
   auto json = base::Json::parse(text);
   if (!json) return std::move(json).error().in(lease_name);
   auto expires = base::parse_time((*json)["expires"].text());
   if (!expires) return std::move(expires).error().in(lease_name);
-  return Executor::Lock{(*json)["owner"].text(), (*json)["host"].text(), *expires};
+  return Executor::Lease{(*json)["owner"].text(), (*json)["host"].text(), *expires};
 }
 
-Result<void> check_lease_available(const std::optional<Executor::Lock>& held,
-                                   const Executor::Lock& requested,
+Result<void> check_lease_available(const std::optional<Executor::Lease>& held,
+                                   const Executor::Lease& requested,
                                    base::WallTime now,
                                    const std::string& lease_name) {
   if (!held || held->owner == requested.owner || held->expires <= now) return {};

@@ -17,12 +17,12 @@ namespace exec {
 std::filesystem::path lease_file(const plan::Node& node);
 
 // Formats and parses a lease. `lease_name` names it in errors.
-std::string lock_text(const Executor::Lock& lock);
-base::Result<Executor::Lock> parse_lock(const std::string& text, const std::string& lease_name);
+std::string format_lease(const Executor::Lease& lease);
+base::Result<Executor::Lease> parse_lease(const std::string& text, const std::string& lease_name);
 
 // Returns ErrorCode::refused if `held` belongs to another owner and has not expired.
-base::Result<void> check_lease_available(const std::optional<Executor::Lock>& held,
-                                         const Executor::Lock& requested,
+base::Result<void> check_lease_available(const std::optional<Executor::Lease>& held,
+                                         const Executor::Lease& requested,
                                          base::WallTime now,
                                          const std::string& lease_name);
 

@@ -249,21 +249,21 @@ Result<void> ProcessExecutor::remove_file(const fs::path& file) {
   return {};
 }
 
-Result<void> ProcessExecutor::take_lock(const Lock& lock, base::WallTime now) {
-  TRY(host_.take_lock(lock, now));
+Result<void> ProcessExecutor::take_lease(const Lease& lease, base::WallTime now) {
+  TRY(host_.take_lease(lease, now));
   // start() writes this file while the server is down, which must not fail on a full disk.
   TRY(create_shared_directory(dir_));
   return base::reserve_replacement(dir_ / kRecord);
 }
 
-Result<std::optional<Executor::Lock>> ProcessExecutor::lock() {
-  return host_.lock();
+Result<std::optional<Executor::Lease>> ProcessExecutor::read_lease() {
+  return host_.read_lease();
 }
 
-Result<void> ProcessExecutor::release_lock(const std::string& owner) {
-  const auto held = TRY(host_.lock());
+Result<void> ProcessExecutor::release_lease(const std::string& owner) {
+  const auto held = TRY(host_.read_lease());
   if (held && held->owner == owner) base::release_replacement(dir_ / kRecord);
-  return host_.release_lock(owner);
+  return host_.release_lease(owner);
 }
 
 }  // namespace exec

@@ -3,8 +3,8 @@
 
 #include "base/base64.h"
 #include "base/text.h"
+#include "exec/kubernetes_lease.h"
 #include "exec/last_output.h"
-#include "exec/lease.h"
 #include "exec/pod_audit.h"
 #include "exec/pod_start_timeout.h"
 #include "exec/reachability.h"
@@ -258,7 +258,7 @@ Result<void> TemporaryPodExecutor::remove_all() {
 Result<void> TemporaryPodExecutor::forget() {
   if (TRY(current_pod()).running) return pod_error("the server is still running");
   TRY(remove_all());
-  return remove_lease(kubectl_, lease_of(temporary_.name));
+  return remove_lease_object(kubectl_, lease_of(temporary_.name));
 }
 
 Result<std::string> TemporaryPodExecutor::read_file(const plan::fs::path& file) {
@@ -297,20 +297,20 @@ Result<ServerContext> TemporaryPodExecutor::context() {
   return model_.context();
 }
 
-Result<std::optional<Executor::Lock>> TemporaryPodExecutor::lock() {
-  return lease_lock(kubectl_, lease_of(temporary_.name));
+Result<std::optional<Executor::Lease>> TemporaryPodExecutor::read_lease() {
+  return read_lease_object(kubectl_, lease_of(temporary_.name));
 }
 
-Result<void> TemporaryPodExecutor::take_lock(const Lock& lock, base::WallTime now) {
-  auto taken = take_lease(kubectl_, lease_of(temporary_.name), lock, now);
+Result<void> TemporaryPodExecutor::take_lease(const Lease& lease, base::WallTime now) {
+  auto taken = take_lease_object(kubectl_, lease_of(temporary_.name), lease, now);
   if (!taken) return std::move(taken).error().in(node_.name);
   return {};
 }
 
-Result<void> TemporaryPodExecutor::release_lock(const std::string& owner) {
-  const auto held = TRY(lock());
+Result<void> TemporaryPodExecutor::release_lease(const std::string& owner) {
+  const auto held = TRY(read_lease());
   if (!held || held->owner != owner) return {};
-  return remove_lease(kubectl_, lease_of(temporary_.name));
+  return remove_lease_object(kubectl_, lease_of(temporary_.name));
 }
 
 }  // namespace exec

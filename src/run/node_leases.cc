@@ -14,7 +14,7 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-LockOwner LockOwner::parse(const std::string& text) {
+LeaseOwner LeaseOwner::parse(const std::string& text) {
   const auto slash = text.rfind('/');
   if (slash == std::string::npos) return {.run = text, .process = {}, .host = {}};
   return {.run = text.substr(0, slash), .process = text.substr(slash + 1), .host = {}};
@@ -23,7 +23,7 @@ LockOwner LockOwner::parse(const std::string& text) {
 NodeLeases::NodeLeases(const plan::Plan& plan,
                        Executors& executors,
                        base::Clock& clock,
-                       LockOwner owner,
+                       LeaseOwner owner,
                        bool take_over)
     : plan_(plan),
       executors_(executors),
@@ -55,18 +55,18 @@ void NodeLeases::for_each_node(const std::vector<std::string>& nodes,
 
 // An empty `owner_state` forbids taking over leases.
 Result<void> NodeLeases::take_lease(exec::Executor& executor,
-                                    const exec::Executor::Lock& lease,
+                                    const exec::Executor::Lease& lease,
                                     const OwnerState& owner_state) {
-  auto taken = executor.take_lock(lease, clock_.wall());
+  auto taken = executor.take_lease(lease, clock_.wall());
   if (taken || taken.error().code != ErrorCode::refused || !owner_state) return taken;
-  const auto held = TRY(executor.lock());
-  if (!held) return executor.take_lock(lease, clock_.wall());  // it was released concurrently
+  const auto held = TRY(executor.read_lease());
+  if (!held) return executor.take_lease(lease, clock_.wall());  // it was released concurrently
   const bool is_local = held->host == owner_.host;
   const auto holder = is_local ? owner_state(held->owner) : Holder::dead;
   if (holder == Holder::alive) return taken;
   if (take_over_ || (is_local && holder == Holder::dead_and_ours)) {
-    TRY(executor.release_lock(held->owner));
-    return executor.take_lock(lease, clock_.wall());
+    TRY(executor.release_lease(held->owner));
+    return executor.take_lease(lease, clock_.wall());
   }
   return Error(
       ErrorCode::refused,
@@ -78,7 +78,7 @@ Result<void> NodeLeases::take_lease(exec::Executor& executor,
 }
 
 Result<void> NodeLeases::take(const std::string& node, const OwnerState& owner_state) {
-  const exec::Executor::Lock lease{
+  const exec::Executor::Lease lease{
       .owner = owner_.text(), .host = owner_.host, .expires = clock_.wall() + kLeaseDuration};
   auto taken = take_lease(*executors_.at(node), lease, owner_state);
   if (!taken) return std::move(taken).error().in(fmt::format("node '{}'", node));
@@ -109,14 +109,14 @@ std::string NodeLeases::other_owner(const OwnerState& owner_state) const {
   std::mutex mutex;
   std::string found;
   for_each_node(all_nodes(), [&](const std::string& node) {
-    const auto held = executors_.at(node)->lock();
+    const auto held = executors_.at(node)->read_lease();
     if (!held || !*held || (*held)->expires <= clock_.wall()) return;
-    const auto& lock = **held;
-    const bool is_dead = lock.host == owner_.host && owner_state(lock.owner) != Holder::alive;
-    const auto run = LockOwner::parse(lock.owner).run;
+    const auto& lease = **held;
+    const bool is_dead = lease.host == owner_.host && owner_state(lease.owner) != Holder::alive;
+    const auto run = LeaseOwner::parse(lease.owner).run;
     if (is_dead || run == owner_.run) return;
     const std::lock_guard guard(mutex);
-    found = fmt::format("run {} on {} is changing these servers", run, lock.host);
+    found = fmt::format("run {} on {} is changing these servers", run, lease.host);
   });
   return found;
 }
@@ -143,9 +143,9 @@ void NodeLeases::keep() {
 std::string NodeLeases::releasable_owner(exec::Executor& executor,
                                          const OwnerState& owner_state) const {
   const auto held =
-      this->held() ? Result<std::optional<exec::Executor::Lock>>({}) : executor.lock();
+      this->held() ? Result<std::optional<exec::Executor::Lease>>({}) : executor.read_lease();
   const bool is_stale_own_lease = held && *held && (*held)->host == owner_.host &&
-                                  LockOwner::parse((*held)->owner).run == owner_.run &&
+                                  LeaseOwner::parse((*held)->owner).run == owner_.run &&
                                   owner_state((*held)->owner) == Holder::dead_and_ours;
   return is_stale_own_lease ? (*held)->owner : owner_.text();
 }
@@ -154,7 +154,7 @@ void NodeLeases::release_all(const OwnerState& owner_state) {
   for_each_node(all_nodes(), [&](const std::string& node) {
     auto& executor = *executors_.at(node);
     // A lease that cannot be released expires.
-    static_cast<void>(executor.release_lock(releasable_owner(executor, owner_state)));
+    static_cast<void>(executor.release_lease(releasable_owner(executor, owner_state)));
   });
   renewed_.clear();
   last_renewed_node_.clear();

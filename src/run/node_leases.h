@@ -14,14 +14,14 @@ namespace run {
 
 // Owner of a lease: a run and the process that executes it. Two natsctl processes may execute the
 // same run, from copies of a state directory.
-struct LockOwner {
+struct LeaseOwner {
   std::string run;
   std::string process;  // PID and start time, "4711.123456"; empty: unknown
   std::string host;
 
   std::string text() const { return process.empty() ? run : run + "/" + process; }
 
-  static LockOwner parse(const std::string& text);  // without the host
+  static LeaseOwner parse(const std::string& text);  // without the host
 };
 
 // Leases of this run on all nodes, which ensure that only one of several natsctl processes on
@@ -57,7 +57,7 @@ class NodeLeases {
   NodeLeases(const plan::Plan& plan,
              Executors& executors,
              base::Clock& clock,
-             LockOwner owner,
+             LeaseOwner owner,
              bool take_over);
 
   // Acquires the leases of all nodes, or none. ErrorCode::refused lists each leased node with its
@@ -90,13 +90,13 @@ class NodeLeases {
   std::vector<std::string> all_nodes() const;
   std::string releasable_owner(exec::Executor& executor, const OwnerState& owner_state) const;
   base::Result<void> take_lease(exec::Executor& executor,
-                                const exec::Executor::Lock& lease,
+                                const exec::Executor::Lease& lease,
                                 const OwnerState& owner_state);
 
   const plan::Plan& plan_;
   Executors& executors_;
   base::Clock& clock_;
-  LockOwner owner_;
+  LeaseOwner owner_;
   bool take_over_;
   std::map<std::string, base::Time> renewed_;  // by node
   std::string last_renewed_node_;              // the node of the last renew()

@@ -161,7 +161,7 @@ TEST_SUITE("exec: kubernetes executor") {
     host.start_foreign();
     const auto now = base::WallTime(std::chrono::hours(1));
     const auto later = now + std::chrono::minutes(1);
-    REQUIRE(host.executor->take_lock({"run-1", "here", later}, now));
+    REQUIRE(host.executor->take_lease({"run-1", "here", later}, now));
     REQUIRE(host.executor->adopt(old_server().version));
     REQUIRE(host.executor->stage(host.to_stage(new_server())));
     CHECK(strategy(host.set()).text() == "RollingUpdate");
@@ -173,12 +173,12 @@ TEST_SUITE("exec: kubernetes executor") {
     CHECK(template_image(host.set()) == image_of(new_server()));
     // A paused run keeps OnDelete, because another strategy would continue the rollout. A resume on
     // another host finds the required state in the StatefulSet.
-    REQUIRE(host.executor->release_lock("run-1"));
+    REQUIRE(host.executor->release_lease("run-1"));
     CHECK(strategy(host.set()).text() == "OnDelete");
     host.again();
-    REQUIRE(host.executor->take_lock({"run-2", "there", later}, now));
+    REQUIRE(host.executor->take_lease({"run-2", "there", later}, now));
     REQUIRE(host.executor->start({}));
-    REQUIRE(host.executor->release_lock("run-2"));
+    REQUIRE(host.executor->release_lease("run-2"));
     CHECK(strategy(host.set()).text() == "RollingUpdate");
     CHECK(host.facts().running->release == new_server().version);
   }

@@ -74,23 +74,23 @@ class FakeExecutor final : public exec::Executor {
 
   base::Result<void> remove_file(const plan::fs::path&) override { return {}; }
 
-  base::Result<void> take_lock(const Lock& lock, base::WallTime now) override {
+  base::Result<void> take_lease(const Lease& lease, base::WallTime now) override {
     if (lock_fails) return base::Error(base::ErrorCode::io, "no space left on device");
-    if (held && held->owner != lock.owner && held->expires > now) {
+    if (held && held->owner != lease.owner && held->expires > now) {
       return base::Error(base::ErrorCode::refused, "locked by " + held->owner);
     }
-    held = lock;
+    held = lease;
     return {};
   }
 
-  base::Result<std::optional<Lock>> lock() override { return held; }
+  base::Result<std::optional<Lease>> read_lease() override { return held; }
 
-  base::Result<void> release_lock(const std::string& owner) override {
+  base::Result<void> release_lease(const std::string& owner) override {
     if (held && held->owner == owner) held.reset();
     return {};
   }
 
-  std::optional<Lock> held;
+  std::optional<Lease> held;
   bool lock_fails = false;
   bool forgotten = false;
 

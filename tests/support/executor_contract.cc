@@ -175,24 +175,24 @@ void keeps_files(TestHost& host) {
   CHECK_FALSE(host.executor->read_file(file));
 }
 
-void locks(TestHost& host) {
+void lease_is_exclusive(TestHost& host) {
   const auto now = base::WallTime(1h);
-  REQUIRE(host.executor->take_lock({"run-1", "here", now + 1min}, now));
-  REQUIRE(host.executor->take_lock({"run-1", "here", now + 2min}, now));
+  REQUIRE(host.executor->take_lease({"run-1", "here", now + 1min}, now));
+  REQUIRE(host.executor->take_lease({"run-1", "here", now + 2min}, now));
   host.again();
-  const auto refused = host.executor->take_lock({"run-2", "there", now + 1min}, now);
+  const auto refused = host.executor->take_lease({"run-2", "there", now + 1min}, now);
   REQUIRE_FALSE(refused);
   CHECK(refused.error().code == base::ErrorCode::refused);
   CHECK(refused.error().what.find("run-1") != std::string::npos);
   // Another plan may give the same server another directory.
   auto elsewhere = host.node;
   elsewhere.executor.dir += "-of-another-plan";
-  CHECK_FALSE(exec::make_executor(elsewhere)->take_lock({"run-2", "there", now + 1min}, now));
-  REQUIRE(host.executor->release_lock("run-2"));
-  CHECK((*host.executor->lock())->owner == "run-1");
-  REQUIRE(host.executor->take_lock({"run-2", "there", now + 9min}, now + 3min));
-  REQUIRE(host.executor->release_lock("run-2"));
-  CHECK_FALSE(host.executor->lock()->has_value());
+  CHECK_FALSE(exec::make_executor(elsewhere)->take_lease({"run-2", "there", now + 1min}, now));
+  REQUIRE(host.executor->release_lease("run-2"));
+  CHECK((*host.executor->read_lease())->owner == "run-1");
+  REQUIRE(host.executor->take_lease({"run-2", "there", now + 9min}, now + 3min));
+  REQUIRE(host.executor->release_lease("run-2"));
+  CHECK_FALSE(host.executor->read_lease()->has_value());
 }
 
 }  // namespace
@@ -262,7 +262,7 @@ const std::vector<ContractTest>& executor_contract() {
        drained_is_not_revived},
       {"the binary of a running server is copied to this host", copies_binary},
       {"writing and removing files is atomic and idempotent", keeps_files},
-      {"a node's lease is exclusive until it expires", locks},
+      {"a node's lease is exclusive until it expires", lease_is_exclusive},
   };
   return tests;
 }

@@ -140,19 +140,19 @@ Result<void> FakeExecutor::remove_file(const plan::fs::path& file) {
   return {};
 }
 
-Result<void> FakeExecutor::take_lock(const Lock& lock, base::WallTime now) {
-  if (held && held->owner != lock.owner && held->expires > now) {
+Result<void> FakeExecutor::take_lease(const Lease& lease, base::WallTime now) {
+  if (held && held->owner != lease.owner && held->expires > now) {
     return Error(ErrorCode::refused, "locked by " + held->owner);
   }
-  held = lock;
+  held = lease;
   return {};
 }
 
-Result<std::optional<exec::Executor::Lock>> FakeExecutor::lock() {
+Result<std::optional<exec::Executor::Lease>> FakeExecutor::read_lease() {
   return held;
 }
 
-Result<void> FakeExecutor::release_lock(const std::string& owner) {
+Result<void> FakeExecutor::release_lease(const std::string& owner) {
   if (held && held->owner == owner) held.reset();
   return {};
 }

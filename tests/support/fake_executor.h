@@ -35,7 +35,7 @@ class FakeExecutor final : public exec::Executor {
   exec::CommandResult outcome;               // result of every run()
   std::function<void()> on_start = [] {};
   std::function<void(exec::Signal)> on_signal = [](exec::Signal) {};
-  std::optional<Lock> held;
+  std::optional<Lease> held;
 
   // Simulates a server that was not started by natsctl.
   void run_foreign(const std::vector<int>& ports);
@@ -57,9 +57,9 @@ class FakeExecutor final : public exec::Executor {
                                 const std::string& text,
                                 bool secret) override;
   base::Result<void> remove_file(const plan::fs::path& file) override;
-  base::Result<void> take_lock(const Lock& lock, base::WallTime now) override;
-  base::Result<std::optional<Lock>> lock() override;
-  base::Result<void> release_lock(const std::string& owner) override;
+  base::Result<void> take_lease(const Lease& lease, base::WallTime now) override;
+  base::Result<std::optional<Lease>> read_lease() override;
+  base::Result<void> release_lease(const std::string& owner) override;
 
  private:
   base::Result<void> note(const std::string& verb, const std::string& what = "");

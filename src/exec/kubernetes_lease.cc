@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "exec/lease.h"
+#include "exec/kubernetes_lease.h"
 
 #include "exec/node_lease.h"
 
@@ -13,42 +13,43 @@ using base::Json;
 using base::Result;
 
 constexpr int kMaxLeaseAttempts = 10;  // conflicts with concurrent natsctl processes
-constexpr const char* kLockAnnotation = "natsctl/lock";
+constexpr const char* kLeaseAnnotation = "natsctl/lock";
 
-Json lease(const std::string& name, const Executor::Lock& lock) {
+Json make_lease_object(const std::string& name, const Executor::Lease& lease) {
   const auto meta = Json::object(
-      {{"name", name}, {"annotations", Json::object({{kLockAnnotation, lock_text(lock)}})}});
+      {{"name", name}, {"annotations", Json::object({{kLeaseAnnotation, format_lease(lease)}})}});
   return Json::object({{"apiVersion", "coordination.k8s.io/v1"},
                        {"kind", "Lease"},
                        {"metadata", meta},
-                       {"spec", Json::object({{"holderIdentity", lock.owner}})}});
+                       {"spec", Json::object({{"holderIdentity", lease.owner}})}});
 }
 
 }  // namespace
 
-Result<std::optional<Executor::Lock>> lease_lock(Kubectl& kubectl, const std::string& name) {
+Result<std::optional<Executor::Lease>> read_lease_object(Kubectl& kubectl,
+                                                         const std::string& name) {
   const auto existing = kubectl.get("lease", name);
   if (!existing && existing.error().code == ErrorCode::not_found)
-    return std::optional<Executor::Lock>();
+    return std::optional<Executor::Lease>();
   if (!existing) return existing.error();
-  const auto text = (*existing)["metadata"]["annotations"][kLockAnnotation].text();
-  if (text.empty()) return std::optional<Executor::Lock>();
-  return std::optional(TRY(parse_lock(text, "Lease " + name)));
+  const auto text = (*existing)["metadata"]["annotations"][kLeaseAnnotation].text();
+  if (text.empty()) return std::optional<Executor::Lease>();
+  return std::optional(TRY(parse_lease(text, "Lease " + name)));
 }
 
-Result<void> take_lease(Kubectl& kubectl,
-                        const std::string& name,
-                        const Executor::Lock& lock,
-                        base::WallTime now) {
+Result<void> take_lease_object(Kubectl& kubectl,
+                               const std::string& name,
+                               const Executor::Lease& lease,
+                               base::WallTime now) {
   for (int attempts_left = kMaxLeaseAttempts;; --attempts_left) {
-    auto updated = lease(name, lock);
+    auto updated = make_lease_object(name, lease);
     const auto existing = kubectl.get("lease", name);
     if (!existing && existing.error().code != ErrorCode::not_found) return existing.error();
     if (existing) {
-      const auto text = (*existing)["metadata"]["annotations"][kLockAnnotation].text();
+      const auto text = (*existing)["metadata"]["annotations"][kLeaseAnnotation].text();
       if (!text.empty()) {
-        const auto held = TRY(parse_lock(text, "Lease " + name));
-        TRY(check_lease_available(held, lock, now, "Lease " + name));
+        const auto held = TRY(parse_lease(text, "Lease " + name));
+        TRY(check_lease_available(held, lease, now, "Lease " + name));
       }
       auto meta = updated["metadata"];
       meta.set("resourceVersion", (*existing)["metadata"]["resourceVersion"]);
@@ -62,7 +63,7 @@ Result<void> take_lease(Kubectl& kubectl,
   }
 }
 
-Result<void> remove_lease(Kubectl& kubectl, const std::string& name) {
+Result<void> remove_lease_object(Kubectl& kubectl, const std::string& name) {
   const auto existing = kubectl.get("lease", name);
   if (!existing)
     return existing.error().code == ErrorCode::not_found ? Result<void>() : existing.error();
