@@ -13,7 +13,7 @@ set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG -Wno-stringop-overflow -Wno-restrict -
 set(SANITIZE "" CACHE STRING "address,undefined or thread")
 # Unity builds (all presets but `debug`) halve the time of a clean build. They require that names are unique within a directory,
 # also in anonymous namespaces.
-option(UNITY "compile the files of a folder together" OFF)
+option(UNITY "compile the files of a directory as one translation unit" OFF)
 
 # The nats-server release whose behavior the bundled broker follows, and a second version number to upgrade to.
 set(BROKER_VERSION 2.10.27)
@@ -94,9 +94,9 @@ function(precompiled library releases)
 endfunction()
 precompiled(standard_library "" ${STANDARD_HEADERS})
 
-# together(<variable> <number> files...): with UNITY, combines `number` files into one translation unit. CMake's own unity builds
+# unity_sources(<variable> <number> files...): with UNITY, combines `number` files into one translation unit. CMake's own unity builds
 # use absolute paths, which prevents cache hits in other clones.
-function(together variable number)
+function(unity_sources variable number)
   if(NOT UNITY)
     set(${variable} ${ARGN} PARENT_SCOPE)
     return()
@@ -116,19 +116,16 @@ function(together variable number)
   set(${variable} ${parts} PARENT_SCOPE)
 endfunction()
 
-# module(<name> DEPENDS a b): builds this directory as one library, or as an interface library if it has only headers. TOGETHER is
-# the number of files per translation unit; APART lists files that are compiled separately.
+# module(<name> DEPENDS a b): builds this directory as one library, or as an interface library if it has only headers.
+# NO_UNITY lists files that are compiled separately.
 function(module name)
-  cmake_parse_arguments(M "" "TOGETHER" "DEPENDS;APART" ${ARGN})
-  if(NOT M_TOGETHER)
-    set(M_TOGETHER 16)
-  endif()
+  cmake_parse_arguments(M "" "" "DEPENDS;NO_UNITY" ${ARGN})
   file(GLOB sources CONFIGURE_DEPENDS *.cc)
   if(sources)
-    list(TRANSFORM M_APART PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
-    list(REMOVE_ITEM sources ${M_APART} "")
-    together(parts ${M_TOGETHER} ${sources})
-    add_library(${name} STATIC ${parts} ${M_APART})
+    list(TRANSFORM M_NO_UNITY PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
+    list(REMOVE_ITEM sources ${M_NO_UNITY} "")
+    unity_sources(parts 16 ${sources})
+    add_library(${name} STATIC ${parts} ${M_NO_UNITY})
     target_link_libraries(${name} PUBLIC project_settings ${M_DEPENDS})
     target_precompile_headers(${name} REUSE_FROM standard_library)
   else()
@@ -144,13 +141,13 @@ add_subdirectory(src/base)
 add_subdirectory(src/nats)
 
 # nats-broker, in dependency order.
-foreach(folder net ocsp websocket s2 protocol subjects claims accounts dispatch sessions cluster gateway leaf server monitor system main)
-  add_subdirectory(broker/${folder})
+foreach(directory net ocsp websocket s2 protocol subjects claims accounts dispatch sessions cluster gateway leaf server monitor system main)
+  add_subdirectory(broker/${directory})
 endforeach()
 
 # natsctl, in dependency order.
-foreach(folder rules plan playbook exec monitor gates actions run report rehearsal verify faults cli)
-  add_subdirectory(src/${folder})
+foreach(directory rules plan playbook exec monitor gates actions run report rehearsal verify faults cli)
+  add_subdirectory(src/${directory})
 endforeach()
 
 add_subdirectory(tests)

@@ -18,7 +18,7 @@ demo: build/build.ninja
 test: all
 	@.ci/install-packages test
 	@tests/support/get-nats-servers
-	@ctest --preset release $(AGAIN) -j $$((4 * $$(nproc))) -LE 'lab|containers|kubernetes'
+	@ctest --preset release $(CTEST_RETRY) -j $$((4 * $$(nproc))) -LE 'lab|containers|kubernetes'
 
 # Upgrades and failures of systemd hosts behind ssh. Needs root. ONLY='some|cases' selects tests, here and below.
 test-lab: all
@@ -27,7 +27,7 @@ test-lab: all
 	@tests/lab/lab sweep
 	@tests/lab/fleet sweep
 	@tests/lab/rootfs
-	@ctest --preset release $(AGAIN) -L lab $(if $(ONLY),-R '$(ONLY)') --no-tests=error
+	@ctest --preset release $(CTEST_RETRY) -L lab $(if $(ONLY),-R '$(ONLY)') --no-tests=error
 
 # Upgrades and failures of containers in a private Docker and Podman. Needs root.
 test-containers: all
@@ -35,7 +35,7 @@ test-containers: all
 	@tests/support/get-nats-servers
 	@tests/lab/lab sweep
 	@tests/containers/engine sweep
-	@ctest --preset release $(AGAIN) -L containers $(if $(ONLY),-R '$(ONLY)') --no-tests=error
+	@ctest --preset release $(CTEST_RETRY) -L containers $(if $(ONLY),-R '$(ONLY)') --no-tests=error
 
 # Upgrades and failures of a StatefulSet in a private Kubernetes, which is built once (five minutes). Needs root.
 test-kubernetes: all
@@ -43,7 +43,7 @@ test-kubernetes: all
 	@tests/support/get-nats-servers
 	@tests/kubernetes/build >/dev/null
 	@tests/kubernetes/cluster sweep
-	@ctest --preset release $(AGAIN) -L kubernetes --no-tests=error
+	@ctest --preset release $(CTEST_RETRY) -L kubernetes --no-tests=error
 
 # Rehearsals with faults: natsctl keeps its invariants, and planted defects are detected. It takes a quarter of an hour.
 test-faults: all

@@ -25,7 +25,7 @@ steps:
 # natsctl has no copy of the previous file: the member keeps running, and no other one is changed. Restore the previous
 # file and run the playbook again.
 recover:
-  - start-node: { gate: serves }
+  - start-node: { gate: serving }
 
 # JetStream conditions are true, and say so, in a cluster without JetStream.
 # Gates without stable_for or timeout use those of the plan (policy.gates).
@@ -41,5 +41,5 @@ gates:
     all: [jetstream-enabled, meta-leader-agreed, meta-peers-match, meta-peers-current, raft-groups-have-leader, replicas-complete,
           replicas-current, streams-caught-up, no-stream-data-lost, no-consumer-state-lost, sources-followed,
           consumers-served]
-  serves:
+  serving:
     all: [identity-matches-plan, full-mesh, healthz-ok-or-catching-up]

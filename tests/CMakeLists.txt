@@ -10,9 +10,9 @@ precompiled(test_headers "doctest ${doctest_VERSION}, fmt ${fmt_VERSION}"
             ${STANDARD_HEADERS} <doctest/doctest.h> <fmt/format.h>)
 
 # tests(<name> DEPENDS a b): builds the files of this directory as one program and registers each case with ctest. LABELS,
-# RUN_SERIAL and TIMEOUT (in seconds) are ctest properties. APART is as in module().
+# RUN_SERIAL and TIMEOUT (in seconds) are ctest properties. NO_UNITY is as in module().
 function(tests name)
-  cmake_parse_arguments(T "" "LABELS;RUN_SERIAL;TIMEOUT" "DEPENDS;APART" ${ARGN})
+  cmake_parse_arguments(T "" "LABELS;RUN_SERIAL;TIMEOUT" "DEPENDS;NO_UNITY" ${ARGN})
   file(GLOB sources CONFIGURE_DEPENDS *.cc)
   if(NOT sources)
     return()
@@ -27,10 +27,10 @@ function(tests name)
   if(SANITIZE)  # instrumented programs are slower, especially at startup
     math(EXPR T_TIMEOUT "3 * ${T_TIMEOUT}")
   endif()
-  list(TRANSFORM T_APART PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
-  list(REMOVE_ITEM sources ${T_APART} "")
-  together(parts 12 ${sources})
-  add_executable(${name} ${parts} ${T_APART})
+  list(TRANSFORM T_NO_UNITY PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
+  list(REMOVE_ITEM sources ${T_NO_UNITY} "")
+  unity_sources(parts 12 ${sources})
+  add_executable(${name} ${parts} ${T_NO_UNITY})
   target_link_libraries(${name} PRIVATE ${T_DEPENDS} test_main project_paths doctest::doctest)
   target_compile_options(${name} PRIVATE ${TEST_OPTIONS})
   target_precompile_headers(${name} REUSE_FROM test_headers)

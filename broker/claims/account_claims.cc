@@ -214,8 +214,8 @@ bool ClaimedAuthorization::may_assign_to(const std::string& account) const {
 }
 
 bool AccountClaims::revokes(const std::string& user, std::int64_t issued) const {
-  for (const std::string& who : {user, std::string("*")}) {
-    const auto found = revocations.find(who);
+  for (const std::string& key : {user, std::string("*")}) {
+    const auto found = revocations.find(key);
     if (found != revocations.end() && found->second >= issued) return true;
   }
   return false;

@@ -12,7 +12,7 @@ void BackgroundThread::stop() {
     const std::lock_guard lock(mutex_);
     stopped_ = true;  // no thread is added after this
   }
-  // Notifies run() through more_.
+  // Notifies run() through task_available_.
   for (std::jthread& thread : threads_)
     thread.request_stop();
   threads_.clear();

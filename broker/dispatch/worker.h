@@ -130,7 +130,7 @@ class Worker {
   // stops.
   void run_in_slices(std::function<bool()> next);
 
-  // Runs `question` on this worker and returns a future for its result. Must not be waited for on a
+  // Runs `function` on this worker and returns a future for its result. Must not be waited for on a
   // worker.
   template <class Function>
   auto call(Function function) -> std::future<std::invoke_result_t<Function, Worker&>> {
@@ -225,7 +225,7 @@ class Workers {
   // Runs `task` on every worker. Does not block.
   void post_all(const std::function<void(Worker&)>& task);
 
-  // Runs `question` on every worker and blocks until all results are available, in the order of the
+  // Runs `function` on every worker and blocks until all results are available, in the order of the
   // workers. Must not be called on a worker.
   template <class Function>
   auto call_all(Function function) {

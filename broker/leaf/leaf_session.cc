@@ -543,9 +543,9 @@ void LeafSession::on_first_info(const nats::ServerInfo& info) {
   }
   hub_ = info;
   learn_addresses(info);
-  const bool wants_tls =
+  const bool needs_tls =
       !is_websocket() && (info.tls_required || dialed_->settings.tls.has_value());
-  if (!wants_tls || secured_) return restart_handshake();
+  if (!needs_tls || secured_) return restart_handshake();
   secure({tls_, dialed_->tls_name});
   handshake_timeout_.start(tls_->settings().timeout, [this] { close_tls_timeout(); });
 }

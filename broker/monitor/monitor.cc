@@ -40,8 +40,8 @@ const MonitorEndpoint* find_page(std::string_view path) {
 }  // namespace
 
 struct Monitor::State {
-  State(Server& the_server, std::shared_ptr<MonitorState> observations)
-      : server(the_server), monitor_state(std::move(observations)) {}
+  State(Server& monitored, std::shared_ptr<MonitorState> state)
+      : server(monitored), monitor_state(std::move(state)) {}
 
   HttpServerResponse answer(const HttpRequest& request) const {
     const std::string base = base_path();

@@ -86,9 +86,9 @@ class LayeredTransport : public Transport, protected TransportHandler, private D
   std::span<char> input_;          // the part that is not decoded yet
   std::span<char> room_;           // the handler's buffer; contains input_ if read in place
   Chunk encoded_;                  // encoded output
-  std::size_t sent_ = 0;           // bytes of coded_ already written
-  std::size_t unreported_ = 0;     // the handler's bytes contained in coded_
-  std::string control_data_;       // control data to send after coded_
+  std::size_t sent_ = 0;           // bytes of encoded_ already written
+  std::size_t unreported_ = 0;     // the handler's bytes contained in encoded_
+  std::string control_data_;       // control data to send after encoded_
   IoError below_error_ = IoError::none;
   IoError ended_ = IoError::none;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

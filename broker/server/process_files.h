@@ -21,7 +21,7 @@ struct ListenUrls {
   std::vector<std::string> websocket = {};
 };
 
-// "<folder>/nats-broker_<pid>.ports"; the first part is the name of the running program.
+// "<directory>/nats-broker_<pid>.ports"; the first part is the name of the running program.
 std::string ports_file_path(const std::string& dir);
 
 base::Result<void> write_ports_file(const std::string& file, const ListenUrls& urls);

@@ -17,8 +17,8 @@ constexpr std::string_view kTokenPrefix = "eyJ";  // start of every JWT: Base64 
 
 // Returns a random token of eight letters. Source: nats-server server/events.go (newRespInbox)
 std::string inbox_token() {
-  constexpr std::size_t kLetters = 8;
-  return nats::base32(base::random_bytes(kLetters)).substr(0, kLetters);
+  constexpr std::size_t kLength = 8;
+  return nats::base32(base::random_bytes(kLength)).substr(0, kLength);
 }
 
 std::int64_t to_seconds(base::WallTime time) {

@@ -31,7 +31,7 @@ struct Cookies {
 
 // An accepted client connection.
 struct IncomingClient {
-  IncomingClient(Socket socket)  // NOLINT(google-explicit-constructor): most come so
+  IncomingClient(Socket socket)  // NOLINT(google-explicit-constructor): the usual case
       : link(std::move(socket)) {}
 
   IncomingClient(PendingConnection pending_connection,

@@ -51,8 +51,8 @@ class MatchCache {
   const Sublist& sublist_;
   std::uint64_t generation_ = 0;
   Matches matches_;
-  const Matches::value_type* last_ = nullptr;  // in answers_; null: none
-  std::size_t effort_ = 0;                     // total of answers_
+  const Matches::value_type* last_ = nullptr;  // in matches_; null: none
+  std::size_t effort_ = 0;                     // total of matches_
   std::uint64_t lookups_ = 0;
   std::uint64_t misses_ = 0;
 };

@@ -16,8 +16,8 @@ using base::Error;
 using base::ErrorCode;
 using base::Json;
 
-constexpr std::size_t kClaimsInboxLetters = 8;
-constexpr std::size_t kTokenLetters = 12;
+constexpr std::size_t kClaimsInboxLength = 8;
+constexpr std::size_t kInboxTokenLength = 12;
 constexpr base::nanoseconds kSyncInterval = std::chrono::minutes(1);
 constexpr base::nanoseconds kCleanupInterval = std::chrono::minutes(1);
 constexpr base::nanoseconds kSystemInterval = std::chrono::seconds(1);
@@ -87,7 +87,7 @@ AccountClaimsService::AccountClaimsService(const ServiceContext& context,
     : context_(context),
       trusted_(std::move(trusted)),
       resolver_(resolver_in(*trusted_)),
-      prefix_("$SYS._INBOX." + random_token(kClaimsInboxLetters) + "."),
+      prefix_("$SYS._INBOX." + random_token(kClaimsInboxLength) + "."),
       sync_timer_(context.server.control()),
       cleanup_timer_(context.server.control()),
       system_account_timer_(context.server.control()) {
@@ -173,7 +173,7 @@ void AccountClaimsService::publish(std::string subject, std::string reply, std::
 // Also waits if no server is known, since other services may respond. Source: nats-server
 // server/accounts.go (fetch)
 base::Result<std::string> AccountClaimsService::request_jwt(const std::string& account) {
-  const std::string inbox = prefix_ + random_token(kTokenLetters);
+  const std::string inbox = prefix_ + random_token(kInboxTokenLength);
   std::unique_lock lock(mutex_);
   PendingLookup& lookup = pending_lookups_[inbox];
   lookup.missing = context_.others.size();

@@ -14,11 +14,11 @@ namespace {
 
 using base::Json;
 
-constexpr std::size_t kEventIdLetters = 22;
+constexpr std::size_t kEventIdLength = 22;
 
 Json typed(const ServiceContext& context, std::string_view type) {
   return Json::object({{"type", "io.nats.server.advisory.v1." + std::string(type)},
-                       {"id", random_token(kEventIdLetters)},
+                       {"id", random_token(kEventIdLength)},
                        {"timestamp", base::format_time(base::wall_now())},
                        {"server", context.stamp.next()}});
 }

@@ -15,7 +15,7 @@ using base::Json;
 
 // The first statistics are published early; the interval then doubles up to the regular one.
 // Source: nats-server server/events.go (startStatszTimer, statsHBInterval, eventsHBInterval)
-constexpr base::nanoseconds kFirstStatistics = std::chrono::milliseconds(250);
+constexpr base::nanoseconds kFirstStatisticsDelay = std::chrono::milliseconds(250);
 constexpr base::nanoseconds kStatisticsInterval = std::chrono::seconds(10);
 constexpr base::nanoseconds kOrphansInterval = std::chrono::seconds(90);
 
@@ -46,7 +46,7 @@ System::System(Server& server, std::shared_ptr<MonitorState> monitor_state)
       statistics_(server.control()),
       connections_(server.control()),
       orphans_(server.control()),
-      statistics_after_(kFirstStatistics) {
+      statistics_interval_(kFirstStatisticsDelay) {
   serve_pages();
   serve_accounts();
   serve_actions();
@@ -61,7 +61,7 @@ System::System(Server& server, std::shared_ptr<MonitorState> monitor_state)
     import_system_services(server_.dispatcher(), account, system);
     if (&account != &system && !stopped_) request_connection_counts(account);
   });
-  statistics_.start(statistics_after_, [this] { publish_statistics(); });
+  statistics_.start(statistics_interval_, [this] { publish_statistics(); });
 }
 
 void System::serve(const std::string& subject, Serve serve, Reach reach, std::string queue) {
@@ -300,8 +300,8 @@ void System::answer_statistics(const ServiceRequest& request) {
 
 void System::publish_statistics() {
   post_work([this] { answer_statistics({}); });
-  statistics_after_ = std::min(2 * statistics_after_, kStatisticsInterval);
-  statistics_.start(statistics_after_, [this] { publish_statistics(); });
+  statistics_interval_ = std::min(2 * statistics_interval_, kStatisticsInterval);
+  statistics_.start(statistics_interval_, [this] { publish_statistics(); });
 }
 
 void System::publish_lame_duck() {
@@ -322,14 +322,14 @@ void System::stop() {
 
 void import_system_services(Dispatcher& dispatcher, Account& account, Account& system) {
   const auto import = [&](const std::string& subject,
-                          const std::string& there,
+                          const std::string& target,
                           ResponseType response,
                           RequestorDetail disclosure) {
     dispatcher.subscribe(account,
                          make_service_import(subject,
                                              {.from = &account,
                                               .to = &system,
-                                              .subject = there,
+                                              .subject = target,
                                               .disclosure = disclosure,
                                               .response = response}));
   };

@@ -81,7 +81,7 @@ class System {
   Timer statistics_;
   Timer connections_;
   Timer orphans_;
-  base::nanoseconds statistics_after_;
+  base::nanoseconds statistics_interval_;
   std::atomic<bool> stopped_{false};
   std::unique_ptr<AccountClaimsService> claims_;  // null: no JWT directory
   // Accounts whose connections must be counted; used by the thread of `work_` only.

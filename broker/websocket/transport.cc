@@ -208,7 +208,7 @@ class WebsocketTransport final : public LayeredTransport {
   std::unique_ptr<PendingHandshake> handshake_;  // null: handshake complete, or server side
   std::unique_ptr<Inflater> inflater_;           // set while a compressed message is being read
   std::string close_frame_;                      // the close frame to send at the end
-  bool is_close_final_ = false;  // farewell_ answers the peer and must not be replaced
+  bool is_close_final_ = false;  // close_frame_ responds to the peer and must not be replaced
 };
 
 }  // namespace

@@ -2,7 +2,7 @@
 #include "actions/preflight.h"
 #include "actions/server_settings.h"
 #include "gates/server_config.h"
-#include "plan/server_drain.h"
+#include "plan/lame_duck_settings.h"
 
 #include <fmt/core.h>
 
@@ -27,7 +27,7 @@ std::vector<Finding> check_configs(const plan::Plan& plan, const gates::ServerCo
   for (const auto& node : plan.nodes) {
     const auto& config = configs.at(node.name);
     if (!config) continue;  // a separate finding
-    const auto drain = plan::server_drain(*config);
+    const auto drain = plan::lame_duck_settings(*config);
     if (drain.grace >= drain.duration) {
       findings.push_back(
           {node.name,

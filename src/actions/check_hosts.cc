@@ -12,7 +12,7 @@
 #include "exec/listeners.h"
 #include "gates/server_config.h"
 #include "monitor/snapshot_summary.h"
-#include "plan/server_drain.h"
+#include "plan/lame_duck_settings.h"
 
 #include <fmt/core.h>
 
@@ -123,7 +123,7 @@ void check_drain_time(std::vector<Finding>& findings,
                       const plan::Node& node,
                       const base::Result<nats::ConfigValue>& config) {
   if (!config) return;  // a separate finding
-  const auto own = plan::server_drain(*config);
+  const auto own = plan::lame_duck_settings(*config);
   const auto& required = plan.policy.drain;
   if (own.duration <= required.duration && own.grace <= required.grace) return;
   findings.push_back(

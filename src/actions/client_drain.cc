@@ -227,7 +227,7 @@ Result<Batch> close_batch(const Context& context,
   TRY(disconnect(context, node, closed));
   const auto closed_counts = count_clients(closed);
   if (expected) merge(*expected, closed_counts);
-  const bool has_unmonitored_servers = context.plan.has_unwatched_servers();
+  const bool has_unmonitored_servers = context.plan.has_unmonitored_servers();
   Backpressure backpressure;
   int polls_with_slow_logins = 0;
   const auto end = context.clock.now() + context.plan.policy.drain.duration;

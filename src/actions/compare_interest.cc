@@ -70,7 +70,7 @@ Subscriptions fetch_subscriptions(const monitor::Poller& poller,
   return subscriptions;
 }
 
-// Returns the subscriptions that are missing at every poll for kUntilLost, and the last poll.
+// Returns the subscriptions that are missing at every poll for kMissingDuration, and the last poll.
 // `node`: only those between it and other servers; empty: all.
 std::pair<Missing, Subscriptions> find_missing_subscriptions(
     const monitor::Poller& poller,

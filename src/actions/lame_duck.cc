@@ -46,7 +46,7 @@ int clients_of_cluster(const Context& context, const std::string& node) {
 // Returns a function that detects, during lame duck mode, that closed clients do not find another
 // server: more than 10 % of them, and more than one, for longer than libraries need to reconnect.
 std::function<bool()> make_stranded_check(const Context& context, const std::string& node) {
-  if (context.plan.has_unwatched_servers()) return nullptr;
+  if (context.plan.has_unmonitored_servers()) return nullptr;
   const auto snapshot = context.poller.latest();
   const auto* own = snapshot.find(node);
   const int clients = own ? monitor::client_count(*own) : 0;

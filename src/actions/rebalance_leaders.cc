@@ -18,7 +18,7 @@ namespace {
 using base::ErrorCode;
 using base::Result;
 
-constexpr base::nanoseconds kElection = std::chrono::seconds(1);
+constexpr base::nanoseconds kElectionDuration = std::chrono::seconds(1);
 // Servers before 2.11 choose the new leader themselves; more rounds gain little.
 constexpr int kRounds = 3;
 
@@ -85,7 +85,7 @@ Result<void> rebalance_domain(Context& context, LeaderOverview leaders, const st
   }
   for (int round = 0; round < kRounds; ++round) {
     if (move_surplus_leaders(*api, context, leaders, domain) == 0) break;
-    if (!context.clock.wait(kElection, context.stop))
+    if (!context.clock.wait(kElectionDuration, context.stop))
       return base::Error(ErrorCode::canceled, "stopped waiting for other leaders");
     leaders = find_leaders(context.poller);
   }

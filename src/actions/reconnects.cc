@@ -103,7 +103,7 @@ base::Result<void> wait_for_reconnects(const Context& context,
     context.add_note("unknown whether its clients reconnected: they were not listed before");
     return {};
   }
-  if (context.plan.has_unwatched_servers()) {
+  if (context.plan.has_unmonitored_servers()) {
     context.add_note(
         "unknown whether its clients reconnected: they may be on servers that the plan excludes");
     return {};

@@ -5,7 +5,7 @@
 #include "exec/last_output.h"
 #include "gates/server_config.h"
 #include "monitor/snapshot_summary.h"
-#include "plan/server_drain.h"
+#include "plan/lame_duck_settings.h"
 
 #include <fmt/core.h>
 
@@ -217,7 +217,7 @@ std::vector<std::string> server_args(const plan::Node& node) {
 
 base::nanoseconds drain_limit(const plan::Plan& plan, const plan::Node& node) {
   const auto config = gates::read_server_config(node);
-  const auto own = config ? plan::server_drain(*config) : plan::Policy::Drain();
+  const auto own = config ? plan::lame_duck_settings(*config) : plan::Policy::Drain();
   // In addition to its duration, lame duck mode shuts down JetStream and closes the remaining
   // connections, which takes less than 15 s.
   return std::max(plan.policy.drain.duration, own.duration) + std::chrono::seconds(15);

@@ -4,7 +4,7 @@
 #include "base/text.h"
 #include "nats/protocol.h"
 #include "nats/url.h"
-#include "plan/server_drain.h"
+#include "plan/lame_duck_settings.h"
 
 #include <algorithm>
 #include <filesystem>

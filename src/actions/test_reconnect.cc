@@ -134,7 +134,7 @@ class ReconnectTest {
         context_.report_progress("waiting for " + argument("application") + " to reconnect");
       TRY(context_.wait(kReconnectPollInterval));
     }
-    if (context_.plan.has_unwatched_servers())
+    if (context_.plan.has_unmonitored_servers())
       return Error(ErrorCode::not_found, "it may be on a server that the plan excludes");
     return std::optional<Reconnect>();
   }

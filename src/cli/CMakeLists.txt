@@ -1,7 +1,7 @@
 # The commands are a library so that tests can link them.
 file(GLOB sources CONFIGURE_DEPENDS *.cc)
 list(FILTER sources EXCLUDE REGEX "/main\\.cc$")
-together(parts 32 ${sources})  # parses CLI11 only once
+unity_sources(parts 32 ${sources})  # parses CLI11 only once
 add_library(cli STATIC ${parts})
 target_link_libraries(cli PUBLIC project_settings base nats plan playbook exec monitor gates actions run report rehearsal verify faults
                       PRIVATE CLI11::CLI11)

@@ -65,7 +65,7 @@ run::Event first_event(const Session& session,
 struct ActiveRun {
   run::RunStore store;
   base::FileLock lock;
-  std::string who;
+  std::string holder;  // of the state lock
   std::string run;
 };
 
@@ -105,7 +105,7 @@ run::RunnerOptions runner_options(Session& session,
   result.graceful = stops.graceful();
   // A run that is not kept cannot be resumed, so there is no safe point to wait for.
   const auto& interrupt = *session.globals.interrupt;
-  result.immediate = options.kept ? interrupt.immediate() : interrupt.graceful();
+  result.immediate = options.keeps_run ? interrupt.immediate() : interrupt.graceful();
   result.deadline = stops.deadline();
   result.host = base::host_name();
   result.process = this_process();
@@ -166,7 +166,7 @@ int report_outcome(Session& session,
     return state.node_in_progress().empty() ? run::kInternalError : run::kManualIntervention;
   }
   if (!outcome->is_recorded) print_error(outcome->text);
-  if (options.kept) {
+  if (options.keeps_run) {
     print_next_steps(session, active_run, state.phase);
     report_stopped_server(session, active_run, state);
   }
@@ -241,7 +241,7 @@ RunSummary run_steps(Session& session,
   result.run = active_run.run;
   std::optional<base::nanoseconds> time_limit;
   if (!options.deadline.empty()) time_limit = duration_option("--deadline", options.deadline);
-  const bool is_required = options.traffic == RunOptions::Traffic::counts;
+  const bool is_required = options.traffic == RunOptions::Traffic::required;
   auto traffic = Traffic::start(session, execution.steps, options.step_ledger);
   // An abort or a rollback does not need it.
   const auto state = run::fold(journal.events());
@@ -257,7 +257,8 @@ RunSummary run_steps(Session& session,
     traffic = std::make_unique<Traffic>();
   }
   active_run.store.clear_request(active_run.run);
-  if (auto updated = active_run.store.name_holder({.who = active_run.who, .run = active_run.run});
+  if (auto updated =
+          active_run.store.name_holder({.description = active_run.holder, .run = active_run.run});
       !updated)
     print_error(updated.error().what);
   configure_run_log(active_run, session.globals);
@@ -293,10 +294,10 @@ RunSummary run_steps(Session& session,
 
 Result<ActiveRun> acquire_state_lock(const Globals& globals, const std::string& command) {
   auto store = globals.store();
-  auto who = fmt::format("natsctl {}, process {}", command, ::getpid());
-  auto lock = TRY(store.lock({.who = who, .run = ""}));
+  auto holder = fmt::format("natsctl {}, process {}", command, ::getpid());
+  auto lock = TRY(store.lock({.description = holder, .run = ""}));
   return ActiveRun{
-      .store = std::move(store), .lock = std::move(lock), .who = std::move(who), .run = {}};
+      .store = std::move(store), .lock = std::move(lock), .holder = std::move(holder), .run = {}};
 }
 
 // Removes a run that did not start. Otherwise it would become the newest run, which `natsctl
@@ -407,7 +408,7 @@ RunSummary handle_idle_run(Session& session,
                            const std::string& run,
                            run::ControlRequest request,
                            RunOptions options) {
-  options.traffic = RunOptions::Traffic::shown;
+  options.traffic = RunOptions::Traffic::optional;
   return continue_run(session, run, name_of(request), options, [request](run::Runner& runner) {
     return runner.handle_request(request);
   });

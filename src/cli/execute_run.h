@@ -25,17 +25,17 @@ struct NewRun {
 struct RunOptions {
   std::string deadline;    // a duration; empty: none
   bool take_over = false;  // take over the node leases of a natsctl that no longer runs
-  bool kept = true;        // keep the run in the state directory after natsctl exits
+  bool keeps_run = true;   // keep the run in the state directory after natsctl exits
   std::string html;        // additional path of the HTML report; empty: only next to the journal
-  // Whether the run requires the plan's traffic probe (`counts`). Abort and rollback continue
-  // without it, so that a failing cluster can still be restored.
-  enum class Traffic { counts, shown } traffic = Traffic::counts;
+  // Whether the run requires the plan's traffic probe. Abort and rollback continue without it,
+  // so that a failing cluster can still be restored.
+  enum class Traffic { required, optional } traffic = Traffic::required;
   // Whether to wait for a byte on stdin after each event, so that a rehearsal can inject faults at
   // exactly that event. Continues without waiting at the end of stdin.
   bool await_acknowledgment = false;
   monitor::StepLedger* step_ledger = nullptr;  // if set, records the steps and the probe's traffic
 
-  bool is_rehearsal() const { return !kept || await_acknowledgment; }
+  bool is_rehearsal() const { return !keeps_run || await_acknowledgment; }
 };
 
 struct RunSummary {

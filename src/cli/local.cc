@@ -16,7 +16,7 @@ int local(const Globals& globals, const std::string& plan, Operation operation) 
   const auto session = Session::open(globals, plan);
   if (!session) return run::kUsageError;
   if (operation == actions::up && !session->complete_releases()) return run::kPreflightFailed;
-  const auto lock = globals.store().lock({.who = "natsctl up or down", .run = ""});
+  const auto lock = globals.store().lock({.description = "natsctl up or down", .run = ""});
   if (!lock) return fail(lock.error(), run::kLocked);
   actions::LocalCluster cluster{
       .plan = session->plan,

@@ -46,7 +46,7 @@ struct RehearseOptions {
   FaultOptions faults;
   RunOptions run_options;
 
-  RehearseOptions() { run_options.kept = false; }
+  RehearseOptions() { run_options.keeps_run = false; }
 };
 
 // A directory for a sandbox. The destructor kills the servers that were started from it and removes

@@ -49,7 +49,7 @@ std::vector<std::string> make_row(const run::RunStore& store, const std::string&
           done,
           state.exit_code ? std::to_string(*state.exit_code) : "-",
           state.exit_code ? report::describe_result(state)
-          : is_running    ? "running: " + holder->who
+          : is_running    ? "running: " + holder->description
                           : "natsctl was killed; resume the run with: natsctl resume " + run};
 }
 

@@ -85,7 +85,7 @@ base::Result<void> abandon(const Session& session,
                            const std::string& run,
                            const std::string& successor) {
   const auto store = session.globals.store();
-  const auto lock = TRY(store.lock({.who = "natsctl upgrade", .run = run}));
+  const auto lock = TRY(store.lock({.description = "natsctl upgrade", .run = run}));
   auto journal = TRY(run::Journal::reopen(store.journal_of(run), *session.clock));
   TRY(journal.append({.kind = run::EventKind::run_finished,
                       .text = "taken over by run " + successor,

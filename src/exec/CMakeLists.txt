@@ -1,4 +1,4 @@
-module(exec APART http_client.cc DEPENDS base nats plan Boost::headers PkgConfig::httplib OpenSSL::SSL ZLIB::ZLIB)
+module(exec NO_UNITY http_client.cc DEPENDS base nats plan Boost::headers PkgConfig::httplib OpenSSL::SSL ZLIB::ZLIB)
 
 # Embeds the host scripts in the binary; a change reruns CMake.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS launch.sh host_script.sh)

@@ -32,8 +32,8 @@ struct HttpResponse {
 
 // An HTTP client that tolerates broken and hostile servers. The only module that uses cpp-httplib,
 // whose client limits neither the size of headers nor the duration of a response. A request takes
-// at most kMaxSilences times its timeout. Reuses the connection while the server keeps it open. Not
-// thread-safe.
+// at most kMaxTimeoutFactor times its timeout. Reuses the connection while the server keeps it open.
+// Not thread-safe.
 class HttpClient {
  public:
   static constexpr int kMaxTimeoutFactor = 4;

@@ -12,7 +12,7 @@
 #include "exec/trial_pod.h"
 #include "exec/version_line.h"
 #include "nats/config_parser.h"
-#include "plan/server_drain.h"
+#include "plan/lame_duck_settings.h"
 
 #include <thread>
 
@@ -701,7 +701,7 @@ Result<std::vector<AuditFinding>> KubernetesExecutor::audit() {
     const auto config = text ? nats::parse_config(*text, node_.config, variable, read)
                              : Result<nats::ConfigValue>(text.error());
     if (config) {
-      audit_context.drain = plan::server_drain(*config);
+      audit_context.drain = plan::lame_duck_settings(*config);
       audit_context.has_jetstream = config->find("jetstream") != nullptr;
     }
   }

@@ -171,14 +171,14 @@ class FaultRun {
       }
       ++attempt;
       if (!succeeded) {
-        note(fmt::format("natsctl stopped with exit code {}: {}", code, last_words()));
+        note(fmt::format("natsctl stopped with exit code {}: {}", code, last_message()));
         wait_for_second();
-        started_steps_.clear();  // repairs the causes
+        active_faults_.clear();  // repairs the causes
         end_disturbances();
       }
     }
     wait_for_second();
-    started_steps_.clear();
+    active_faults_.clear();
     end_disturbances();
     result_.canceled = stop_.stop_requested();
     if (!result_.canceled) verify(succeeded);
@@ -189,7 +189,7 @@ class FaultRun {
   void note(std::string text) { result_.notes.push_back(std::move(text)); }
 
   // Returns the text of the last event, or the last line of natsctl's errors if there was none.
-  std::string last_words() const {
+  std::string last_message() const {
     const auto errors = base::read_or_empty(sandbox_.directory / "natsctl.log");
     return last_text_.empty() ? base::split(base::trim(errors), '\n').back() : last_text_;
   }
@@ -206,11 +206,12 @@ class FaultRun {
 
   fs::path plan_file() const { return sandbox_.directory / "upgrade.yaml"; }
 
-  std::vector<std::string> upgrade_words(const fs::path& state) const {
-    std::vector<std::string> words = {
+  std::vector<std::string> upgrade_arguments(const fs::path& state) const {
+    std::vector<std::string> arguments = {
         "--state-dir", state.string(), "upgrade", "--yes", plan_file().string()};
-    if (!sandbox_.playbook.empty()) words.insert(words.end(), {"--playbook", sandbox_.playbook});
-    return words;
+    if (!sandbox_.playbook.empty())
+      arguments.insert(arguments.end(), {"--playbook", sandbox_.playbook});
+    return arguments;
   }
 
   // Returns the newest run that can be resumed; empty: none.
@@ -229,11 +230,11 @@ class FaultRun {
     last_text_.clear();
     const auto run = run_to_resume();
     const auto state = sandbox_.state_directory();
-    const auto words = run.empty()
-                           ? upgrade_words(state)
-                           : std::vector<std::string>{"--state-dir", state.string(), "resume", run};
+    const auto arguments =
+        run.empty() ? upgrade_arguments(state)
+                    : std::vector<std::string>{"--state-dir", state.string(), "resume", run};
     auto natsctl = NatsctlProcess::start(
-        sandbox_.natsctl, words, sandbox_.search_path, sandbox_.directory / "natsctl.log");
+        sandbox_.natsctl, arguments, sandbox_.search_path, sandbox_.directory / "natsctl.log");
     if (!natsctl) {
       note(natsctl.error().what);
       return run::kInternalError;
@@ -281,7 +282,7 @@ class FaultRun {
         disturbances_.push_back({*kind.effect, fault->node, from, WallTime::max()});
         affected = kind.group == Group::server;
       }
-      started_steps_.push_back({fault, &kind, *std::move(active), until, disturbances_.size() - 1});
+      active_faults_.push_back({fault, &kind, *std::move(active), until, disturbances_.size() - 1});
       return true;
     });
     tick();
@@ -299,7 +300,7 @@ class FaultRun {
   }
 
   void tick() {
-    started_steps_.remove_if([&](InjectedFault& fault) {
+    active_faults_.remove_if([&](InjectedFault& fault) {
       if (fault.active) fault.active->tick();
       if (Clock::now() < fault.until) return false;
       fault.active.reset();
@@ -314,9 +315,11 @@ class FaultRun {
   }
 
   void start_second() {
-    auto words = upgrade_words(sandbox_.second_state_directory());
-    auto started = NatsctlProcess::start(
-        sandbox_.natsctl, words, sandbox_.search_path, sandbox_.directory / "second-natsctl.log");
+    auto arguments = upgrade_arguments(sandbox_.second_state_directory());
+    auto started = NatsctlProcess::start(sandbox_.natsctl,
+                                         arguments,
+                                         sandbox_.search_path,
+                                         sandbox_.directory / "second-natsctl.log");
     if (!started) return note(started.error().what);
     second_ =
         std::jthread([this, process = *std::move(started)](const std::stop_token& end) mutable {
@@ -368,7 +371,7 @@ class FaultRun {
     result_.violations = verify::find_violations(evidence);
     if (!succeeded)
       result_.violations.push_back(
-          {13, "the upgrade did not complete, although every cause was repaired", last_words()});
+          {13, "the upgrade did not complete, although every cause was repaired", last_message()});
     for (const auto* fault : pending_)
       note(fmt::format("not injected: {}: the run did not reach it", fault->text()));
   }
@@ -376,7 +379,7 @@ class FaultRun {
   Sandbox& sandbox_;
   std::stop_token stop_;
   std::vector<const Fault*> pending_;
-  std::list<InjectedFault> started_steps_;
+  std::list<InjectedFault> active_faults_;
   std::vector<verify::Disturbance> disturbances_;
   std::optional<ServerRecorder> recorder_;
   std::vector<std::string> unsynced_;

@@ -33,7 +33,7 @@ std::vector<ConditionResult> capacity_for_clients(const GateContext& context) {
   std::vector<std::string> capacities;
   auto others = cluster_nodes(context, context.step.node);
   std::erase_if(others, [&](const auto* node) { return node->name == context.step.node; });
-  if (others.empty() || context.plan.has_unwatched_servers()) {
+  if (others.empty() || context.plan.has_unmonitored_servers()) {
     results.met(context.step.node,
                 others.empty() ? "no other monitored server in its cluster"
                                : "the capacity of excluded servers is unknown");

@@ -40,7 +40,7 @@ void check_other_servers(ConditionResults& results, const GateContext& context) 
   const int before = std::max(baseline->second.cluster_clients, baseline->second.clients);
   auto others = cluster_nodes(context, context.step.node);
   std::erase_if(others, [&](const auto* node) { return node->name == context.step.node; });
-  if (others.empty() || context.plan.has_unwatched_servers()) {
+  if (others.empty() || context.plan.has_unmonitored_servers()) {
     results.met("",
                 "not checked: its clients have no other server, or may be on servers that are not "
                 "monitored");

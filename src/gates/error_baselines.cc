@@ -31,7 +31,7 @@ void check_connections(ConditionResults& results,
   const auto expected = min_expected_clients(before);
   const auto expected_text = fmt::format("at least {} of the previous {}", expected, before);
   int clients = 0;
-  bool is_complete = !context.plan.has_unwatched_servers();
+  bool is_complete = !context.plan.has_unmonitored_servers();
   for (const auto* node : expected_nodes(context)) {
     if (context.plan.cluster_of(node->name) != cluster) continue;
     if (is_ignored_node(context, node->name)) {

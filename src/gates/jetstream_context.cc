@@ -15,7 +15,7 @@ std::string find_data_problem(const GateContext& context, const monitor::Sample&
   if (!sample.jetstream)
     return "no /jsz" + (sample.error.empty() ? std::string() : ": " + sample.error);
   const auto age = context.time - sample.jetstream->taken;
-  if (age <= context.plan.policy.gates.max_sample_age + sample.jetstream_every) return {};
+  if (age <= context.plan.policy.gates.max_sample_age + sample.jetstream_interval) return {};
   return fmt::format("JetStream data is {} old", base::format_seconds(age));
 }
 

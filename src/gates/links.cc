@@ -85,7 +85,7 @@ std::vector<ConditionResult> leafnodes_connected(const GateContext& context) {
   ConditionResults results("leafnodes-connected");
   const auto nodes = responsive_nodes(context);
   const bool is_complete =
-      nodes.size() == expected_nodes(context).size() && !context.plan.has_unwatched_servers();
+      nodes.size() == expected_nodes(context).size() && !context.plan.has_unmonitored_servers();
   for (const auto* node : nodes) {
     const auto now = fresh_sample(context, node->name);
     if (now && (now.sample->leafz || !monitor::has_leafs(*now.sample))) continue;

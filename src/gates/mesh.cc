@@ -200,7 +200,7 @@ std::vector<ConditionResult> other_nodes_healthy(const GateContext& context) {
   ConditionResults results("other-nodes-healthy");
   auto others = expected_nodes(context);
   std::erase_if(others, [&](const auto* node) { return node->name == context.step.node; });
-  if (others.empty() && context.plan.has_unwatched_servers()) {
+  if (others.empty() && context.plan.has_unmonitored_servers()) {
     results.met("", "all other servers are excluded by the plan");
   } else if (others.empty()) {
     results.add("",

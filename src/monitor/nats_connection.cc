@@ -228,8 +228,8 @@ struct NatsConnection::State {
     natsOptions_SetLameDuckModeCB(options, on_lame_duck, this);
     natsOptions_SetDisconnectedCB(options, on_disconnected, this);
     natsOptions_SetReconnectedCB(options, on_reconnected, this);
-    natsOptions_SetSendAsap(options, settings.few_threads);
-    natsOptions_UseGlobalMessageDelivery(options, settings.few_threads);
+    natsOptions_SetSendAsap(options, settings.shares_threads);
+    natsOptions_UseGlobalMessageDelivery(options, settings.shares_threads);
     if (settings.reconnect == ConnectSettings::Reconnect::none) {
       natsOptions_SetAllowReconnect(options, false);
       natsOptions_SetIgnoreDiscoveredServers(options, true);

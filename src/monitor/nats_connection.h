@@ -43,7 +43,7 @@ struct ConnectSettings {
   ConnectionEvents events;
   // For thousands of connections in one process: publish() writes to the socket itself, and the
   // handlers of all such connections share one thread, so that they must not block.
-  bool few_threads = false;
+  bool shares_threads = false;
 };
 
 // Thread-safe.

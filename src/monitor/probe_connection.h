@@ -53,15 +53,15 @@ class ServerSelector {
 
   std::size_t home() const { return home_; }
 
-  // Connects to the first available server that `is_wanted`, round robin: the first call starts at
+  // Connects to the first available server that `is_eligible`, round robin: the first call starts at
   // the home server, later ones after the server connected last. Returns the error of the last
   // attempt if none is available.
-  template <class IsWanted>
-  base::Result<ProbeConnection> connect_next(const IsWanted& is_wanted) {
+  template <class Predicate>
+  base::Result<ProbeConnection> connect_next(const Predicate& is_eligible) {
     base::Error last(base::ErrorCode::not_found, "no other server available");
     for (std::size_t tries = 0; tries < servers_.urls.size(); ++tries) {
       const auto server = (next_ + tries) % servers_.urls.size();
-      if (!is_wanted(server)) continue;
+      if (!is_eligible(server)) continue;
       auto link = open_probe_connection(servers_, server, name_);
       if (link) {
         next_ = server + 1;

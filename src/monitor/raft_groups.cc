@@ -136,8 +136,8 @@ bool has_reached(const GroupReplica& replica, const GroupReplica& other) {
 }
 
 bool is_silent(const nats::SourceInfo& source) {
-  constexpr base::nanoseconds kSilent = std::chrono::seconds(3);
-  return source.active < base::nanoseconds{} || source.active > kSilent;
+  constexpr base::nanoseconds kMaxInactivity = std::chrono::seconds(3);
+  return source.active < base::nanoseconds{} || source.active > kMaxInactivity;
 }
 
 // Returns a name like "APP > COPY < ORDERS".

@@ -57,13 +57,13 @@ struct Sample {
   std::optional<nats::Leafz> leafz;  // only for nodes that accept or create leaf node connections
 
   // Only for nodes with JetStream. The latest complete response of this process, possibly from an
-  // earlier poll: large responses are requested less often, at the latest after `jetstream_every`.
+  // earlier poll: large responses are requested less often, at the latest after `jetstream_interval`.
   std::shared_ptr<const JetStreamSample> jetstream;
   std::shared_ptr<const JetStreamSample> jetstream_before;  // the response before that
   // Older responses, newest first, with increasing intervals. Servers are polled at different
   // intervals, so the state of one is compared with earlier states of another.
   std::vector<std::shared_ptr<const JetStreamSample>> jetstream_earlier;
-  base::nanoseconds jetstream_every{};
+  base::nanoseconds jetstream_interval{};
 
   std::optional<EarlierSample> previous_poll;  // the previous poll
   std::optional<EarlierSample> oldest_poll;    // the oldest poll of the last seconds

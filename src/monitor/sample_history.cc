@@ -65,7 +65,7 @@ void SampleHistory::complete(Sample& sample) {
   sample.jetstream = latest_;
   sample.jetstream_before = before_;
   sample.jetstream_earlier = earlier_;
-  sample.jetstream_every = interval_;
+  sample.jetstream_interval = interval_;
   if (refused_by_ == id) sample.refused_clients = refused_;
   if (id.empty()) return;
   while (!polls_.empty() && sample.taken - polls_.front().taken > kRateWindow)

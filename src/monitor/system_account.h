@@ -16,8 +16,8 @@
 // HTTP does not support (JetStream leader step-down, kicking a client).
 //
 //   SystemAccount system(system_settings(plan));
-//   const auto who = TRY(system.find("A"));
-//   const auto varz = TRY(system.request_server(who.id, "VARZ", {}));
+//   const auto server = TRY(system.find("A"));
+//   const auto varz = TRY(system.request_server(server.id, "VARZ", {}));
 //   TRY(system.request("$JS.API.META.LEADER.STEPDOWN", {}));
 //
 // Has one connection at a time, to any server of the cluster, which is opened by the first request.

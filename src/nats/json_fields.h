@@ -25,8 +25,8 @@
 namespace nats {
 
 // Constrains describe_fields() to one type, which is const when writing.
-template <class T, class Wanted>
-concept Is = std::is_same_v<std::remove_const_t<T>, Wanted>;
+template <class T, class Expected>
+concept Is = std::is_same_v<std::remove_const_t<T>, Expected>;
 
 // ---- writing ----
 

@@ -13,7 +13,7 @@ Codec<std::string> command_value() {
 }
 
 // Adds the keys of one secret: NAME_file, NAME_env, NAME_command.
-void add_secret(MapSchema<Auth>& shape,
+void add_secret(MapSchema<Auth>& schema,
                 const std::string& name,
                 Secret Auth::*secret,
                 const std::string& what) {
@@ -22,45 +22,46 @@ void add_secret(MapSchema<Auth>& shape,
       return auth.*secret.*field;
     };
   };
-  shape.push_back(key<Auth>(
+  schema.push_back(key<Auth>(
       name + "_file", part(&Secret::file), path_value(), "File whose first line is " + what));
-  shape.push_back(key<Auth>(name + "_env",
-                            part(&Secret::variable),
-                            text_value(),
-                            "Environment variable that contains " + what));
-  shape.push_back(key<Auth>(name + "_command",
-                            part(&Secret::command),
-                            command_value(),
-                            "Shell command, run on this host, whose first output line is " + what));
+  schema.push_back(key<Auth>(name + "_env",
+                             part(&Secret::variable),
+                             text_value(),
+                             "Environment variable that contains " + what));
+  schema.push_back(
+      key<Auth>(name + "_command",
+                part(&Secret::command),
+                command_value(),
+                "Shell command, run on this host, whose first output line is " + what));
 }
 
-MapSchema<Auth> make_shape() {
-  MapSchema<Auth> shape{
+MapSchema<Auth> make_auth_schema() {
+  MapSchema<Auth> schema{
       key<Auth>("context",
                 &Auth::context,
                 text_value(),
                 "Context of the nats CLI; provides the values that are not set here"),
       key<Auth>("user", &Auth::user, text_value(), "User name of natsctl's clients"),
   };
-  add_secret(shape, "password", &Auth::password, "the password");
-  add_secret(shape, "token", &Auth::token, "the token");
-  add_secret(shape, "nkey", &Auth::nkey, "the user's NKey seed");
-  shape.push_back(
+  add_secret(schema, "password", &Auth::password, "the password");
+  add_secret(schema, "token", &Auth::token, "the token");
+  add_secret(schema, "nkey", &Auth::nkey, "the user's NKey seed");
+  schema.push_back(
       key<Auth>("creds", &Auth::creds, path_value(), "Credentials file with JWT and seed"));
-  shape.push_back(
+  schema.push_back(
       key<Auth>("ca", &Auth::ca, path_value(), "CA certificates to verify the servers, PEM"));
-  shape.push_back(
+  schema.push_back(
       key<Auth>("cert", &Auth::cert, path_value(), "Client certificate of natsctl, PEM"));
-  shape.push_back(
+  schema.push_back(
       key<Auth>("key", &Auth::key, path_value(), "Private key of the client certificate, PEM"));
-  return shape;
+  return schema;
 }
 
 }  // namespace
 
 const MapSchema<Auth>& auth_map() {
-  static const MapSchema<Auth> shape = make_shape();
-  return shape;
+  static const MapSchema<Auth> schema = make_auth_schema();
+  return schema;
 }
 
 }  // namespace plan

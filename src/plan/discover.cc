@@ -3,8 +3,8 @@
 
 #include "base/text.h"
 #include "plan/image_reference.h"
+#include "plan/lame_duck_settings.h"
 #include "plan/secret_arguments.h"
-#include "plan/server_drain.h"
 
 #include <algorithm>
 #include <set>
@@ -262,7 +262,7 @@ class Discovery {
     for (const auto* server : servers_) {
       if (!server->server_config) continue;
       has_config = true;
-      drain = server_drain(*server->server_config, drain);
+      drain = lame_duck_settings(*server->server_config, drain);
     }
     if (has_config) return;
     result_.notes.emplace_back(

@@ -20,7 +20,7 @@ namespace plan {
 enum class Need {
   optional,
   required,
-  somewhere,  // in the map itself or in `defaults`; checked by the code that merges them
+  here_or_in_defaults,  // in the map itself or in `defaults`; checked by the code that merges them
 };
 
 template <class T>

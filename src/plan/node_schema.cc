@@ -252,7 +252,7 @@ void read_node(Node& node, const base::Yaml& yaml, Source& source) {
   node.line = yaml.place().line;
   if (yaml.kind() == base::Yaml::Kind::map) {
     for (const auto& row : node_map()) {
-      if (row.need == Need::somewhere &&
+      if (row.need == Need::here_or_in_defaults &&
           !source.locations.contains(source.where + "." + row.name)) {
         yaml.add_problem(fmt::format("missing key '{}'", row.name));
       }
@@ -321,7 +321,11 @@ const MapSchema<Node>& node_map() {
                 text_value(),
                 "Cluster of the node, if the plan has several; default: the plan's cluster. For a "
                 "standalone leaf node server: any unique name"),
-      key<Node>("client", &Node::client, address_value(), "Address for clients", Need::somewhere),
+      key<Node>("client",
+                &Node::client,
+                address_value(),
+                "Address for clients",
+                Need::here_or_in_defaults),
       key<Node>("route", &Node::route, address_value(), "Address for routes from other servers"),
       key<Node>("monitor",
                 &Node::monitor,

@@ -94,7 +94,7 @@ std::string Plan::line_excluding(const std::vector<std::string>& servers) const 
   return "excluded_servers: " + base::yaml_list(names);
 }
 
-bool Plan::has_unwatched_servers() const {
+bool Plan::has_unmonitored_servers() const {
   return std::any_of(excluded_servers.begin(), excluded_servers.end(), [&](const auto& server) {
     return !server.ends_with("/*") && find(server) == nullptr;
   });

@@ -294,7 +294,7 @@ struct Plan {
 
   // Returns whether some excluded servers are not monitored. Their state and their clients are
   // unknown.
-  bool has_unwatched_servers() const;
+  bool has_unmonitored_servers() const;
 
   // Returns the cluster of a node. Members of one cluster have routes to each other; clusters are
   // connected by gateways or leaf node connections. Defaults to the plan's cluster, and for the

@@ -70,7 +70,7 @@ TempNodeChoice choose_temp_node(const plan::Plan& plan, const plan::ClusterView&
   const auto& name = plan.temp_node->node.name;
   if (runs_temp_node(plan, view)) return {true, name + " is used: it is already running"};
   // Its clients would not receive messages published on servers to which it has no route.
-  if (plan.has_unwatched_servers()) {
+  if (plan.has_unmonitored_servers()) {
     return {false, name + " is not used: its routes to excluded servers cannot be verified"};
   }
   if (plan.temp_node->use == Use::always) return {true, name + " is used: the plan says always"};

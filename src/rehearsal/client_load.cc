@@ -147,7 +147,7 @@ struct ClientLoad::State {
     monitor::ConnectSettings settings;
     settings.name = "rehearsal client";
     settings.auth = monitor::probe_settings(sandbox, cluster).auth;
-    settings.few_threads = true;
+    settings.shares_threads = true;
     std::map<ClientType, Connections> clients;
     ClientModel sum{.queue_groups = 1};
     const auto nodes = sandbox.nodes_of_cluster(cluster);

@@ -31,7 +31,7 @@ constexpr const char* kKind = "ClusterSnapshot";
 
 struct Endpoint {
   const char* name;
-  MonitoringEndpoint question;
+  MonitoringEndpoint endpoint;
 };
 
 constexpr auto kEndpoints = std::to_array<Endpoint>({{"varz", MonitoringEndpoint::varz},
@@ -112,10 +112,10 @@ Json stable(const Json& value) {
   return map;
 }
 
-Json request_options(MonitoringEndpoint question) {
+Json request_options(MonitoringEndpoint endpoint) {
   // The total counts all clients; names and addresses are not needed.
-  if (question == MonitoringEndpoint::connz) return Json::object({{"limit", 1}});
-  if (question != MonitoringEndpoint::jsz) return {};
+  if (endpoint == MonitoringEndpoint::connz) return Json::object({{"limit", 1}});
+  if (endpoint != MonitoringEndpoint::jsz) return {};
   constexpr int kAllAccounts = 100'000;
   return Json::object({{"accounts", true},
                        {"streams", true},
@@ -177,11 +177,11 @@ Result<NodeSnapshot> read_node(const plan::Node& node,
   snapshot.config = TRY(std::move(config));
   if (snapshot.config.find("operator")) TRY(preload_accounts(snapshot.config, node, poller));
   read_certificates(snapshot.config, exec::reader_for(node), snapshot.certificates);
-  for (const auto& [name, question] : kEndpoints) {
-    auto answer = poller.request(node.name, question, request_options(question));
+  for (const auto& [name, endpoint] : kEndpoints) {
+    auto answer = poller.request(node.name, endpoint, request_options(endpoint));
     if (answer)
       snapshot.monitoring[name] = *std::move(answer);
-    else if (question == MonitoringEndpoint::varz)
+    else if (endpoint == MonitoringEndpoint::varz)
       return std::move(answer).error();
   }
   snapshot.clients = TRY(read_clients(poller, node.name));

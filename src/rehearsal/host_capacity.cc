@@ -125,13 +125,13 @@ Result<void> check_architecture(const fs::path& binary) {
   utsname host{};
   ::uname(&host);
   const auto own = exec::go_arch(host.machine);
-  const auto its = architecture_name(header.e_machine);
-  if (its.empty() || own.starts_with(its)) return {};
+  const auto built_for = architecture_name(header.e_machine);
+  if (built_for.empty() || own.starts_with(built_for)) return {};
   return Error(ErrorCode::invalid,
                fmt::format("{}: is for {}, and this host is {}; a rehearsal needs releases for the "
                            "host that it runs on",
                            binary.string(),
-                           its,
+                           built_for,
                            own));
 }
 

@@ -34,17 +34,17 @@ constexpr std::uint64_t kMinSize = 32;
 constexpr std::uint64_t kMaxSize = 512 * 1024;  // below max_payload, also in base64
 
 constexpr std::size_t kWindow = 256;    // unanswered requests of one kind
-constexpr auto kNoProgress = 3s;        // afterwards the missing answers are not expected any more
+constexpr auto kProgressTimeout = 3s;   // afterwards the missing answers are not expected any more
 constexpr auto kApiRetryTimeout = 40s;  // JetStream is not ready at once after a start
 constexpr auto kApiTimeout = 2s;
 // Error code of the JetStream API: servers without statistics of their peers cannot place a stream.
 constexpr std::int64_t kNoPeers = 10005;
 
-constexpr auto kTick = 10ms;        // one message is published per tick
-constexpr auto kPullEvery = 200ms;  // by each consumer
+constexpr auto kTick = 10ms;           // one message is published per tick
+constexpr auto kPullInterval = 200ms;  // by each consumer
 constexpr int kPullBatch = 5;
 
-constexpr auto kSettled = 60s;  // time for replicas and mirrors to catch up at the end
+constexpr auto kCatchUpTimeout = 60s;  // time for replicas and mirrors to catch up at the end
 
 std::uint64_t as_count(const Json& json) {
   return static_cast<std::uint64_t>(std::max<std::int64_t>(0, json.integer()));
@@ -316,7 +316,7 @@ struct JetStreamLoad::State {
                                  open->model.title(),
                                  open->rejected));
       }
-      if (steady_clock::now() - progress > kNoProgress) {
+      if (steady_clock::now() - progress > kProgressTimeout) {
         for (auto& stream : streams)
           stream.answered = stream.sent;
       }
@@ -351,7 +351,7 @@ struct JetStreamLoad::State {
       next = (next + 1) % streams.size();
       const auto& stream = streams[next];
       if (stream.is_publishable()) publish(next);
-      if (steady_clock::now() - pulled < kPullEvery) continue;
+      if (steady_clock::now() - pulled < kPullInterval) continue;
       pulled = steady_clock::now();
       for (std::size_t i = 0; i < streams.size(); ++i)
         pull(i);
@@ -362,7 +362,7 @@ struct JetStreamLoad::State {
 
   void wait_for_answers() {
     std::unique_lock lock(mutex);
-    changed.wait_for(lock, kNoProgress, [&] {
+    changed.wait_for(lock, kProgressTimeout, [&] {
       return std::all_of(streams.begin(), streams.end(), [](const Stream& stream) {
         return stream.answered >= stream.sent;
       });
@@ -426,7 +426,7 @@ struct JetStreamLoad::State {
       const auto silence = steady_clock::now() - progress;
       if (silence > kApiRetryTimeout)
         return Error(ErrorCode::timeout, "stream " + stream.model.title() + ": cannot be read");
-      if (silence > kNoProgress) std::for_each(pending.begin(), pending.end(), fetch);
+      if (silence > kProgressTimeout) std::for_each(pending.begin(), pending.end(), fetch);
     }
     std::vector<std::string> violations;
     if (!missing.empty())
@@ -532,14 +532,14 @@ std::vector<std::string> wait_for_replicas(const plan::Plan& sandbox,
                                                                   "replicas-current",
                                                                   "sources-followed"},
                                                    .stable_for = {},
-                                                   .timeout = kSettled}};
+                                                   .timeout = kCatchUpTimeout}};
   const monitor::Baseline nothing;
   const auto clock = base::system_clock();
   gates::GateWaiter waiter(*clock, [&] { return poller.poll_now(); });
   const auto result = waiter.wait({.plan = sandbox, .step = step, .before = nothing, .stop = stop});
   if (result.end != gates::GateResult::End::passed) return {result.sentence(*step.gate)};
   auto differences = replica_differences(poller.poll_now());
-  for (const auto end = steady_clock::now() + kSettled;
+  for (const auto end = steady_clock::now() + kCatchUpTimeout;
        !differences.empty() && steady_clock::now() < end && clock->wait(250ms, stop);)
     differences = replica_differences(poller.poll_now());
   return differences;

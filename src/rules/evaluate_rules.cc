@@ -91,7 +91,7 @@ std::optional<std::string> find_matches(const Rules& rules,
 
 std::string expand(std::string text, const Transition& transition, const std::string& matches) {
   const std::pair<std::string_view, std::string> placeholders[] = {
-      {"{from}", transition.from.text()}, {"{to}", transition.to.text()}, {"{who}", matches}};
+      {"{from}", transition.from.text()}, {"{to}", transition.to.text()}, {"{matches}", matches}};
   for (const auto& [word, value] : placeholders) {
     for (auto at = text.find(word); at != std::string::npos;
          at = text.find(word, at + value.size()))

@@ -60,8 +60,8 @@ struct Rule {
   Range to;    // mixed_mesh: the other release; bad_release, config_key: the release itself
   std::vector<When> when;
   Severity severity = Severity::note;
-  bool acceptable = false;  // whether a plan may accept a block
-  std::string message;      // {from} and {to}: releases; {who}: what satisfies the conditions
+  bool acceptable = false;  // whether a plan may accept an error
+  std::string message;      // {from} and {to}: releases; {matches}: affected servers or assets
   std::string hint;
   std::string source;
 };

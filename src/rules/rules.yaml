@@ -4,7 +4,7 @@
 # `from` and `to` are the releases of one direction: the upgrade (running release -> target release)
 # or its rollback. In a mixed-mesh rule they are the two releases in either order; in a bad-release
 # and a config-key rule `to` is the release itself. In texts, {from} and {to} are the two releases,
-# and {who} is the list of servers or assets that satisfy the conditions.
+# and {matches} is the list of servers or assets that satisfy the conditions.
 
 # Versions introduced by a release, valid until the next row: the version of the store's index.db,
 # and the JetStream API level (/varz and /jsz: api.level). Source: nats-server server/filestore.go
@@ -28,7 +28,7 @@ rules:
     severity: error
     message: >-
       2.15 writes delete ranges to Raft logs; servers before 2.14 panic on them, again at every
-      start until they are upgraded; replicated mirrors create them: {who}
+      start until they are upgraded; replicated mirrors create them: {matches}
     hint: >-
       upgrade every server to 2.14 first, then to the target release; or, on an upgrade, set
       feature_flags { js_raft_delete_range: false } in every config until no server is older than
@@ -58,7 +58,7 @@ rules:
     to: ">=2.14 <2.15"
     when: { jetstream: clustered, flag_on: js_raft_delete_range }
     severity: error
-    message: "js_raft_delete_range is enabled on {who}: servers before 2.14 panic on the resulting Raft log entries"
+    message: "js_raft_delete_range is enabled on {matches}: servers before 2.14 panic on the resulting Raft log entries"
     hint: remove the flag from feature_flags until no server is older than 2.14
     source: nats-server PR 8045
 
@@ -67,7 +67,7 @@ rules:
     when: { releases: three }
     severity: error
     acceptable: true
-    message: "more than two releases would run at the same time: {who}"
+    message: "more than two releases would run at the same time: {matches}"
     hint: first bring every server to one of the running releases, then to {to}
     source: invariant I15 of natsctl; its rules cover pairs of releases
 
@@ -114,7 +114,7 @@ rules:
     severity: warning
     message: >-
       2.15 limits a stream to 1000 consumers by default: existing consumers are kept, new ones are
-      rejected (code 10026): {who}
+      rejected (code 10026): {matches}
     hint: >-
       set max_consumers of the stream or the account, or jetstream { limits { default_max_consumers
       } } in the configs after the upgrade
@@ -128,7 +128,7 @@ rules:
     severity: warning
     message: >-
       {to} rejects new consumers whose replica count differs from that of their interest or work
-      queue stream (code 10134): {who} are kept, but applications that create their consumers again,
+      queue stream (code 10134): {matches} are kept, but applications that create their consumers again,
       as most do at startup, are rejected
     hint: >-
       set num_replicas to 0 in the application, which means the replica count of the stream; {from}
@@ -160,7 +160,7 @@ rules:
     from: "<2.10.28"
     when: { conf: gateway }
     severity: warning
-    message: "{from} may lose queue interest across gateways when a server restarts ({who})"
+    message: "{from} may lose queue interest across gateways when a server restarts ({matches})"
     hint: check queue subscribers in the other clusters after each server; fixed in 2.10.28 and 2.11
     source: nats-server release 2.10.28
 
@@ -210,7 +210,7 @@ rules:
     to: ">=2.11"
     when: { names: with-blanks }
     severity: error
-    message: "{to} does not start if server_name or cluster.name contains a space: {who}"
+    message: "{to} does not start if server_name or cluster.name contains a space: {matches}"
     hint: >-
       stay on a release before 2.11, or change the name first: without JetStream, rename a server in
       a separate restart, a cluster on all servers at once; with JetStream, a renamed server is a
@@ -224,7 +224,7 @@ rules:
     to: ">=2.12"
     when: { conf: [tls.cipher_suites, cluster.tls.cipher_suites, leafnodes.tls.cipher_suites, gateway.tls.cipher_suites, websocket.tls.cipher_suites] }
     severity: note
-    message: "{to} rejects insecure cipher suites in tls.cipher_suites ({who})"
+    message: "{to} rejects insecure cipher suites in tls.cipher_suites ({matches})"
     hint: remove them, or set allow_insecure_cipher_suites once every server runs 2.12
     source: nats-server PR 7144; seen with 2.15.1
 
@@ -282,7 +282,7 @@ rules:
     to: ">=2.10 <=2.11.1"
     when: { pool_size: differs }
     severity: error
-    message: "{to} rejects routes from servers with a different cluster.pool_size: {who}"
+    message: "{to} rejects routes from servers with a different cluster.pool_size: {matches}"
     hint: set the same pool_size in every config, or use 2.11.2 or later, which uses the larger value
     source: nats-server server/route.go of 2.10 and 2.11.2
 
@@ -382,7 +382,7 @@ rules:
     to: "<2.10"
     when: { asset_uses: [subject_transform, subject_transforms, filter_subjects, compression, first_seq, consumer_limits] }
     severity: error
-    message: "{to} silently drops settings introduced in 2.10 and reports that it is healthy: {who}"
+    message: "{to} silently drops settings introduced in 2.10 and reports that it is healthy: {matches}"
     hint: remove these settings from the streams and consumers first, or use 2.10 or later
     source: seen from 2.15.1 to 2.9.10
 
@@ -393,7 +393,7 @@ rules:
     severity: error
     message: >-
       {to} drops settings of streams and consumers that require a later API level, and reports that
-      it is healthy: {who}
+      it is healthy: {matches}
     hint: remove these settings first, or use a release with that API level
     source: ADR-44; seen from 2.15.1 to 2.10.27
 
@@ -403,7 +403,7 @@ rules:
     when: { api_level: too-new }
     severity: error
     acceptable: true
-    message: "{to} takes streams and consumers offline that require a later API level: {who}"
+    message: "{to} takes streams and consumers offline that require a later API level: {matches}"
     hint: remove these settings first, or use a release with that API level
     source: ADR-44
 
@@ -446,7 +446,7 @@ rules:
     when: { conf: [cluster.compression, cluster.pool_size, cluster.accounts, leafnodes.compression, leafnodes.remotes.compression, leafnodes.handshake_first, authorization.auth_callout, accounts.auth_callout, logfile_max_num, log_max_num, jetstream.sync_interval] }
     severity: error
     acceptable: true
-    message: "{to} does not start with config keys introduced in 2.10: {who}"
+    message: "{to} does not start with config keys introduced in 2.10: {matches}"
     hint: upgrade first and add the key afterwards; remove it before a downgrade
     source: nats-server release 2.10.0
 
@@ -456,7 +456,7 @@ rules:
     when: { conf: [prof_block_rate, tls.handshake_first, mqtt.reject_qos2_publish, mqtt.downgrade_qos2_subscribe] }
     severity: error
     acceptable: true
-    message: "{to} does not start with config keys introduced in 2.10.2 and 2.10.4: {who}"
+    message: "{to} does not start with config keys introduced in 2.10.2 and 2.10.4: {matches}"
     hint: upgrade first and add the key afterwards; remove it before a downgrade
     source: nats-server PR 4587, PR 4642, PR 4705
 
@@ -466,7 +466,7 @@ rules:
     when: { conf: [no_fast_producer_stall, max_closed_clients, leafnodes.remotes.first_info_timeout] }
     severity: error
     acceptable: true
-    message: "{to} does not start with config keys introduced in 2.10.26: {who}"
+    message: "{to} does not start with config keys introduced in 2.10.26: {matches}"
     hint: upgrade first and add the key afterwards; remove it before a downgrade
     source: nats-server PR 6500, PR 6497, PR 5424
 
@@ -476,7 +476,7 @@ rules:
     when: { conf: [jetstream.strict, jetstream.max_buffered_msgs, jetstream.max_buffered_size, accounts.*.jetstream.cluster_traffic] }
     severity: error
     acceptable: true
-    message: "{to} does not start with config keys introduced in 2.11: {who}"
+    message: "{to} does not start with config keys introduced in 2.11: {matches}"
     hint: upgrade first and add the key afterwards; remove it before a downgrade
     source: nats-server PR 5858, PR 5796, PR 5466
 
@@ -486,7 +486,7 @@ rules:
     when: { conf: [default_sentinel, trace_headers] }
     severity: error
     acceptable: true
-    message: "{to} does not start with config keys introduced in 2.11.2: {who}"
+    message: "{to} does not start with config keys introduced in 2.11.2: {matches}"
     hint: upgrade first and add the key afterwards; remove it before a downgrade
     source: nats-server PR 6577, PR 6638
 
@@ -496,7 +496,7 @@ rules:
     when: { conf: [write_timeout, cluster.write_timeout, gateway.write_timeout, leafnodes.write_timeout, jetstream.meta_compact, jetstream.meta_compact_size] }
     severity: error
     acceptable: true
-    message: "{to} does not start with config keys introduced in 2.11.11 and 2.12.2: {who}"
+    message: "{to} does not start with config keys introduced in 2.11.11 and 2.12.2: {matches}"
     hint: upgrade first and add the key afterwards; remove it before a downgrade
     source: nats-server PR 7484, PR 7521
 
@@ -506,7 +506,7 @@ rules:
     when: { conf: [server_metadata, proxies, tls.allow_insecure_cipher_suites, cluster.connect_backoff, gateway.connect_backoff, leafnodes.isolate_leafnode_interest, leafnodes.remotes.disabled] }
     severity: error
     acceptable: true
-    message: "{to} does not start with config keys introduced in 2.12: {who}"
+    message: "{to} does not start with config keys introduced in 2.12: {matches}"
     hint: upgrade first and add the key afterwards; remove it before a downgrade
     source: nats-server PR 6935, PR 7153, PR 7144, PR 7238
 
@@ -516,7 +516,7 @@ rules:
     when: { conf: [proxy_protocol, cluster.write_deadline, gateway.write_deadline, leafnodes.write_deadline, leafnodes.remotes.proxy] }
     severity: error
     acceptable: true
-    message: "{to} does not start with config keys introduced in 2.12.1 and 2.12.2: {who}"
+    message: "{to} does not start with config keys introduced in 2.12.1 and 2.12.2: {matches}"
     hint: upgrade first and add the key afterwards; remove it before a downgrade
     source: nats-server PR 7405, PR 7242, PR 7456
 
@@ -526,7 +526,7 @@ rules:
     when: { conf: [feature_flags, jetstream.info_queue_limit, leafnodes.remotes.ignore_discovered_servers] }
     severity: error
     acceptable: true
-    message: "{to} does not start with config keys introduced in 2.14: {who}"
+    message: "{to} does not start with config keys introduced in 2.14: {matches}"
     hint: >-
       upgrade first and add the key afterwards; if the upgrade itself requires a feature flag,
       accept this rule instead; remove the key before a downgrade
@@ -538,7 +538,7 @@ rules:
     when: { conf: jetstream.limits.default_max_consumers }
     severity: error
     acceptable: true
-    message: "{to} does not start with config keys introduced in 2.15: {who}"
+    message: "{to} does not start with config keys introduced in 2.15: {matches}"
     hint: upgrade first and add the key afterwards; remove it before a downgrade
     source: NATS documentation, upgrade to 2.15; seen with 2.10.27
 
@@ -547,6 +547,6 @@ rules:
     when: { conf_test: refused }
     severity: error
     acceptable: true
-    message: "{to} rejects the config: {who}"
+    message: "{to} rejects the config: {matches}"
     hint: correct the config so that both releases accept it
     source: nats-server -t of that release

@@ -53,7 +53,7 @@ RunStore::Holder read_holder(const fs::path& directory) {
   const auto text = base::read_file(directory / "lock.run");
   if (!text) return {};
   const auto lines = base::split(*text, '\n');
-  return {.who = lines[0], .run = lines.size() > 1 ? lines[1] : ""};
+  return {.description = lines[0], .run = lines.size() > 1 ? lines[1] : ""};
 }
 
 }  // namespace
@@ -119,10 +119,11 @@ Result<base::FileLock> RunStore::lock(const Holder& holder) const {
   if (!lock) {
     const auto held_by =
         lock.error().code == ErrorCode::refused ? read_holder(directory_) : Holder{};
-    return Error(lock.error().code,
-                 fmt::format("{}: held by {}",
-                             (directory_ / "lock").string(),
-                             held_by.who.empty() ? "another natsctl" : held_by.who));
+    return Error(
+        lock.error().code,
+        fmt::format("{}: held by {}",
+                    (directory_ / "lock").string(),
+                    held_by.description.empty() ? "another natsctl" : held_by.description));
   }
   // A run must be resumable with a full disk. If the name cannot be written, remove the outdated
   // one.
@@ -134,7 +135,7 @@ Result<base::FileLock> RunStore::lock(const Holder& holder) const {
 }
 
 Result<void> RunStore::name_holder(const Holder& holder) const {
-  return base::write_file(directory_ / "lock.run", holder.who + "\n" + holder.run + "\n");
+  return base::write_file(directory_ / "lock.run", holder.description + "\n" + holder.run + "\n");
 }
 
 std::optional<RunStore::Holder> RunStore::holder() const {

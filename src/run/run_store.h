@@ -54,8 +54,8 @@ class RunStore {
 
   // The natsctl process that holds the state lock.
   struct Holder {
-    std::string who;  // "natsctl upgrade, process 4711"
-    std::string run;  // the run that it executes; empty: not known yet
+    std::string description;  // "natsctl upgrade, process 4711"
+    std::string run;          // the run that it executes; empty: not known yet
   };
 
   // Acquires the state lock. ErrorCode::refused, with the holder, if another process holds it.

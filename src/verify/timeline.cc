@@ -12,7 +12,8 @@ namespace {
 using base::WallTime;
 using run::EventKind;
 
-constexpr auto kLasting = std::chrono::milliseconds(200);  // longer than a duplicate route exists
+constexpr auto kMinRouteLifetime =
+    std::chrono::milliseconds(200);  // longer than a duplicate route exists
 constexpr auto kClockTolerance = std::chrono::milliseconds(250);
 
 // Steps by ID, with the recovery steps.
@@ -145,7 +146,7 @@ bool Timeline::linked(const plan::Node& a,
     const auto* process = running(one.name, until);
     return process != nullptr &&
            std::any_of(process->routes.begin(), process->routes.end(), [&](const auto& route) {
-             const bool lasted = !route.closed || *route.closed - route.opened >= kLasting;
+             const bool lasted = !route.closed || *route.closed - route.opened >= kMinRouteLifetime;
              return route.port == other.route.port && lasted && route.opened <= until &&
                     (!route.closed || *route.closed >= from);
            });

@@ -83,11 +83,11 @@ TEST_SUITE("gates: jetstream") {
     auto& b = seen.nodes["B"];
     b.taken += 9s;
     for (const auto* name : {"A", "D"})
-      seen.nodes[name].taken += 9s, seen.nodes[name].jetstream_every = 10s;
+      seen.nodes[name].taken += 9s, seen.nodes[name].jetstream_interval = 10s;
     const gates::GateContext later{
         fixture.plan, fixture.step, seen, fixture.before, reported + 9s, false};
     CHECK_FALSE(gates::all_met(gates::evaluate({"raft-groups-have-leader"}, later)));
-    b.jetstream_every = 10s;
+    b.jetstream_interval = 10s;
     CHECK(gates::all_met(gates::evaluate({"raft-groups-have-leader"}, later)));
   }
 

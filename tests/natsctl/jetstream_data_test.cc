@@ -87,7 +87,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
                                 earlier_sample("A", 100, started - std::chrono::seconds(9))};
     const auto evaluate = [&](std::uint64_t last) {
       seen.nodes["D"].jetstream = earlier_sample("D", last, started - std::chrono::seconds(2));
-      seen.nodes["D"].jetstream_every = std::chrono::seconds(2);
+      seen.nodes["D"].jetstream_interval = std::chrono::seconds(2);
       return gates::all_met(
           gates::evaluate({"streams-caught-up"},
                           {fixture.plan, fixture.step, seen, fixture.before, started, false}));

@@ -175,7 +175,7 @@ hooks: { before_node: "echo ${X} {node}" }
     REQUIRE(plan.excluded_nodes.size() == 1);
     CHECK(plan.excluded_nodes[0].name == "A");
     CHECK(plan.temp_node->copy_from == "B");
-    CHECK(plan.has_unwatched_servers());  // because of E
+    CHECK(plan.has_unmonitored_servers());  // because of E
     const auto again = read(plan::write_plan(plan));
     REQUIRE_MESSAGE(again.plan, again.problems);
     CHECK(again.plan->excluded_nodes.size() == 1);
@@ -185,7 +185,7 @@ hooks: { before_node: "echo ${X} {node}" }
     const auto apart = read(with("temp_node:", "excluded_servers: [A]\ntemp_node:", closed));
     REQUIRE_MESSAGE(apart.plan, apart.problems);
     CHECK(apart.plan->excluded_nodes.empty());
-    CHECK(apart.plan->has_unwatched_servers());
+    CHECK(apart.plan->has_unmonitored_servers());
     CHECK(read(with("temp_node:", "excluded_servers: [A, B]\ntemp_node:"))
               .problems.find("every node is excluded") != std::string::npos);
   }

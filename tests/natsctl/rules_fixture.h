@@ -63,7 +63,7 @@ inline std::optional<rules::Finding> finding(const Facts& facts,
   return std::nullopt;
 }
 
-// Returns "block", "warn", "note", or "" if the rule does not apply.
+// Returns "error", "warning", "note", or "" if the rule does not apply.
 inline std::string verdict(const Facts& facts,
                            const std::string& rule,
                            Direction direction = Direction::upgrade) {

@@ -1,6 +1,6 @@
 # Upgrading six servers takes more than a minute, and longer while other tests run.
 tests(rehearsal_tests DEPENDS run actions monitor faults test_support PkgConfig::nats TIMEOUT 240
-      APART configs_test.cc deployments.cc moving_clients_test.cc procedures_test.cc streams_test.cc)
+      NO_UNITY configs_test.cc deployments.cc moving_clients_test.cc procedures_test.cc streams_test.cc)
 # The preloaded library that kills natsctl at a journal event.
 add_library(kill_at MODULE preload/kill_at.cc)
 set_target_properties(kill_at PROPERTIES PREFIX "")

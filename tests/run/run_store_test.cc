@@ -50,9 +50,9 @@ TEST_CASE_FIXTURE(StoreFixture, "no id means the newest run, and a part of one i
 
 TEST_CASE_FIXTURE(StoreFixture, "the state lock is exclusive, and the error names its holder") {
   {
-    const auto mine = store_.lock({.who = "natsctl upgrade", .run = "run-1"});
+    const auto mine = store_.lock({.description = "natsctl upgrade", .run = "run-1"});
     REQUIRE(mine);
-    const auto other = store_.lock({.who = "natsctl resume", .run = "run-2"});
+    const auto other = store_.lock({.description = "natsctl resume", .run = "run-2"});
     REQUIRE_FALSE(other);
     CHECK(other.error().code == base::ErrorCode::refused);
     CHECK(other.error().what.find("natsctl upgrade") != std::string::npos);
@@ -60,7 +60,7 @@ TEST_CASE_FIXTURE(StoreFixture, "the state lock is exclusive, and the error name
     CHECK(store_.holder()->run == "run-1");
   }
   CHECK_FALSE(store_.holder());
-  CHECK(store_.lock({.who = "natsctl resume", .run = "run-2"}));
+  CHECK(store_.lock({.description = "natsctl resume", .run = "run-2"}));
 }
 
 TEST_CASE_FIXTURE(StoreFixture, "a control request is stored, read and cleared") {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "plan/server_drain.h"
+#include "plan/lame_duck_settings.h"
 
 namespace plan {
 
@@ -14,7 +14,7 @@ base::nanoseconds duration_in(const nats::ConfigValue& config,
   return duration ? *duration : fallback;
 }
 
-Policy::Drain server_drain(const nats::ConfigValue& config, const Policy::Drain& fallback) {
+Policy::Drain lame_duck_settings(const nats::ConfigValue& config, const Policy::Drain& fallback) {
   auto drain = fallback;
   drain.duration = duration_in(config, "lame_duck_duration", fallback.duration);
   drain.grace = duration_in(config, "lame_duck_grace_period", fallback.grace);

@@ -16,6 +16,7 @@ base::nanoseconds duration_in(const nats::ConfigValue& config,
 // as "30s" or as a number of seconds. Missing keys are taken from `fallback`; Policy::Drain
 // defaults to the server's own defaults.
 // Source: nats-server server/const.go, DEFAULT_LAME_DUCK_DURATION and _GRACE_PERIOD
-Policy::Drain server_drain(const nats::ConfigValue& config, const Policy::Drain& fallback = {});
+Policy::Drain lame_duck_settings(const nats::ConfigValue& config,
+                                 const Policy::Drain& fallback = {});
 
 }  // namespace plan
