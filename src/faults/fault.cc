@@ -2,6 +2,7 @@
 #include "faults/fault.h"
 
 #include "faults/fault_kinds.h"
+#include "playbook/action_type.h"
 
 #include <algorithm>
 #include <random>
@@ -16,8 +17,9 @@ using run::EventKind;
 
 // Whether the node of the step may be down while the step is in progress.
 bool is_down_during(const playbook::Step& step) {
-  return step.action == "lame-duck" || step.action == "stop-node" ||
-         step.action == "activate-release" || step.action == "start-node";
+  const auto& type = playbook::action_type(step.action);
+  return !type.concerns_temp_node() && (type.stops_server() || type.starts_member() ||
+                                        type.effect == playbook::Effect::selects_release);
 }
 
 class Draw {
@@ -72,8 +74,9 @@ class Draw {
   // Returns whether the cluster has another server if this one fails during the step.
   bool is_tolerated(const std::string& node, const playbook::Step& step) const {
     const auto& list = steps_.list;
-    const bool has_temp_node = std::any_of(
-        list.begin(), list.end(), [](const auto& one) { return one.action == "add-temp-node"; });
+    const bool has_temp_node = std::any_of(list.begin(), list.end(), [](const auto& one) {
+      return playbook::action_type(one.action).adds_temp_node();
+    });
     const auto servers =
         plan_.nodes_of_cluster(plan_.cluster_of(node)).size() + (has_temp_node ? 1U : 0U);
     return servers > (is_down_during(step) ? 2U : 1U);
