@@ -8,7 +8,7 @@ Usage: nats-server [options]
 
 Server:
     -a, --addr, --net <host>         Listen on this address (default: 0.0.0.0)
-    -p, --port <port>                Listen for clients here; -1 is any free port (default: 4222)
+    -p, --port <port>                Port for clients; -1 selects a free one (default: 4222)
     -n, --name, --server_name <name> Name of this server (default: its id)
     -P, --pid <file>                 Write the process id to a file
     -m, --http_port <port>           Serve monitoring over HTTP
@@ -22,49 +22,49 @@ Server:
 Logging:
     -l, --log <file>                 Log to a file instead of stderr
     -s, --syslog                     Log to syslog instead of stderr
-    -r, --remote_syslog <url>        Log to another machine's: udp://host:port
-    -T, --logtime                    Begin each line with the time (default: true)
+    -r, --remote_syslog <url>        Log to a remote syslog: udp://host:port
+    -T, --logtime                    Add a timestamp to each line (default: true)
         --logtime_utc                Log the time in UTC
-    -D, --debug                      Debug output
+    -D, --debug                      Enable debug output
     -V, --trace                      Trace the protocol
     -VV                              Trace the system account as well
     -DV, -DVV                        Debug and trace
-        --log_size_limit <bytes>     Begin a new log file at this size
+        --log_size_limit <bytes>     Rotate the log file at this size
 
 Authorization:
-        --user <user>                User that clients must name
-        --pass <password>            and its password
-        --auth <token>               Token that clients must name
+        --user <user>                User name required of clients
+        --pass <password>            Password required of clients
+        --auth <token>               Token required of clients
 
 Cluster:
         --cluster <url>              Listen for routes: nats://[user:pass@]host:port
-        --cluster_listen <url>       The same
-        --cluster_name <name>        Name of the cluster (default: made up)
+        --cluster_listen <url>       Same as --cluster
+        --cluster_name <name>        Name of the cluster (default: generated)
         --routes <url>,<url>         Other servers to connect to
         --cluster_advertise <addr>   Address advertised to other servers
-        --no_advertise               Do not tell other servers the addresses of our clients
-        --connect_retries <number>   Tries for servers that were learned from others
+        --no_advertise               Do not advertise client URLs
+        --connect_retries <number>   Connection attempts for discovered routes
 
 Common:
-    -h, --help                       Show this
+    -h, --help                       Show this help
     -v, --version                    Show the version
-        --help_tls                   About TLS
+        --help_tls                   Show the TLS options
 
-JetStream and profiling flags of nats-server are understood; this is a core server
-without them.
+JetStream and profiling flags of nats-server are accepted, but this core NATS server
+has neither.
 )";
 
 const char* const kTlsHelp = R"(
 TLS for clients:
-        --tls                        Clients must speak TLS; =false turns off what the file says
+        --tls                        Require TLS; =false overrides the configuration file
         --tlscert <file>             Certificate of this server
-        --tlskey <file>              Its private key
-        --tlsverify                  Clients must show a certificate, too
-        --tlscacert <file>           Certificates that vouch for clients
+        --tlskey <file>              Private key of this server
+        --tlsverify                  Require client certificates
+        --tlscacert <file>           CA certificates to verify clients
 
-A tls block in the configuration file says the same and more (verify_and_map, handshake_first,
-allow_non_tls next to it); one in the cluster block is for routes, which always verify each other.
-Certificates are read again with each reload; nobody is disconnected for that.
+A tls block in the configuration file has more options, such as verify_and_map and
+handshake_first. One in the cluster block applies to routes, which always verify each other.
+A reload reads the certificates again and keeps existing connections.
 )";
 
 }  // namespace broker

@@ -121,7 +121,7 @@ bool read_ocsp_cache(const ConfigField& field, ConfigReport& report) {
       if (type == "none" || type == "local") continue;
       report.error(given, prefix + "unknown type [" + given.as_text() + "]");
     } else if (key == "local_store" && given.is(Kind::text)) {
-      report.unsupported(inner, "answers are remembered while the server runs");
+      report.unsupported(inner, "responses are cached in memory");
     } else if (key == "preserve_revoked" && given.is(Kind::boolean)) {
       preserve = given.as_boolean();
     } else if (key != "save_interval") {

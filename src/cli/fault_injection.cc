@@ -222,8 +222,7 @@ std::optional<Numbers> parse_numbers(const std::string& text) {
     const auto number = base::parse_int(word);
     if (!number || *number < 1) {
       print_error(fmt::format(
-          "--inject-faults: '{}' is not a number of a fault; write 1,3 for the first and third",
-          word));
+          "--inject-faults: invalid fault number '{}'; expected a list like 1,3", word));
       return std::nullopt;
     }
     numbers.insert(static_cast<std::size_t>(*number));

@@ -449,10 +449,10 @@ CLI::Option* add_fault_options(CLI::App& app, FaultOptions& options) {
   auto* faults = app.add_option("--inject-faults",
                                 options.numbers,
                                 "Inject faults into servers, monitoring and natsctl, and "
-                                "verify the invariants; NUMBERS: only these of the seed")
+                                "verify the invariants; NUMBERS selects among the seed's faults")
                      ->expected(0, 1)
                      ->type_name("NUMBERS");
-  app.add_option("--seed", options.seed, "Selects the faults; default: random")
+  app.add_option("--seed", options.seed, "Seed that selects the faults; default: random")
       ->type_name("NUMBER")
       ->needs(faults);
   app.add_option("--runs", options.runs, "Number of runs with successive seeds")
@@ -471,7 +471,9 @@ Command rehearse_command() {
       [](CLI::App& app) -> Run {
         auto options = std::make_shared<RehearseOptions>();
         app.add_option("PLAN", options->plan, "Path of the plan file")->required()->type_name("");
-        app.add_option("--playbook", options->playbook, "Name of a built-in playbook, or a file")
+        app.add_option("--playbook",
+                       options->playbook,
+                       "Name of a built-in playbook, or path of a playbook file")
             ->type_name("NAME");
         app.add_option("--from-binary",
                        options->from_binary,

@@ -443,10 +443,11 @@ class DownloadClient final : public Base {
     if (answer.ends_with("\r\n\r\n") && status.starts_with("HTTP/1.") &&
         status.find(" 2") == std::string_view("HTTP/1.1").size())
       return true;
-    refusal_ = fmt::format("the proxy {}:{} {}",
-                           this->proxy_host_,
-                           this->proxy_port_,
-                           answer.empty() ? "does not answer" : "answered " + base::quoted(status));
+    refusal_ =
+        fmt::format("the proxy {}:{} {}",
+                    this->proxy_host_,
+                    this->proxy_port_,
+                    answer.empty() ? "does not respond" : "responded with " + base::quoted(status));
     return false;
   }
 

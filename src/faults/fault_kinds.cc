@@ -305,7 +305,7 @@ const std::vector<FaultKind>& fault_kinds() {
        .prepare = insert_proxy,
        .begin = disturbed_monitoring(Mode::other_server)},
       {.name = "release-crashes",
-       .meaning = "the new release ends after each start",
+       .meaning = "the new release exits after each start",
        .group = Group::release,
        .effect = Effect::start_fails,
        .begin = defective_release(SIGKILL, 0s)},

@@ -334,7 +334,7 @@ class FaultRun {
     if (!second_.joinable()) return;
     const std::stop_callback ended(stop_, [this] { second_.request_stop(); });
     second_.join();
-    note(fmt::format("the second natsctl ended with exit code {}", second_code_.load()));
+    note(fmt::format("the second natsctl exited with code {}", second_code_.load()));
   }
 
   std::vector<std::vector<run::Event>> journals_in(const fs::path& state) const {

@@ -32,7 +32,7 @@ std::vector<ConditionResult> evaluate(const std::vector<std::string>& names,
 bool all_met(const std::vector<ConditionResult>& results);
 
 // Describes the conditions that are not met; empty if all are. Conditions with the same actual
-// state of a node are merged: "B: no answer: connection refused (full-mesh, healthz-ok)".
+// state of a node are merged: "B: no response: connection refused (full-mesh, healthz-ok)".
 std::string describe_unmet(const std::vector<ConditionResult>& results);
 
 // Returns the hint for a condition that is not met; empty if there is none.

@@ -246,7 +246,7 @@ std::vector<ConditionResult> no_consumer_state_lost(const GateContext& context) 
   return compare_with_baseline(
       "no-consumer-state-lost",
       context,
-      "every consumer has its previous acknowledgements",
+      "every consumer has its previous acknowledgments",
       [&](LimitedResults& problems, const JetStreamContext& jetstream, const auto& before) {
         for (const auto& [key, baseline] : before.consumers) {
           if (is_loss_accepted(context, key)) continue;
@@ -258,11 +258,11 @@ std::vector<ConditionResult> no_consumer_state_lost(const GateContext& context) 
           } else if (leader->consumer->ack_floor.stream_seq < baseline.ack_floor) {
             problems.add(
                 leader->node,
-                fmt::format("consumer {} had acknowledgements up to {} and now has them up to {}",
+                fmt::format("consumer {} had acknowledgments up to {} and now has them up to {}",
                             key,
                             baseline.ack_floor,
                             leader->consumer->ack_floor.stream_seq),
-                "no lost acknowledgements");
+                "no lost acknowledgments");
           }
         }
       });
@@ -278,7 +278,7 @@ std::vector<Condition> jetstream_data_conditions() {
            "no stream lost messages, and no deleted messages reappeared",
            no_stream_data_lost},
           {"no-consumer-state-lost",
-           "every durable consumer exists, and no consumer lost acknowledgements",
+           "every durable consumer exists, and no consumer lost acknowledgments",
            no_consumer_state_lost}};
 }
 

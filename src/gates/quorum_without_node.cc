@@ -200,7 +200,7 @@ std::string describe_loss(const RaftGroupView& group, const std::string& node) {
                        group.replica_on(node)->stream->state.messages,
                        node);
   }
-  return fmt::format("{} keeps its acknowledgements only in the memory of {} and would lose them",
+  return fmt::format("{} keeps its acknowledgments only in the memory of {} and would lose them",
                      group.name(),
                      node);
 }

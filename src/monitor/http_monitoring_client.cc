@@ -52,7 +52,7 @@ Error make_error(const exec::HttpResponse& response,
               "no connection within 1s"};
     case Failure::lost:
       return {ErrorCode::timeout,
-              "connected, but no answer within " + base::format_duration(timeout)};
+              "connected, but no response within " + base::format_duration(timeout)};
     case Failure::too_large:
       return {ErrorCode::protocol, "response larger than 32 MiB, or headers larger than 64 KiB"};
     default:

@@ -45,7 +45,7 @@ struct RaftGroupView {
   // Returns whether this is a consumer without a durable name. Its server deletes it when it has no
   // client for a while.
   bool is_ephemeral() const;
-  // Returns whether this is an ephemeral consumer without acknowledgements, such as an ordered
+  // Returns whether this is an ephemeral consumer without acknowledgments, such as an ordered
   // consumer. Its client recreates it where it was, so its state may be lost.
   bool may_be_recreated() const;
 };

@@ -102,7 +102,7 @@ class ObstacleFinder {
     const auto& config = consumer.config;
     if (config.durable_name.empty()) {
       if (config.ack_policy == "none") return {};  // its client recreates it
-      return "scaling can make an ephemeral consumer lose its acknowledgements";
+      return "scaling can make an ephemeral consumer lose its acknowledgments";
     }
     if ((config.mem_storage || stream.config.storage == "memory") &&
         during_run_.has_before({2, 10, 0}))

@@ -143,7 +143,7 @@ std::string mismatch(const plan::Plan& plan, const plan::Node& node, const nats:
   const auto accepts = [&](const char* key) { return plan.policy.accepts_config_change(key); };
   if (varz.server_name != node.name && varz.server_name != varz.server_id &&
       !accepts("server_name")) {
-    return fmt::format("{} answers as server '{}'", describe_monitoring(node), varz.server_name);
+    return fmt::format("{} responds as server '{}'", describe_monitoring(node), varz.server_name);
   }
   const auto& cluster = plan.cluster_of(node.name);
   // A standalone server reports its own name as its cluster name up to 2.10; later releases report

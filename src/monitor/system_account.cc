@@ -137,7 +137,7 @@ Result<void> SystemAccount::verify() {
   if (no_responses) {
     return Error(
         ErrorCode::refused,
-        "the system account: logged in, but no server answers; specify a user of the servers' "
+        "the system account: logged in, but no server responds; specify a user of the servers' "
         "system account in `system_auth`");
   }
   if (!responses) return std::move(responses).error();
@@ -203,7 +203,7 @@ Result<ServerIdentity> SystemAccount::find(const std::string& name, base::nanose
     if (responses.size() < max_responses) break;
   }
   return Error(ErrorCode::not_found,
-               fmt::format("no server named '{}' answers in the system account", name));
+               fmt::format("no server named '{}' responds in the system account", name));
 }
 
 void SystemAccount::avoid(const std::string& server) {

@@ -52,10 +52,10 @@ Error SystemMonitoringClient::unresponsive_error() const {
   if (refuses_connections(port, kPortTimeout)) {
     return {
         ErrorCode::refused,
-        fmt::format("no answer in the system account, and {} refuses connections", port.text())};
+        fmt::format("no response in the system account, and {} refuses connections", port.text())};
   }
   return {ErrorCode::timeout,
-          fmt::format("no server '{}' answers in the system account", node_.name)};
+          fmt::format("no server '{}' responds in the system account", node_.name)};
 }
 
 }  // namespace monitor

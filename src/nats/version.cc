@@ -42,7 +42,7 @@ std::string cut_tail(std::string_view& text, char mark) {
 
 base::Result<Version> Version::parse(std::string_view text) {
   base::Error error(base::ErrorCode::invalid,
-                    "'" + std::string(text) + "' is not a version such as 2.10.27");
+                    "invalid version '" + std::string(text) + "'; expected a version like 2.10.27");
   std::string_view rest = text;
   if (rest.starts_with('v')) rest.remove_prefix(1);
 

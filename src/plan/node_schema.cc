@@ -20,8 +20,8 @@ Codec<std::string> unit_value() {
              std::string_view(":-_.@").find(c) != std::string_view::npos;
     });
     if (!plain || value.empty()) {
-      yaml.add_problem(fmt::format("'{}' is no name of a systemd unit", value),
-                       "write it like nats-server");
+      yaml.add_problem(fmt::format("invalid systemd unit name '{}'", value),
+                       "expected a name like nats-server");
     } else if (value.find('.') == std::string::npos) {
       value += ".service";
     }

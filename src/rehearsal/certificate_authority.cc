@@ -110,7 +110,7 @@ CertificateAuthority::CertificateAuthority(CertificateAuthority&&) noexcept = de
 Result<CertificateAuthority> CertificateAuthority::create(std::filesystem::path directory) {
   auto keys = std::make_unique<Keys>();
   keys->key.reset(EVP_EC_gen("P-256"));
-  if (!keys->key) return Error(ErrorCode::io, "OpenSSL creates no key");
+  if (!keys->key) return Error(ErrorCode::io, "cannot generate a private key");
   keys->certificate = new_certificate(keys->key.get());
   auto* own = keys->certificate.get();
   set_subject(own, "natsctl rehearse");
@@ -127,7 +127,7 @@ Result<void> CertificateAuthority::issue(const std::string& original,
                                          const std::string& name,
                                          const std::string& file) const {
   const Key key(EVP_EC_gen("P-256"));
-  if (!key) return Error(ErrorCode::io, "OpenSSL creates no key");
+  if (!key) return Error(ErrorCode::io, "cannot generate a private key");
   const auto certificate = new_certificate(key.get());
   const auto model = certificate_in(original);
   if (model)

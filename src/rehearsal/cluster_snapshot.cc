@@ -354,14 +354,14 @@ Result<ClusterSnapshot> read_snapshot(const std::filesystem::path& file) {
   auto json = Json::parse(text);
   if (!json) return std::move(json).error().in(file.string());
   if ((*json)["kind"].text() != kKind) {
-    return Error(
-        ErrorCode::invalid,
-        fmt::format("{}: is no snapshot; natsctl discover --snapshot writes one", file.string()));
+    return Error(ErrorCode::invalid,
+                 fmt::format("{}: not a snapshot; create one with natsctl discover --snapshot",
+                             file.string()));
   }
   ClusterSnapshot snapshot{.natsctl = (*json)["natsctl"].text()};
   if ((*json)["apiVersion"].text() != kFormat) {
     return Error(ErrorCode::invalid,
-                 fmt::format("{}: was written by natsctl {}, which is newer than this one ({}); "
+                 fmt::format("{}: written by natsctl {}, which is newer than this one ({}); "
                              "update natsctl, or take the snapshot with this version",
                              file.string(),
                              snapshot.natsctl,

@@ -91,7 +91,7 @@ Result<std::uint64_t> sandboxes_that_fit(const SandboxSize& size, const HostCapa
   if (host.free_bytes < disk) {
     return Error(
         ErrorCode::refused,
-        fmt::format("{}: {} free, the sandbox needs {}; make room, set TMPDIR, or limit the "
+        fmt::format("{}: {} free, the sandbox needs {}; free disk space, set TMPDIR, or limit the "
                     "data with --data",
                     host.directory.string(),
                     base::format_bytes(host.free_bytes),
@@ -128,8 +128,7 @@ Result<void> check_architecture(const fs::path& binary) {
   const auto built_for = architecture_name(header.e_machine);
   if (built_for.empty() || own.starts_with(built_for)) return {};
   return Error(ErrorCode::invalid,
-               fmt::format("{}: is for {}, and this host is {}; a rehearsal needs releases for the "
-                           "host that it runs on",
+               fmt::format("{}: built for {}, but this host is {}; use a binary for this host",
                            binary.string(),
                            built_for,
                            own));

@@ -33,11 +33,12 @@ Result<fs::path> copy_binary(exec::Executor& executor,
 Result<plan::Release> release_in(const fs::path& file, const std::string& version) {
   std::error_code failure;
   if (!fs::exists(file, failure))
-    return Error(ErrorCode::not_found, file.string() + ": there is no such file");
+    return Error(ErrorCode::not_found, file.string() + ": file not found");
   TRY(check_architecture(file));
   const auto found = TRY(actions::version_of(file));
   if (found == version) return plan::Release{.version = version, .binary = file, .sha256 = {}};
-  return Error(ErrorCode::invalid, fmt::format("{}: is {}, not {}", file.string(), found, version));
+  return Error(ErrorCode::invalid,
+               fmt::format("{} has version {}, expected {}", file.string(), found, version));
 }
 
 Result<fs::path> download(const std::string& version,
@@ -71,8 +72,7 @@ Result<plan::Release> find_release(const plan::Plan& plan,
   if (auto release = use(download(version, plan, sources.download))) return release;
   return Error(
       ErrorCode::not_found,
-      fmt::format("nats-server {}, which {} runs: there is no binary for the rehearsal: {}; "
-                  "name one with --from-binary",
+      fmt::format("no binary of nats-server {}, which {} runs: {}; specify one with --from-binary",
                   version,
                   nodes.front()->name,
                   base::join(causes, "; ")));
@@ -95,7 +95,7 @@ Result<Releases> find_releases(const plan::Plan& plan,
     const auto given = TRY(actions::version_of(fs::absolute(sources.given)));
     if (!nodes.contains(given)) {
       return Error(ErrorCode::invalid,
-                   fmt::format("{}: is {}, and the nodes run {}",
+                   fmt::format("{} has version {}, but the nodes run {}",
                                sources.given.string(),
                                given,
                                nodes.begin()->first));
@@ -126,12 +126,10 @@ Result<Releases> find_bundled_brokers(const plan::Plan& plan,
       found[*version] = {.version = name, .binary = binary, .sha256 = {}};
   }
   if (found.size() < 2) {
-    return Error(
-        ErrorCode::not_found,
-        fmt::format("{}: has {} of the two releases of nats-broker that natsctl is installed "
-                    "with",
-                    directory.string(),
-                    found.size()));
+    return Error(ErrorCode::not_found,
+                 fmt::format("{}: found {} of the two bundled releases of nats-broker",
+                             directory.string(),
+                             found.size()));
   }
   auto before = found.begin()->second;
   Releases releases{.before = {}, .after = found.rbegin()->second};

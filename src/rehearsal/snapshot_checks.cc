@@ -39,8 +39,8 @@ std::vector<Finding> check_snapshot(const plan::Plan& plan,
   }
   findings.push_back(
       {.node = {},
-       .what = fmt::format("the cluster is that of {}; not checked without access to "
-                           "it: processes, current disk space, services, free ports, pending "
+       .what = fmt::format("snapshot taken at {}; not checked without access to the cluster: "
+                           "processes, current disk space, services, free ports, pending "
                            "config changes, unlisted servers, clients, logins",
                            base::format_time(snapshot.taken)),
        .hint = "run natsctl check before the upgrade",

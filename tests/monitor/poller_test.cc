@@ -60,7 +60,7 @@ TEST_SUITE("monitor: poller") {
     support::eventually("B is silent", [&] { return !fixture.poller.poll_now().nodes["B"].varz; });
     CHECK(fixture.clock->now() - started < 5s);
     CHECK_FALSE(fixture.poller.latest().nodes["B"].refused);
-    CHECK(fixture.poller.latest().nodes["B"].error.find("no answer") != std::string::npos);
+    CHECK(fixture.poller.latest().nodes["B"].error.find("no response") != std::string::npos);
   }
 
   TEST_CASE("the error text of an unhealthy server is kept on every release") {

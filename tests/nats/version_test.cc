@@ -51,7 +51,8 @@ TEST_SUITE("nats: version") {
       CAPTURE(text);
       const auto version = Version::parse(text);
       REQUIRE_FALSE(version);
-      CHECK(version.error().what == "'" + std::string(text) + "' is not a version such as 2.10.27");
+      CHECK(version.error().what ==
+            "invalid version '" + std::string(text) + "'; expected a version like 2.10.27");
     }
   }
 }

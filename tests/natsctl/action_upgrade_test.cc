@@ -253,7 +253,7 @@ TEST_SUITE("actions: an upgrade of servers") {
     site.before = support::make_baseline(site.plan, site.poller.poll_now());
     site.plan.nodes[0].name = "Z";  // the server still reports the name A
     site.watch_and_reach(site.plan.nodes[0]);
-    CHECK(reason(site.step("lame-duck", "Z")).find("answers as server 'A'") != std::string::npos);
+    CHECK(reason(site.step("lame-duck", "Z")).find("responds as server 'A'") != std::string::npos);
     site.plan.nodes[0].name = "A";
     site.plan.cluster = "other";
     CHECK(reason(site.step("stop-node", "A")).find("cluster name is 'demo'") != std::string::npos);

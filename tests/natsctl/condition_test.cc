@@ -83,11 +83,11 @@ TEST_SUITE("gates: conditions") {
     using gates::ConditionStatus;
     const std::vector<gates::ConditionResult> results = {
         {"full-mesh", "A", ConditionStatus::met, "routes to B", ""},
-        {"full-mesh", "B", ConditionStatus::unknown, "no answer", "routes to A"},
-        {"healthz-ok", "B", ConditionStatus::unknown, "no answer", "200"},
+        {"full-mesh", "B", ConditionStatus::unknown, "no response", "routes to A"},
+        {"healthz-ok", "B", ConditionStatus::unknown, "no response", "200"},
         {"temp-node-removed", "", ConditionStatus::not_met, "C answers", "none"}};
     CHECK(gates::describe_unmet(results) ==
-          "B: no answer (full-mesh, healthz-ok); temp-node-removed: C answers, expected none");
+          "B: no response (full-mesh, healthz-ok); temp-node-removed: C answers, expected none");
     CHECK(gates::describe_unmet({results.front()}) == "");
     CHECK(gates::collect_hints(results) == "");
     CHECK(gates::collect_hints({{"raft-groups-have-leader", "", ConditionStatus::not_met, "", ""},

@@ -192,7 +192,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.stream().consumers[0].ack_floor = 4;
     fixture.show_twice();
     CHECK(has(fixture.unmet("no-consumer-state-lost"),
-              "consumer APP > ORDERS > DUR had acknowledgements up to 5 and now has them up to 4"));
+              "consumer APP > ORDERS > DUR had acknowledgments up to 5 and now has them up to 4"));
     fixture.stream().consumers.clear();
     fixture.show_twice();
     CHECK(has(fixture.unmet("no-consumer-state-lost"), "is not available on any server"));
@@ -312,7 +312,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.plan.policy.jetstream.accept_offline = {"*"};
     const auto unmet = fixture.unmet("loss-accepted");
     CHECK(has(unmet,
-              "consumer APP > ORDERS > ONE keeps its acknowledgements only in the memory of D"));
+              "consumer APP > ORDERS > ONE keeps its acknowledgments only in the memory of D"));
     CHECK(has(unmet, "accept_loss: [APP/ORDERS/ONE]"));
     CHECK_FALSE(has(unmet, "THREE"));
     CHECK_FALSE(has(unmet, "FILE"));
@@ -343,7 +343,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.before = support::make_baseline(fixture.plan, fixture.now());
     fixture.stream().consumers[0].ack_floor = 0;
     with_policy("explicit");
-    CHECK(has(fixture.unmet("no-consumer-state-lost"), "had acknowledgements up to 5"));
+    CHECK(has(fixture.unmet("no-consumer-state-lost"), "had acknowledgments up to 5"));
     with_policy("none");
     CHECK(fixture.green(kStop));
     fixture.stream().consumers.clear();  // its client has left

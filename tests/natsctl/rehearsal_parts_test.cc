@@ -81,7 +81,7 @@ TEST_CASE("measurements stand between the forecasts for the sandbox and for prod
              {"clients of A at the end", "10", "9", "100"}});
 }
 
-TEST_CASE("a host without the disk, memory or open files for a sandbox is told what to do") {
+TEST_CASE("too little disk space, memory or open files for a sandbox are reported with a remedy") {
   const rehearsal::SandboxSize size{.servers = 100, .clients = 5000};
   const rehearsal::HostCapacity host{"/tmp", 1ULL << 40U, 4ULL << 30U, 100'000};
   CHECK(*rehearsal::sandboxes_that_fit(size, host) == 1);
@@ -105,7 +105,7 @@ TEST_CASE("sandboxes get different ports although no server listens yet, or a cl
   support::in_own_network([] {
     const auto too_many = PortBlock::reserve(2000);
     REQUIRE_FALSE(too_many);
-    CHECK(too_many.error().what.starts_with("ports 25000 to 32767: enough are free for"));
+    CHECK(too_many.error().what.starts_with("ports 25000 to 32767: free ports for only"));
   });
 }
 

@@ -139,7 +139,7 @@ TEST_SUITE("natsctl: super-cluster") {
   TEST_CASE("missing gateway data is unknown") {
     SuperCluster fixture;
     fixture.now.nodes["B"].gatewayz.reset();
-    fixture.now.nodes["B"].error = "connected, but no answer within 1s";
+    fixture.now.nodes["B"].error = "connected, but no response within 1s";
     const auto results = fixture.evaluate("gateways-connected");
     CHECK(std::any_of(results.begin(), results.end(), [](const auto& result) {
       return result.node == "B" && result.status == ConditionStatus::unknown;

@@ -63,10 +63,9 @@ TEST_SUITE("rehearsal: check") {
       CAPTURE(result.text);
       CHECK(result.exit_code == 3);
       CHECK(result.has(
-          "consumer APP > ORDERS > FORGETFUL keeps its acknowledgements only in the memory of"));
+          "consumer APP > ORDERS > FORGETFUL keeps its acknowledgments only in the memory of"));
       CHECK(result.has("accept_loss: [APP/ORDERS/FORGETFUL]"));
-      CHECK(
-          result.has("consumer APP > ORDERS > " + ephemeral + " keeps its acknowledgements only"));
+      CHECK(result.has("consumer APP > ORDERS > " + ephemeral + " keeps its acknowledgments only"));
       CHECK_FALSE(result.has("SAFE has"));
       CHECK(result.has("before a server stops: SHOP (1 stream, 1 consumer)"));
     }

@@ -120,7 +120,7 @@ TEST_CASE("another node dies: the node in progress serves, and the run can be re
   const auto result = running->wait();
   CAPTURE(result.text);
   CHECK(result.exit_code == 5);
-  CHECK(testbed.is_reported(result, "D: no answer: connection refused"));
+  CHECK(testbed.is_reported(result, "D: no response: connection refused"));
   // A is not restarted for a failure of another node.
   CHECK(testbed.version("A") == options.to.version);
   CHECK(testbed.starts("A", options.to.version) == 1);

@@ -138,7 +138,7 @@ TEST_SUITE("rehearsal: rehearse") {
     auto header = base::read_file(Release::broker().binary)->substr(0, sizeof(Elf64_Ehdr));
     header[offsetof(Elf64_Ehdr, e_machine)] = EM_386;
     check_rehearsal_refused(
-        testbed, {"--from-binary", testbed.file("other-cpu", header)}, {"is for 386"});
+        testbed, {"--from-binary", testbed.file("other-cpu", header)}, {"built for 386"});
     const auto newer =
         testbed.file("newer.json", R"({"apiVersion":"natsctl/v2","kind":"ClusterSnapshot"})");
     check_rehearsal_refused(testbed, {"--snapshot", newer}, {"update natsctl"});

@@ -218,7 +218,7 @@ TEST_CASE("drift during a pause is reported by node, and nothing is changed: exi
         CHECK(testbed.varz("A")["server_id"].text() == id);
         CHECK(testbed.answers("B"));
       };
-  expect_11(options.from, renamed("server_name: B", "server_name: E"), "answers as server 'E'");
+  expect_11(options.from, renamed("server_name: B", "server_name: E"), "responds as server 'E'");
   expect_11(options.from, renamed("name: demo", "name: test"), "cluster name is 'test'");
   expect_11(Release::real("2.9"), config, "runs 2.9");
   // The same member in a new process: the run continues.

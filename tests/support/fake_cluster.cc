@@ -245,7 +245,7 @@ monitor::Sample FakeCluster::sample(const std::string& name, base::Time taken) c
   sample.taken = taken;
   if (!server.up || server.hangs) {
     sample.refused = !server.up;
-    sample.error = server.up ? "connected, but no answer within 1s" : "connection refused";
+    sample.error = server.up ? "connected, but no response within 1s" : "connection refused";
     return sample;
   }
   sample.varz = varz(server);
