@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The architecture, as a test: folders include only those listed before them and depended on in
-// CMake, each library comes in through one door, files stay small enough to read in one sitting.
+// Checks the architecture: a directory includes only those that are listed before it and linked in
+// CMake, and each third-party library is included only by its designated modules.
 #include "tests/project_paths.h"
 
 #include <filesystem>
@@ -20,8 +20,7 @@ namespace {
 
 using Names = std::vector<std::string>;
 
-// Reading from the left to the right is reading the data's way: a folder includes only folders
-// before it.
+// The directories of each program, in dependency order.
 const Names kNatsctl = {"base",
                         "nats",
                         "rules",
@@ -61,7 +60,7 @@ const Names kBroker = {"base",
 struct LibraryUsers {
   std::string library;
   std::regex header;
-  Names files;  // beginnings of paths from the repository
+  Names files;  // path prefixes, relative to the repository
 };
 
 const std::vector<LibraryUsers>& library_users() {
@@ -106,14 +105,14 @@ std::string text_of(const fs::path& file) {
 std::vector<fs::path> sources(const fs::path& below) {
   std::vector<fs::path> files;
   for (const auto& entry : fs::recursive_directory_iterator(below)) {
-    const auto ending = entry.path().extension();
-    if (entry.is_regular_file() && (ending == ".h" || ending == ".cc"))
+    const auto extension = entry.path().extension();
+    if (entry.is_regular_file() && (extension == ".h" || extension == ".cc"))
       files.push_back(entry.path());
   }
   return files;
 }
 
-// What a file includes, as written: "base/text.h" or <vector>.
+// Returns the includes of a file, as written: "base/text.h" or <vector>.
 Names includes_of(const fs::path& file) {
   static const std::regex line("#include [\"<]([^\">]+)[\">]");
   Names names;
@@ -127,7 +126,7 @@ fs::path path_of(const std::string& dir) {
   return fs::path(support::in_project()) / (dir.starts_with("broker/") ? "" : "src") / dir;
 }
 
-bool is_ours(const std::string& dir) {
+bool is_project_directory(const std::string& dir) {
   const auto known = [&](const Names& names) {
     return std::find(names.begin(), names.end(), dir) != names.end();
   };
@@ -139,8 +138,7 @@ std::string directory_of(const std::string& include) {
   return fs::path(include).parent_path().string();
 }
 
-// The folders that module(NAME DEPENDS …) or add_executable name, with those that they name in
-// turn.
+// Returns the directories that a directory links in CMake, directly or transitively.
 std::set<std::string> dependencies(const std::string& dir) {
   auto text = text_of(path_of(dir) / "CMakeLists.txt");
   text = std::regex_replace(text, std::regex("#[^\n]*"), "");
@@ -149,7 +147,7 @@ std::set<std::string> dependencies(const std::string& dir) {
   for (std::sregex_iterator at(text.begin(), text.end(), word), end; at != end; ++at) {
     auto name = at->str();
     if (name.starts_with("broker_")) name = "broker/" + name.substr(7);
-    if (name == dir || !is_ours(name) || !found.insert(name).second) continue;
+    if (name == dir || !is_project_directory(name) || !found.insert(name).second) continue;
     found.merge(dependencies(name));
   }
   return found;
@@ -162,11 +160,11 @@ void check_order(const Names& directories) {
     for (const auto& file : sources(path_of(dir))) {
       for (const auto& include : includes_of(file)) {
         const auto included = directory_of(include);
-        if (!is_ours(included) || included == dir) continue;
+        if (!is_project_directory(included) || included == dir) continue;
         CAPTURE(file.string());
         CAPTURE(include);
         CHECK_MESSAGE(before.contains(included),
-                      "this folder is listed later, or belongs to the other program");
+                      "this directory is listed later, or belongs to the other program");
         CHECK_MESSAGE(linked.contains(included), "CMake does not link what is included");
       }
     }
@@ -191,7 +189,7 @@ TEST_SUITE("architecture") {
         if (!entry.is_directory()) continue;
         const auto name = entry.path().filename().string();
         CAPTURE(name);
-        CHECK(is_ours(std::string(top) == "src" ? name : "broker/" + name));
+        CHECK(is_project_directory(std::string(top) == "src" ? name : "broker/" + name));
       }
     }
   }
@@ -203,12 +201,13 @@ TEST_SUITE("architecture") {
         for (const auto& include : includes_of(file)) {
           for (const auto& users : library_users()) {
             if (!std::regex_match(include, users.header)) continue;
-            const bool may = std::any_of(
+            const bool is_allowed = std::any_of(
                 users.files.begin(), users.files.end(), [&](const std::string& allowed) {
                   return path.starts_with(allowed);
                 });
             CAPTURE(path);
-            CHECK_MESSAGE(may, users.library << " is included outside of its door");
+            CHECK_MESSAGE(is_allowed,
+                          users.library << " is included outside of its designated modules");
           }
         }
       }

@@ -17,7 +17,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// A folder that is gone with the test.
+// A temporary directory, deleted at the end of the test.
 struct Directory {
   fs::path path;
 
@@ -194,7 +194,7 @@ TEST_SUITE("base: files") {
     const auto child = ::fork();
     if (child == 0) {
       const auto held = base::FileLock::take(dir / "lock");
-      ::_exit(held ? 0 : 1);  // without a destructor, as one that is killed
+      ::_exit(held ? 0 : 1);  // skips destructors, like a killed process
     }
     int status = 0;
     REQUIRE(::waitpid(child, &status, 0) == child);

@@ -47,7 +47,7 @@ TEST_SUITE("base: text") {
   TEST_CASE("a long list is shortened to its first names and a count") {
     CHECK(base::first_few({"a", "b"}, 3) == "a, b");
     CHECK(base::first_few({"a", "b", "c", "d"}, 2) == "a, b and 2 more");
-    CHECK(base::first_few({"a", "b"}, 5, 9) == "a, b and 7 more");  // only the first are at hand
+    CHECK(base::first_few({"a", "b"}, 5, 9) == "a, b and 7 more");  // only the first are known
     CHECK(base::first_few({}, 3) == "");
   }
 

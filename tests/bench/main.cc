@@ -6,7 +6,7 @@
 //   bench one-to-one-16 churn        some
 //   bench --write                    every one, and the tables of tests/bench/README.md
 //   bench --quick                    small and short: proves that each scenario works
-//   bench --only-broker --rounds 9   ours alone, e.g. under a profiler
+//   bench --only-broker --rounds 9   nats-broker only, e.g. under a profiler
 #include "tests/bench/tables.h"
 #include "tests/project_paths.h"
 #include "tests/support/replace_part.h"

@@ -142,7 +142,7 @@ TEST_SUITE("broker: JWTs in a cluster") {
     REQUIRE(subscribes == "PONG");
     subscriber.send("SUB orders 1");
     subscriber.sync();
-    support::eventually("B has heard of the account", [&] {
+    support::eventually("B knows the account", [&] {
       const auto accountz = support::http_get(pair.b().monitor_port(), "/accountz").json();
       return accountz.dump().find(pair.name_of("acme")) != std::string::npos;
     });

@@ -53,7 +53,7 @@ void check(const Release& here, const Release& there) {
   };
   fill();
   CHECK(held.size() == 2);
-  support::eventually("there is no room left at B", [&] {
+  support::eventually("B has reached the limit", [&] {
     fill();
     return !enter(b).second;
   });

@@ -79,7 +79,7 @@ void check_order(const ServerProcess& here, const ServerProcess& there, const st
   subscriber.send("SUB " + subject + " 1");
   subscriber.sync();
   Wire publisher = user(here, name);
-  support::eventually("the subscription has travelled", [&] {
+  support::eventually("the subscription is propagated", [&] {
     publisher.send_raw("PUB " + subject + " 5\r\nfirst\r\n");
     publisher.sync();
     return subscriber.count_messages() > 0;
@@ -231,9 +231,9 @@ TEST_SUITE("broker: route pools") {
       check_order(b, a, "red");  // waits until interest is propagated
       CHECK(passes(true)());
       reload(a, "permissions { import: { deny: [ secret ] } }");
-      support::eventually("A asks for it no more", passes(false));
+      support::eventually("A no longer requests it", passes(false));
       reload(a, "permissions { export: { deny: [ secret ] } }");
-      support::eventually("A asks for it again", passes(true));
+      support::eventually("A requests it again", passes(true));
       CHECK(routes(a) == std::map<std::string, int>{{"", 3}, {"$SYS", 1}});
     }
   }

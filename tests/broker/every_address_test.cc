@@ -30,7 +30,7 @@ Wire over_ipv6(int port) {
   address.sin6_port = htons(static_cast<std::uint16_t>(port));
   if (::connect(socket, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0) {
     ::close(socket);
-    throw std::runtime_error("nobody listens on [::1]:" + std::to_string(port));
+    throw std::runtime_error("no listener on [::1]:" + std::to_string(port));
   }
   return Wire::on(socket);
 }
@@ -96,7 +96,7 @@ TEST_SUITE("broker: every address") {
         for (const char* host : {"0.0.0.0", "::"})
           check_every_address(release, host);
     });
-    if (!ran) MESSAGE("not run: this machine gives no network namespaces");
+    if (!ran) MESSAGE("not run: network namespaces are not permitted");
   }
 
   TEST_CASE("every listener resolves a host name to its IPv4 address, as in nats-server") {
@@ -136,7 +136,7 @@ TEST_SUITE("broker: every address") {
         }
       }
     });
-    if (!ran) MESSAGE("not run: this machine gives no namespaces");
+    if (!ran) MESSAGE("not run: namespaces are not permitted");
   }
 
   TEST_CASE("a certificate for 127.0.0.1 is valid for ::ffff:127.0.0.1") {
@@ -175,6 +175,6 @@ TEST_SUITE("broker: every address") {
       CHECK(server.log().find("listen tcp 0.0.0.0:" + std::to_string(here.port()) +
                               ": bind: address already in use") != std::string::npos);
     });
-    if (!ran) MESSAGE("not run: this machine gives no network namespaces");
+    if (!ran) MESSAGE("not run: network namespaces are not permitted");
   }
 }

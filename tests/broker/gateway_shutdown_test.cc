@@ -34,7 +34,7 @@ Wire remote_server(const Region& region,
 }  // namespace
 
 TEST_SUITE("broker: gateways") {
-  TEST_CASE("a server that ends does not make other clusters forget the others of its own") {
+  TEST_CASE("a shutdown does not remove the other servers of its cluster from remote gateways") {
     // Connections are closed in random order, with the route among them.
     constexpr int kRemote = 16;
     const support::Authority authority;

@@ -39,7 +39,7 @@ inline std::string difference(const base::Json& ours, const base::Json& theirs) 
   const auto real = settings(theirs);
   std::string text;
   for (const auto& line : mine)
-    text += real.contains(line) ? "" : "only ours: " + line + "\n";
+    text += real.contains(line) ? "" : "only in nats-broker: " + line + "\n";
   for (const auto& line : real)
     text += mine.contains(line) ? "" : "only theirs: " + line + "\n";
   return text;

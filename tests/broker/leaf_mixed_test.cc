@@ -32,7 +32,7 @@ void check_queue_across(const ServerProcess& from, const ServerProcess& to) {
   publisher.send("PUB known." + subject + " 1\r\nx");
   int arrived = 0;
   const auto count = [&] { return arrived += one.count_messages() + two.count_messages(); };
-  support::eventually("every message has come", [&] { return count() >= kMessages + 1; });
+  support::eventually("every message has arrived", [&] { return count() >= kMessages + 1; });
   CHECK(count() == kMessages + 1);
 }
 

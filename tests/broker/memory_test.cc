@@ -39,7 +39,7 @@ std::string pub(const std::string& subject, std::size_t bytes) {
 // Checks that memory is released after a burst. A few blocks are kept for the next one.
 void check_memory_is_freed(const ServerProcess& server, long before) {
   if (kFreedIsKept) return;
-  support::eventually("memory back at what it was",
+  support::eventually("memory is released",
                       [&] { return own_memory(server.pid()) < before + 24 * kMiB; });
 }
 

@@ -65,7 +65,7 @@ void own_certificates_show_their_status(const Release& release) {
   CHECK(revoked.wait_for_exit() == 1);
 }
 
-// A real server accepts no clients meanwhile.
+// A real server accepts no clients during that time.
 void reload_does_not_block() {
   const Authority authority;
   OcspResponder responder(authority);
@@ -79,7 +79,7 @@ void reload_does_not_block() {
   config.replace(config.find(before), before.size(), after);
   REQUIRE(base::write_file(server.config_file(), config));
   server.signal(SIGHUP);
-  support::eventually("the responder is asked", [&] { return responder.asked() == 2; });
+  support::eventually("the responder receives a request", [&] { return responder.asked() == 2; });
   Wire wire(server.port());
   CHECK_NOTHROW(wire.info());
   responder.be_silent(false);

@@ -107,7 +107,7 @@ TEST_SUITE("broker: monitoring") {
       const ServerProcess a(first);
       const ServerProcess b(second);
       for (const ServerProcess* server : {&a, &b}) {
-        support::eventually("all of its routes are its own calls", [&] {
+        support::eventually("all of its routes are solicited", [&] {
           const base::Json routes = page(*server, "/routez")["routes"];
           const auto& all = routes.items();
           return !all.empty() && std::all_of(all.begin(), all.end(), [](const base::Json& route) {

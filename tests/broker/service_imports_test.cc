@@ -171,7 +171,7 @@ ServerSettings in_mesh(const std::string& name, const Release& release, std::vec
 
 // Checks a stream import and a service import between two servers, in both directions.
 void check_across(const ServerProcess& serves, const ServerProcess& asks) {
-  support::eventually("who serves knows where measurements go", [&] {
+  support::eventually("the responder's server knows the latency subscriber", [&] {
     const Json routes = support::http_get(serves.monitor_port(), "/routez?subs=1").json();
     return routes.dump().find("$SYS.LATENCY.M2.") != std::string::npos;
   });

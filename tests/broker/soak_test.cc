@@ -126,7 +126,7 @@ TEST_SUITE("broker: soak") {
       const Disturbance churning([port] { churn(port); });
       const auto end = std::chrono::steady_clock::now() + soak_time();
       CHECK(publish_in_order(publisher, subscriber, end) > 0);
-      support::eventually("each disturbance has come to an end once", [&] {
+      support::eventually("each disturbance has completed once", [&] {
         return slow.rounds() > 0 && storms.rounds() > 0 && churning.rounds() > 0;
       });
     }

@@ -92,7 +92,7 @@ inline void wait_for_interest(const ServerProcess& here,
 // Waits until messages on `subject` reach the subscriber in another cluster; on return, it has read
 // all messages used for that. (2.9 does not report the interest of remote clusters.)
 inline void wait_for_delivery(Wire& publisher, Wire& subscriber, const std::string& subject) {
-  eventually("the way of " + subject + " is known", [&] {
+  eventually("a path for " + subject + " is known", [&] {
     publisher.send_raw("PUB " + subject + " 4\r\nway?\r\n");
     publisher.sync();
     return subscriber.count_messages() > 0;
@@ -135,7 +135,7 @@ inline void check_nearest_member(const ServerProcess& here, const ServerProcess&
   };
   publish();
   int of_near = 0;
-  eventually("the near member has all of them", [&] {
+  eventually("the local member has all of them", [&] {
     of_near += near.count_messages();
     return of_near >= kMessages;
   });
@@ -143,7 +143,7 @@ inline void check_nearest_member(const ServerProcess& here, const ServerProcess&
   near.sync();
   publish();
   int from_remote = 0;
-  eventually("the far member has the rest", [&] {
+  eventually("the remote member has the rest", [&] {
     from_remote += remote.count_messages();
     return from_remote >= kMessages;
   });

@@ -177,10 +177,10 @@ TEST_SUITE("broker: TLS listeners") {
           return false;
         }
       };
-      support::eventually("one is let in", is_admitted);
+      support::eventually("one is accepted", is_admitted);
       support::eventually("one too many", [&] { return !is_admitted(); });
       server.wait_for_log("connections due to TLS rate limiting");
-      support::eventually("the next second has come", is_admitted);
+      support::eventually("the next second has started", is_admitted);
     }
   }
 

@@ -334,7 +334,8 @@ TEST_SUITE("broker: TLS") {
       ServerSettings third = server("C", "");
       third.routes = {knows.cluster_port(), strange.cluster_port()};
       const ServerProcess dials(third);
-      support::eventually("a route to who knows it", [&] { return support::remotes(knows) == 1; });
+      support::eventually("a route to a server that trusts it",
+                          [&] { return support::remotes(knows) == 1; });
       strange.wait_for_log("authentication error");
       CHECK(support::remotes(strange) == 0);
     }

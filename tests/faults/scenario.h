@@ -10,7 +10,7 @@
 // Handwritten journals and server logs for tests of the verification.
 namespace fault_tests {
 
-// An upgrade of the nodes A, B and C from 1.0 to 2.0, told in seconds after an arbitrary time. The
+// An upgrade of the nodes A, B and C from 1.0 to 2.0, timed in seconds after an arbitrary time. The
 // servers have been running with 1.0 since second 0.
 class Scenario {
  public:

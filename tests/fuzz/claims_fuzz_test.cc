@@ -53,7 +53,7 @@ TEST_SUITE("fuzz: claims") {
       tokens.push_back(support::make_jwt(*base::Json::parse(claims), kOperator));
     const fuzz::Target target = {
         "token", tokens, {".", "..", "=", "-", "_", "eyJ0eXAiOiJKV1QifQ", "A", "\n", "----"}};
-    fuzz::try_in_depth(target, [&](std::string_view input) {
+    fuzz::run_long(target, [&](std::string_view input) {
       read_all(input);
       const auto token = broker::decode_token(input);
       if (!token) return;
@@ -91,7 +91,7 @@ TEST_SUITE("fuzz: claims") {
                                   "$1",
                                   "\\u0000",
                                   kAccount.public_key()}};
-    fuzz::try_many(target, [](std::string_view input) {
+    fuzz::run_short(target, [](std::string_view input) {
       auto json = base::Json::parse(std::string(input));
       if (!json || !json->is_object()) return;
       for (const auto& signer : {kOperator, kAccount})

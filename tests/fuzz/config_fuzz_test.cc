@@ -57,7 +57,7 @@ TEST_SUITE("fuzz: config") {
          ".5",
          "\xff",
          std::string(1, '\0')}};
-    fuzz::try_in_depth(target, [](std::string_view input) {
+    fuzz::run_long(target, [](std::string_view input) {
       const auto value = parse(input);
       if (!value) {
         if (value.error().what.empty()) FAIL("no reason: " << std::string(input));

@@ -99,11 +99,11 @@ std::chrono::milliseconds whole_time() {
 
 }  // namespace
 
-void try_in_depth(const Target& target, const CheckInput& check_input) {
+void run_long(const Target& target, const CheckInput& check_input) {
   try_for(whole_time(), target, check_input);
 }
 
-void try_many(const Target& target, const CheckInput& check_input) {
+void run_short(const Target& target, const CheckInput& check_input) {
   try_for(whole_time() / 6, target, check_input);
 }
 

@@ -6,27 +6,27 @@
 #include <string_view>
 #include <vector>
 
-// Inputs made of good ones by damage, tried for a while: what takes bytes from strangers never
-// crashes on any, and what must hold of every input holds. Not guided by coverage.
+// Mutation fuzzer for parsers of untrusted input; not guided by coverage. Checks that no input
+// crashes the parser or violates its invariants.
 //
-// From FUZZ_SEED (drawn, and told first), so that a run can be repeated.
-// What was found once lies in findings/TARGET, a file each, and is tried first ever after.
+// The seed is FUZZ_SEED, or random; it is printed first, so that a run can be repeated. Inputs that
+// have failed before are stored in findings/TARGET, one per file, and are tried first.
 namespace fuzz {
 
 struct Target {
   std::string name;
-  std::vector<std::string> corpus;  // good inputs
-  std::vector<std::string> words;   // what to put into them
+  std::vector<std::string> corpus;  // valid inputs
+  std::vector<std::string> words;   // tokens to insert
 };
 
-// `check_input` checks one input; its checks are doctest's.
+// `check_input` checks one input with doctest's macros.
 using CheckInput = std::function<void(std::string_view input)>;
 
-// For FUZZ_SECONDS (2): what every server reads from strangers (clients, routes, leaf nodes, JWTs)
-// and from operators (confs).
-void try_in_depth(const Target& target, const CheckInput& check_input);
+// Runs for FUZZ_SECONDS (default 2): for input of every server (clients, routes, leaf nodes, JWTs,
+// config files).
+void run_long(const Target& target, const CheckInput& check_input);
 
-// For a sixth of it: what stands in front of those, or behind a signature.
-void try_many(const Target& target, const CheckInput& check_input);
+// Runs for a sixth of that time: for transports, and for signed input.
+void run_short(const Target& target, const CheckInput& check_input);
 
 }  // namespace fuzz

@@ -17,7 +17,7 @@ namespace {
 
 constexpr broker::ParserLimits kLimits{.max_control_line = 512, .max_payload = 1024};
 
-// A heap block of exactly its size: a sanitizer sees every look beyond it.
+// A heap block of the exact size, so that a sanitizer detects reads beyond it.
 struct Block {
   explicit Block(std::string_view bytes)
       : data(new char[bytes.size()]), view(data.get(), bytes.size()) {
@@ -28,7 +28,7 @@ struct Block {
   std::string_view view;
 };
 
-// What it says, an operation a line; how it ends.
+// Returns the parsed operations, one per line, and the final state.
 std::string received(Dialect dialect, std::string_view bytes, std::size_t max_concurrent) {
   std::minstd_rand random(7);
   Parser parser(dialect, kLimits);
@@ -40,7 +40,7 @@ std::string received(Dialect dialect, std::string_view bytes, std::size_t max_co
     bytes.remove_prefix(size);
     std::string_view input = block.view;
     for (;;) {
-      Operation op;  // what is not of its verb is undefined
+      Operation op;  // fields that its verb does not use are undefined
       const auto before = input.size();
       const auto parsed = parser.next(input, op);
       if (parsed == Parsed::error)
@@ -67,7 +67,7 @@ std::string received(Dialect dialect, std::string_view bytes, std::size_t max_co
 }
 
 void check_every_split(Dialect dialect, const fuzz::Target& target) {
-  fuzz::try_in_depth(target, [&](std::string_view input) {
+  fuzz::run_long(target, [&](std::string_view input) {
     const auto whole = received(dialect, input, input.size() + 1);
     const auto pieces = received(dialect, input, 3);
     if (pieces != whole)

@@ -10,7 +10,7 @@
 
 namespace {
 
-// Of a heap block of exactly its size: a sanitizer sees every look beyond it.
+// Uses a heap block of the exact size, so that a sanitizer detects reads beyond it.
 broker::ProxyHeader read(std::string_view bytes) {
   const auto block = std::make_unique<char[]>(bytes.size());
   std::copy(bytes.begin(), bytes.end(), block.get());
@@ -40,7 +40,7 @@ TEST_SUITE("fuzz: proxies") {
          begin + std::string("\x21\x21\0\x24", 4) + six,
          begin + std::string("\x20\0\0\0", 4) + "PING\r\n"},
         {"PROXY ", "\r\n", " ", "::", "TCP4", "65536", "-1", std::string(1, '\0'), "\xff", "\x21"}};
-    fuzz::try_many(target, [&](std::string_view input) {
+    fuzz::run_short(target, [&](std::string_view input) {
       const std::string whole = shown(read(input));
       for (std::size_t size = 0; size <= std::min<std::size_t>(input.size(), 120); ++size) {
         const auto part = read(input.substr(0, size));

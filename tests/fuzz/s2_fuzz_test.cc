@@ -16,13 +16,13 @@ std::string streamed(const std::string& text, broker::S2Level level) {
   return std::string(out.view());
 }
 
-// What it says, in pieces of at most so many bytes.
+// Decodes the input in pieces of at most this size.
 std::string received(std::string_view bytes, std::size_t most, std::size_t room_size) {
   base::S2Reader reader;
   std::string text;
   const auto room = std::make_unique<char[]>(room_size);
   while (!bytes.empty()) {
-    // A heap block of exactly its size: a sanitizer sees every look beyond it.
+    // A heap block of the exact size, so that a sanitizer detects reads beyond it.
     const auto size = std::min(most, bytes.size());
     const auto block = std::make_unique<char[]>(size);
     std::copy_n(bytes.begin(), size, block.get());
@@ -53,10 +53,10 @@ TEST_SUITE("fuzz: S2") {
                                "\xfe",
                                "\x15",
                                "\xff\xff\xff"}};
-    fuzz::try_many(target, [&](std::string_view input) {
+    fuzz::run_short(target, [&](std::string_view input) {
       const auto whole = received(input, input.size() + 1, 100'000);
       const auto pieces = received(input, 3, 5);
-      // What came before the damage is delivered as far as it was made plain.
+      // Data before the invalid part is delivered as far as it was decoded.
       const auto damaged = [](const std::string& result) {
         return result.find("!s2: ") != std::string::npos;
       };
@@ -71,7 +71,7 @@ TEST_SUITE("fuzz: S2") {
     const fuzz::Target target{"s2-block",
                               {std::string(block.begin(), block.end())},
                               {"\x01", std::string("\x15\x00\xff", 3), "\xf0", "\xfe", "\x03"}};
-    fuzz::try_many(target, [](std::string_view input) {
+    fuzz::run_short(target, [](std::string_view input) {
       const auto exact = std::make_unique<char[]>(input.size());
       std::copy(input.begin(), input.end(), exact.get());
       std::vector<char> out;

@@ -18,7 +18,7 @@ using support::masked_frame;
 
 namespace {
 
-// What it says, in which pieces it comes left out.
+// Decodes the input; the result does not depend on how it is split.
 std::string received(std::string_view bytes, std::size_t max_concurrent) {
   std::minstd_rand random(7);
   FrameReader reader(true, true);
@@ -26,7 +26,7 @@ std::string received(std::string_view bytes, std::size_t max_concurrent) {
   bool started = false;
   while (!bytes.empty()) {
     const auto size = std::min<std::size_t>(bytes.size(), random() % max_concurrent + 1);
-    // A heap block of exactly its size: a sanitizer sees every look beyond it.
+    // A heap block of the exact size, so that a sanitizer detects reads beyond it.
     const auto block = std::make_unique<char[]>(size);
     std::copy_n(bytes.begin(), size, block.get());
     bytes.remove_prefix(size);
@@ -68,7 +68,7 @@ TEST_SUITE("fuzz: websockets") {
          masked_frame(0x82, std::string(300, 'x')),
          masked_frame(0x81, "") + masked_frame(0x81, std::string(70'000, 'y'))},
         {std::string(1, '\0'), "\x7f", "\x7e", "\xff", "\xfe", "\x80", "\x88\x81", "\x82", "\xc2"}};
-    fuzz::try_many(target, [&](std::string_view input) {
+    fuzz::run_short(target, [&](std::string_view input) {
       const auto whole = received(input, input.size() + 1);
       const auto pieces = received(input, 3);
       if (pieces != whole) FAIL("says\n" << whole << "\nin pieces\n" << pieces);
@@ -98,10 +98,10 @@ TEST_SUITE("fuzz: websockets") {
                                support::deflated(std::string(5000, 'a')),
                                support::deflated("")},
                               {std::string(1, '\0'), "\xff", "\x01", "\xed"}};
-    fuzz::try_many(target, [&](std::string_view input) {
+    fuzz::run_short(target, [&](std::string_view input) {
       const std::string whole = inflated(input, input.size() + 1, 4096);
       const std::string pieces = inflated(input, 1, 7);
-      // What came before the damage is delivered as far as it was made plain.
+      // Data before the invalid part is delivered as far as it was decoded.
       const bool corrupt = whole.ends_with(" corrupt") && pieces.ends_with(" corrupt");
       if (pieces != whole && !corrupt)
         FAIL("[" << std::string(input) << "]: " << whole << " or " << pieces);
@@ -119,7 +119,7 @@ TEST_SUITE("fuzz: websockets") {
          "Origin: http://a:80\r\nCookie: a=b; c=\"d\"\r\nX-Forwarded-For: ::1\r\n"
          "Sec-WebSocket-Extensions: permessage-deflate; client_max_window_bits\r\n\r\n"},
         {"\r\n", ":", ",", ";", "=", "[", "]", "://", "@", "Origin: ", "Host: [::1]:9\r\n"}};
-    fuzz::try_many(target, [&](std::string_view input) {
+    fuzz::run_short(target, [&](std::string_view input) {
       const auto answer = broker::handle_upgrade(input, terms);
       const bool agreed = std::holds_alternative<broker::Upgrade>(answer);
       const auto& text = agreed ? std::get<broker::Upgrade>(answer).answer

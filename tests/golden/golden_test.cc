@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Each folder here is a case: plan.yaml, what the cluster showed (view.json), and what must come of
-// it. The files steps.txt, plan.txt, plan.md, plan.json, plan.dot and runbook.md are compared where
-// they are there. `GOLDEN_UPDATE=1 golden_tests` writes them anew: read the difference before it is
-// committed.
+// Each directory here is a case: plan.yaml, the cluster view (view.json), and the expected output.
+// The files steps.txt, plan.txt, plan.md, plan.json, plan.dot and runbook.md are compared if they
+// exist. `GOLDEN_UPDATE=1 golden_tests` rewrites them; review the diff before you commit it.
 #include "base/files.h"
 #include "base/text.h"
 #include "gates/conditions.h"

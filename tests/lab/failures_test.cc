@@ -170,7 +170,7 @@ TEST_SUITE("exec: host failures") {
     REQUIRE(host.executor->activate(support::new_server().version));
     const auto id = host.executor->start({{"-c", "/nowhere.conf"}});
     if (id) host.until_gone(*id);  // systemd may have seen the process before it exited
-    support::eventually("the journal has its last words", [&] {
+    support::eventually("the journal has its last output", [&] {
       return host.executor->last_output(5).find("/nowhere.conf: no such file") != std::string::npos;
     });
   }

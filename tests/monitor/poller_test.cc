@@ -87,7 +87,7 @@ TEST_SUITE("monitor: poller") {
     for (std::size_t i = 0; i < kAccounts; ++i)
       jsz.account_details.push_back({.name = std::to_string(i)});
     fixture.cluster.change("A", [&](auto& a) { a.jsz = jsz; });
-    support::eventually("two sights of A",
+    support::eventually("two samples of A",
                         [&] { return fixture.poller.poll_now().nodes["A"].jetstream_before; });
     const auto seen = fixture.poller.latest();
     const auto& a = seen.nodes.at("A");
@@ -103,7 +103,7 @@ TEST_SUITE("monitor: poller") {
   TEST_CASE("the sample history is cleared when the process changes") {
     PollerFixture fixture;
     fixture.cluster.change("A", [](auto& a) { a.jsz = nats::Jsz{}; });
-    support::eventually("A was seen twice", [&] {
+    support::eventually("A has two samples", [&] {
       const auto a = fixture.poller.poll_now().nodes["A"];
       return a.jetstream_before && a.previous_poll;
     });
@@ -115,7 +115,7 @@ TEST_SUITE("monitor: poller") {
     CHECK_FALSE(a.previous_poll);
   }
 
-  TEST_CASE("a node that is no longer watched leaves no sample behind") {
+  TEST_CASE("a node that is no longer polled has no sample") {
     PollerFixture fixture;
     fixture.poller.poll_now();
     fixture.poller.remove("A");

@@ -13,7 +13,7 @@ namespace {
 
 const nats::Environment kNoEnvironment = [](const std::string&) { return std::nullopt; };
 
-// The tree of a text that must be right.
+// Parses a valid text.
 ConfigValue tree(const std::string& text, const nats::Environment& env = kNoEnvironment) {
   auto parsed = nats::parse_config(text, "t.conf", env);
   INFO(text);
@@ -21,7 +21,7 @@ ConfigValue tree(const std::string& text, const nats::Environment& env = kNoEnvi
   return parsed ? *parsed : ConfigValue();
 }
 
-// The mistake in a text that must be wrong.
+// Returns the error of an invalid text.
 std::string error(const std::string& text, const nats::Environment& env = kNoEnvironment) {
   auto parsed = nats::parse_config(text, "t.conf", env);
   return parsed ? "no mistake" : parsed.error().what;
@@ -43,7 +43,7 @@ std::string text_of(const std::string& text) {
   return config.find("x")->as_text();
 }
 
-// A folder with files for includes, gone with the test.
+// A temporary directory with files to include.
 struct Directory {
   Directory() {
     char name[] = "/tmp/conf_test_XXXXXX";
@@ -224,7 +224,7 @@ TEST_SUITE("nats: config parser") {
     CHECK_FALSE(nats::parse_config(std::string(100000, '[').insert(0, "a: "), "t.conf"));
   }
 
-  // Each text seen from nats-server 2.10.27 -t.
+  // Observed with nats-server 2.10.27 -t.
   TEST_CASE("syntax errors match nats-server's") {
     const std::string end(1, '\0');
     const std::string top =

@@ -15,7 +15,7 @@ namespace {
 
 const std::vector<std::string> kVersions = {"2.9.10", "2.10.27", "2.15.1"};
 
-// What server `name` of a cluster A, B, D of that version answered to /jsz with all details, kept
+// The full /jsz response of server `name` in a cluster A, B, D of that version, recorded
 // in tests/nats/data.
 Jsz answer(const std::string& version, const std::string& name) {
   const auto file = support::in_project("tests/nats/data/jsz-") + version + "-" + name + ".json";

@@ -12,7 +12,7 @@ using nats::Varz;
 
 namespace {
 
-// An answer of a real server, kept in tests/nats/data.
+// A response of a real server, recorded in tests/nats/data.
 Json answer(const std::string& name) {
   auto text = base::read_file(support::in_project("tests/nats/data/") + name + ".json");
   REQUIRE(text);

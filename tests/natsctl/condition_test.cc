@@ -46,7 +46,7 @@ struct ConditionFixture {
 
   bool green(const std::string& condition) { return gates::all_met(evaluate(condition)); }
 
-  // Returns the first result that is not green.
+  // Returns the first result that is not met.
   gates::ConditionResult unmet(const std::string& condition) {
     for (auto& result : evaluate(condition)) {
       if (result.status != ConditionStatus::met) return result;

@@ -237,7 +237,7 @@ TEST_SUITE("actions: preflight") {
   TEST_CASE("a lame duck duration above the plan's is reported and waited for") {
     PreflightFixture before;
     before.plan.policy.drain = {.duration = 30s, .grace = 1s};
-    // A conf without a word means what the server does then.
+    // A key that is missing from the config has the server's default.
     CHECK(before.warns(
         "A: its lame duck mode takes up to 2m, 10s of it before the first client is disconnected"));
     CHECK(actions::drain_limit(before.plan, before.plan.nodes[0]) > 2min);

@@ -193,7 +193,7 @@ TEST_CASE("requirements for /healthz and peers differ by release") {
   CHECK(verdict(core("2.10.18", "2.14.5"), "route-missing-after-reconnect") == "");
 }
 
-TEST_CASE("what a supervisor and a probe see differs by release") {
+TEST_CASE("exit codes and /healthz responses differ by release") {
   CHECK(verdict(core("2.10.27", "2.15.1"), "exit-code-of-sigterm") == "note");
   CHECK(verdict(core("2.11.1", "2.15.1"), "exit-code-of-sigterm") == "");
   CHECK(verdict(core("2.9.10", "2.10.27"), "healthz-in-lame-duck") == "note");

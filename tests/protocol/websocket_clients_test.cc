@@ -196,8 +196,8 @@ void urls_are_gossiped(const Release& release) {
     if (browser) wire.upgrade();
     return addresses(wire.info());
   };
-  support::eventually("A tells of both", [&] { return reported(first, true) == listeners; });
-  support::eventually("B tells of both", [&] { return reported(second, true) == listeners; });
+  support::eventually("A advertises both", [&] { return reported(first, true) == listeners; });
+  support::eventually("B advertises both", [&] { return reported(second, true) == listeners; });
   CHECK(reported(a.port(), false) == ports);
   CHECK(reported(b->port(), false) == ports);
   // Connected clients are notified of changes.

@@ -146,7 +146,7 @@ TEST_SUITE("rehearsal: data flow") {
     REQUIRE(resumed.exit_code == 0);
     received = 0;
     cluster.publish_at_each("shop", "shop.1");
-    support::eventually("the client hears what was published at every server",
+    support::eventually("the client receives what was published at every server",
                         [&] { return received == 3; });
 
     // One server cannot create a consumer because a file blocks its directory. Its /healthz fails

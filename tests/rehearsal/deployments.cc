@@ -59,7 +59,7 @@ accounts {
            kListen + kCluster + "authorization { user: $APP_USER, password: $APP_PASSWORD }\n",
        .environment = {{"APP_USER", "app"}, {"APP_PASSWORD", "\"1234\""}},
        .connect = R"({"verbose":false,"user":"app","pass":"1234"})"},
-      {.title = "includes of includes, each beside the file that names it, and within blocks",
+      {.title = "nested includes, relative to the including file, and within blocks",
        .config = kListen +
                  "include 'conf.d/cluster.conf'\nauthorization { include \"conf.d/users.conf\" }\n",
        .files = {{"conf.d/cluster.conf", kCluster + "include limits/small.conf\n"},
@@ -109,7 +109,7 @@ accounts {
        .config =
            kListen + kCluster + "authorization { users: [ { user: app, password: s3cret } ] }\n",
        .args = {"--user", "x", "--pass", "y"}},
-      {.title = "Debian's file with a cluster added, and nobody has to log in",
+      {.title = "Debian's file with a cluster added, without authentication",
        .config = "host: 127.0.0.1\nport: @client@\nhttp_port: @monitor@\nserver_name @name@\n"
                  "cluster {\n  name demo\n  port: @route@\n  routes [\n    "
                  "nats://127.0.0.1:@other@\n  ]\n}\n",
@@ -132,7 +132,7 @@ cret
 }
 )",
        .connect = R"({"verbose":false,"auth_token":"s3\ncret\n"})"},
-      {.title = "subject mappings, a system account, everybody without a name is one user",
+      {.title = "subject mappings, a system account, and no_auth_user",
        .config = kListen + kCluster + R"(
 mappings = { dir: shelf, "orders.*": [ { destination: "orders.v2.$1", weight: 50% } ] }
 accounts { SYS { users = [ { user: admin, password: a } ] }

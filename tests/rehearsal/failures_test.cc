@@ -321,7 +321,7 @@ TEST_CASE("a supervisor that restarts the old binary is reported, and its server
   const auto clients = std::array{support::Wire::client(testbed.client_port("A")),
                                   support::Wire::client(testbed.client_port("B"))};
   auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
-  support::eventually("A was told to end", [&] {
+  support::eventually("A was signaled", [&] {
     const auto log = base::read_file(testbed.path("state/A/server.log"));
     return log && log->find("Entering lame duck mode") != std::string::npos;
   });

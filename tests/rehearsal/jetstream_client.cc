@@ -118,7 +118,7 @@ void JetStreamClient::work(const std::string& stream,
   REQUIRE(connection_->publish(fmt::format("$JS.API.CONSUMER.MSG.NEXT.{}.{}", stream, consumer),
                                fmt::format(R"({{"batch":{},"expires":5000000000}})", take),
                                inbox));
-  support::eventually("the messages have come", [&] {
+  support::eventually("the messages have arrived", [&] {
     const std::lock_guard lock(box->mutex);
     return box->replies.size() >= static_cast<std::size_t>(take);
   });

@@ -132,7 +132,7 @@ TEST_SUITE("rehearsal: failures") {
     CHECK(testbed.starts(first, options.to.version) == 1);
     // Election and catching up take time; until then the run pauses again.
     support::eventually(
-        "the run goes on to its end",
+        "the run completes",
         [&] { return testbed.natsctl({"resume"}).exit_code == 0; },
         std::chrono::seconds(60));
     for (const auto& node : options.members)

@@ -150,7 +150,7 @@ class Servers {
       return error.empty();
     };
     try {
-      support::eventually("the meta group is whole", is_whole, kLong);
+      support::eventually("the meta group is complete", is_whole, kLong);
     } catch (const std::exception& failure) {
       throw std::runtime_error(failure.what() + ("\n" + error));
     }
@@ -180,7 +180,7 @@ TEST_SUITE("rehearsal: unhealthy although /healthz is ok") {
     }
     servers.lose(others[0]);  // stopped, but still a peer of the meta group
     support::eventually(
-        "the one that was taken away is counted",
+        "the removed server is counted",
         [&] { return servers.message("meta-peers-match", "a meta group of 4: A, B, C, D"); },
         Servers::kLong);
     support::eventually(
@@ -191,7 +191,7 @@ TEST_SUITE("rehearsal: unhealthy although /healthz is ok") {
         Servers::kLong);
     servers.lose(others[1]);  // like a member during its restart
     support::eventually(
-        "two of four: both say ok, and it is seen that they are no quorum",
+        "two of four: both report ok, and the missing quorum is detected",
         [&] {
           return servers.message("meta-peers-current", "meta group") &&
                  servers.message("meta-quorum-without-node", "expected 3 current peers", leader) &&
@@ -210,7 +210,7 @@ TEST_SUITE("rehearsal: unhealthy although /healthz is ok") {
     servers.lose(info["leader"].text());
     servers.lose(info["replicas"].items().at(0)["name"].text());
     support::eventually(
-        "all that are left say ok, and the stream is seen to have no leader",
+        "the remaining servers report ok, and the missing stream leader is detected",
         [&] {
           return servers.message("raft-groups-have-leader", "stream $G > ORDERS has no leader") &&
                  servers.green("healthz-ok");
@@ -227,12 +227,12 @@ TEST_SUITE("rehearsal: unhealthy although /healthz is ok") {
     servers.server(away).stop();
     const auto messages = static_cast<std::uint64_t>(client.publish_many("ORDERS.1", 20'000, 500));
     support::eventually(
-        "two looks have shown what the leader holds",
+        "two samples have the leader's sequence",
         [&] { return servers.reported_before(leader) >= messages; },
         Servers::kLong);
     servers.server(away).start();
     support::eventually(
-        "the copy is judged to be whole",
+        "the replica is complete",
         [&] { return servers.green("streams-caught-up", away); },
         Servers::kLong);
     REQUIRE(servers.seen().nodes.at(away).jetstream);
@@ -251,11 +251,11 @@ TEST_SUITE("rehearsal: unhealthy although /healthz is ok") {
   // leader; the other servers return 200.
   TEST_CASE("routes of two servers with the same name are never stable") {
     Servers servers({"A", "B", "D"});
-    support::eventually("routes are steady", [&] { return servers.green("routes-stable"); });
+    support::eventually("routes are stable", [&] { return servers.green("routes-stable"); });
     support::eventually("routes are complete",
                         [&] { return servers.green("route-pools-complete"); });
     servers.start("twin", "demo", "A");
-    support::eventually("routes are made anew, and the others say ok", [&] {
+    support::eventually("routes are re-established, and the others report ok", [&] {
       return servers.message("routes-stable", "new route: rid") &&
              servers.green("healthz-ok", "B") && servers.green("healthz-ok", "D");
     });

@@ -92,7 +92,7 @@ base::Json JsClients::finish() {
     if (!line.starts_with("{\"event\":\"total\"")) continue;
     if (auto json = base::Json::parse(line)) return *std::move(json);
   }
-  throw std::runtime_error("the JavaScript clients said no total: " + result());
+  throw std::runtime_error("the JavaScript clients printed no total: " + result());
 }
 
 }  // namespace rehearsal

@@ -134,7 +134,7 @@ CommandOutput killed_at_any_time(Testbed& testbed, int kills, unsigned seed) {
     auto running = testbed.start_natsctl(words);
     const auto until =
         std::chrono::steady_clock::now() + std::chrono::milliseconds(milliseconds(random));
-    support::eventually("its time has come", [&] {
+    support::eventually("the time to kill it is reached", [&] {
       return running->ended() || std::chrono::steady_clock::now() >= until;
     });
     running->signal(SIGKILL);

@@ -64,7 +64,7 @@ class Leaders {
 rehearsal::CommandOutput upgrade_with_one_move(const Testbed& testbed,
                                                const std::function<bool()>& observe) {
   Leaders leaders(testbed);
-  support::eventually("somebody leads", [&] {
+  support::eventually("there is a meta leader", [&] {
     leaders.observe();
     return !leaders.seen.empty();
   });

@@ -253,7 +253,7 @@ TEST_CASE("of two concurrent natsctl processes one runs, and the other reports t
   Testbed testbed(options);
   testbed.up();
   auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
-  support::eventually("the first is at work", [&] { return testbed.journal_lines() > 2; });
+  support::eventually("the first run is active", [&] { return testbed.journal_lines() > 2; });
   const auto second = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CHECK(second.exit_code == 8);
   CHECK(second.has("held by natsctl upgrade"));

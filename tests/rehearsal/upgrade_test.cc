@@ -52,7 +52,7 @@ class Application {
   // Returns whether a published message is received.
   bool works() {
     const int before = received_;
-    support::eventually("the application hears itself", [&] {
+    support::eventually("the application receives its own message", [&] {
       static_cast<void>(connection_->publish("orders.1", "hello"));
       static_cast<void>(connection_->flush(std::chrono::seconds(1)));
       return received_ > before;

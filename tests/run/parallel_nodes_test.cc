@@ -37,7 +37,7 @@ TEST_SUITE("exec: parallel nodes") {
       std::atomic<int> here = 0;
       exec::for_each_node_parallel(pointers_to(nodes), [&](const plan::Node&) {
         ++here;
-        support::eventually("the other is at work too", [&] { return here == 2; });
+        support::eventually("the other one runs too", [&] { return here == 2; });
       });
       CHECK(here == 2);
     }

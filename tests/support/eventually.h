@@ -20,7 +20,8 @@ void eventually(const std::string& what,
   const auto end = std::chrono::steady_clock::now() + deadline;
   std::chrono::milliseconds pause(5);
   while (!condition()) {
-    if (std::chrono::steady_clock::now() > end) throw std::runtime_error("waited in vain: " + what);
+    if (std::chrono::steady_clock::now() > end)
+      throw std::runtime_error("timed out waiting until: " + what);
     std::this_thread::sleep_for(pause);
     pause = std::min(pause * 5 / 4 + std::chrono::milliseconds(1), kLongest);
   }

@@ -69,7 +69,7 @@ void starts(TestHost& host) {
   const auto gone = host.executor->signal(Signal::kill, *id);
   REQUIRE_FALSE(gone);
   CHECK(gone.error().code == base::ErrorCode::not_found);
-  eventually("its last lines can be had", [&] {
+  eventually("its last output is available", [&] {
     return host.executor->last_output(5).find("Server Exiting") != std::string::npos;
   });
   REQUIRE(host.executor->forget());

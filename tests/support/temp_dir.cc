@@ -56,7 +56,7 @@ bool test_has_failed() {
 TempDir::TempDir() {
   std::string name = (std::filesystem::temp_directory_path() / "natsctl-test-XXXXXX").string();
   if (::mkdtemp(name.data()) == nullptr)
-    throw std::runtime_error("cannot make a folder like " + name);
+    throw std::runtime_error("cannot create a directory like " + name);
   path_ = name;
 }
 

@@ -63,7 +63,7 @@ WireListener::WireListener()
       ::listen(socket_, SOMAXCONN) != 0) {
     const std::string reason = std::strerror(errno);
     ::close(socket_);
-    throw WireError("a door on port " + std::to_string(port_) + ": " + reason);
+    throw WireError("cannot listen on port " + std::to_string(port_) + ": " + reason);
   }
 }
 
@@ -74,7 +74,7 @@ WireListener::~WireListener() {
 Wire WireListener::accept(std::chrono::milliseconds timeout) {
   pollfd ready{socket_, POLLIN, 0};
   if (::poll(&ready, 1, static_cast<int>(timeout.count())) != 1)
-    throw WireError("nobody dialled port " + std::to_string(port_));
+    throw WireError("no connection to port " + std::to_string(port_));
   return Wire::on(::accept4(socket_, nullptr, nullptr, SOCK_CLOEXEC));
 }
 
@@ -218,7 +218,8 @@ bool Wire::receive(std::chrono::milliseconds timeout) {
   pollfd ready{socket_, POLLIN, 0};
   const bool waits = tls_ == nullptr || SSL_pending(tls_->ssl) == 0;
   if (waits && (timeout.count() < 0 || ::poll(&ready, 1, static_cast<int>(timeout.count())) == 0)) {
-    throw WireError("nothing came in time" + (unread_.empty() ? "" : " after '" + unread_ + "'"));
+    throw WireError("timed out waiting for data" +
+                    (unread_.empty() ? "" : " after '" + unread_ + "'"));
   }
   char bytes[65536];
   const auto count = tls_ != nullptr ? SSL_read(tls_->ssl, bytes, sizeof bytes)

@@ -4,11 +4,11 @@
   become: true
   gather_facts: false
   tasks:
-    - name: the new program lies beside the old one
+    - name: copy the new binary
       copy: { src: "{{ binary }}", dest: /usr/sbin/nats-server.new, mode: "0755" }
-    - name: lame duck
+    - name: enter lame duck mode
       command: systemctl kill --kill-who=main --signal=SIGUSR2 nats-server
-    - name: the server has ended
+    - name: wait for the server to exit
       command: systemctl is-active nats-server
       register: active
       until: active.rc != 0
@@ -16,11 +16,11 @@
       delay: 1
       failed_when: false
       changed_when: false
-    - name: the new program takes its place
+    - name: replace the binary
       command: mv /usr/sbin/nats-server.new /usr/sbin/nats-server
-    - name: it starts
+    - name: start the server
       systemd: { name: nats-server, state: started }
-    - name: it says that it is healthy
+    - name: wait for /healthz
       uri: { url: "http://{{ inventory_hostname }}:8222/healthz" }
       register: health
       until: health.status == 200

@@ -1,5 +1,5 @@
 // clients.mjs SERVERS COUNT [USER PASSWORD]: COUNT clients with the library's defaults stay connected through an
-// upgrade and exchange numbered messages. One JSON object a line tells what happens:
+// upgrade and exchange numbered messages. Prints one JSON object per event:
 //
 //   {"event":"connected","client":0,"server":"127.0.0.1:4222"}
 //   {"event":"status","client":0,"type":"ldm","data":"..."}        every status the library reports
@@ -12,17 +12,17 @@ import { connect } from "@nats-io/transport-node";
 
 const [servers, countText, user, pass] = process.argv.slice(2);
 const count = Number(countText);
-const say = (event, fields) => console.log(JSON.stringify({ event, ...fields }));
+const report = (event, fields) => console.log(JSON.stringify({ event, ...fields }));
 
 const clients = [];
 for (let client = 0; client < count; client++) {
   const nc = await connect({ servers: servers.split(","), user, pass, reconnectTimeWait: 250, maxReconnectAttempts: -1 });
-  say("connected", { client, server: nc.getServer() });
+  report("connected", { client, server: nc.getServer() });
   (async () => {
-    for await (const s of nc.status()) say("status", { client, type: s.type, data: String(s.data ?? s.server ?? "") });
+    for await (const s of nc.status()) report("status", { client, type: s.type, data: String(s.data ?? s.server ?? "") });
   })();
   nc.closed().then((error) => {
-    if (!ending) say("closed", { client, error: String(error ?? "") });
+    if (!ending) report("closed", { client, error: String(error ?? "") });
   });
   clients.push(nc);
 }
@@ -40,7 +40,7 @@ clients.forEach((nc, client) => {
   });
 });
 await Promise.all(clients.map((nc) => nc.flush()));
-say("ready", {});
+report("ready", {});
 
 let sent = 0;
 let answered = 0;
@@ -49,16 +49,16 @@ const tick = setInterval(() => {
   clients[0].publish("rehearsal.js.copy", number);
   clients[0].request("rehearsal.js.request", number, { timeout: 3000 }).then(
     (m) => { if (m.string() === number) answered++; },
-    () => {},  // a request may be lost when its server goes: the difference of sent and answered says so
+    () => {},  // a request may be lost when its server stops: see sent minus answered
   );
 }, 20);
 
 process.stdin.resume();
 process.stdin.on("end", async () => {
   clearInterval(tick);
-  await new Promise((done) => setTimeout(done, 500));  // answers on their way
+  await new Promise((done) => setTimeout(done, 500));  // responses in flight
   ending = true;
-  say("total", { sent, answered, received, servers: clients.map((nc) => nc.getServer()) });
+  report("total", { sent, answered, received, servers: clients.map((nc) => nc.getServer()) });
   await Promise.all(clients.map((nc) => nc.close()));
   process.exit(0);
 });

@@ -1,5 +1,5 @@
-// websocket.mjs SERVER [CA]: two clients with the library's defaults, as a page in a browser has them, exchange messages
-// and requests over a websocket. One JSON object tells what they had:
+// websocket.mjs SERVER [CA]: two clients with the library's defaults, as in a browser, exchange messages
+// and requests over a websocket. Prints the result as one JSON object:
 //
 //   {"received":100,"intact":true,"answered":100,"large":900000,"server":"ws://127.0.0.1:8080"}
 import { wsconnect } from "@nats-io/transport-node";
