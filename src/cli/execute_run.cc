@@ -118,7 +118,7 @@ run::RunnerOptions runner_options(Session& session,
     // records no process is stale.
     if (owner.process.empty() ? !is_known : is_alive(owner.process))
       return run::NodeLeases::Holder::alive;
-    return is_known ? run::NodeLeases::Holder::dead_and_ours : run::NodeLeases::Holder::dead;
+    return is_known ? run::NodeLeases::Holder::dead_and_resumable : run::NodeLeases::Holder::dead;
   };
   result.signal = session.globals.graceful();
   result.pending_request = [store = active_run.store, run = active_run.run] {

@@ -64,7 +64,7 @@ Result<void> NodeLeases::take_lease(exec::Executor& executor,
   const bool is_local = held->host == owner_.host;
   const auto holder = is_local ? owner_state(held->owner) : Holder::dead;
   if (holder == Holder::alive) return taken;
-  if (take_over_ || (is_local && holder == Holder::dead_and_ours)) {
+  if (take_over_ || (is_local && holder == Holder::dead_and_resumable)) {
     TRY(executor.release_lease(held->owner));
     return executor.take_lease(lease, clock_.wall());
   }
@@ -146,7 +146,7 @@ std::string NodeLeases::releasable_owner(exec::Executor& executor,
       this->held() ? Result<std::optional<exec::Executor::Lease>>({}) : executor.read_lease();
   const bool is_stale_own_lease = held && *held && (*held)->host == owner_.host &&
                                   LeaseOwner::parse((*held)->owner).run == owner_.run &&
-                                  owner_state((*held)->owner) == Holder::dead_and_ours;
+                                  owner_state((*held)->owner) == Holder::dead_and_resumable;
   return is_stale_own_lease ? (*held)->owner : owner_.text();
 }
 

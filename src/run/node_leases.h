@@ -39,8 +39,8 @@ class NodeLeases {
   // State of a lease's owner on this host.
   enum class Holder {
     alive,
-    dead,           // its run may be incomplete
-    dead_and_ours,  // its run is in this state directory and can be resumed
+    dead,                // its run may be incomplete
+    dead_and_resumable,  // its run is in this state directory and can be resumed
   };
   using OwnerState = std::function<Holder(const std::string& owner)>;
 

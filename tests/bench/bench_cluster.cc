@@ -30,11 +30,11 @@ Peer& BenchCluster::connect(int port) {
   return *peers_.emplace_back(std::make_unique<Peer>(Peer::client(port)));
 }
 
-Peer& BenchCluster::near() {
+Peer& BenchCluster::local() {
   return connect(servers_.front()->port());
 }
 
-Peer& BenchCluster::far() {
+Peer& BenchCluster::remote() {
   return connect(servers_.back()->port());
 }
 

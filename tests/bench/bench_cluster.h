@@ -20,8 +20,8 @@ class BenchCluster {
                         const std::string& config = {});
 
   // Adds a client of the first or of the last server. The reference stays valid.
-  Peer& near();
-  Peer& far();
+  Peer& local();
+  Peer& remote();
 
   int port() const { return servers_.front()->port(); }
 

@@ -81,7 +81,7 @@ class Churn final : public Trial {
 
   BenchCluster cluster_;
   Effort effort_;
-  Peer& peer_ = cluster_.near();
+  Peer& peer_ = cluster_.local();
   std::size_t next_ = 0;
 };
 

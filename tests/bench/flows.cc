@@ -51,7 +51,7 @@ Scenario publish_only(std::size_t payload, const std::string& name, const std::s
   goals[0].limit = 1.0 / 5;
   return {"publish-" + name, "publish only, " + size, goals, [=](const auto& release, auto effort) {
             auto trial = fresh(release, effort);
-            trial->flow.sources.push_back({&trial->cluster.near(), same("bench.x", payload)});
+            trial->flow.sources.push_back({&trial->cluster.local(), same("bench.x", payload)});
             return trial;
           }};
 }
@@ -61,9 +61,9 @@ TrialType one_to_one(TrialType trial, std::size_t payload, std::size_t pairs = 1
   Flow& flow = trial->flow;
   for (std::size_t i = 0; i < pairs; ++i) {
     const std::string subject = "bench." + std::to_string(i);
-    Peer& sink = trial->cluster.far();
+    Peer& sink = trial->cluster.remote();
     subscribe(sink, subject);
-    Peer& source = trial->cluster.near();
+    Peer& source = trial->cluster.local();
     wait_for_interest(source, sink, subject);
     flow.sources.push_back({&source, same(subject, payload)});
     flow.sinks.push_back(&sink);
@@ -110,11 +110,11 @@ Scenario fan_out(std::size_t receivers) {
           [=](const auto& release, auto effort) {
             auto trial = fresh(release, effort);
             for (std::size_t i = 0; i < receivers; ++i) {
-              trial->flow.sinks.push_back(&trial->cluster.near());
+              trial->flow.sinks.push_back(&trial->cluster.local());
               subscribe(*trial->flow.sinks.back(), "bench.x");
             }
             trial->flow.sources.push_back(
-                {&trial->cluster.near(), same("bench.x", 128, receivers * 2)});
+                {&trial->cluster.local(), same("bench.x", 128, receivers * 2)});
             trial->flow.copies = receivers;
             trial->flow.sink_bytes = receivers * msg_bytes("bench.x", "1", 128);
             return trial;
@@ -126,10 +126,10 @@ Scenario queue_group() {
       "queue-10", "queue group of 10, 128 B", flow_goals(), [](const auto& release, auto effort) {
         auto trial = fresh(release, effort);
         for (int i = 0; i < 10; ++i) {
-          trial->flow.sinks.push_back(&trial->cluster.near());
+          trial->flow.sinks.push_back(&trial->cluster.local());
           subscribe(*trial->flow.sinks.back(), "bench.x crew");
         }
-        trial->flow.sources.push_back({&trial->cluster.near(), same("bench.x", 128)});
+        trial->flow.sources.push_back({&trial->cluster.local(), same("bench.x", 128)});
         trial->flow.sink_bytes = msg_bytes("bench.x", "1", 128);
         return trial;
       }};
@@ -144,7 +144,7 @@ Scenario four_to_four() {
 // Publishes to `count` subjects in order, with one subscriber for all of them.
 void publish_subjects(FlowTrial& trial, std::size_t count, std::string_view filter) {
   constexpr std::size_t kDigits = 6;
-  Peer& sink = trial.cluster.near();
+  Peer& sink = trial.cluster.local();
   if (filter.empty()) {
     std::string lines;
     for (std::size_t i = 0; i < count; ++i)
@@ -158,7 +158,7 @@ void publish_subjects(FlowTrial& trial, std::size_t count, std::string_view filt
   trial.flow.sinks.push_back(&sink);
   trial.flow.sink_bytes = msg_bytes("bench." + padded(0, kDigits), padded(0, kDigits), 128);
   trial.flow.sources.push_back(
-      {&trial.cluster.near(), render(count, kBlockBytes, [&](std::size_t i) {
+      {&trial.cluster.local(), render(count, kBlockBytes, [&](std::size_t i) {
          return pub_frame("bench." + padded(i, kDigits), payload);
        })});
 }
@@ -185,7 +185,7 @@ Scenario subjects(bool with_other_subscriptions) {
       goals,
       [=](const auto& release, auto effort) {
         auto trial = fresh(release, effort);
-        Peer& others = trial->cluster.near();
+        Peer& others = trial->cluster.local();
         for (std::size_t i = 0; with_other_subscriptions && i < effort.subscriptions; ++i) {
           others.send_all("SUB other." + std::to_string(i) + ".x " + std::to_string(i) + "\r\n");
           if (i % 1000 == 999) others.sync();
@@ -205,7 +205,7 @@ Scenario with_idle_connections() {
           [](const auto& release, auto effort) {
             auto trial = fresh(release, effort);
             for (std::size_t i = 0; i < effort.connections; ++i)
-              trial->cluster.near();
+              trial->cluster.local();
             return one_to_one(std::move(trial), 128);
           },
           false};

@@ -118,8 +118,8 @@ class RequestReply final : public Trial {
   BenchCluster cluster_;
   Effort effort_;
   std::size_t in_flight_;
-  Peer& requester_ = cluster_.near();
-  Peer& responder_ = cluster_.near();
+  Peer& requester_ = cluster_.local();
+  Peer& responder_ = cluster_.local();
   FrameReader requests_{responder_, msg_bytes("service", "1", kPayload) + std::strlen("inbox ")};
   FrameReader replies_{requester_, msg_bytes("inbox", "1", kPayload)};
   Epoll epoll_;
@@ -170,8 +170,8 @@ class Paced final : public Trial {
   BenchCluster cluster_;
   Effort effort_;
   std::chrono::nanoseconds step_;
-  Peer& source_ = cluster_.near();
-  Peer& sink_ = cluster_.near();
+  Peer& source_ = cluster_.local();
+  Peer& sink_ = cluster_.local();
   FrameReader frames_{sink_, msg_bytes("bench.x", "1", kPayload)};
   Epoll epoll_;
 };

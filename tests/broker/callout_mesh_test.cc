@@ -43,10 +43,10 @@ void check_across(const Release& there, const Release& here) {
   guest.info();
   guest.send(R"(CONNECT {"verbose":false,"user":"ann"})");
   guest.send("PING");
-  const auto asked = service.next();
-  CHECK(asked.claims["nats"]["server_id"]["name"].text() == "NEAR");
-  CHECK(asked.claims["nats"]["server_id"]["cluster"].text() == "C");
-  service.admit(asked, Json::object({{"aud", "APP"}}));
+  const auto callout = service.next();
+  CHECK(callout.claims["nats"]["server_id"]["name"].text() == "NEAR");
+  CHECK(callout.claims["nats"]["server_id"]["cluster"].text() == "C");
+  service.admit(callout, Json::object({{"aud", "APP"}}));
   CHECK(guest.line_with("PONG") == "PONG");
 }
 

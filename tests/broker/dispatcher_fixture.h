@@ -48,18 +48,18 @@ class RecordingEndpoint : public Endpoint {
 
 // A single worker on the test's thread; its event loop does not run.
 struct DispatcherFixture {
-  SubscriptionPtr subscribe(RecordingEndpoint& who,
+  SubscriptionPtr subscribe(RecordingEndpoint& subscriber,
                             std::string subject,
                             std::string queue = {},
                             std::int32_t weight = 1) {
     auto subscription = std::make_shared<Subscription>();
-    switch (who.destination()->kind) {
+    switch (subscriber.destination()->kind) {
       case ConnectionHandle::Kind::route:
         subscription->kind = Subscription::Kind::routed;
         break;
       case ConnectionHandle::Kind::leaf:
         subscription->kind = Subscription::Kind::leaf;
-        subscription->origin = who.destination()->leaf->cluster;
+        subscription->origin = subscriber.destination()->leaf->cluster;
         break;
       default:
         break;
@@ -68,7 +68,7 @@ struct DispatcherFixture {
     subscription->queue = std::move(queue);
     subscription->sid = "1";
     subscription->weight = weight;
-    subscription->to = who.destination();
+    subscription->to = subscriber.destination();
     dispatcher.subscribe(account, subscription);
     return subscription;
   }

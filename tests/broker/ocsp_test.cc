@@ -37,9 +37,9 @@ void client_certificates_are_checked(const Release& release) {
     wire.sync();
   };
   CHECK_NOTHROW(connect_client(ann));
-  CHECK(responder.asked() == 1);
+  CHECK(responder.request_count() == 1);
   CHECK_NOTHROW(connect_client(ann));  // the OCSP response is valid
-  CHECK(responder.asked() == 1);
+  CHECK(responder.request_count() == 1);
   responder.revoke();
   const auto bob = authority.issue("bob", "bob", {}, "localhost", responder.url());
   CHECK_THROWS(connect_client(bob));
@@ -79,7 +79,8 @@ void reload_does_not_block() {
   config.replace(config.find(before), before.size(), after);
   REQUIRE(base::write_file(server.config_file(), config));
   server.signal(SIGHUP);
-  support::eventually("the responder receives a request", [&] { return responder.asked() == 2; });
+  support::eventually("the responder receives a request",
+                      [&] { return responder.request_count() == 2; });
   Wire wire(server.port());
   CHECK_NOTHROW(wire.info());
   responder.be_silent(false);

@@ -122,9 +122,9 @@ void check_threshold(const ServerProcess& server) {
   Pair pair(server);
   pair.send_request("short");
   const std::string reply = next_reply(pair.service, "short");
-  const auto asked = std::chrono::steady_clock::now();
+  const auto requested_at = std::chrono::steady_clock::now();
   support::eventually("more than twice the threshold has passed", [&] {
-    return std::chrono::steady_clock::now() - asked > std::chrono::milliseconds(600);
+    return std::chrono::steady_clock::now() - requested_at > std::chrono::milliseconds(600);
   });
   answer(pair.service, reply, "late");
   pair.service.sync();

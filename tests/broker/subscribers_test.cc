@@ -101,9 +101,9 @@ TEST_SUITE("broker: subscribers") {
       support::wait_for_remotes(a, 1);
       Wire requester = with_subscription(ann_at(a), "inbox 1");
       support::eventually("an answer in less than the half second that others have", [&] {
-        const auto asked = std::chrono::steady_clock::now();
+        const auto requested_at = std::chrono::steady_clock::now();
         CHECK(request_count(requester, "news") == "0");
-        return std::chrono::steady_clock::now() - asked < std::chrono::milliseconds(400);
+        return std::chrono::steady_clock::now() - requested_at < std::chrono::milliseconds(400);
       });
     });
   }

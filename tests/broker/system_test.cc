@@ -82,8 +82,8 @@ Json without_system(Json answer) {
   return answer;
 }
 
-std::uint64_t cid_of(Operator& who, const std::string& name) {
-  const Json connz = who.answer("$SYS.REQ.SERVER.PING.CONNZ", R"({"acc":"RED"})");
+std::uint64_t cid_of(Operator& admin, const std::string& name) {
+  const Json connz = admin.answer("$SYS.REQ.SERVER.PING.CONNZ", R"({"acc":"RED"})");
   for (const Json& client : connz["data"]["connections"].items()) {
     if (client["name"].text() == name) return client["cid"].unsigned_integer();
   }
@@ -117,8 +117,8 @@ TEST_SUITE("broker: system account") {
                                         "HEALTHZ"}) {
         CAPTURE(id);
         CAPTURE(service);
-        const auto subject = [&](Operator& who) {
-          return "$SYS.REQ.SERVER." + (id == "PING" ? id : who.id()) + "." + service;
+        const auto subject = [&](Operator& admin) {
+          return "$SYS.REQ.SERVER." + (id == "PING" ? id : admin.id()) + "." + service;
         };
         CHECK(support::difference(mine.answer(subject(mine)), real.answer(subject(real))) == "");
       }
@@ -145,8 +145,8 @@ TEST_SUITE("broker: system account") {
       CAPTURE(subject);
       std::vector<Json> events;
       for (const ServerProcess* server : {&ours, &theirs}) {
-        Operator who(*server);
-        who.listen(subject);
+        Operator admin(*server);
+        admin.listen(subject);
         Wire client = Wire::client(server->port(), kRed);
         client.sync();
         client.send("-ERR 'enough'");
@@ -156,7 +156,7 @@ TEST_SUITE("broker: system account") {
         stranger.send(
             R"(CONNECT {"verbose":false,"user":"ann","pass":"guess","name":"n","lang":"c","version":"1"})");
         stranger.closed();
-        events.push_back(who.next());
+        events.push_back(admin.next());
       }
       CHECK(support::difference(events[0], events[1]) == "");
     }
@@ -166,21 +166,21 @@ TEST_SUITE("broker: system account") {
     for (const Release& release : {Release::broker(), Release::real("2.10")}) {
       CAPTURE(release.binary.string());
       const ServerProcess server(with_accounts("A", release));
-      Operator who(server);
-      const std::string own = "$SYS.REQ.SERVER." + who.id();
+      Operator admin(server);
+      const std::string own = "$SYS.REQ.SERVER." + admin.id();
       Wire client = Wire::client(server.port(), kRed);
       client.sync();
-      const std::string cid = std::to_string(cid_of(who, "orders"));
-      CHECK(who.answer(own + ".LDM", R"({"cid":99999})")["error"]["description"].text() ==
+      const std::string cid = std::to_string(cid_of(admin, "orders"));
+      CHECK(admin.answer(own + ".LDM", R"({"cid":99999})")["error"]["description"].text() ==
             "no such client id");
-      CHECK(who.answer(own + ".LDM", "{\"cid\":" + cid + "}").find("error") == nullptr);
+      CHECK(admin.answer(own + ".LDM", "{\"cid\":" + cid + "}").find("error") == nullptr);
       CHECK(client.info()["ldm"].boolean());
-      CHECK(who.answer(own + ".KICK", R"({"cid":99999})")["error"]["description"].text() ==
+      CHECK(admin.answer(own + ".KICK", R"({"cid":99999})")["error"]["description"].text() ==
             "no such client or leafnode id");
-      CHECK(who.answer(own + ".KICK", "{\"cid\":" + cid + "}").find("error") == nullptr);
+      CHECK(admin.answer(own + ".KICK", "{\"cid\":" + cid + "}").find("error") == nullptr);
       CHECK(client.closed());
       const Json closed =
-          who.answer("$SYS.REQ.SERVER.PING.CONNZ", R"({"state":1,"acc":"RED","auth":true})");
+          admin.answer("$SYS.REQ.SERVER.PING.CONNZ", R"({"state":1,"acc":"RED","auth":true})");
       CHECK(closed["data"]["connections"].items().front()["reason"].text() == "Kicked");
     }
   }
@@ -191,13 +191,13 @@ TEST_SUITE("broker: system account") {
       ServerSettings settings = with_accounts("A", release);
       settings.config += "server_name: A\n";  // 2.10 ignores the flag at a reload
       const ServerProcess server(settings);
-      Operator who(server);
-      const std::string subject = "$SYS.REQ.SERVER." + who.id() + ".RELOAD";
+      Operator admin(server);
+      const std::string subject = "$SYS.REQ.SERVER." + admin.id() + ".RELOAD";
       std::ofstream(server.config_file(), std::ios::app) << "max_payload: 2048\n";
-      CHECK(who.answer(subject)["error"]["description"].text() == "");
-      CHECK(who.answer("$SYS.REQ.SERVER.PING.VARZ")["data"]["max_payload"].integer() == 2048);
+      CHECK(admin.answer(subject)["error"]["description"].text() == "");
+      CHECK(admin.answer("$SYS.REQ.SERVER.PING.VARZ")["data"]["max_payload"].integer() == 2048);
       std::ofstream(server.config_file(), std::ios::app) << "nonsense: 1\n";
-      CHECK(who.answer(subject)["error"]["code"].integer() == 500);
+      CHECK(admin.answer(subject)["error"]["code"].integer() == 500);
     }
   }
 
@@ -221,22 +221,22 @@ TEST_SUITE("broker: system account") {
     const std::set<std::string> all = {"A", "B", "C", "D", "E"};
     for (const auto& server : servers) {
       CAPTURE(server->name());
-      Operator who(*server);
+      Operator admin(*server);
       // Interest in the reply subject propagates asynchronously.
       support::eventually("all answer", [&] {
         std::set<std::string> names;
-        who.send_request("$SYS.REQ.SERVER.PING.VARZ");
+        admin.send_request("$SYS.REQ.SERVER.PING.VARZ");
         try {
           while (names != all)
-            names.insert(who.next()["data"]["server_name"].text());
+            names.insert(admin.next()["data"]["server_name"].text());
         } catch (const support::WireError&) {
           return false;
         }
         return true;
       });
     }
-    Operator who(*servers[0]);
-    const Json routez = who.answer("$SYS.REQ.SERVER.PING.ROUTEZ", R"({"server_name":"C"})");
+    Operator admin(*servers[0]);
+    const Json routez = admin.answer("$SYS.REQ.SERVER.PING.ROUTEZ", R"({"server_name":"C"})");
     CHECK(routez["server"]["name"].text() == "C");
   }
 

@@ -41,18 +41,18 @@ void a_restart_is_waited_for(const std::string& type, EngineAccess access = Engi
     }
     over = true;
   });
-  int looks = 0;
+  int polls = 0;
   while (!over) {
     const auto facts = host.executor->facts();
     if (!facts && facts.error().code == base::ErrorCode::timeout)
       continue;  // interrupted during a response
     CHECK_MESSAGE((facts && facts->running && facts->running->id == found->id),
                   (facts ? "it is another server" : facts.error().what));
-    ++looks;
+    ++polls;
   }
   restart.join();
   REQUIRE(error == "");
-  CHECK(looks > 0);
+  CHECK(polls > 0);
   CHECK(host.facts().running->id == found->id);
 }
 

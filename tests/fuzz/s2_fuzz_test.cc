@@ -17,13 +17,13 @@ std::string streamed(const std::string& text, broker::S2Level level) {
 }
 
 // Decodes the input in pieces of at most this size.
-std::string received(std::string_view bytes, std::size_t most, std::size_t room_size) {
+std::string received(std::string_view bytes, std::size_t max_bytes, std::size_t room_size) {
   base::S2Reader reader;
   std::string text;
   const auto room = std::make_unique<char[]>(room_size);
   while (!bytes.empty()) {
     // A heap block of the exact size, so that a sanitizer detects reads beyond it.
-    const auto size = std::min(most, bytes.size());
+    const auto size = std::min(max_bytes, bytes.size());
     const auto block = std::make_unique<char[]>(size);
     std::copy_n(bytes.begin(), size, block.get());
     bytes.remove_prefix(size);

@@ -76,7 +76,7 @@ TEST_SUITE("fuzz: websockets") {
   }
 
   TEST_CASE("a compressed message inflates identically for any split, or fails") {
-    const auto inflated = [](std::string_view input, std::size_t step, std::size_t most) {
+    const auto inflated = [](std::string_view input, std::size_t step, std::size_t max_bytes) {
       broker::Inflater inflater;
       std::string text;
       while (!inflater.is_done()) {
@@ -84,8 +84,8 @@ TEST_SUITE("fuzz: websockets") {
         input.remove_prefix(piece.size());
         inflater.give(piece, input.empty());
         for (;;) {
-          const auto room = std::make_unique<char[]>(most);
-          const auto got = inflater.take({room.get(), most});
+          const auto room = std::make_unique<char[]>(max_bytes);
+          const auto got = inflater.take({room.get(), max_bytes});
           if (!got) return text + " corrupt";
           if (*got == 0) break;
           text.append(room.get(), *got);

@@ -16,13 +16,13 @@
 namespace {
 
 struct Outcome {
-  std::string way;
+  std::string method;
   std::chrono::duration<double> took{};
   monitor::ProbeResult traffic;
 
   std::string row() const {
     return fmt::format("| {} | {:.0f} s | {} and {} of {} | {} and {} of {} |\n",
-                       way,
+                       method,
                        took.count(),
                        traffic.plain.lost,
                        traffic.handover.lost,
@@ -35,7 +35,7 @@ struct Outcome {
 
 // Runs with the test's own traffic probe.
 Outcome under_traffic(const lab::Cluster& cluster,
-                      const std::string& way,
+                      const std::string& method,
                       const std::function<lab::CommandOutput()>& upgrade) {
   const auto clock = base::system_clock();
   monitor::ProbeSettings settings;
@@ -46,7 +46,7 @@ Outcome under_traffic(const lab::Cluster& cluster,
   REQUIRE_MESSAGE(probe, (probe ? "" : probe.error().what));
   const auto begin = std::chrono::steady_clock::now();
   const auto result = upgrade();
-  Outcome outcome{way, std::chrono::steady_clock::now() - begin, (*probe)->finish()};
+  Outcome outcome{method, std::chrono::steady_clock::now() - begin, (*probe)->finish()};
   REQUIRE_MESSAGE(result.exit_code == 0, result.text);
   cluster.check_upgraded();
   return outcome;

@@ -120,22 +120,22 @@ class Fleet {
 
 TEST_SUITE("rehearsal: hosts behind ssh") {
   TEST_CASE("many hosts are checked in the time of the slowest, not of all, in 100 MiB") {
-    const int most = static_cast<int>(support::number_from("NATSCTL_TEST_HOSTS", kMany));
-    const Fleet fleet(most);
+    const int max_hosts = static_cast<int>(support::number_from("NATSCTL_TEST_HOSTS", kMany));
+    const Fleet fleet(max_hosts);
     const auto few = fleet.measure_check(kFew);
-    const auto many = fleet.measure_check(most);
+    const auto many = fleet.measure_check(max_hosts);
     MESSAGE(fmt::format("{} hosts: {:.1f} s, {:.0f} MiB; {} hosts: {:.1f} s, {:.0f} MiB",
                         kFew,
                         few.seconds,
                         few.peak_mib,
-                        most,
+                        max_hosts,
                         many.seconds,
                         many.peak_mib));
     CHECK_MESSAGE(few.exit_code == 0, few.result);
     CHECK_MESSAGE(many.exit_code == 0, many.result.substr(0, 3000));
     CHECK(many.peak_mib < 100);
-    // A few hosts in parallel take as long as one; all hosts in sequence would take `most` times as
+    // A few hosts in parallel take as long as one; all hosts in sequence would take `max_hosts` times as
     // long. The limit is only a fifth of that, because both ends share the local processors.
-    CHECK(many.seconds < few.seconds * most / 5);
+    CHECK(many.seconds < few.seconds * max_hosts / 5);
   }
 }

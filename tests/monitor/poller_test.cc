@@ -32,10 +32,10 @@ TEST_SUITE("monitor: poller") {
     support::eventually("A answers",
                         [&] { return fixture.poller.poll_now().nodes["A"].varz.has_value(); });
     fixture.cluster.change("A", [](auto& a) { a.restart("2.10.28"); });
-    const auto asked = fixture.clock->now();
+    const auto requested_at = fixture.clock->now();
     const auto seen = fixture.poller.poll_now();
     CHECK(seen.nodes.at("A").varz->version == "2.10.28");
-    CHECK(seen.nodes.at("A").taken >= asked);
+    CHECK(seen.nodes.at("A").taken >= requested_at);
     const auto view = monitor::observe(fixture.cluster.plan(), seen);
     CHECK(view.nodes.at("A").server_id == "A-2");
     CHECK(view.nodes.at("A").remotes == 1);
@@ -143,28 +143,28 @@ TEST_SUITE("monitor: sample history") {
     SampleFixture samples;
     nats::Varz varz;
     varz.server_id = "A-1";
-    const auto asked = [&](std::optional<std::int64_t> total) {
+    const auto requested_at = [&](std::optional<std::int64_t> total) {
       varz.total_connections = total;
       const bool expected = samples.memory.needs_refused_clients(varz, samples.now);
       if (expected) samples.memory.store_refused_clients(std::set<std::string>{"app"});
       return expected;
     };
-    CHECK(asked(7));
+    CHECK(requested_at(7));
     samples.now += 6s;
-    CHECK_FALSE(asked(7));
+    CHECK_FALSE(requested_at(7));
     CHECK(samples.poll_now("A-1").refused_clients == std::set<std::string>{"app"});
-    CHECK(asked(8));
+    CHECK(requested_at(8));
     samples.now += 5s;
-    CHECK(asked(8));  // a login may have been late
+    CHECK(requested_at(8));  // a login may have been late
     samples.now += 1s;
-    CHECK_FALSE(asked(8));
+    CHECK_FALSE(requested_at(8));
     samples.memory.store_refused_clients(std::nullopt);  // no response
-    CHECK(asked(8));
+    CHECK(requested_at(8));
     varz.server_id = "A-2";  // restarted
-    CHECK(asked(8));
+    CHECK(requested_at(8));
     CHECK_FALSE(samples.poll_now("A-1").refused_clients);
     samples.now += 6s;
-    CHECK(asked(std::nullopt));  // unknown number of connections
+    CHECK(requested_at(std::nullopt));  // unknown number of connections
   }
 
   TEST_CASE("the JetStream poll interval grows with the cost of the response") {

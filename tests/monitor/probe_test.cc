@@ -324,12 +324,12 @@ TEST_SUITE("monitor: traffic probe") {
     settings.requests = 100;
     auto probe = monitor::TrafficProbe::start(settings, *cluster.clock);
     REQUIRE(probe);
-    const auto asked = [&] { return (*probe)->result().handover_requests.sent; };
-    support::eventually("requests flow", [&] { return asked() > 50; });
+    const auto requests_sent = [&] { return (*probe)->result().handover_requests.sent; };
+    support::eventually("requests flow", [&] { return requests_sent() > 50; });
     cluster.a.signal(SIGUSR2);
     cluster.a.wait_for_exit(60s);
-    const auto until = asked() + 50;
-    support::eventually("they flow on", [&] { return asked() > until; });
+    const auto until = requests_sent() + 50;
+    support::eventually("they flow on", [&] { return requests_sent() > until; });
     const auto result = (*probe)->finish();
     CAPTURE(result.to_json().dump());
     CHECK(result.handover.lost == 0);

@@ -23,9 +23,9 @@ std::vector<Release> real_releases() {
 }
 
 // Returns the names of the servers that respond.
-std::set<std::string> names(SystemAccount& system, std::size_t most) {
+std::set<std::string> names(SystemAccount& system, std::size_t max_responses) {
   std::set<std::string> found;
-  const auto answers = system.request_all("VARZ", {}, most);
+  const auto answers = system.request_all("VARZ", {}, max_responses);
   REQUIRE_MESSAGE(answers, answers.error().what);
   for (const auto& answer : *answers)
     found.insert(answer.server.name);

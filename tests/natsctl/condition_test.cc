@@ -44,7 +44,7 @@ struct ConditionFixture {
     return gates::evaluate({condition}, {plan, step, now, before, clock.now(), temp_expected});
   }
 
-  bool green(const std::string& condition) { return gates::all_met(evaluate(condition)); }
+  bool is_met(const std::string& condition) { return gates::all_met(evaluate(condition)); }
 
   // Returns the first result that is not met.
   gates::ConditionResult unmet(const std::string& condition) {
@@ -68,14 +68,14 @@ TEST_SUITE("gates: conditions") {
       ConditionFixture fixture;
       fixture.start_temp();
       fixture.lost = {"A", "B", "C"};
-      CHECK_FALSE(fixture.green(row.name));
+      CHECK_FALSE(fixture.is_met(row.name));
       fixture.lost.clear();
       fixture.outdated = {"A", "B", "C"};
-      CHECK_FALSE(fixture.green(row.name));
+      CHECK_FALSE(fixture.is_met(row.name));
       fixture.outdated.clear();
       for (const auto* name : {"A", "B", "C"})
         fixture.change(name, [](auto& s) { s.hangs = true; });
-      CHECK_FALSE(fixture.green(row.name));
+      CHECK_FALSE(fixture.is_met(row.name));
     }
   }
 
@@ -103,9 +103,9 @@ TEST_SUITE("gates: conditions") {
 
   TEST_CASE("only a new server id proves a restart") {
     ConditionFixture fixture;
-    CHECK_FALSE(fixture.green("new-server-id"));
+    CHECK_FALSE(fixture.is_met("new-server-id"));
     fixture.change("A", [](auto& a) { a.restart("2.10.27"); });
-    CHECK(fixture.green("new-server-id"));
+    CHECK(fixture.is_met("new-server-id"));
     fixture.before.clear();
     CHECK(fixture.unmet("new-server-id").status == ConditionStatus::unknown);
   }
@@ -114,31 +114,31 @@ TEST_SUITE("gates: conditions") {
     ConditionFixture fixture;
     CHECK(fixture.unmet("on-target-version").sentence() ==
           "on-target-version: A: 2.10.27, expected 2.10.28");
-    CHECK(fixture.green("on-previous-version"));
+    CHECK(fixture.is_met("on-previous-version"));
     fixture.change("A", [](auto& a) { a.restart("2.10.28"); });
-    CHECK(fixture.green("on-target-version"));
-    CHECK_FALSE(fixture.green("on-previous-version"));
+    CHECK(fixture.is_met("on-target-version"));
+    CHECK_FALSE(fixture.is_met("on-previous-version"));
     fixture.step.node.clear();  // the whole cluster
     CHECK(fixture.unmet("on-target-version").node == "B");
   }
 
   TEST_CASE("a full mesh is evaluated per pair of servers, not by the number of routes") {
     ConditionFixture fixture;
-    CHECK(fixture.green("full-mesh"));  // four connections per pair
+    CHECK(fixture.is_met("full-mesh"));  // four connections per pair
     fixture.change("A", [](auto& a) { a.pool = 1; });
     fixture.change("A", [](auto& a) { a.reports_names = false; });  // like 2.9
-    CHECK(fixture.green("full-mesh"));
+    CHECK(fixture.is_met("full-mesh"));
     fixture.start_temp();
     fixture.change("C", [](auto& c) { c.cut_off = {"B"}; });
     const auto unmet = fixture.unmet("full-mesh");
     CHECK(unmet.sentence() == "full-mesh: B: routes to A, expected routes to A, C");
     fixture.temp_expected = false;
-    CHECK(fixture.green("full-mesh"));
+    CHECK(fixture.is_met("full-mesh"));
   }
 
   TEST_CASE("a server started with another config does not match the plan") {
     ConditionFixture fixture;
-    CHECK(fixture.green("identity-matches-plan"));
+    CHECK(fixture.is_met("identity-matches-plan"));
     fixture.change("A", [](auto& a) { a.cluster = "other"; });
     CHECK(mentions(fixture.unmet("identity-matches-plan"),
                    "cluster name is 'other', expected 'demo'"));
@@ -154,17 +154,17 @@ TEST_SUITE("gates: conditions") {
     CHECK(mentions(fixture.unmet("identity-matches-plan"), "has client port"));
     for (auto& node : fixture.plan.nodes)
       node.executor.type = "docker";
-    CHECK(fixture.green("identity-matches-plan"));
+    CHECK(fixture.is_met("identity-matches-plan"));
   }
 
   TEST_CASE("a route is complete with all the connections of its pool") {
     ConditionFixture fixture;
-    CHECK(fixture.green("route-pools-complete"));
+    CHECK(fixture.is_met("route-pools-complete"));
     fixture.change("A", [](auto& a) { a.pool = 2; });
     CHECK(fixture.unmet("route-pools-complete").sentence() ==
           "route-pools-complete: A: 2 of 3 route connections to B, expected the whole pool");
     fixture.change("B", [](auto& b) { b.pool = 1, b.reports_names = false; });  // like 2.9
-    CHECK(fixture.green("route-pools-complete"));
+    CHECK(fixture.is_met("route-pools-complete"));
   }
 
   TEST_CASE("flapping routes indicate two servers with the same name") {
@@ -172,7 +172,7 @@ TEST_SUITE("gates: conditions") {
     CHECK(fixture.unmet("routes-stable").status == ConditionStatus::unknown);
     for (const auto* name : {"A", "B"})
       fixture.change(name, [](auto& s) { s.newest_route_before = s.newest_route; });
-    CHECK(fixture.green("routes-stable"));
+    CHECK(fixture.is_met("routes-stable"));
     fixture.change("B", [](auto& b) { b.newest_route = 7594; });
     CHECK(fixture.unmet("routes-stable").sentence() ==
           "routes-stable: B: new route: rid 7594, previously 9, expected no new route since the "
@@ -182,22 +182,22 @@ TEST_SUITE("gates: conditions") {
   TEST_CASE("a server is not drained if the others lack capacity for its clients") {
     ConditionFixture fixture;
     fixture.change("A", [](auto& a) { a.clients = {"one", "two", "three"}; });
-    CHECK(fixture.green("capacity-for-clients"));
+    CHECK(fixture.is_met("capacity-for-clients"));
     fixture.change("B", [](auto& b) { b.clients = {"four"}, b.max_connections = 3; });
     CHECK(mentions(fixture.unmet("capacity-for-clients"),
                    "A: available connections: B (2), expected capacity for the 3 clients of A"));
     fixture.start_temp();
-    CHECK(fixture.green("capacity-for-clients"));
+    CHECK(fixture.is_met("capacity-for-clients"));
     fixture.temp_expected = false;
     fixture.change("B", [](auto& b) { b.max_connections = -1; });
-    CHECK(fixture.green("capacity-for-clients"));
+    CHECK(fixture.is_met("capacity-for-clients"));
   }
 
   TEST_CASE("a healthy server without routes is no part of the mesh") {
     ConditionFixture fixture;
     fixture.change("A", [](auto& a) { a.cut_off = {"B"}; });
-    CHECK(fixture.green("healthz-ok"));
-    CHECK_FALSE(fixture.green("full-mesh"));
+    CHECK(fixture.is_met("healthz-ok"));
+    CHECK_FALSE(fixture.is_met("full-mesh"));
   }
 
   TEST_CASE("a restarted node needs no route to an unresponsive one") {
@@ -207,16 +207,16 @@ TEST_SUITE("gates: conditions") {
     fixture.before =
         support::make_baseline(fixture.plan, fixture.cluster.snapshot(fixture.clock.now()));
     fixture.change("B", [](auto& b) { b.up = false; });
-    CHECK(fixture.green("full-mesh"));
-    CHECK(fixture.green("clients-reconnected"));
-    CHECK(fixture.green("jetstream-enabled"));
+    CHECK(fixture.is_met("full-mesh"));
+    CHECK(fixture.is_met("clients-reconnected"));
+    CHECK(fixture.is_met("jetstream-enabled"));
     fixture.change("A", [](auto& a) { a.cut_off = {"C"}; });
     CHECK(fixture.unmet("full-mesh").node == "A");
     fixture.change("A", [](auto& a) { a.cut_off = {}; });
     fixture.step.action = "verify";
-    CHECK_FALSE(fixture.green("full-mesh"));
-    CHECK_FALSE(fixture.green("clients-reconnected"));
-    CHECK_FALSE(fixture.green("jetstream-enabled"));
+    CHECK_FALSE(fixture.is_met("full-mesh"));
+    CHECK_FALSE(fixture.is_met("clients-reconnected"));
+    CHECK_FALSE(fixture.is_met("jetstream-enabled"));
     fixture.step.action = "start-node";
     CHECK(fixture.unmet("other-nodes-healthy").node == "B");  // checked before a node is stopped
   }
@@ -238,21 +238,21 @@ TEST_SUITE("gates: conditions") {
         a.healthy = false;
         a.health_error = health_error;
       });
-      CHECK(fixture.green("healthz-ok-or-catching-up"));
-      CHECK_FALSE(fixture.green("healthz-ok"));
+      CHECK(fixture.is_met("healthz-ok-or-catching-up"));
+      CHECK_FALSE(fixture.is_met("healthz-ok"));
     }
     for (const auto* health_error : {"failed to be ready for connections after 1ms: server",
                                      "JetStream has not established contact with a meta leader"}) {
       CAPTURE(health_error);
       fixture.change("A", [&](auto& a) { a.health_error = health_error; });
-      CHECK_FALSE(fixture.green("healthz-ok-or-catching-up"));
+      CHECK_FALSE(fixture.is_met("healthz-ok-or-catching-up"));
     }
   }
 
   TEST_CASE("the health of the other nodes does not depend on the step's node") {
     ConditionFixture fixture;
     fixture.change("A", [](auto& a) { a.up = false; });
-    CHECK(fixture.green("other-nodes-healthy"));
+    CHECK(fixture.is_met("other-nodes-healthy"));
     fixture.change("B", [](auto& b) { b.healthy = false; });
     CHECK(fixture.unmet("other-nodes-healthy").node == "B");
   }
@@ -260,7 +260,7 @@ TEST_SUITE("gates: conditions") {
   TEST_CASE("the other nodes are not healthy while a route between them flaps") {
     ConditionFixture fixture;
     fixture.change("B", [](auto& b) { b.newest_route_before = b.newest_route - 1; });
-    CHECK(fixture.green("other-nodes-healthy"));  // its only route leads to the step's node
+    CHECK(fixture.is_met("other-nodes-healthy"));  // its only route leads to the step's node
     fixture.start_temp();
     CHECK(fixture.unmet("other-nodes-healthy").actual == "a new route to C");
   }
@@ -276,9 +276,9 @@ TEST_SUITE("gates: conditions") {
     CHECK(mentions(fixture.unmet("clients-drained"), "the other servers have 1 client"));
     // One client may have disconnected for good.
     fixture.change("B", [](auto& b) { b.clients = {"three", "one"}; });
-    CHECK(fixture.green("clients-drained"));
+    CHECK(fixture.is_met("clients-drained"));
     fixture.change("A", [](auto& a) { a.up = false; });
-    CHECK(fixture.green("clients-drained"));
+    CHECK(fixture.is_met("clients-drained"));
     fixture.change("A", [](auto& a) { a.up = a.hangs = true; });
     CHECK(fixture.unmet("clients-drained").status ==
           ConditionStatus::unknown);  // stopped is not ended
@@ -297,13 +297,13 @@ TEST_SUITE("gates: conditions") {
         monitor::node_baseline("A", fixture.cluster.snapshot(fixture.clock.now()));
     fixture.change("A", [&](auto& a) { a.refused = clients(3); });
     // Two clients always fail, and one more failure is tolerated.
-    CHECK(fixture.green("no-new-auth-failures"));
+    CHECK(fixture.is_met("no-new-auth-failures"));
     fixture.change("A", [&](auto& a) { a.refused = clients(4); });
     CHECK(mentions(fixture.unmet("no-new-auth-failures"),
                    "A: new authentication failures of 2 clients: app (orders-2, 10.0.0.7), "
                    "app (orders-3, 10.0.0.7), expected at most 1"));
     fixture.before["A"].clients = 20;
-    CHECK(fixture.green("no-new-auth-failures"));  // two of twenty
+    CHECK(fixture.is_met("no-new-auth-failures"));  // two of twenty
     fixture.before.clear();
     CHECK(fixture.unmet("no-new-auth-failures").status == ConditionStatus::unknown);
     fixture.change("A", [](auto& a) { a.hangs = true; });
@@ -312,9 +312,9 @@ TEST_SUITE("gates: conditions") {
 
   TEST_CASE("the temporary node has joined when routes lead both ways") {
     ConditionFixture fixture;
-    CHECK_FALSE(fixture.green("temp-node-joined"));
+    CHECK_FALSE(fixture.is_met("temp-node-joined"));
     fixture.start_temp();
-    CHECK(fixture.green("temp-node-joined"));
+    CHECK(fixture.is_met("temp-node-joined"));
     fixture.change("C", [](auto& c) { c.cut_off = {"A"}; });
     CHECK(mentions(fixture.unmet("temp-node-joined"), "no route to A"));
   }
@@ -322,7 +322,7 @@ TEST_SUITE("gates: conditions") {
   TEST_CASE("clients know the temporary node unless advertising is off, which is reported") {
     ConditionFixture fixture;
     fixture.start_temp();
-    CHECK(fixture.green("temp-node-advertised"));
+    CHECK(fixture.is_met("temp-node-advertised"));
     fixture.change("B", [](auto& b) { b.advertises = false; });
     CHECK(mentions(fixture.unmet("temp-node-advertised"), "no_advertise"));
     fixture.change("B", [](auto& b) { b.advertises = true; });
@@ -334,17 +334,17 @@ TEST_SUITE("gates: conditions") {
     ConditionFixture fixture;
     fixture.start_temp();
     fixture.temp_expected = false;
-    CHECK_FALSE(fixture.green("temp-node-removed"));
+    CHECK_FALSE(fixture.is_met("temp-node-removed"));
     fixture.change("B", [](auto& b) { b.reports_names = false; });
     CHECK(mentions(fixture.unmet("temp-node-removed"), "still running"));
     fixture.change("C", [](auto& c) { c.up = false; });
-    CHECK(fixture.green("temp-node-removed"));
+    CHECK(fixture.is_met("temp-node-removed"));
   }
 
   TEST_CASE("the gate after the removal of the temporary node evaluates the members") {
     ConditionFixture fixture;
     fixture.step.node = "C";
-    CHECK(fixture.green("healthz-ok"));
+    CHECK(fixture.is_met("healthz-ok"));
   }
 
   TEST_CASE("users are compared in the configs, whatever their order and spelling") {
@@ -361,7 +361,7 @@ TEST_SUITE("gates: conditions") {
                  "authorization { users = [ {username: b, pass: y}, "
                  "{user: a, password: x, permission: {pub: {allow: [\"o.>\"]}}} ] }\n");
     dir.file("C.conf", ours);
-    CHECK(fixture.green("same-auth-config"));
+    CHECK(fixture.is_met("same-auth-config"));
     dir.file("b.conf",
              "authorization { users = [ {user: b, password: other}, {user: a, password: x} ] }\n");
     const auto unmet = fixture.unmet("same-auth-config");
@@ -371,7 +371,7 @@ TEST_SUITE("gates: conditions") {
     CHECK_FALSE(mentions(unmet, "other;"));  // contains no secret
     dir.file("b.conf", ours);
     fixture.change("C", [](auto& c) { c.auth_required = true; });
-    CHECK_FALSE(fixture.green("same-auth-config"));
+    CHECK_FALSE(fixture.is_met("same-auth-config"));
   }
 
   TEST_CASE("server arguments are equivalent to config keys") {

@@ -12,11 +12,11 @@ class Engine {
  public:
   explicit Engine(const std::string& image) { containers_.current = container(image, ""); }
 
-  // Executes up to `most` of the changes that switch to this image.
-  void swap_to(const std::string& image, std::size_t most = 100) {
+  // Executes up to `max_changes` of the changes that switch to this image.
+  void swap_to(const std::string& image, std::size_t max_changes = 100) {
     const auto all = exec::plan_container_swap("a", containers_, image);
     REQUIRE_MESSAGE(all, (all ? "" : all.error().what));
-    for (std::size_t at = 0; at < all->size() && at < most; ++at)
+    for (std::size_t at = 0; at < all->size() && at < max_changes; ++at)
       apply_change((*all)[at], image);
   }
 

@@ -60,7 +60,7 @@ TEST_SUITE("gates: jetstream") {
       CHECK(results[0].status == gates::ConditionStatus::met);
       CHECK(results[0].actual == "no JetStream");
     }
-    CHECK(fixture.green(kStop));
+    CHECK(fixture.is_met(kStop));
   }
 
   TEST_CASE("a server without JetStream data is unknown") {
@@ -108,9 +108,9 @@ TEST_SUITE("gates: jetstream") {
     fixture.show(
         [](const auto& node, auto& jsz) { jsz.meta_cluster->leader = node == "A" ? "B" : "A"; });
     CHECK(has(fixture.unmet("meta-leader-agreed"), "a meta leader among the servers of this plan"));
-    CHECK_FALSE(fixture.green({"meta-peers-current"}));
-    CHECK_FALSE(fixture.green({"meta-peers-match"}));
-    CHECK_FALSE(fixture.green({"meta-quorum-without-node"}));
+    CHECK_FALSE(fixture.is_met({"meta-peers-current"}));
+    CHECK_FALSE(fixture.is_met({"meta-peers-match"}));
+    CHECK_FALSE(fixture.is_met({"meta-quorum-without-node"}));
     fixture.show([](const auto& node, auto& jsz) {
       if (node == "B") jsz.meta_cluster->leader.clear();
     });
@@ -124,7 +124,7 @@ TEST_SUITE("gates: jetstream") {
       if (node == "B") jsz.meta_cluster->leader = "B";
     });
     CHECK(has(fixture.unmet("meta-peers-current"), "no server of this plan leads the meta group"));
-    CHECK_FALSE(fixture.green({"meta-quorum-without-node"}));
+    CHECK_FALSE(fixture.is_met({"meta-quorum-without-node"}));
   }
 
   TEST_CASE("the peer status reported by 2.15 followers is ignored") {
@@ -188,7 +188,7 @@ TEST_SUITE("gates: jetstream") {
     JetStreamFixture fixture;
     fixture.cluster.change("C", [](auto& c) { c.up = true; });
     fixture.temp_expected = true;
-    CHECK(fixture.green(kBack));
+    CHECK(fixture.is_met(kBack));
     fixture.jetstream.servers.push_back("C");
     fixture.jetstream.peers.push_back("C");
     fixture.show_twice();
@@ -243,9 +243,9 @@ TEST_SUITE("gates: jetstream") {
     };
     fixture.show(waiting(9));
     fixture.show(waiting(4));
-    CHECK(fixture.green({"meta-peers-current"}));
+    CHECK(fixture.is_met({"meta-peers-current"}));
     fixture.show(waiting(4));
-    CHECK_FALSE(fixture.green({"meta-peers-current"}));
+    CHECK_FALSE(fixture.is_met({"meta-peers-current"}));
   }
 
   TEST_CASE("a stream without a leader is unhealthy although every server is healthy") {
@@ -254,7 +254,7 @@ TEST_SUITE("gates: jetstream") {
     fixture.show_twice();
     CHECK(has(fixture.unmet("raft-groups-have-leader"),
               "stream APP > ORDERS has no leader: A reports none, B reports none, D reports none"));
-    CHECK_FALSE(fixture.green({"raft-quorum-without-node"}));
+    CHECK_FALSE(fixture.is_met({"raft-quorum-without-node"}));
     CHECK(has(fixture.unmet("no-stream-data-lost"), "is not available on any server"));
   }
 

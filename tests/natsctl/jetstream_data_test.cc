@@ -12,7 +12,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.show();
     fixture.stream().ends_at["D"] = 1484;
     fixture.show();
-    CHECK(fixture.green({"replicas-current"}));
+    CHECK(fixture.is_met({"replicas-current"}));
     CHECK(has(fixture.unmet("streams-caught-up"),
               "D: stream APP > ORDERS ends at sequence 1484, but its leader A was at 5028 before"));
   }
@@ -29,7 +29,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     });
     CHECK(has(fixture.unmet("streams-caught-up"),
               "A: stream APP > ORDERS ends at sequence 0, but its leader B was at 20000 before"));
-    CHECK(fixture.green({"raft-groups-have-leader"}));
+    CHECK(fixture.is_met({"raft-groups-have-leader"}));
   }
 
   TEST_CASE("two replicas that both claim leadership count as no leader") {
@@ -62,12 +62,12 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.stream().ends_at["D"] = 180;
     fixture.show(lags);
     // The leader was at 100 in the previous sample.
-    CHECK(fixture.green({"replicas-current", "streams-caught-up"}));
+    CHECK(fixture.is_met({"replicas-current", "streams-caught-up"}));
     fixture.stream().last = fixture.stream().messages = 300;
     fixture.stream().ends_at["D"] = 199;
     fixture.show(lags);
-    CHECK_FALSE(fixture.green({"replicas-current"}));
-    CHECK_FALSE(fixture.green({"streams-caught-up"}));
+    CHECK_FALSE(fixture.is_met({"replicas-current"}));
+    CHECK_FALSE(fixture.is_met({"streams-caught-up"}));
   }
 
   TEST_CASE("servers with different poll intervals are compared with earlier samples") {
@@ -102,7 +102,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
       if (node == "D") jsz.account_details[0].stream_detail[0].state.messages = 60;
     };
     fixture.show(fewer);
-    CHECK(fixture.green({"streams-caught-up"}));  // the samples may differ in time
+    CHECK(fixture.is_met({"streams-caught-up"}));  // the samples may differ in time
     fixture.show(fewer);
     CHECK(has(fixture.unmet("streams-caught-up"), "has 60 messages from sequence 1"));
   }
@@ -113,7 +113,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.show_twice([](const auto& node, auto& jsz) {
       jsz.account_details[0].stream_detail[0].state.first_seq = node == "D" ? 101 : 0;
     });
-    CHECK(fixture.green({"streams-caught-up"}));
+    CHECK(fixture.is_met({"streams-caught-up"}));
   }
 
   TEST_CASE("a stream that is empty after a restart has lost its messages") {
@@ -142,10 +142,10 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.stream().last = 510;
     fixture.stream().messages = 310;
     fixture.show_twice();
-    CHECK(fixture.green({"no-stream-data-lost"}));  // ten new messages
+    CHECK(fixture.is_met({"no-stream-data-lost"}));  // ten new messages
     fixture.stream().messages = 290;
     fixture.show_twice();
-    CHECK(fixture.green({"no-stream-data-lost"}));  // twenty messages were acknowledged
+    CHECK(fixture.is_met({"no-stream-data-lost"}));  // twenty messages were acknowledged
     fixture.stream().messages = 500;
     fixture.show_twice();
     CHECK(has(fixture.unmet("no-stream-data-lost"),
@@ -160,7 +160,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.stream().first = 31;
     fixture.stream().messages = 80;
     fixture.show_twice(limited);
-    CHECK(fixture.green({"no-stream-data-lost"}));
+    CHECK(fixture.is_met({"no-stream-data-lost"}));
     fixture.stream().first = 5;
     fixture.show_twice(limited);
     CHECK(has(fixture.unmet("no-stream-data-lost"), "started at sequence 11 and now starts at 5"));
@@ -181,7 +181,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
         config.max_age = std::chrono::hours(24);
         jsz.now = *base::parse_time(time);
       });
-      return fixture.green({"no-stream-data-lost"});
+      return fixture.is_met({"no-stream-data-lost"});
     };
     CHECK_FALSE(is_explained_at("2026-01-01T12:00:00Z"));
     CHECK(is_explained_at("2026-01-02T00:00:00Z"));
@@ -216,7 +216,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.show_twice();
     CHECK(has(fixture.unmet("no-stream-data-lost"), "ended at sequence 200"));
     fixture.step.node.clear();
-    CHECK(fixture.green({"no-stream-data-lost"}));  // it was 100 when the run started
+    CHECK(fixture.is_met({"no-stream-data-lost"}));  // it was 100 when the run started
     fixture.before.clear();
     CHECK(has(fixture.unmet("no-stream-data-lost"), "the state before the change is unknown"));
   }
@@ -231,7 +231,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
         has(fixture.unmet("raft-quorum-without-node"),
             "D: without it, stream APP > ORDERS of 3 replicas has A, expected 2 current replicas"));
     fixture.step.node = "B";  // this replica is already offline
-    CHECK(fixture.green({"raft-quorum-without-node"}));
+    CHECK(fixture.is_met({"raft-quorum-without-node"}));
   }
 
   TEST_CASE("a stopped node needs no quorum check before its start") {
@@ -244,7 +244,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     });
     CHECK(sentences(fixture.evaluate(kStop)) == "");
     fixture.cluster.change("D", [](auto& d) { d.up = d.hangs = true; });
-    CHECK_FALSE(fixture.green(kStop));  // a hung server has not exited
+    CHECK_FALSE(fixture.is_met(kStop));  // a hung server has not exited
   }
 
   TEST_CASE("in a cluster of five a group that lost two of its three servers cannot spare one") {
@@ -270,13 +270,13 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK(has(unmet, "accept_offline: [APP/SINGLE]"));
     CHECK(has(unmet, "stream APP > PAIR has two replicas"));
     CHECK_FALSE(has(unmet, "ELSEWHERE"));
-    CHECK(fixture.green({"raft-quorum-without-node", "loss-accepted"}));
+    CHECK(fixture.is_met({"raft-quorum-without-node", "loss-accepted"}));
     fixture.plan.policy.jetstream.accept_offline = {"SINGLE", "APP/PAIR"};
-    CHECK(fixture.green(kStop));
+    CHECK(fixture.is_met(kStop));
     fixture.plan.policy.jetstream.accept_offline = {"OTHER/*"};
-    CHECK_FALSE(fixture.green(kStop));
+    CHECK_FALSE(fixture.is_met(kStop));
     fixture.plan.policy.jetstream.accept_offline = {"*"};
-    CHECK(fixture.green(kStop));
+    CHECK(fixture.is_met(kStop));
   }
 
   TEST_CASE("accepting downtime does not accept the loss of an R1 memory stream") {
@@ -286,10 +286,10 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK(has(fixture.unmet("loss-accepted"),
               "stream APP > CACHE has its 100 messages only in the memory of D"));
     fixture.plan.policy.jetstream.accept_loss = {"CACHE"};
-    CHECK(fixture.green(kStop));
+    CHECK(fixture.is_met(kStop));
     fixture.stream().last = fixture.stream().messages = fixture.stream().first = 0;
     fixture.show_twice();
-    CHECK(fixture.green({"no-stream-data-lost"}));
+    CHECK(fixture.is_met({"no-stream-data-lost"}));
   }
 
   TEST_CASE("a consumer with fewer replicas than its stream is reported unless it is ephemeral") {
@@ -301,7 +301,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
       if (node == "D")
         jsz.account_details[0].stream_detail[0].consumer_detail[0].config = {.num_replicas = 1};
     });
-    CHECK(fixture.green({"offline-accepted"}));
+    CHECK(fixture.is_met({"offline-accepted"}));
   }
 
   TEST_CASE("the loss of an R1 memory consumer's acknowledgments must be accepted") {
@@ -317,7 +317,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK_FALSE(has(unmet, "THREE"));
     CHECK_FALSE(has(unmet, "FILE"));
     fixture.plan.policy.jetstream.accept_loss = {"APP/ORDERS/ONE"};
-    CHECK(fixture.green(kStop));
+    CHECK(fixture.is_met(kStop));
 
     // The stream has three replicas; its consumers are now in memory as well.
     fixture.stream().storage = "memory";
@@ -337,7 +337,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
       });
     };
     with_policy("explicit");
-    CHECK(fixture.green({"offline-accepted"}));
+    CHECK(fixture.is_met({"offline-accepted"}));
     CHECK(has(fixture.unmet("loss-accepted"), "consumer APP > ORDERS > R4nd0m keeps"));
     CHECK(has(fixture.unmet("loss-accepted"), "accept_loss: [APP/ORDERS/*]"));
     fixture.before = support::make_baseline(fixture.plan, fixture.now());
@@ -345,10 +345,10 @@ TEST_SUITE("gates: jetstream data and quorum") {
     with_policy("explicit");
     CHECK(has(fixture.unmet("no-consumer-state-lost"), "had acknowledgments up to 5"));
     with_policy("none");
-    CHECK(fixture.green(kStop));
+    CHECK(fixture.is_met(kStop));
     fixture.stream().consumers.clear();  // its client has left
     fixture.show_twice();
-    CHECK(fixture.green({"no-consumer-state-lost", "consumers-served"}));
+    CHECK(fixture.is_met({"no-consumer-state-lost", "consumers-served"}));
   }
 
   TEST_CASE("accepting a consumer reset does not accept the loss of its stream") {
@@ -357,7 +357,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.stream().consumers[0].ack_floor = 0;
     fixture.stream().last = fixture.stream().messages = 50;
     fixture.show_twice();
-    CHECK(fixture.green({"no-consumer-state-lost"}));
+    CHECK(fixture.is_met({"no-consumer-state-lost"}));
     CHECK(has(fixture.unmet("no-stream-data-lost"), "ended at sequence 100 and now ends at 50"));
   }
 
@@ -367,7 +367,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.show_twice();
     CHECK(has(fixture.unmet("meta-quorum-without-node"), "accept_api_offline"));
     fixture.plan.policy.jetstream.accept_api_offline = true;
-    CHECK(fixture.green({"meta-quorum-without-node"}));
+    CHECK(fixture.is_met({"meta-quorum-without-node"}));
   }
 
   TEST_CASE("many unhealthy groups are shortened to a few names and a count") {

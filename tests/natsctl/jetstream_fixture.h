@@ -80,7 +80,7 @@ struct JetStreamFixture {
     return gates::evaluate(conditions, {plan, step, seen, before, clock.now(), temp_expected});
   }
 
-  bool green(const std::vector<std::string>& conditions) {
+  bool is_met(const std::vector<std::string>& conditions) {
     return gates::all_met(evaluate(conditions));
   }
 

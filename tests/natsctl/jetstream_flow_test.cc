@@ -12,7 +12,7 @@ TEST_SUITE("gates: jetstream flow") {
       jsz.account_details[0].stream_detail[1].mirror = {.name = "ORDERS"};
     };
     fixture.show_twice(mirror);
-    CHECK(fixture.green({"sources-followed"}));
+    CHECK(fixture.is_met({"sources-followed"}));
     fixture.stream().last = 120;
     fixture.show_twice(mirror);
     fixture.show_twice(mirror);
@@ -20,7 +20,7 @@ TEST_SUITE("gates: jetstream flow") {
         fixture.unmet("sources-followed"),
         "stream APP > COPY mirrors stream ORDERS: it ends at sequence 100, APP > ORDERS at 120"));
     fixture.before[monitor::kWholeCluster].jetstream->streams["APP > ORDERS"].last_seq = 110;
-    CHECK(fixture.green({"sources-followed"}));
+    CHECK(fixture.is_met({"sources-followed"}));
   }
 
   TEST_CASE("a stream without contact to its source is unhealthy, also without new messages") {
@@ -34,7 +34,7 @@ TEST_SUITE("gates: jetstream flow") {
     fixture.show_twice(silent);
     CHECK(has(fixture.unmet("sources-followed"), ": no contact"));
     fixture.before = support::make_baseline(fixture.plan, fixture.now());
-    CHECK(fixture.green({"sources-followed"}));  // the source was already inactive before
+    CHECK(fixture.is_met({"sources-followed"}));  // the source was already inactive before
   }
 
   TEST_CASE("a consumer that had a client has one again, or has no pending messages") {
@@ -47,18 +47,18 @@ TEST_SUITE("gates: jetstream flow") {
       });
     };
     show(0, 9);
-    CHECK(fixture.green({"consumers-served"}));  // it had no clients before
+    CHECK(fixture.is_met({"consumers-served"}));  // it had no clients before
     show(1, 0);
     fixture.before = support::make_baseline(fixture.plan, fixture.now());
     show(0, 0);
-    CHECK(fixture.green({"consumers-served"}));
+    CHECK(fixture.is_met({"consumers-served"}));
     show(0, 9);
     CHECK(has(fixture.unmet("consumers-served"), "lost its subscribers: 9 pending"));
     fixture.stream().consumers[0].delivered = 12;
     fixture.show([=](const auto&, nats::Jsz& jsz) {
       jsz.account_details[0].stream_detail[0].consumer_detail[0].num_pending = 7;
     });
-    CHECK(fixture.green({"consumers-served"}));  // some messages were delivered
+    CHECK(fixture.is_met({"consumers-served"}));  // some messages were delivered
   }
 
   TEST_CASE("only the assets that the plan accepts as unhealthy are ignored") {
@@ -73,13 +73,13 @@ TEST_SUITE("gates: jetstream flow") {
     };
     fixture.show_twice(ghost);
     const std::vector<std::string> evaluated = {"replicas-current", "raft-quorum-without-node"};
-    CHECK_FALSE(fixture.green(evaluated));
+    CHECK_FALSE(fixture.is_met(evaluated));
     for (const auto* pattern : {"ORDERS/GHOST", "APP/ORDERS/GHOST", "ORDERS"}) {
       fixture.plan.policy.jetstream.accept_unhealthy = {pattern};
-      CHECK(fixture.green(evaluated));
+      CHECK(fixture.is_met(evaluated));
     }
     fixture.plan.policy.jetstream.accept_unhealthy = {"ORDERS/DUR", "GHOST"};
-    CHECK_FALSE(fixture.green(evaluated));
+    CHECK_FALSE(fixture.is_met(evaluated));
 
     nats::Healthz health{.status = "unavailable",
                          .error = "JetStream consumer 'APP > ORDERS > GHOST' is not current"};

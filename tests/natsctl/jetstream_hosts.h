@@ -14,14 +14,14 @@ struct JetStreamHosts {
   monitor::Poller poller{clock};
   plan::Plan plan = cluster.plan();
   actions::Executors executors;
-  std::shared_ptr<std::vector<std::string>> asked = std::make_shared<std::vector<std::string>>();
+  std::shared_ptr<std::vector<std::string>> calls = std::make_shared<std::vector<std::string>>();
 
   JetStreamHosts() {
     support::FakeJetStream().show(cluster);
     cluster.serve();
     for (const auto& node : plan.nodes) {
       poller.add(node);
-      auto executor = std::make_unique<support::FakeExecutor>(node.name, asked);
+      auto executor = std::make_unique<support::FakeExecutor>(node.name, calls);
       executor->run_foreign({node.client.port});
       executors[node.name] = std::move(executor);
     }

@@ -45,13 +45,13 @@ TEST_SUITE("actions: up") {
     CHECK(site.up() == "");
     CHECK(site.result.find("D: missing from the JetStream meta group; restarting it once") !=
           std::string::npos);
-    CHECK(*site.asked == std::vector<std::string>{"D signal interrupt", "D start"});
+    CHECK(*site.calls == std::vector<std::string>{"D signal interrupt", "D start"});
   }
 
   TEST_CASE("a server that is unhealthy for another reason is not restarted") {
     LocalServers site;
     site.cluster.change("D", [](auto& d) { d.healthy = false; });
     CHECK(site.up().find("gate cluster-up timed out after 1m") != std::string::npos);
-    CHECK(site.asked->empty());
+    CHECK(site.calls->empty());
   }
 }

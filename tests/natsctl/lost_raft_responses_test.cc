@@ -67,7 +67,7 @@ TEST_SUITE("actions: lost Raft responses") {
     Started site;
     site.leader_contacted_d(40s);
     CHECK(site.restart_if_raft_responses_lost() == "");
-    CHECK(*site.asked == std::vector<std::string>{"D signal interrupt", "D start"});
+    CHECK(*site.calls == std::vector<std::string>{"D signal interrupt", "D start"});
     CHECK(site.notes.find("D: restarted once, because the JetStream meta leader A had received no "
                           "responses from it for 40s") == 0);
   }
@@ -78,7 +78,7 @@ TEST_SUITE("actions: lost Raft responses") {
     site.cluster.change("A", [](auto& a) { a.up = false; });
     site.waiting.happens = [&] { site.cluster.change("A", [](auto& a) { a.up = true; }); };
     CHECK(site.restart_if_raft_responses_lost() == "");
-    CHECK(*site.asked == std::vector<std::string>{"D signal interrupt", "D start"});
+    CHECK(*site.calls == std::vector<std::string>{"D signal interrupt", "D start"});
   }
 
   TEST_CASE("a server is not restarted if the leader has contact with it or there is no leader") {
@@ -103,6 +103,6 @@ TEST_SUITE("actions: lost Raft responses") {
         site.cluster.change(name, [](auto& each) { each.jsz.reset(); });
     }
     CHECK(site.restart_if_raft_responses_lost() == "");
-    CHECK(site.asked->empty());
+    CHECK(site.calls->empty());
   }
 }

@@ -29,7 +29,7 @@ struct PreflightFixture {
   support::FakeClock clock;
   plan::Plan plan = cluster.plan();
   actions::Executors executors;
-  std::shared_ptr<std::vector<std::string>> asked = std::make_shared<std::vector<std::string>>();
+  std::shared_ptr<std::vector<std::string>> calls = std::make_shared<std::vector<std::string>>();
 
   PreflightFixture() {
     const auto real = support::Release::real("2.10");
@@ -37,11 +37,11 @@ struct PreflightFixture {
     for (auto& node : plan.nodes) {
       cluster.change(node.name, [](auto& server) { server.version = "2.9.10"; });
       node.config = dir.file(node.name + ".conf", config_of(node));
-      auto executor = std::make_unique<support::FakeExecutor>(node.name, asked);
+      auto executor = std::make_unique<support::FakeExecutor>(node.name, calls);
       executor->run_foreign({node.client.port, node.route.port, node.monitor.port});
       executors[node.name] = std::move(executor);
     }
-    executors["C"] = std::make_unique<support::FakeExecutor>("C", asked);
+    executors["C"] = std::make_unique<support::FakeExecutor>("C", calls);
   }
 
   // Returns the config that the server has loaded.
@@ -88,7 +88,7 @@ TEST_SUITE("actions: preflight") {
     CHECK(all == "");
     // The running binaries validate their configs (-t).
     const auto program = before.host("A").state.running->binary.string();
-    CHECK(std::set<std::string>(before.asked->begin(), before.asked->end()) ==
+    CHECK(std::set<std::string>(before.calls->begin(), before.calls->end()) ==
           std::set<std::string>{"A run " + program, "B run " + program});
   }
 
@@ -126,7 +126,7 @@ TEST_SUITE("actions: preflight") {
     before.cluster.change("B", [](auto& server) { server.version = "2.10.27"; });
     CHECK(errors() == 0);
     CHECK(actions::stage(before.host("A"), before.plan.release, before.plan.nodes[0]));
-    CHECK(before.asked->empty());  // nothing was copied
+    CHECK(before.calls->empty());  // nothing was copied
   }
 
   TEST_CASE("a container without a planned image gets the one that it runs, in the new version") {

@@ -36,19 +36,19 @@ TEST_SUITE("gates: settled") {
     clients(20);
     fixture.before = support::make_baseline(fixture.plan, fixture.now());
     clients(18);
-    CHECK(fixture.green({"clients-reconnected"}));
+    CHECK(fixture.is_met({"clients-reconnected"}));
     clients(17);
     CHECK(has(fixture.unmet("clients-reconnected"),
               "17 clients, expected at least 18 of the previous 20"));
     clients(5);
     fixture.before = support::make_baseline(fixture.plan, fixture.now());
     clients(4);  // of a few clients, one may disconnect for good
-    CHECK(fixture.green({"clients-reconnected"}));
+    CHECK(fixture.is_met({"clients-reconnected"}));
     clients(3);
     CHECK(has(fixture.unmet("clients-reconnected"),
               "3 clients, expected at least 4 of the previous 5"));
     fixture.before.clear();
-    CHECK_FALSE(fixture.green({"clients-reconnected"}));
+    CHECK_FALSE(fixture.is_met({"clients-reconnected"}));
   }
 
   TEST_CASE("recent errors are compared with the baseline rate") {

@@ -61,7 +61,7 @@ struct SuperCluster {
     return gates::evaluate({condition}, {plan, step, now, before, clock.now(), temp_expected});
   }
 
-  bool green(const std::string& condition) { return gates::all_met(evaluate(condition)); }
+  bool is_met(const std::string& condition) { return gates::all_met(evaluate(condition)); }
 
   std::string unmet(const std::string& condition) {
     return jetstream_fixture::sentences(evaluate(condition));
@@ -81,7 +81,7 @@ TEST_SUITE("natsctl: super-cluster") {
     for (const auto* condition :
          {"full-mesh", "other-nodes-healthy", "gateways-connected", "leafnodes-connected"}) {
       CAPTURE(fixture.unmet(condition));
-      CHECK(fixture.green(condition));
+      CHECK(fixture.is_met(condition));
     }
   }
 
@@ -91,9 +91,9 @@ TEST_SUITE("natsctl: super-cluster") {
     CHECK(fixture.unmet("gateways-connected") ==
           "gateways-connected: D: gateways to none, expected gateways to EAST\n");
     CHECK_FALSE(
-        fixture.green("other-nodes-healthy"));  // so no node of the other cluster is changed
+        fixture.is_met("other-nodes-healthy"));  // so no node of the other cluster is changed
     fixture.step.node = "D";
-    CHECK(fixture.green("other-nodes-healthy"));  // restarting D itself may repair it
+    CHECK(fixture.is_met("other-nodes-healthy"));  // restarting D itself may repair it
   }
 
   TEST_CASE("a previous gateway must reconnect, also to a cluster outside the plan") {
@@ -112,13 +112,13 @@ TEST_SUITE("natsctl: super-cluster") {
       fixture.now.nodes[node].gatewayz->outbound["EAST"] = fixture.now.nodes["A"].varz->server_id;
     fixture.step.node = "C";
     CAPTURE(fixture.unmet("temp-node-removed"));
-    CHECK(fixture.green("temp-node-removed"));
+    CHECK(fixture.is_met("temp-node-removed"));
     fixture.now.nodes["E"].gatewayz->outbound["EAST"] = "ID of C";
     CHECK(fixture.unmet("temp-node-removed") ==
           "temp-node-removed: E: a gateway to a server that is not a member, expected no "
           "connection to C\n");
     fixture.now.nodes["E"].gatewayz.reset();
-    CHECK_FALSE(fixture.green("temp-node-removed"));  // unknown
+    CHECK_FALSE(fixture.is_met("temp-node-removed"));  // unknown
   }
 
   TEST_CASE("a temporary node of a cluster with gateways has its own to every other cluster") {
@@ -130,7 +130,7 @@ TEST_SUITE("natsctl: super-cluster") {
     temp.node = "C";
     fixture.now.nodes["C"] = temp;
     fixture.temp_expected = true;
-    CHECK(fixture.green("gateways-connected"));
+    CHECK(fixture.is_met("gateways-connected"));
     fixture.now.nodes["C"].gatewayz->outbound.clear();
     CHECK(fixture.unmet("gateways-connected") ==
           "gateways-connected: C: gateways to none, expected gateways to WEST\n");
@@ -149,11 +149,11 @@ TEST_SUITE("natsctl: super-cluster") {
   TEST_CASE("a leaf node must reconnect, to any server") {
     SuperCluster fixture;
     const auto leaf = std::exchange(fixture.now.nodes["A"].leafz->leafs, {});
-    CHECK_FALSE(fixture.green("leafnodes-connected"));
+    CHECK_FALSE(fixture.is_met("leafnodes-connected"));
     fixture.now.nodes["B"].leafz->leafs = leaf;
-    CHECK(fixture.green("leafnodes-connected"));
+    CHECK(fixture.is_met("leafnodes-connected"));
     fixture.now.nodes["L"].leafz.reset();
-    CHECK_FALSE(fixture.green("leafnodes-connected"));
+    CHECK_FALSE(fixture.is_met("leafnodes-connected"));
   }
 
   TEST_CASE("the baseline of links round-trips through the journal") {
@@ -174,12 +174,12 @@ TEST_SUITE("natsctl: super-cluster") {
     CHECK(has(fixture.unmet("clients-drained"),
               "the other servers have 10 clients, expected at least 18 of the previous 20"));
     fixture.now.nodes["B"].clients->total = 20;
-    CHECK(fixture.green("clients-drained"));
+    CHECK(fixture.is_met("clients-drained"));
     fixture.step.node = "L";
     fixture.before["L"] = monitor::node_baseline("L", fixture.now);
     CHECK(fixture.before["L"].cluster_clients == 10);
     fixture.now.nodes["L"].clients->total = 0;
-    CHECK(fixture.green("clients-drained"));
+    CHECK(fixture.is_met("clients-drained"));
   }
 
   TEST_CASE("clusters are upgraded one by one, that of the meta leader last") {
@@ -252,7 +252,7 @@ TEST_SUITE("natsctl: JetStream's domains") {
   TEST_CASE("each domain has a meta group of its own, and a server of none has no part in it") {
     jetstream_fixture::JetStreamFixture fixture;
     for (const auto& condition : jetstream_fixture::kBack)
-      CHECK(fixture.green({condition}));
+      CHECK(fixture.is_met({condition}));
     // Another cluster with a stream of the same name.
     auto seen = fixture.now();
     for (const auto* name : {"A", "B", "D"}) {

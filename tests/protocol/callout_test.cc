@@ -65,8 +65,8 @@ constexpr char kGuest[] =
 void service_authorizes_clients(const Release& release) {
   CalloutFixture fixture(release);
   Wire guest = fixture.guest(kGuest);
-  const auto asked = fixture.service.next();
-  const Json& claims = asked.claims;
+  const auto callout = fixture.service.next();
+  const Json& claims = callout.claims;
   CHECK(claims["aud"].text() == "nats-authorization-request");
   CHECK(claims["sub"].text() == issuer().public_key());
   CHECK(claims["exp"].integer() - claims["iat"].integer() <= 1);
@@ -89,7 +89,7 @@ void service_authorizes_clients(const Release& release) {
                      R"("protocol":1})"));
   CHECK(nats::is_nkey(nats["user_nkey"].text(), NkeyKind::user));
   fixture.service.admit(
-      asked, *Json::parse(R"({"name":"Ann","aud":"APP","nats":{"pub":{"allow":["a.>"]}}})"));
+      callout, *Json::parse(R"({"name":"Ann","aud":"APP","nats":{"pub":{"allow":["a.>"]}}})"));
   CHECK(guest.line_with("PONG") == "PONG");
   guest.send("PUB b 0\r\n");
   CHECK(guest.line_with("-ERR") == R"(-ERR 'Permissions Violation for Publish to "b"')");
@@ -112,28 +112,28 @@ void service_refuses(const Release& release) {
     fixture.server.wait_for_log(logged);
   };
   AuthorizationService& service = fixture.service;
-  check([&](const auto& asked) { service.refuse(asked, "no ticket"); },
+  check([&](const auto& callout) { service.refuse(callout, "no ticket"); },
         "[WRN] Auth callout service returned an error: no ticket");
-  check([&](const auto& asked) { service.answer_raw(asked, ""); },
+  check([&](const auto& callout) { service.answer_raw(callout, ""); },
         "[WRN] Auth callout violation: \"no reason supplied\" on account \"AUTH\"");
   check(
-      [&](const auto& asked) {
-        service.admit(asked, Json::object({{"aud", "NOPE"}}));
+      [&](const auto& callout) {
+        service.admit(callout, Json::object({{"aud", "NOPE"}}));
       },
       "[WRN] No valid account \"NOPE\" for auth callout response on account \"AUTH\": account "
       "missing");
   const std::string other = KeyPair::named(NkeyKind::user, "other").public_key();
   check(
-      [&](const auto& asked) {
-        service.admit(asked, Json::object({{"aud", "APP"}, {"sub", other}}));
+      [&](const auto& callout) {
+        service.admit(callout, Json::object({{"aud", "APP"}, {"sub", other}}));
       },
       "\" but got \"" + other + "\" on account \"AUTH\"");
   check(
-      [&](const auto& asked) {
-        service.answer(asked, Json::object({{"jwt", "x"}}));
+      [&](const auto& callout) {
+        service.answer(callout, Json::object({{"jwt", "x"}}));
       },
       "[WRN] Expected 3 chunks");
-  check([&](const auto& asked) { service.answer(asked, Json::object()); },
+  check([&](const auto& callout) { service.answer(callout, Json::object()); },
         "[WRN] Authorization response had validation errors: Error or Jwt is required");
 }
 
@@ -188,13 +188,13 @@ void requests_may_be_encrypted(const Release& release) {
   const auto curve = nats::make_nkey(NkeyKind::curve);
   CalloutFixture fixture(release, ", xkey: " + curve.public_key, curve.seed);
   Wire guest = fixture.guest(kGuest);
-  const auto asked = fixture.service.next();
-  CHECK(asked.claims["nats"]["server_id"]["xkey"].text() == asked.server_xkey);
-  fixture.service.admit(asked, Json::object({{"aud", "APP"}}));
+  const auto callout = fixture.service.next();
+  CHECK(callout.claims["nats"]["server_id"]["xkey"].text() == callout.server_xkey);
+  fixture.service.admit(callout, Json::object({{"aud", "APP"}}));
   CHECK(guest.line_with("PONG") == "PONG");
   Wire second = fixture.guest(kGuest);
   fixture.service.next();
-  fixture.service.answer_raw(asked,
+  fixture.service.answer_raw(callout,
                              "xkv1 nonsense");  // for the first request, which is no longer pending
   CHECK(second.line() == kRefused);
 }
@@ -202,9 +202,9 @@ void requests_may_be_encrypted(const Release& release) {
 void authorization_expires(const Release& release) {
   CalloutFixture fixture(release);
   Wire guest = fixture.guest(kGuest);
-  const auto asked = fixture.service.next();
-  fixture.service.admit(asked,
-                        Json::object({{"aud", "APP"}, {"exp", asked.claims["iat"].integer() + 2}}));
+  const auto callout = fixture.service.next();
+  fixture.service.admit(
+      callout, Json::object({{"aud", "APP"}, {"exp", callout.claims["iat"].integer() + 2}}));
   CHECK(guest.line_with("PONG") == "PONG");
   CHECK(guest.line_with("-ERR") == "-ERR 'User Authentication Expired'");
   CHECK(guest.closed());
@@ -263,12 +263,12 @@ void authorized_user_can_be_revoked(const Release& release) {
   guest.info();
   guest.send("CONNECT " + Accounts::bearer(accounts.own, someone));
   guest.send("PING");
-  const auto asked = service.next();
-  service.admit(asked, Json::object({{"name", "Ann"}}));
+  const auto callout = service.next();
+  service.admit(callout, Json::object({{"name", "Ann"}}));
   CHECK(guest.line_with("PONG") == "PONG");
   Wire admin = Wire::client(server.port(), Accounts::bearer(accounts.system, someone));
   const std::string jwt = accounts.own_claims(
-      R"(,"revocations":{")" + asked.claims["nats"]["user_nkey"].text() + "\":4102444800}");
+      R"(,"revocations":{")" + callout.claims["nats"]["user_nkey"].text() + "\":4102444800}");
   admin.send("PUB $SYS.REQ.ACCOUNT." + accounts.own.public_key() + ".CLAIMS.UPDATE " +
              std::to_string(jwt.size()) + "\r\n" + jwt);
   CHECK(guest.line_with("-ERR") == "-ERR 'User Authentication Revoked'");
@@ -289,9 +289,9 @@ void default_sentinel_replaces_missing_jwt(const Release& release) {
   guest.info();
   guest.send(R"(CONNECT {"verbose":false,"user":"ann","pass":"secret"})");
   guest.send("PING");
-  const auto asked = service.next();
-  CHECK(asked.claims["nats"]["connect_opts"]["user"].text() == "ann");
-  service.admit(asked, Json::object({{"name", "Ann"}}));
+  const auto callout = service.next();
+  CHECK(callout.claims["nats"]["connect_opts"]["user"].text() == "ann");
+  service.admit(callout, Json::object({{"name", "Ann"}}));
   CHECK(guest.line_with("PONG") == "PONG");
 }
 

@@ -55,7 +55,7 @@ class Side {
   }
 
   // Returns the responses to the user, and the messages that the listener receives.
-  std::pair<std::string, std::string> say(std::size_t user, const std::string& bytes) {
+  std::pair<std::string, std::string> send_as(std::size_t user, const std::string& bytes) {
     users_[user].send_bytes(bytes);
     const std::string answers = received_by(users_[user]);
     return {answers, received_by(root_)};
@@ -185,8 +185,8 @@ TEST_SUITE("protocol: repeated messages") {
       const std::string packet = packets.next();
       CAPTURE(std::string(kUsers[user]));
       CAPTURE(packet);
-      const auto [answered, delivered] = ours.say(user, packet);
-      const auto [should_answer, should_deliver] = real.say(user, packet);
+      const auto [answered, delivered] = ours.send_as(user, packet);
+      const auto [should_answer, should_deliver] = real.send_as(user, packet);
       REQUIRE(answered == should_answer);
       REQUIRE(delivered == should_deliver);
       if (round % 300 != 0) continue;

@@ -100,7 +100,7 @@ void wait_until_served(const Clients& clients) {
 
 struct DrainOutcome {
   int exit_code = 0;
-  std::ptrdiff_t most_unserved = 0;  // clients without a server at the same time
+  std::ptrdiff_t max_unserved = 0;  // clients without a server at the same time
 };
 
 // Drains six clients from A to B. All must have a server afterwards.
@@ -202,19 +202,19 @@ TEST_CASE("a single server is restarted only if the plan accepts the brief downt
 TEST_CASE("a drain closes clients no faster than the other servers authenticate them") {
   const auto drain = drain_six({.login = 600ms});
   CHECK(drain.exit_code == 0);
-  CHECK(drain.most_unserved <= 2);
+  CHECK(drain.max_unserved <= 2);
 }
 
 TEST_CASE("a drain closes clients no faster than they subscribe again") {
   const auto drain = drain_six({.subscribe = 600ms});
   CHECK(drain.exit_code == 0);
-  CHECK(drain.most_unserved <= 2);
+  CHECK(drain.max_unserved <= 2);
 }
 
 TEST_CASE("a drain waits for clients that pause before they reconnect") {
   const auto drain = drain_six({.reconnect = 600ms});
   CHECK(drain.exit_code == 0);
-  CHECK(drain.most_unserved <= 4);  // batches grow, since the servers are not busy
+  CHECK(drain.max_unserved <= 4);  // batches grow, since the servers are not busy
 }
 
 TEST_CASE("a drain stops and fails when the other server is full") {

@@ -92,7 +92,7 @@ class Servers {
   // Returns the last evaluated snapshot.
   const monitor::Snapshot& seen() const { return seen_; }
 
-  bool green(const std::string& condition, const std::string& node = "") {
+  bool is_met(const std::string& condition, const std::string& node = "") {
     return gates::all_met(evaluate(condition, node));
   }
 
@@ -171,8 +171,8 @@ TEST_SUITE("rehearsal: unhealthy although /healthz is ok") {
   TEST_CASE(
       "a temporary node with JetStream enlarges the meta group, which loses its quorum earlier") {
     Servers servers({"A", "B", "D", "C"});
-    CHECK(servers.green("healthz-ok"));
-    CHECK(servers.green("meta-quorum-without-node", "A"));
+    CHECK(servers.is_met("healthz-ok"));
+    CHECK(servers.is_met("meta-quorum-without-node", "A"));
     const auto leader = servers.meta_leader();
     std::vector<std::string> others;
     for (const std::string name : {"A", "B", "C", "D"}) {
@@ -195,7 +195,7 @@ TEST_SUITE("rehearsal: unhealthy although /healthz is ok") {
         [&] {
           return servers.message("meta-peers-current", "meta group") &&
                  servers.message("meta-quorum-without-node", "expected 3 current peers", leader) &&
-                 servers.green("healthz-ok");
+                 servers.is_met("healthz-ok");
         },
         Servers::kLong);
   }
@@ -205,7 +205,7 @@ TEST_SUITE("rehearsal: unhealthy although /healthz is ok") {
     JetStreamClient client(servers.urls());
     client.make_stream("ORDERS", 3);
     REQUIRE(client.publish("ORDERS.1"));
-    support::eventually("it is led", [&] { return servers.green("raft-groups-have-leader"); });
+    support::eventually("it is led", [&] { return servers.is_met("raft-groups-have-leader"); });
     const auto info = client.api("STREAM.INFO.ORDERS")["cluster"];
     servers.lose(info["leader"].text());
     servers.lose(info["replicas"].items().at(0)["name"].text());
@@ -213,7 +213,7 @@ TEST_SUITE("rehearsal: unhealthy although /healthz is ok") {
         "the remaining servers report ok, and the missing stream leader is detected",
         [&] {
           return servers.message("raft-groups-have-leader", "stream $G > ORDERS has no leader") &&
-                 servers.green("healthz-ok");
+                 servers.is_met("healthz-ok");
         },
         Servers::kLong);
   }
@@ -233,7 +233,7 @@ TEST_SUITE("rehearsal: unhealthy although /healthz is ok") {
     servers.server(away).start();
     support::eventually(
         "the replica is complete",
-        [&] { return servers.green("streams-caught-up", away); },
+        [&] { return servers.is_met("streams-caught-up", away); },
         Servers::kLong);
     REQUIRE(servers.seen().nodes.at(away).jetstream);
     const auto groups = monitor::raft_groups(servers.seen());
@@ -251,13 +251,13 @@ TEST_SUITE("rehearsal: unhealthy although /healthz is ok") {
   // leader; the other servers return 200.
   TEST_CASE("routes of two servers with the same name are never stable") {
     Servers servers({"A", "B", "D"});
-    support::eventually("routes are stable", [&] { return servers.green("routes-stable"); });
+    support::eventually("routes are stable", [&] { return servers.is_met("routes-stable"); });
     support::eventually("routes are complete",
-                        [&] { return servers.green("route-pools-complete"); });
+                        [&] { return servers.is_met("route-pools-complete"); });
     servers.start("twin", "demo", "A");
     support::eventually("routes are re-established, and the others report ok", [&] {
       return servers.message("routes-stable", "new route: rid") &&
-             servers.green("healthz-ok", "B") && servers.green("healthz-ok", "D");
+             servers.is_met("healthz-ok", "B") && servers.is_met("healthz-ok", "D");
     });
   }
 }

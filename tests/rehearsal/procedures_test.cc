@@ -42,13 +42,13 @@ TEST_SUITE("rehearsal: procedures") {
     const auto& documented = manual.at(Procedure::documented);
     CHECK(natsctl.probe.handover.lost == 0);
     CHECK(natsctl.probe.unconfirmed() == 0);
-    std::int64_t most_lost = 0;
+    std::int64_t max_lost = 0;
     for (const auto& other : manual) {
       CAPTURE(other.first);
-      most_lost = std::max(most_lost, other.second.probe.plain.lost);
+      max_lost = std::max(max_lost, other.second.probe.plain.lost);
       CHECK(natsctl.max_over_mean() <= other.second.max_over_mean());
     }
-    CHECK(natsctl.probe.plain.lost <= most_lost);
+    CHECK(natsctl.probe.plain.lost <= max_lost);
     CHECK(natsctl.probe.handover_requests.failed <= documented.probe.handover_requests.failed);
     CHECK(natsctl.seconds < documented.seconds);
   }

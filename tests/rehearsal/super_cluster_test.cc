@@ -218,9 +218,9 @@ TEST_SUITE("rehearsal: super-cluster") {
     const auto planned = testbed.natsctl({"plan", testbed.plan()});
     CAPTURE(planned.text);
     REQUIRE(planned.exit_code == 0);
-    const auto turns = node_order_in(planned.text, options.members);
+    const auto node_order = node_order_in(planned.text, options.members);
     std::vector<std::string> clusters;
-    for (const auto& node : turns) {
+    for (const auto& node : node_order) {
       const auto at = options.clusters.find(node);
       clusters.push_back(at == options.clusters.end() ? node : at->second);
     }

@@ -45,7 +45,7 @@ void with_jetstream(const Testbed& testbed) {
 }
 
 // Retries a JetStream API request until it succeeds, because electing a leader takes a while.
-void ask(const Testbed& testbed, const std::string& what, const std::string& request) {
+void call_api(const Testbed& testbed, const std::string& what, const std::string& request) {
   support::eventually(
       "JetStream does " + what,
       [&] {
@@ -78,15 +78,16 @@ TEST_CASE("an upgrade with JetStream from 2.10 to 2.15 is rejected with an upgra
   Testbed testbed(options("2.10", "newest"));
   with_jetstream(testbed);
   testbed.up();
-  ask(testbed, "STREAM.CREATE.ORDERS", R"({"name":"ORDERS","subjects":["o.>"],"num_replicas":3})");
+  call_api(
+      testbed, "STREAM.CREATE.ORDERS", R"({"name":"ORDERS","subjects":["o.>"],"num_replicas":3})");
   auto result = check(testbed, "raft-delete-range-possible");
   CHECK(result.exit_code == 3);
   CHECK(result.has("to 2.14 first"));
   CHECK(result.has("PR 8520"));
 
-  ask(testbed,
-      "STREAM.CREATE.COPY",
-      R"({"name":"COPY","num_replicas":3,"mirror":{"name":"ORDERS"}})");
+  call_api(testbed,
+           "STREAM.CREATE.COPY",
+           R"({"name":"COPY","num_replicas":3,"mirror":{"name":"ORDERS"}})");
   result = check(testbed, "$G > COPY (a mirror, R3)");
   CHECK(result.exit_code == 3);
   const auto ids = testbed.server_ids();
@@ -104,9 +105,9 @@ TEST_CASE("a 2.15 store is not downgraded to 2.9, nor its settings to 2.10") {
   Testbed testbed(options("newest", "2.9"));
   with_jetstream(testbed);
   testbed.up();
-  ask(testbed,
-      "STREAM.CREATE.SHORT",
-      R"({"name":"SHORT","subjects":["s.>"],"num_replicas":3,"allow_msg_ttl":true})");
+  call_api(testbed,
+           "STREAM.CREATE.SHORT",
+           R"({"name":"SHORT","subjects":["s.>"],"num_replicas":3,"allow_msg_ttl":true})");
   auto result = check(testbed, "$G > SHORT (API level 1)");
   CHECK(result.exit_code == 3);
   CHECK(result.has("store-before-tombstones"));

@@ -55,13 +55,13 @@ TEST_CASE("the lease of a dead local run is taken over, a remote one only after 
   const auto expires = fixture.clock.wall() + std::chrono::minutes(5);
   fixture.executor("A").held =
       exec::Executor::Lease{.owner = "ours", .host = "here", .expires = expires};
-  fixture.options.lease_owner_state = [](const std::string&) { return Holder::dead_and_ours; };
+  fixture.options.lease_owner_state = [](const std::string&) { return Holder::dead_and_resumable; };
   CHECK(fixture.upgrade().exit_code == run::kSuccess);
 
   RunnerFixture later;
   later.executor("A").held =
       exec::Executor::Lease{.owner = "ours", .host = "there", .expires = expires};
-  later.options.lease_owner_state = [](const std::string&) { return Holder::dead_and_ours; };
+  later.options.lease_owner_state = [](const std::string&) { return Holder::dead_and_resumable; };
   later.clock.advance(std::chrono::minutes(6));
   CHECK(later.upgrade().exit_code == run::kSuccess);
 }

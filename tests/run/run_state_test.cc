@@ -25,7 +25,7 @@ class EventBuilder {
     run::Event started;
     started.data = base::Json::object({{"cluster", "demo"}, {"playbook", "temp-node"}});
     started.data.set("steps", to_json(steps));
-    tell(started);
+    add_event(started);
   }
 
   static playbook::Step step(std::string id, std::string action, std::string node) {
@@ -43,17 +43,17 @@ class EventBuilder {
   EventBuilder& started(const std::string& id) {
     run::Event event = of(run::EventKind::step_started, id);
     event.data = base::Json::object({{"changes", changes(state_.find(id)->action)}});
-    return tell(event);
+    return add_event(event);
   }
 
   EventBuilder& done(const std::string& id) {
-    return started(id).tell(of(run::EventKind::step_finished, id));
+    return started(id).add_event(of(run::EventKind::step_finished, id));
   }
 
   EventBuilder& failed(const std::string& id) {
     auto event = of(run::EventKind::step_failed, id);
     event.text = "it did not work";
-    return started(id).tell(event);
+    return started(id).add_event(event);
   }
 
   EventBuilder& recovered(const std::string& node, bool worked) {
@@ -61,10 +61,10 @@ class EventBuilder {
     event.kind = run::EventKind::recovery_finished;
     event.node = node;
     event.data = base::Json::object({{"recovered", worked}, {"member", node != "C"}});
-    return tell(event);
+    return add_event(event);
   }
 
-  EventBuilder& tell(run::Event event) {
+  EventBuilder& add_event(run::Event event) {
     events_.push_back(event);
     state_ = run::fold(events_);
     return *this;
@@ -155,7 +155,7 @@ TEST_CASE("a baseline of one node leaves those of the others as they were") {
   run::Event second;
   second.kind = run::EventKind::baseline_recorded;
   second.data = run::to_json(monitor::Baseline{{"B", before("B1", 5)}});
-  builder.tell(first).tell(second);
+  builder.add_event(first).add_event(second);
   CHECK(builder.state().before.at("A").server_id == "A1");
   CHECK(builder.state().before.at("B").clients == 5);
 }
@@ -165,7 +165,7 @@ TEST_CASE("the remaining steps follow a changed node order") {
   run::Event event;
   event.kind = run::EventKind::order_changed;
   event.data = base::Json::object({{"order", base::Json(std::vector<std::string>{"B", "A"})}});
-  builder.tell(event);
+  builder.add_event(event);
   const auto state = builder.state();
   const auto left = state.remaining_steps();
   const auto first = [&](const std::string& node) {

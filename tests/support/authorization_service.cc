@@ -17,12 +17,12 @@ AuthorizationService::AuthorizationService(Wire wire, KeyPair issuer, std::strin
 
 // Parses "[H]MSG subject 1 reply [header size] size".
 AuthorizationService::CalloutRequest AuthorizationService::next() {
-  CalloutRequest asked;
+  CalloutRequest callout;
   const auto words = base::split(wire_.line_with("MSG $SYS.REQ.USER.AUTH"), ' ');
-  asked.reply = words.at(3);
+  callout.reply = words.at(3);
   if (words.front() == "HMSG") {
     const std::string name = "Nats-Server-Xkey: ";
-    asked.server_xkey = wire_.line_with(name).substr(name.size());
+    callout.server_xkey = wire_.line_with(name).substr(name.size());
     wire_.line();
   }
   // Encrypted payloads may contain any bytes, including line breaks.
@@ -30,43 +30,43 @@ AuthorizationService::CalloutRequest AuthorizationService::next() {
   const std::size_t headers =
       words.size() > 5 ? static_cast<std::size_t>(*base::parse_int(words.at(4))) : 0;
   std::string text = wire_.bytes(whole - headers);
-  if (!curve_.empty()) text = *nats::nkey_open(curve_, asked.server_xkey, text);
-  asked.claims = *Json::parse(*base::from_base64(base::split(text, '.').at(1)));
-  return asked;
+  if (!curve_.empty()) text = *nats::nkey_open(curve_, callout.server_xkey, text);
+  callout.claims = *Json::parse(*base::from_base64(base::split(text, '.').at(1)));
+  return callout;
 }
 
-std::string AuthorizationService::user_jwt(const CalloutRequest& asked, Json claims) const {
+std::string AuthorizationService::user_jwt(const CalloutRequest& callout, Json claims) const {
   Json body = claims["nats"].is_null() ? Json::object() : claims["nats"];
   for (const char* limit : {"subs", "data", "payload"})
     body.set(limit, -1);
   body.set("type", "user");
   body.set("version", 2);
   claims.set("nats", std::move(body));
-  if (claims.find("sub") == nullptr) claims.set("sub", asked.claims["nats"]["user_nkey"]);
+  if (claims.find("sub") == nullptr) claims.set("sub", callout.claims["nats"]["user_nkey"]);
   return make_jwt(std::move(claims), issuer_);
 }
 
-void AuthorizationService::admit(const CalloutRequest& asked, Json claims) {
-  answer(asked, Json::object({{"jwt", user_jwt(asked, std::move(claims))}}));
+void AuthorizationService::admit(const CalloutRequest& callout, Json claims) {
+  answer(callout, Json::object({{"jwt", user_jwt(callout, std::move(claims))}}));
 }
 
-void AuthorizationService::refuse(const CalloutRequest& asked, const std::string& reason) {
-  answer(asked, Json::object({{"error", reason}}));
+void AuthorizationService::refuse(const CalloutRequest& callout, const std::string& reason) {
+  answer(callout, Json::object({{"error", reason}}));
 }
 
-void AuthorizationService::answer(const CalloutRequest& asked, Json body) {
+void AuthorizationService::answer(const CalloutRequest& callout, Json body) {
   body.set("type", "authorization_response");
   body.set("version", 2);
-  std::string text = make_jwt(Json::object({{"sub", asked.claims["nats"]["user_nkey"]},
-                                            {"aud", asked.claims["nats"]["server_id"]["id"]},
+  std::string text = make_jwt(Json::object({{"sub", callout.claims["nats"]["user_nkey"]},
+                                            {"aud", callout.claims["nats"]["server_id"]["id"]},
                                             {"nats", std::move(body)}}),
                               issuer_);
-  if (!curve_.empty()) text = *nats::nkey_seal(curve_, asked.server_xkey, text);
-  answer_raw(asked, std::move(text));
+  if (!curve_.empty()) text = *nats::nkey_seal(curve_, callout.server_xkey, text);
+  answer_raw(callout, std::move(text));
 }
 
-void AuthorizationService::answer_raw(const CalloutRequest& asked, std::string bytes) {
-  wire_.send("PUB " + asked.reply + " " + std::to_string(bytes.size()) + "\r\n" + bytes);
+void AuthorizationService::answer_raw(const CalloutRequest& callout, std::string bytes) {
+  wire_.send("PUB " + callout.reply + " " + std::to_string(bytes.size()) + "\r\n" + bytes);
 }
 
 }  // namespace support

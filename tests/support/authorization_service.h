@@ -13,8 +13,8 @@ namespace support {
 //
 //   AuthorizationService service(Wire::client(port, connect), issuer);
 //   guest.send("CONNECT ...");
-//   const auto asked = service.next();
-//   service.admit(asked, {{"name", "ann"}, {"aud", "APP"}, {"nats", ...}});
+//   const auto callout = service.next();
+//   service.admit(callout, {{"name", "ann"}, {"aud", "APP"}, {"nats", ...}});
 class AuthorizationService {
  public:
   // `issuer` signs user JWTs and responses. With a `curve` seed, requests are encrypted for its
@@ -30,14 +30,14 @@ class AuthorizationService {
   CalloutRequest next();
 
   // Returns a JWT for the user of the request, with these claims in addition to the required ones.
-  std::string user_jwt(const CalloutRequest& asked, base::Json claims) const;
+  std::string user_jwt(const CalloutRequest& callout, base::Json claims) const;
 
-  void admit(const CalloutRequest& asked, base::Json claims);
-  void refuse(const CalloutRequest& asked, const std::string& reason);
+  void admit(const CalloutRequest& callout, base::Json claims);
+  void refuse(const CalloutRequest& callout, const std::string& reason);
 
   // Sends any response; `body` is its "nats" claim.
-  void answer(const CalloutRequest& asked, base::Json body);
-  void answer_raw(const CalloutRequest& asked, std::string bytes);
+  void answer(const CalloutRequest& callout, base::Json body);
+  void answer_raw(const CalloutRequest& callout, std::string bytes);
 
  private:
   Wire wire_;

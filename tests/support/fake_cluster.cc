@@ -61,7 +61,7 @@ struct FakeCluster::Http {
   std::string name;
   std::jthread thread;
 
-  Http(const FakeCluster& of, std::string who) : cluster(of), name(std::move(who)) {
+  Http(const FakeCluster& of, std::string server_name) : cluster(of), name(std::move(server_name)) {
     thread = std::jthread([this](const std::stop_token& stop) { run(stop); });
   }
 

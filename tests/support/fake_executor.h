@@ -14,15 +14,15 @@ namespace support {
 // An executor for a host that exists in memory only. Records all calls, in one list for all hosts
 // that share it, and behaves as the test specifies.
 //
-//   auto asked = std::make_shared<std::vector<std::string>>();
-//   FakeExecutor a("A", asked);
+//   auto calls = std::make_shared<std::vector<std::string>>();
+//   FakeExecutor a("A", calls);
 //   a.on_signal = [&](exec::Signal) { a.state.running.reset(); };
 //   a.fail["start"] = "no room";  // the next start() fails
-//   CHECK(*asked == std::vector<std::string>{"A stage 2.10.28", "A signal lame_duck", ...});
+//   CHECK(*calls == std::vector<std::string>{"A stage 2.10.28", "A signal lame_duck", ...});
 class FakeExecutor final : public exec::Executor {
  public:
-  FakeExecutor(std::string node, std::shared_ptr<std::vector<std::string>> asked)
-      : node_(std::move(node)), requests_(std::move(asked)) {
+  FakeExecutor(std::string node, std::shared_ptr<std::vector<std::string>> shared_calls)
+      : node_(std::move(node)), requests_(std::move(shared_calls)) {
     state.os = "linux";
     state.arch = "amd64";
     state.free_bytes = std::uint64_t{1} << 40U;

@@ -62,12 +62,12 @@ std::string OcspResponder::answer(const std::string& request) {
     return PEM_read_PrivateKey(in, nullptr, nullptr, nullptr);
   });
   const auto* at = reinterpret_cast<const unsigned char*>(request.data());
-  OCSP_REQUEST* asked = d2i_OCSP_REQUEST(nullptr, &at, static_cast<long>(request.size()));
+  OCSP_REQUEST* parsed = d2i_OCSP_REQUEST(nullptr, &at, static_cast<long>(request.size()));
   OCSP_BASICRESP* basic = OCSP_BASICRESP_new();
   ASN1_TIME* now = X509_gmtime_adj(nullptr, 0);
   ASN1_TIME* later = X509_gmtime_adj(nullptr, 3600);
-  for (int i = 0; i < OCSP_request_onereq_count(asked); ++i) {
-    OCSP_CERTID* id = OCSP_onereq_get0_id(OCSP_request_onereq_get0(asked, i));
+  for (int i = 0; i < OCSP_request_onereq_count(parsed); ++i) {
+    OCSP_CERTID* id = OCSP_onereq_get0_id(OCSP_request_onereq_get0(parsed, i));
     OCSP_basic_add1_status(basic,
                            id,
                            revoked_ ? V_OCSP_CERTSTATUS_REVOKED : V_OCSP_CERTSTATUS_GOOD,
@@ -84,7 +84,7 @@ std::string OcspResponder::answer(const std::string& request) {
   OPENSSL_free(bytes);
   OCSP_RESPONSE_free(response);
   OCSP_BASICRESP_free(basic);
-  OCSP_REQUEST_free(asked);
+  OCSP_REQUEST_free(parsed);
   ASN1_TIME_free(now);
   ASN1_TIME_free(later);
   EVP_PKEY_free(key);

@@ -22,7 +22,7 @@ class OcspResponder {
   // Reports every certificate as revoked from now on.
   void revoke() { revoked_ = true; }
 
-  int asked() const { return requests_; }
+  int request_count() const { return requests_; }
 
   // Whether all requests in URLs were URL-encoded, as RFC 6960 A.1 demands. Those of nats-server
   // 2.10 are not; they are answered, too.

@@ -132,11 +132,11 @@ class TranscriptRunner {
       if (config.find(listener + "@") != std::string::npos) listeners_[listener] = free_port();
     }
     listener_.reset();
-    if (config.find("@far@") != std::string::npos) listener_.emplace();
+    if (config.find("@remote@") != std::string::npos) listener_.emplace();
     dir_.emplace();
     places_ = {{"@client@", std::to_string(settings.port)},
-               {"@far@", std::to_string(listener_ ? listener_->port() : 0)},
-               {"@folder@", dir_->path().string()}};
+               {"@remote@", std::to_string(listener_ ? listener_->port() : 0)},
+               {"@directory@", dir_->path().string()}};
     for (const auto& [listener, port] : listeners_)
       if (!listener.empty()) places_[listener + "@"] = std::to_string(port);
     settings.config = filled(config);
@@ -145,7 +145,7 @@ class TranscriptRunner {
 
   void act(const std::string& line) {
     static const std::regex form(
-        R"((\w+)(@cluster|@gateway|@leaf|@far)?(>\||>|<\*|<!|<log|<) ?(.*))");
+        R"((\w+)(@cluster|@gateway|@leaf|@remote)?(>\||>|<\*|<!|<log|<) ?(.*))");
     std::smatch parts;
     if (!std::regex_match(line, parts, form)) throw WireError("no line of a transcript: " + line);
     if (!server_) new_server("");
@@ -183,14 +183,14 @@ class TranscriptRunner {
   }
 
   Wire meet(const std::string& place) {
-    return place == "@far" ? listener_.value().accept() : Wire(listeners_.at(place));
+    return place == "@remote" ? listener_.value().accept() : Wire(listeners_.at(place));
   }
 
   Wire& connection(const std::string& name, const std::string& place, bool speaks_first) {
     const auto known = connections_.find(name);
     if (known != connections_.end()) return known->second;
     Wire& wire = connections_.emplace(name, meet(place)).first->second;
-    if (speaks_first && place != "@far") nonces_[name] = wire.info()["nonce"].text();
+    if (speaks_first && place != "@remote") nonces_[name] = wire.info()["nonce"].text();
     return wire;
   }
 

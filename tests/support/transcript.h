@@ -20,8 +20,8 @@
 //
 //   conf| max_payload: 8          starts a new server at the beginning of the scene, with these
 //                                 lines as its config file; @client@, @cluster@, @gateway@ and
-//                                 @leaf@ are replaced with its ports, @far@ with a port of the
-//                                 test, @folder@ with an empty directory
+//                                 @leaf@ are replaced with its ports, @remote@ with a port of the
+//                                 test, @directory@ with an empty directory
 //   key| op operator              define a key and a JWT, and names for them; see
 //   jwt| acme by op {...}         tests/support/jwt_issuer.h; also valid in the following scenes
 //   [>=2.12]                      restricts the scene (alone on a line) or the line (before it) to
@@ -29,7 +29,7 @@
 //   alice> SUB a 1                alice sends a line; connects (and reads INFO) before the first
 //   alice>| PUB a 2\r\nh          alice sends exactly these bytes; \r \n \t \\ \xHH
 //   peer@cluster> CONNECT {...}   likewise, on the cluster port; also @gateway, @leaf
-//   peer@far> INFO {...}          peer accepts the server's connection to the test's port, and
+//   peer@remote> INFO {...}       peer accepts the server's connection to the test's port, and
 //                                 sends a line
 //   alice< MSG a 1 2              the next line alice receives; alternatives are separated by <or>
 //   alice< /MSG a \d+ 2/          ... matches this expression

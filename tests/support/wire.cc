@@ -225,11 +225,11 @@ bool Wire::receive(std::chrono::milliseconds timeout) {
   const auto count = tls_ != nullptr ? SSL_read(tls_->ssl, bytes, sizeof bytes)
                                      : ::recv(socket_, bytes, sizeof bytes, 0);
   if (count <= 0) return false;
-  const std::string_view came(bytes, static_cast<std::size_t>(count));
+  const std::string_view arrived(bytes, static_cast<std::size_t>(count));
   if (frames_ != nullptr) {
-    unread_ += frames_->receive(came);
+    unread_ += frames_->receive(arrived);
   } else {
-    unread_ += came;
+    unread_ += arrived;
   }
   return true;
 }

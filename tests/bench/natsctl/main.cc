@@ -53,21 +53,21 @@ std::string table(const std::vector<bench::Figure>& figures) {
 }  // namespace
 
 int main(int count, char** arguments) {
-  const auto asked = [&](const char* word) {
+  const auto has_flag = [&](const char* word) {
     return count > 1 && std::strcmp(arguments[1], word) == 0;
   };
   try {
     const auto host = "Measured on " + bench::host() + ".\n\n";
     std::printf("%s", host.c_str());
-    const auto extent = asked("--quick")      ? bench::Extent::quick
-                        : asked("--watching") ? bench::Extent::watching
-                                              : bench::Extent::all;
+    const auto extent = has_flag("--quick")      ? bench::Extent::quick
+                        : has_flag("--watching") ? bench::Extent::watching
+                                                 : bench::Extent::all;
     const auto figures = bench::own_cost(extent, [](const bench::Figure& figure) {
       std::printf("%s", row(figure).c_str());
       std::fflush(stdout);
     });
     const std::filesystem::path readme = support::in_project("tests/bench/README.md");
-    if (asked("--write")) support::replace_part(readme, "own cost", host + table(figures));
+    if (has_flag("--write")) support::replace_part(readme, "own cost", host + table(figures));
     return 0;
   } catch (const std::exception& failed) {
     std::fprintf(stderr, "natsctl_bench: %s\n", failed.what());

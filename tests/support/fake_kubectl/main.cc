@@ -49,7 +49,7 @@ void check_unchanged(const Json& now, const Json& seen) {
   }
 }
 
-void say(const Json& object) {
+void print_json(const Json& object) {
   std::cout << object.dump() << "\n";
 }
 
@@ -67,7 +67,7 @@ Json input() {
 
 void get(FakeCluster& cluster, const std::vector<std::string>& words) {
   const auto kind = kind_of(words[1]);
-  if (words[2] != "-o") return say(found(cluster, kind, words[2]));
+  if (words[2] != "-o") return print_json(found(cluster, kind, words[2]));
   auto items = Json::array();
   const auto expected = base::split(option(words, "-l"), ',');
   for (const auto& object : cluster.all(kind)) {
@@ -77,7 +77,7 @@ void get(FakeCluster& cluster, const std::vector<std::string>& words) {
     });
     if (fits || option(words, "-l").empty()) items.push(object);
   }
-  say(Json::object({{"kind", "List"}, {"items", items}}));
+  print_json(Json::object({{"kind", "List"}, {"items", items}}));
 }
 
 void create(FakeCluster& cluster) {
@@ -87,11 +87,11 @@ void create(FakeCluster& cluster) {
     const auto any = Json(std::vector<std::string>{"*"});
     const auto rule = Json::object({{"verbs", any}, {"apiGroups", any}, {"resources", any}});
     object.set("status", Json::object({{"resourceRules", Json(Json::Array{rule})}}));
-    return say(object);
+    return print_json(object);
   }
   const auto name = object["metadata"]["name"].text();
   if (cluster.find(kind, name)) refuse("AlreadyExists", name);
-  say(cluster.write(kind, object));
+  print_json(cluster.write(kind, object));
 }
 
 void replace(FakeCluster& cluster) {
@@ -102,7 +102,7 @@ void replace(FakeCluster& cluster) {
   auto meta = object["metadata"];
   meta.set("uid", now["metadata"]["uid"]);
   object.set("metadata", meta);
-  say(cluster.write(kind, object));
+  print_json(cluster.write(kind, object));
 }
 
 void patch(FakeCluster& cluster, const std::vector<std::string>& words) {
@@ -112,7 +112,7 @@ void patch(FakeCluster& cluster, const std::vector<std::string>& words) {
   check_unchanged(now, change);
   const auto changed = cluster.write(kind, merged(now, change));
   cluster.work();
-  say(changed);
+  print_json(changed);
 }
 
 // /api/v1/namespaces/NAMESPACE/pods/NAME
@@ -133,11 +133,11 @@ void remove(FakeCluster& cluster, const std::vector<std::string>& words) {
 void logs(FakeCluster& cluster, const std::vector<std::string>& words) {
   const auto text = cluster.log_of(found(cluster, "pods", words[1]));
   auto lines = base::split(text, '\n');
-  std::size_t most = lines.size();
+  std::size_t max_lines = lines.size();
   for (const auto& word : words) {
-    if (word.starts_with("--tail=")) most = std::stoul(word.substr(7)) + 1;
+    if (word.starts_with("--tail=")) max_lines = std::stoul(word.substr(7)) + 1;
   }
-  for (auto i = lines.size() - std::min(most, lines.size()); i < lines.size(); ++i)
+  for (auto i = lines.size() - std::min(max_lines, lines.size()); i < lines.size(); ++i)
     std::cout << lines[i] << "\n";
 }
 
