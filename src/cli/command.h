@@ -95,6 +95,9 @@ void print(const std::string& text);
 // Prompts on the terminal. Returns 0 to continue, otherwise the exit code.
 int ask_to_confirm(const std::string& question);
 
+// Returns a check for CLI11 that accepts only these values.
+std::function<std::string(const std::string&)> one_of(std::vector<std::string> values);
+
 // Prints the error and returns `exit_code`.
 int fail(const base::Error& error, int exit_code);
 

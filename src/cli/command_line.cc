@@ -17,7 +17,7 @@ namespace {
 
 // CLI11's own transformers print the numbers of the values in their errors.
 template <class Value>
-CLI::Validator one_of(const std::map<std::string, Value>& values) {
+CLI::Validator enum_value(const std::map<std::string, Value>& values) {
   return {[values](std::string& word) {
             if (const auto at = values.find(word); at != values.end()) {
               word = std::to_string(static_cast<int>(at->second));
@@ -26,7 +26,7 @@ CLI::Validator one_of(const std::map<std::string, Value>& values) {
             std::vector<std::string> names;
             for (const auto& value : values)
               names.push_back(value.first);
-            return fmt::format("unknown value '{}'; use one of {}", word, base::join(names, ", "));
+            return one_of(names)(word);
           },
           ""};
 }
@@ -41,16 +41,16 @@ void add_globals(CLI::App& app, Globals& globals) {
   const std::string group = "Global options";
   app.add_option(
          "--output", globals.output, "Output format: text, jsonl (one event per line) or json")
-      ->transform(one_of(outputs))
+      ->transform(enum_value(outputs))
       ->type_name("FORMAT")
       ->group(group);
   app.add_option(
          "--color", globals.color, "Colored output: auto, always or never; auto respects NO_COLOR")
-      ->transform(one_of(colors))
+      ->transform(enum_value(colors))
       ->type_name("WHEN")
       ->group(group);
   app.add_option("--log-level", globals.log_level, "Log level: info, debug or trace")
-      ->check(CLI::IsMember({"info", "debug", "trace"}).description(""))
+      ->check(one_of({"info", "debug", "trace"}))
       ->type_name("LEVEL")
       ->group(group);
   app.add_option("--state-dir",

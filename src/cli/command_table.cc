@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/contains.h"
+#include "base/text.h"
 #include "cli/command.h"
 
 #include <cstdio>
@@ -56,6 +58,13 @@ void print_error(const std::string& line) {
   const auto text = "natsctl: " + report::for_terminal(line) + "\n";
   std::fflush(stdout);  // keeps the order of stdout and stderr when both go to one file
   std::fwrite(text.data(), 1, text.size(), stderr);
+}
+
+std::function<std::string(const std::string&)> one_of(std::vector<std::string> values) {
+  return [values = std::move(values)](const std::string& word) -> std::string {
+    if (base::contains(values, word)) return {};
+    return "invalid value '" + word + "'; expected one of " + base::join(values, ", ");
+  };
 }
 
 int ask_to_confirm(const std::string& question) {

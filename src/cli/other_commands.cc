@@ -68,9 +68,9 @@ Command schema_command() {
   return {
       "schema", "Print the JSON Schema of plans, playbooks or snapshots", [](CLI::App& app) -> Run {
         auto what = std::make_shared<std::string>();
-        app.add_option("WHAT", *what, "Schema to print: plan, playbook or snapshot")
+        app.add_option("KIND", *what, "Schema to print: plan, playbook or snapshot")
             ->required()
-            ->check(CLI::IsMember({"plan", "playbook", "snapshot"}).description(""))
+            ->check(one_of({"plan", "playbook", "snapshot"}))
             ->type_name("");
         return [what](const Globals&) {
           const auto schema = *what == "plan" ? plan::plan_schema()
@@ -89,7 +89,7 @@ Command completion_command() {
         auto shell = std::make_shared<std::string>();
         app.add_option("SHELL", *shell, "Shell: bash, zsh or fish")
             ->required()
-            ->check(CLI::IsMember({"bash", "zsh", "fish"}).description(""))
+            ->check(one_of({"bash", "zsh", "fish"}))
             ->type_name("");
         return [shell](const Globals&) {
           const auto text = *shell == "bash"  ? bash_completion()

@@ -128,7 +128,7 @@ Command plan_command() {
             auto options = plan_options(app, true);
             app.add_option(
                    "-o,--format", options->format, "Output format: text, json, markdown or dot")
-                ->check(CLI::IsMember({"text", "json", "markdown", "dot"}).description(""))
+                ->check(one_of({"text", "json", "markdown", "dot"}))
                 ->type_name("FORMAT");
             return [options](const Globals& globals) { return show_plan(globals, *options); };
           }};
