@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/system/account_claims_service.h"
 
+#include "base/contains.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "broker/system/claims_responses.h"
 #include "broker/system/other_servers.h"
 #include "nats/nkey.h"
-
-#include <algorithm>
 
 namespace broker {
 
@@ -17,8 +16,8 @@ using base::Error;
 using base::ErrorCode;
 using base::Json;
 
-constexpr std::size_t kClaimsInboxLetters = 8;
-constexpr std::size_t kTokenLetters = 12;
+constexpr std::size_t kClaimsInboxLength = 8;
+constexpr std::size_t kInboxTokenLength = 12;
 constexpr base::nanoseconds kSyncInterval = std::chrono::minutes(1);
 constexpr base::nanoseconds kCleanupInterval = std::chrono::minutes(1);
 constexpr base::nanoseconds kSystemInterval = std::chrono::seconds(1);
@@ -39,6 +38,22 @@ constexpr ResponseTexts kFull = {
 constexpr ResponseTexts kCache = {"jwt updated cache",
                                   "jwt update cache resulted in error",
                                   "jwt update cache validation failed"};
+
+// Returns the reason to reject the request; empty if it is valid.
+std::string rejection_reason(const Claims& claims,
+                             const OperatorClaims& trusted,
+                             const std::string& system_account) {
+  if (claims.subject != claims.issuer) return "not self signed";
+  const auto keys = trusted.trusted_keys();
+  if (!base::contains(keys, claims.issuer)) return "not trusted";
+  const base::Json& accounts = claims.body["nats"]["accounts"];
+  if (!accounts.is_array()) return "malformed request";
+  for (const base::Json& account : accounts.items()) {
+    if (!nats::is_nkey(account.text(), nats::NkeyKind::account)) return "malformed request";
+    if (account.text() == system_account) return "not allowed to delete system account";
+  }
+  return {};
+}
 
 }  // namespace
 
@@ -72,7 +87,7 @@ AccountClaimsService::AccountClaimsService(const ServiceContext& context,
     : context_(context),
       trusted_(std::move(trusted)),
       resolver_(resolver_in(*trusted_)),
-      prefix_("$SYS._INBOX." + random_token(kClaimsInboxLetters) + "."),
+      prefix_("$SYS._INBOX." + random_token(kClaimsInboxLength) + "."),
       sync_timer_(context.server.control()),
       cleanup_timer_(context.server.control()),
       system_account_timer_(context.server.control()) {
@@ -158,7 +173,7 @@ void AccountClaimsService::publish(std::string subject, std::string reply, std::
 // Also waits if no server is known, since other services may respond. Source: nats-server
 // server/accounts.go (fetch)
 base::Result<std::string> AccountClaimsService::request_jwt(const std::string& account) {
-  const std::string inbox = prefix_ + random_token(kTokenLetters);
+  const std::string inbox = prefix_ + random_token(kInboxTokenLength);
   std::unique_lock lock(mutex_);
   PendingLookup& lookup = pending_lookups_[inbox];
   lookup.missing = context_.others.size();
@@ -299,27 +314,7 @@ void AccountClaimsService::merge(const std::string& packed) {
   }
 }
 
-// $SYS.REQ.CLAIMS.DELETE: removes accounts from the directory on behalf of an operator.
-
-namespace {
-
-// Returns the reason to reject the request; empty if it is valid.
-std::string rejection_reason(const Claims& claims,
-                             const OperatorClaims& trusted,
-                             const std::string& system_account) {
-  if (claims.subject != claims.issuer) return "not self signed";
-  const auto keys = trusted.trusted_keys();
-  if (std::find(keys.begin(), keys.end(), claims.issuer) == keys.end()) return "not trusted";
-  const base::Json& accounts = claims.body["nats"]["accounts"];
-  if (!accounts.is_array()) return "malformed request";
-  for (const base::Json& account : accounts.items()) {
-    if (!nats::is_nkey(account.text(), nats::NkeyKind::account)) return "malformed request";
-    if (account.text() == system_account) return "not allowed to delete system account";
-  }
-  return {};
-}
-
-}  // namespace
+// ---- $SYS.REQ.CLAIMS.DELETE: removes accounts from the directory on behalf of an operator
 
 Reply AccountClaimsService::remove(const ServiceRequest& request) {
   const auto claims = decode_token(request.payload);

@@ -2,10 +2,10 @@
 #include "cli/command_line.h"
 
 #include "base/build_info.h"
+#include "base/contains.h"
 #include "base/log.h"
 #include "base/text.h"
 
-#include <algorithm>
 #include <map>
 
 #include <CLI/CLI.hpp>
@@ -17,7 +17,7 @@ namespace {
 
 // CLI11's own transformers print the numbers of the values in their errors.
 template <class Value>
-CLI::Validator one_of(const std::map<std::string, Value>& values) {
+CLI::Validator enum_value(const std::map<std::string, Value>& values) {
   return {[values](std::string& word) {
             if (const auto at = values.find(word); at != values.end()) {
               word = std::to_string(static_cast<int>(at->second));
@@ -26,7 +26,7 @@ CLI::Validator one_of(const std::map<std::string, Value>& values) {
             std::vector<std::string> names;
             for (const auto& value : values)
               names.push_back(value.first);
-            return fmt::format("unknown value '{}'; use one of {}", word, base::join(names, ", "));
+            return one_of(names)(word);
           },
           ""};
 }
@@ -41,16 +41,16 @@ void add_globals(CLI::App& app, Globals& globals) {
   const std::string group = "Global options";
   app.add_option(
          "--output", globals.output, "Output format: text, jsonl (one event per line) or json")
-      ->transform(one_of(outputs))
+      ->transform(enum_value(outputs))
       ->type_name("FORMAT")
       ->group(group);
   app.add_option(
          "--color", globals.color, "Colored output: auto, always or never; auto respects NO_COLOR")
-      ->transform(one_of(colors))
+      ->transform(enum_value(colors))
       ->type_name("WHEN")
       ->group(group);
   app.add_option("--log-level", globals.log_level, "Log level: info, debug or trace")
-      ->check(CLI::IsMember({"info", "debug", "trace"}).description(""))
+      ->check(one_of({"info", "debug", "trace"}))
       ->type_name("LEVEL")
       ->group(group);
   app.add_option("--state-dir",
@@ -148,7 +148,7 @@ std::string hint_for(const CLI::App& app, int argc, char** argv) {
   bool may_be_value = false;  // the argument after an option may be its value
   for (int i = 1; i < argc; ++i) {
     const std::string word = argv[i];
-    if (std::find(names.begin(), names.end(), word) != names.end())
+    if (base::contains(names, word))
       return fmt::format(
           "usage: {}; see natsctl {} --help", usage_of(*app.get_subcommand(word)), word);
     const bool is_option = word.starts_with("-");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "monitor/replication.h"
 
+#include "base/contains.h"
 #include "base/text.h"
 #include "nats/version.h"
 
@@ -43,7 +44,7 @@ bool has_placement_tags(const Sample& sample, const nats::StreamSettings& stream
   const auto required = stream.placement["tags"].texts();
   const auto& tags = sample.varz->tags;
   return std::all_of(required.begin(), required.end(), [&](const std::string& tag) {
-    return std::find(tags.begin(), tags.end(), base::lower(tag)) != tags.end();
+    return base::contains(tags, base::lower(tag));
   });
 }
 
@@ -121,7 +122,7 @@ class ObstacleFinder {
     const auto& config = consumer.config;
     if (config.durable_name.empty()) {
       if (config.ack_policy == "none") return {};  // its client recreates it
-      return "scaling can make an ephemeral consumer lose its acknowledgements";
+      return "scaling can make an ephemeral consumer lose its acknowledgments";
     }
     if ((config.mem_storage || stream.config.storage == "memory") &&
         during_run_.has_before({2, 10, 0}))

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "monitor/system_account.h"
 
+#include "base/contains.h"
 #include "monitor/nats_connection.h"
 #include "monitor/temp_node_access.h"
 
-#include <algorithm>
 #include <atomic>
 #include <mutex>
 
@@ -75,9 +75,7 @@ struct SystemAccount::State {
     }
     // Use the avoided server if no other one is available.
     if (link && !link->leaving) return link;
-    if (std::find(settings.servers.begin(), settings.servers.end(), avoided) ==
-        settings.servers.end())
-      return last;
+    if (!base::contains(settings.servers, avoided)) return last;
     auto opened = open(avoided);
     if (opened) return link = *std::move(opened);
     return last;
@@ -139,7 +137,7 @@ Result<void> SystemAccount::verify() {
   if (no_responses) {
     return Error(
         ErrorCode::refused,
-        "the system account: logged in, but no server answers; specify a user of the servers' "
+        "the system account: logged in, but no server responds; specify a user of the servers' "
         "system account in `system_auth`");
   }
   if (!responses) return std::move(responses).error();
@@ -205,7 +203,7 @@ Result<ServerIdentity> SystemAccount::find(const std::string& name, base::nanose
     if (responses.size() < max_responses) break;
   }
   return Error(ErrorCode::not_found,
-               fmt::format("no server named '{}' answers in the system account", name));
+               fmt::format("no server named '{}' responds in the system account", name));
 }
 
 void SystemAccount::avoid(const std::string& server) {

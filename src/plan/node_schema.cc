@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/contains.h"
 #include "base/text.h"
 #include "plan/plan_schema.h"
 
@@ -19,8 +20,8 @@ Codec<std::string> unit_value() {
              std::string_view(":-_.@").find(c) != std::string_view::npos;
     });
     if (!plain || value.empty()) {
-      yaml.add_problem(fmt::format("'{}' is no name of a systemd unit", value),
-                       "write it like nats-server");
+      yaml.add_problem(fmt::format("invalid systemd unit name '{}'", value),
+                       "expected a name like nats-server");
     } else if (value.find('.') == std::string::npos) {
       value += ".service";
     }
@@ -128,8 +129,7 @@ Codec<ExecutorSpec> executor_value() {
   codec.read = [read](ExecutorSpec& spec, const base::Yaml& yaml, Source& source) {
     const auto type = field_of(yaml, "type");
     const auto word = type ? type.text() : spec.type;
-    if (std::find(kTypes.begin(), kTypes.end(), word) != kTypes.end())
-      return read(spec, yaml, source);
+    if (base::contains(kTypes, word)) return read(spec, yaml, source);
     type.add_problem(
         fmt::format("unknown executor '{}'", word),
         word == "systemd"
@@ -252,7 +252,7 @@ void read_node(Node& node, const base::Yaml& yaml, Source& source) {
   node.line = yaml.place().line;
   if (yaml.kind() == base::Yaml::Kind::map) {
     for (const auto& row : node_map()) {
-      if (row.need == Need::somewhere &&
+      if (row.need == Need::here_or_in_defaults &&
           !source.locations.contains(source.where + "." + row.name)) {
         yaml.add_problem(fmt::format("missing key '{}'", row.name));
       }
@@ -321,7 +321,11 @@ const MapSchema<Node>& node_map() {
                 text_value(),
                 "Cluster of the node, if the plan has several; default: the plan's cluster. For a "
                 "standalone leaf node server: any unique name"),
-      key<Node>("client", &Node::client, address_value(), "Address for clients", Need::somewhere),
+      key<Node>("client",
+                &Node::client,
+                address_value(),
+                "Address for clients",
+                Need::here_or_in_defaults),
       key<Node>("route", &Node::route, address_value(), "Address for routes from other servers"),
       key<Node>("monitor",
                 &Node::monitor,

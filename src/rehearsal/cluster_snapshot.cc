@@ -32,7 +32,7 @@ constexpr const char* kKind = "ClusterSnapshot";
 
 struct Endpoint {
   const char* name;
-  MonitoringEndpoint question;
+  MonitoringEndpoint endpoint;
 };
 
 constexpr auto kEndpoints = std::to_array<Endpoint>({{"varz", MonitoringEndpoint::varz},
@@ -158,10 +158,10 @@ Json with_sorted_lists(const Json& value) {
   return copy;
 }
 
-Json request_options(MonitoringEndpoint question) {
+Json request_options(MonitoringEndpoint endpoint) {
   // The total counts all clients; names and addresses are not needed.
-  if (question == MonitoringEndpoint::connz) return Json::object({{"limit", 1}});
-  if (question != MonitoringEndpoint::jsz) return {};
+  if (endpoint == MonitoringEndpoint::connz) return Json::object({{"limit", 1}});
+  if (endpoint != MonitoringEndpoint::jsz) return {};
   constexpr int kAllAccounts = 100'000;
   return Json::object({{"accounts", true},
                        {"streams", true},
@@ -223,11 +223,11 @@ Result<NodeSnapshot> read_node(const plan::Node& node,
   snapshot.config = TRY(std::move(config));
   if (snapshot.config.find("operator")) TRY(preload_accounts(snapshot.config, node, poller));
   read_certificates(snapshot.config, exec::reader_for(node), snapshot.certificates);
-  for (const auto& [name, question] : kEndpoints) {
-    auto answer = poller.request(node.name, question, request_options(question));
+  for (const auto& [name, endpoint] : kEndpoints) {
+    auto answer = poller.request(node.name, endpoint, request_options(endpoint));
     if (answer)
       snapshot.monitoring[name] = *std::move(answer);
-    else if (question == MonitoringEndpoint::varz)
+    else if (endpoint == MonitoringEndpoint::varz)
       return std::move(answer).error();
   }
   snapshot.clients = TRY(read_clients(poller, node.name));
@@ -400,16 +400,16 @@ Result<ClusterSnapshot> read_snapshot(const std::filesystem::path& file) {
   auto json = Json::parse(text);
   if (!json) return std::move(json).error().in(file.string());
   if ((*json)["kind"].text() != kKind) {
-    return Error(
-        ErrorCode::invalid,
-        fmt::format("{}: is no snapshot; natsctl discover --snapshot writes one", file.string()));
+    return Error(ErrorCode::invalid,
+                 fmt::format("{}: not a snapshot; create one with natsctl discover --snapshot",
+                             file.string()));
   }
   ClusterSnapshot snapshot{.natsctl = (*json)["natsctl"].text()};
   const auto writer = nats::Version::parse(snapshot.natsctl);
   if ((*json)["apiVersion"].text() != kFormat ||
       (writer && *nats::Version::parse(base::kNatsctlVersion) < *writer)) {
     return Error(ErrorCode::invalid,
-                 fmt::format("{}: was written by natsctl {}, which is newer than this one ({}); "
+                 fmt::format("{}: written by natsctl {}, which is newer than this one ({}); "
                              "update natsctl, or take the snapshot with this version",
                              file.string(),
                              snapshot.natsctl,

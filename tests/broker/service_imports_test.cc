@@ -122,9 +122,9 @@ void check_threshold(const ServerProcess& server) {
   Pair pair(server);
   pair.send_request("short");
   const std::string reply = next_reply(pair.service, "short");
-  const auto asked = std::chrono::steady_clock::now();
+  const auto requested_at = std::chrono::steady_clock::now();
   support::eventually("more than twice the threshold has passed", [&] {
-    return std::chrono::steady_clock::now() - asked > std::chrono::milliseconds(600);
+    return std::chrono::steady_clock::now() - requested_at > std::chrono::milliseconds(600);
   });
   answer(pair.service, reply, "late");
   pair.service.sync();
@@ -171,7 +171,7 @@ ServerSettings in_mesh(const std::string& name, const Release& release, std::vec
 
 // Checks a stream import and a service import between two servers, in both directions.
 void check_across(const ServerProcess& serves, const ServerProcess& asks) {
-  support::eventually("who serves knows where measurements go", [&] {
+  support::eventually("the responder's server knows the latency subscriber", [&] {
     const Json routes = support::http_get(serves.monitor_port(), "/routez?subs=1").json();
     return routes.dump().find("$SYS.LATENCY.M2.") != std::string::npos;
   });

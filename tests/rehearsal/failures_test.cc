@@ -120,7 +120,7 @@ TEST_CASE("another node dies: the node in progress serves, and the run can be re
   const auto result = running->wait();
   CAPTURE(result.text);
   CHECK(result.exit_code == 5);
-  CHECK(testbed.is_reported(result, "D: no answer: connection refused"));
+  CHECK(testbed.is_reported(result, "D: no response: connection refused"));
   // A is not restarted for a failure of another node.
   CHECK(testbed.version("A") == options.to.version);
   CHECK(testbed.starts("A", options.to.version) == 1);
@@ -321,7 +321,7 @@ TEST_CASE("a supervisor that restarts the old binary is reported, and its server
   const auto clients = std::array{support::Wire::client(testbed.client_port("A")),
                                   support::Wire::client(testbed.client_port("B"))};
   auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
-  support::eventually("A was told to end", [&] {
+  support::eventually("A was signaled", [&] {
     const auto log = base::read_file(testbed.path("state/A/server.log"));
     return log && log->find("Entering lame duck mode") != std::string::npos;
   });

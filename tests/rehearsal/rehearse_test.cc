@@ -142,8 +142,8 @@ TEST_SUITE("rehearsal: rehearse") {
     check_rehearsal_refused(
         testbed,
         {"--from-binary", testbed.file("other-cpu", header), "--junit", testbed.path("result.xml")},
-        {"is for 386"});
-    CHECK(base::read_or_empty(testbed.path("result.xml")).find("is for 386") != std::string::npos);
+        {"built for 386"});
+    CHECK(base::read_or_empty(testbed.path("result.xml")).find("built for 386") != std::string::npos);
     const auto newer =
         testbed.file("newer.json", R"({"apiVersion":"natsctl/v2","kind":"ClusterSnapshot"})");
     check_rehearsal_refused(testbed, {"--snapshot", newer}, {"update natsctl"});

@@ -218,7 +218,7 @@ TEST_CASE("drift during a pause is reported by node, and nothing is changed: exi
         CHECK(testbed.varz("A")["server_id"].text() == id);
         CHECK(testbed.answers("B"));
       };
-  expect_11(options.from, renamed("server_name: B", "server_name: E"), "answers as server 'E'");
+  expect_11(options.from, renamed("server_name: B", "server_name: E"), "responds as server 'E'");
   expect_11(options.from, renamed("name: demo", "name: test"), "cluster name is 'test'");
   expect_11(Release::real("2.9"), config, "runs 2.9");
   // The same member in a new process: the run continues.
@@ -253,7 +253,7 @@ TEST_CASE("of two concurrent natsctl processes one runs, and the other reports t
   Testbed testbed(options);
   testbed.up();
   auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
-  support::eventually("the first is at work", [&] { return testbed.journal_lines() > 2; });
+  support::eventually("the first run is active", [&] { return testbed.journal_lines() > 2; });
   const auto second = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CHECK(second.exit_code == 8);
   CHECK(second.has("held by natsctl upgrade"));
