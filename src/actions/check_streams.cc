@@ -39,21 +39,13 @@ void check_keep_online(StreamChecks& checks,
                                "add the step restore-replicas after each-node"});
   auto candidates = monitor::replication_candidates(checks.plan, now);
   std::map<std::string, std::vector<std::string>> by_obstacle;
-  std::map<std::string, std::vector<std::string>> by_risk;
-  for (auto& [key, group, obstacle, risk] : candidates) {
+  for (auto& [key, group, obstacle] : candidates) {
     if (obstacle.empty())
       obstacle = adds ? access_obstacle(group) : "the playbook has no step add-replicas";
     const auto pattern =
         group.account + "/" + group.stream + (group.consumer.empty() ? "" : "/" + group.consumer);
     by_obstacle[obstacle].push_back(pattern);
     if (obstacle.empty()) checks.plan.policy.jetstream.accept_loss.push_back(pattern);
-    if (obstacle.empty() && !risk.empty()) by_risk[risk].push_back(pattern);
-  }
-  for (const auto& [risk, patterns] : by_risk) {
-    checks.findings.push_back({"",
-                               base::first_few(patterns, kMaxNamedStreams) + ": " + risk,
-                               "or use policy.jetstream.accept_offline instead of keep_online",
-                               Severity::warning});
   }
   for (const auto& [obstacle, patterns] : by_obstacle) {
     const auto names = base::first_few(patterns, kMaxNamedStreams);

@@ -290,7 +290,7 @@ bool is_generated_cluster_name(const std::string& name) {
 }
 
 HostPort client_address(const ConfigValue& config) {
-  return address_in(&config, {kDefaultHost, 4222});
+  return address_in(&config, {nats::kDefaultHost, 4222});
 }
 
 std::optional<Flows> flows_in(const ConfigValue& config) {

@@ -4,7 +4,6 @@
 #include "base/text.h"
 #include "exec/process.h"
 #include "faults/fault_kinds.h"
-#include "faults/fault_run.h"
 #include "monitor/raft_groups.h"
 
 #include <algorithm>
@@ -144,8 +143,7 @@ class Rehearsals {
       not_started_ = true;
       return std::nullopt;
     }
-    for (auto& lost : started->find_lost_data())
-      result.violations.push_back({11, std::move(lost), "JetStream clients of the rehearsal"});
+    started->verify_data(result);
     if (globals_.graceful().stop_requested()) return std::nullopt;
     // That of the first run, not of the repetitions with fewer faults.
     std::error_code failed;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cli/session.h"
+#include "faults/fault_run.h"
 #include "report/reports.h"
 
 #include <cstdint>
@@ -30,9 +31,9 @@ struct FaultResults {
 struct StartedSandbox {
   plan::Plan plan;          // the upgrade
   run::fs::path directory;  // contains all of its files
-  // Ends the JetStream clients and returns what was lost, one sentence each. Owns the sandbox: its
+  // Ends the JetStream clients and adds what was lost to the result. Owns the sandbox: its
   // destruction stops the servers and removes the directory.
-  std::function<std::vector<std::string>()> find_lost_data;
+  std::function<void(faults::FaultRunResult&)> verify_data;
 };
 
 // Starts another sandbox cluster; nothing after an error, which it has printed. Thread-safe.

@@ -7,6 +7,7 @@
 #include "cli/execute_run.h"
 #include "cli/fault_injection.h"
 #include "monitor/snapshot_summary.h"
+#include "nats/version.h"
 #include "plan/plan_reader.h"
 #include "playbook/render.h"
 #include "rehearsal/client_load.h"
@@ -262,12 +263,41 @@ base::Result<Started> start_sandbox(const Globals& globals,
   return started;
 }
 
-// Returns what JetStream lost or repeated during the runs of a sandbox.
-std::vector<std::string> find_lost_data(const Started& started) {
-  if (!started.load) return {};
+// Before 2.10.16 a server confirms an acknowledgment without waiting for its replicas, so a fault
+// of that server can undo it, whatever natsctl does. Returns the periods in which that is possible.
+// Source: nats-server server/consumer.go, addAckReply.
+std::vector<rehearsal::Period> periods_of_unreliable_acks(
+    const rehearsal::Sandbox& sandbox, const std::vector<verify::Disturbance>& disturbances) {
+  constexpr auto kMargin = std::chrono::seconds(2);  // for replication, and for a stale leader
+  using Effect = verify::Disturbance::Effect;
+  std::vector<rehearsal::Period> periods;
+  for (const auto& [effect, node, from, until] : disturbances) {
+    const auto release = nats::Version::parse(sandbox.before.at(node).version);
+    const bool affects_server = effect == Effect::server_down ||
+                                effect == Effect::server_unresponsive ||
+                                effect == Effect::server_impaired;
+    if (affects_server && release && *release < nats::Version{2, 10, 16})
+      periods.push_back({from - kMargin, until + kMargin});
+  }
+  return periods;
+}
+
+// Adds what JetStream lost or repeated during the runs of a sandbox to their result.
+void verify_data(const Started& started, faults::FaultRunResult& result) {
+  if (!started.load) return;
   Session session(started.globals, started.sandbox->plan);
-  const auto data = started.load->finish(*session.poller, session.globals.graceful());
-  return data ? data->violations : std::vector<std::string>{data.error().what};
+  const auto data =
+      started.load->finish(*session.poller,
+                           session.globals.graceful(),
+                           periods_of_unreliable_acks(*started.sandbox, result.disturbances));
+  for (const auto& lost : data ? data->violations : std::vector<std::string>{data.error().what})
+    result.violations.push_back({11, lost, "JetStream clients of the rehearsal"});
+  if (data && data->excused_repeats > 0) {
+    result.notes.push_back(
+        fmt::format("the fault of a server undid {}, which releases before 2.10.16 confirm before "
+                    "they replicate",
+                    base::count_of(data->excused_repeats, "acknowledgment")));
+  }
 }
 
 int rehearse_with_faults(const Globals& globals,
@@ -286,9 +316,10 @@ int rehearse_with_faults(const Globals& globals,
     }
     const auto started = std::make_shared<Started>(*std::move(sandbox));
     std::call_once(first_sandbox, [&] { left_out = started->sandbox->left_out; });
-    return StartedSandbox{.plan = started->sandbox->plan,
-                          .directory = started->directory->path(),
-                          .find_lost_data = [started] { return find_lost_data(*started); }};
+    return StartedSandbox{
+        .plan = started->sandbox->plan,
+        .directory = started->directory->path(),
+        .verify_data = [started](auto& result) { verify_data(*started, result); }};
   };
   if (options.bundled_broker) print_line(fmt::format("releases: {}", kReleasesNotTested));
   auto faults = options.faults;

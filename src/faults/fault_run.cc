@@ -279,10 +279,11 @@ class FaultRun {
       const auto until =
           kind.duration == 0ms ? Clock::time_point::max() : Clock::now() + kind.duration;
       if (kind.effect) {
-        disturbances_.push_back({*kind.effect, fault->node, from, WallTime::max()});
+        result_.disturbances.push_back({*kind.effect, fault->node, from, WallTime::max()});
         affected = kind.group == Group::server;
       }
-      active_faults_.push_back({fault, &kind, *std::move(active), until, disturbances_.size() - 1});
+      active_faults_.push_back(
+          {fault, &kind, *std::move(active), until, result_.disturbances.size() - 1});
       return true;
     });
     tick();
@@ -304,13 +305,13 @@ class FaultRun {
       if (fault.active) fault.active->tick();
       if (Clock::now() < fault.until) return false;
       fault.active.reset();
-      if (fault.kind->effect) disturbances_[fault.disturbance].until = now();
+      if (fault.kind->effect) result_.disturbances[fault.disturbance].until = now();
       return true;
     });
   }
 
   void end_disturbances() {
-    for (auto& disturbance : disturbances_)
+    for (auto& disturbance : result_.disturbances)
       disturbance.until = std::min(disturbance.until, now());
   }
 
@@ -352,7 +353,7 @@ class FaultRun {
     verify::Evidence evidence{.plan = sandbox_.plan,
                               .runs = journals_in(sandbox_.state_directory()),
                               .processes = recorder_->processes(),
-                              .disturbances = disturbances_,
+                              .disturbances = result_.disturbances,
                               .streams = sandbox_.streams,
                               .contexts = recorder_->contexts(),
                               .unsynced = unsynced_};
@@ -380,7 +381,6 @@ class FaultRun {
   std::stop_token stop_;
   std::vector<const Fault*> pending_;
   std::list<InjectedFault> active_faults_;
-  std::vector<verify::Disturbance> disturbances_;
   std::optional<ServerRecorder> recorder_;
   std::vector<std::string> unsynced_;
   std::string last_text_;  // of the last event that had one

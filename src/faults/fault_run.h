@@ -13,6 +13,7 @@ namespace faults {
 
 struct FaultRunResult {
   std::vector<verify::Violation> violations;
+  std::vector<verify::Disturbance> disturbances;
   // What the reader should know: exit codes of natsctl, faults that could not be injected.
   std::vector<std::string> notes;
   bool canceled = false;  // by `stop`, or by the error in the last note

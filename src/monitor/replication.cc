@@ -72,23 +72,6 @@ bool is_selected(const plan::Plan& plan, const ReplicationCandidate& candidate) 
   return would_be_lost || !(plan.policy.accept_interruption || in(policy.accept_offline));
 }
 
-// The leader of a consumer that 2.9.10 scales up from one replica does not replicate its state, so
-// the next leader continues at the position of the scaling. 2.10.27 does.
-std::string risk_of_scaling(const RaftGroupView& group, const ReleaseRange& running) {
-  const auto& first = group.replicas.front();
-  const auto is_affected = [&](const nats::ConsumerDetail& consumer) {
-    return !consumer.config.durable_name.empty() &&
-           (!first.consumer || first.consumer == &consumer) &&
-           nats::replicas_of(consumer.config, first.stream->config) == 1;
-  };
-  const auto& consumers = first.stream->consumer_detail;
-  if (!running.has_before({2, 10, 0}) ||
-      std::none_of(consumers.begin(), consumers.end(), is_affected))
-    return {};
-  return "with 2.9, a durable consumer that is scaled up delivers again what is acknowledged until "
-         "its leader changes";
-}
-
 // Finds the obstacle of one candidate after the other, and counts the space that they need.
 class ObstacleFinder {
  public:
@@ -106,14 +89,11 @@ class ObstacleFinder {
   std::string find(const ReplicationCandidate& candidate) {
     if (!scaling_obstacle_.empty()) return scaling_obstacle_;
     const auto& first = candidate.group.replicas.front();
+    if (first.consumer) return of_consumer(*first.stream, *first.consumer);
     for (const auto& replica : candidate.group.replicas) {
-      auto obstacle =
-          first.consumer ? of_consumer(*first.stream, *first.consumer) : of_stream(*replica.stream);
-      if (!obstacle.empty()) return obstacle;
+      if (auto obstacle = of_stream(*replica.stream); !obstacle.empty()) return obstacle;
     }
-    if (!candidate.risk.empty() && !plan_.policy.jetstream.keep_online)
-      return candidate.risk + "; policy.jetstream.keep_online: all accepts that";
-    return first.consumer ? std::string() : reserve_space(candidate);
+    return reserve_space(candidate);
   }
 
  private:
@@ -127,6 +107,10 @@ class ObstacleFinder {
     if ((config.mem_storage || stream.config.storage == "memory") &&
         during_run_.has_before({2, 10, 0}))
       return "with 2.9, a restarted replica of a consumer in memory does not catch up";
+    // Its leader does not start to replicate, so the next leader continues where it was scaled.
+    // Source: nats-server server/consumer.go, setLeader; fixed in 2.9.16.
+    if (nats::replicas_of(config, stream.config) == 1 && running_.has_before({2, 9, 16}))
+      return "before 2.9.16, a consumer that is scaled up delivers acknowledged messages again";
     return {};
   }
 
@@ -227,7 +211,6 @@ std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
                                                          const Baseline& before) {
   std::vector<ReplicationCandidate> candidates;
   ObstacleFinder obstacles(plan, now, before);
-  const auto running = running_releases(now);
   std::set<std::string> kept_online;
   for (const auto& [key, group] : raft_groups(now)) {
     if (!has_too_few_replicas(group)) continue;
@@ -237,7 +220,6 @@ std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
         replica.consumer && replica.stream->config.num_replicas < kOnlineReplicas;
     if (follows_stream ? !kept_online.contains(group.stream_key()) : !is_selected(plan, candidate))
       continue;
-    candidate.risk = risk_of_scaling(group, running);
     candidate.obstacle = obstacles.find(candidate);
     if (candidate.obstacle.empty()) kept_online.insert(key);
     candidates.push_back(std::move(candidate));

@@ -22,7 +22,6 @@ struct ReplicationCandidate {
   std::string key;            // of RaftGroups
   RaftGroupView group;        // refers to the snapshot
   std::string obstacle = {};  // why it cannot be kept online; empty: it can
-  std::string risk = {};      // of keeping it online, which the plan accepts with keep_online
 
   bool in_memory() const;
   std::uint64_t bytes_to_copy() const;

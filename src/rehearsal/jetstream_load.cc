@@ -165,7 +165,7 @@ struct JetStreamLoad::State {
     auto& stream = streams[index];
     if (words[0] == "stored") on_stored(stream, number, message);
     if (words[0] == "confirmed" && !message.no_responders)
-      stream.ledger.confirmed(words[3], number);
+      stream.ledger.confirmed(words[3], number, base::wall_now());
     if (words[0] == "read" && index == reading && !message.no_responders) {
       auto answer = Json::parse(message.data);
       if (answer) read[number] = *std::move(answer);
@@ -598,7 +598,9 @@ Result<std::unique_ptr<JetStreamLoad>> JetStreamLoad::start(const plan::Plan& sa
   return std::unique_ptr<JetStreamLoad>(new JetStreamLoad(std::move(state)));
 }
 
-Result<DataReport> JetStreamLoad::finish(monitor::Poller& poller, const std::stop_token& stop) {
+Result<DataReport> JetStreamLoad::finish(monitor::Poller& poller,
+                                         const std::stop_token& stop,
+                                         const std::vector<Period>& unreliable) {
   auto& state = *state_;
   DataReport report;
   state.traffic.request_stop();
@@ -606,6 +608,11 @@ Result<DataReport> JetStreamLoad::finish(monitor::Poller& poller, const std::sto
   state.wait_for_answers();
   report.violations = wait_for_replicas(state.sandbox, poller, stop);
   state.copy_to_mirrors();
+  for (const auto& [from, until] : unreliable) {
+    const std::lock_guard lock(state.mutex);
+    for (auto& stream : state.streams)
+      report.excused_repeats += stream.ledger.forget_repeats(from, until);
+  }
   for (std::size_t i = 0; i < state.streams.size(); ++i) {
     const auto& stream = state.streams[i];
     for (const auto& violation : TRY(state.compare_stream(i, stop)))

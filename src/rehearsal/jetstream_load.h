@@ -21,12 +21,18 @@ struct LoadSettings {
   std::uint64_t max_bytes = 0;               // limit for all messages, without replicas
 };
 
+struct Period {
+  base::WallTime from;
+  base::WallTime until;
+};
+
 // What happened to the data of a sandbox.
 struct DataReport {
   std::size_t streams = 0;
   std::size_t consumers = 0;
   std::uint64_t messages = 0;           // confirmed by a stream
   std::uint64_t acknowledgments = 0;    // confirmed by a consumer
+  std::uint64_t excused_repeats = 0;    // see JetStreamLoad::finish()
   std::vector<std::string> violations;  // one sentence each; empty: nothing was lost or changed
 
   std::string sentence() const;
@@ -49,8 +55,11 @@ class JetStreamLoad {
   JetStreamLoad& operator=(const JetStreamLoad&) = delete;
 
   // Stops the traffic, waits until all replicas are current, and compares everything that the
-  // servers confirmed with what they have now.
-  base::Result<DataReport> finish(monitor::Poller& poller, const std::stop_token& stop);
+  // servers confirmed with what they have now. Deliveries that were repeated although their
+  // acknowledgment was confirmed in an `unreliable` period are only counted.
+  base::Result<DataReport> finish(monitor::Poller& poller,
+                                  const std::stop_token& stop,
+                                  const std::vector<Period>& unreliable = {});
 
  private:
   struct State;

@@ -90,8 +90,24 @@ void StreamLedger::acknowledged(const std::string& consumer, std::uint64_t seque
   if (delivery == Delivery::delivered) delivery = Delivery::acknowledged;
 }
 
-void StreamLedger::confirmed(const std::string& consumer, std::uint64_t sequence) {
-  consumers_.at(consumer).deliveries[sequence] = Delivery::confirmed;
+void StreamLedger::confirmed(const std::string& consumer,
+                             std::uint64_t sequence,
+                             base::WallTime time) {
+  auto& own = consumers_.at(consumer);
+  own.deliveries[sequence] = Delivery::confirmed;
+  own.first_confirmed.try_emplace(sequence, time);
+}
+
+std::size_t StreamLedger::forget_repeats(base::WallTime from, base::WallTime until) {
+  std::size_t count = 0;
+  for (auto& entry : consumers_) {
+    auto& consumer = entry.second;
+    count += std::erase_if(consumer.repeated, [&](std::uint64_t sequence) {
+      const auto time = consumer.first_confirmed.at(sequence);
+      return from <= time && time <= until;
+    });
+  }
+  return count;
 }
 
 std::uint64_t StreamLedger::confirmed_count() const {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/json.h"
+#include "base/units.h"
 
 #include <chrono>
 #include <cstdint>
@@ -38,7 +39,11 @@ class StreamLedger {
   void add_consumer(const base::Json& config);
   void delivered(const std::string& consumer, std::uint64_t sequence);
   void acknowledged(const std::string& consumer, std::uint64_t sequence);  // acknowledgment sent
-  void confirmed(const std::string& consumer, std::uint64_t sequence);     // and confirmed
+  void confirmed(const std::string& consumer, std::uint64_t sequence, base::WallTime time);
+
+  // Forgets the repeated deliveries whose acknowledgment was confirmed in this period, and returns
+  // their number.
+  std::size_t forget_repeats(base::WallTime from, base::WallTime until);
 
   std::uint64_t stored_count() const { return messages_.size(); }
 
@@ -66,7 +71,8 @@ class StreamLedger {
   struct Consumer {
     base::Json config;
     std::map<std::uint64_t, Delivery> deliveries = {};  // by stream sequence
-    std::vector<std::uint64_t> repeated = {};           // after their confirmation
+    std::map<std::uint64_t, base::WallTime> first_confirmed = {};
+    std::vector<std::uint64_t> repeated = {};  // after their confirmation
 
     bool acknowledges() const { return config["ack_policy"].text() != "none"; }
 

@@ -27,7 +27,7 @@ StreamLedger half_read(const std::string& config) {
   for (std::uint64_t i = 1; i <= 2; ++i) {
     ledger.delivered("READER", i);
     ledger.acknowledged("READER", i);
-    ledger.confirmed("READER", i);
+    ledger.confirmed("READER", i, base::WallTime(std::chrono::minutes(i)));
   }
   return ledger;
 }
@@ -92,6 +92,15 @@ TEST_CASE("a consumer must keep its position and repeat no confirmed delivery") 
   const auto violations = ledger.consumer_violations(at(2));
   REQUIRE(violations.size() == 1);
   CHECK(violations.front().find("repeated") != std::string::npos);
+}
+
+TEST_CASE("a fault excuses only the repeats of what was confirmed during it") {
+  auto ledger = half_read("{}");
+  ledger.delivered("READER", 1);
+  ledger.delivered("READER", 2);
+  CHECK(ledger.forget_repeats(base::WallTime(std::chrono::seconds(100)),
+                              base::WallTime(std::chrono::seconds(130))) == 1);
+  CHECK(ledger.consumer_violations({}).front().ends_with("acknowledgment: 1"));
 }
 
 TEST_CASE("generated messages match the subjects of their stream") {

@@ -85,11 +85,14 @@ TEST_SUITE("streams") {
     CHECK(has(decision(queue), "work queue"));
   }
 
-  TEST_CASE_FIXTURE(SingleReplica, "a consumer on 2.9 is scaled up only if the plan asks for it") {
+  TEST_CASE_FIXTURE(SingleReplica,
+                    "a consumer is not scaled up by releases that would lose its acknowledgments") {
     versions["D"] = "2.9.10";
-    CHECK(has(decision(), "delivers again"));
+    CHECK(has(decision(), "acknowledged messages again"));
     CHECK(decision([](auto&, auto& stream) { stream.consumer_detail.clear(); }) == "kept online");
     fixture.plan.policy.jetstream.keep_online.emplace().emplace_back("*");
+    CHECK(has(decision(), "acknowledged messages again"));
+    versions["D"] = "2.9.16";
     CHECK(decision() == "kept online");
   }
 

@@ -161,7 +161,8 @@ void check_backup_and_restore(const std::string& from, const std::string& to) {
   const int messages = kFirstMessages + shop.client->publish_many("FILE.more", 20'000, 100);
   const auto last = shop.info("FILE")["state"]["last_seq"].integer();
   REQUIRE(last >= messages);
-  shop.set_policy("backup: backups, keep_online: all");
+  shop.set_policy("backup: backups");
+  if (from == "2.9") shop.set_policy("accept_offline: [FILE]");  // because of its consumer
   if (from == to) {
     shop.testbed.change_plan(
         "policy: {", "auth: { user: shop, password_file: password }\npolicy: { playbook: restart,");
@@ -272,10 +273,7 @@ TEST_SUITE("rehearsal: streams, slow" * doctest::skip()) {
         "KV_CONF", 1, R"({"max_msgs_per_subject":1,"allow_direct":true,"deny_delete":true})");
     shop.add_stream("OBJ_FILES", 1, R"({"allow_rollup_hdrs":true,"discard":"new"})");
     shop.add_stream("WORK", 1, R"({"retention":"workqueue"})");
-    shop.add_consumer("FILE1");
-    shop.add_consumer("FILE3", kOneReplica);
-    shop.add_consumer("WORK", kOneReplica);
-    shop.set_policy("keep_online: all");  // the default leaves out consumers on 2.9
+    shop.add_consumer("FILE2");
     const auto release_line = [](const std::string& line) {
       const auto release = Release::real(line);
       return fmt::format("version: {}, binary: {}", release.version, release.binary.string());
@@ -285,6 +283,10 @@ TEST_SUITE("rehearsal: streams, slow" * doctest::skip()) {
                         shop.kill("after step_waiting cluster/add-replicas", shop.upgrade());
                         shop.kill("after step_finished B/stop-node", {"resume"});
                         shop.expect(0, {"resume"});
+                        // 2.9.10 cannot scale up consumers with one replica.
+                        shop.add_consumer("FILE1");
+                        shop.add_consumer("FILE3", kOneReplica);
+                        shop.add_consumer("WORK", kOneReplica);
                         shop.testbed.change_plan(release_line("2.10"), release_line("newest"));
                         shop.kill("after step_started A/lame-duck", shop.upgrade());
                         shop.kill("after step_waiting cluster/restore-replicas", {"resume"});
@@ -294,7 +296,7 @@ TEST_SUITE("rehearsal: streams, slow" * doctest::skip()) {
       CHECK(shop.testbed.version(node) == Release::real("newest").version);
     for (const auto* name : {"WORK", "WORK.READER", "FILE3.READER"})
       CHECK(shop.replicas(name) == 1);
-    for (const auto* consumer : {"FILE1.READER", "FILE3.READER", "WORK.READER"})
+    for (const auto* consumer : {"FILE1.READER", "FILE2.READER", "FILE3.READER", "WORK.READER"})
       CHECK(shop.info(consumer)["ack_floor"]["stream_seq"].integer() == 10);
     CHECK(shop.info("WORK")["state"]["messages"].integer() == kFirstMessages - 10);
   }
@@ -333,6 +335,7 @@ TEST_SUITE("rehearsal: streams, slow" * doctest::skip()) {
     shop.add_stream("MEMORY", 1, kInMemory);
     shop.add_consumer("FILE");
     shop.set_policy("backup: backups");
+  if (from == "2.9") shop.set_policy("accept_offline: [FILE]");  // because of its consumer
     const auto result = shop.expect(0, {"rehearse", shop.testbed.plan(), "--data", "1MB"});
     CHECK_MESSAGE(result.has("previous replica count: SHOP > FILE, SHOP > MEMORY"), result.text);
     CHECK_FALSE(std::filesystem::exists(shop.testbed.path("backups")));
