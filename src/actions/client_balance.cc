@@ -4,6 +4,7 @@
 #include "actions/client_drain.h"
 #include "base/text.h"
 #include "monitor/client_library.h"
+#include "playbook/forecast.h"
 
 #include <algorithm>
 #include <cmath>
@@ -55,9 +56,8 @@ std::string imbalance_reason(const Load& load, double max_ratio) {
 }
 
 Load excess(const Load& load, double max_ratio) {
-  const double mean = summarize_load(load).mean;
   const int target =
-      static_cast<int>(std::max(std::ceil(mean), std::floor(mean * (1 + max_ratio) / 2)));
+      static_cast<int>(playbook::rebalance_target(summarize_load(load).mean, max_ratio));
   Load result;
   for (const auto& [node, count] : load) {
     if (count > target) result[node] = count - target;

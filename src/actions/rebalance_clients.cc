@@ -4,6 +4,7 @@
 #include "actions/client_drain.h"
 #include "actions/server.h"
 #include "base/text.h"
+#include "playbook/forecast.h"
 
 #include <algorithm>
 #include <utility>
@@ -23,8 +24,8 @@ namespace {
 using base::Error;
 using base::ErrorCode;
 using base::Result;
+using playbook::max_over_mean_of;
 
-constexpr double kDefaultMaxOverMean = 1.2;
 constexpr int kMaxRounds = 30;
 // Consecutive rounds without an improvement: one per server that a client may visit, within limits.
 constexpr std::size_t kMinStalledRounds = 3;
@@ -32,12 +33,6 @@ constexpr std::size_t kMaxStalledRounds = 8;
 // For the clients of a round to reconnect.
 constexpr base::nanoseconds kSettleTimeout = std::chrono::seconds(10);
 constexpr base::nanoseconds kPollInterval = std::chrono::milliseconds(250);
-
-double max_over_mean_of(const playbook::Step& step) {
-  const auto argument = step.args.find("max_over_mean");
-  const auto number = base::parse_float(argument == step.args.end() ? "" : argument->second);
-  return number && *number >= 1 ? *number : kDefaultMaxOverMean;
-}
 
 // Libraries try their servers in turn, a restarted one last. So if the node `has_arrivals` from the
 // previous round, these are the clients that need the fewest further moves.

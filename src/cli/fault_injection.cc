@@ -5,6 +5,7 @@
 #include "exec/process.h"
 #include "faults/fault_kinds.h"
 #include "monitor/raft_groups.h"
+#include "monitor/replication.h"
 
 #include <algorithm>
 #include <atomic>
@@ -57,6 +58,15 @@ std::vector<verify::ReplicatedStream> replicated_streams(const monitor::Snapshot
       streams.back().nodes.insert(replica.node);
   }
   return streams;
+}
+
+std::map<std::string, std::string> data_only_in_memory(const monitor::Snapshot& now) {
+  std::map<std::string, std::string> by_node;
+  for (const auto& [key, group] : monitor::raft_groups(now)) {
+    if (group.replicas.size() == 1 && monitor::ReplicationCandidate{key, group}.in_memory())
+      by_node[group.replicas.front().node] = group.name();
+  }
+  return by_node;
 }
 
 class Rehearsals {
@@ -121,22 +131,22 @@ class Rehearsals {
       return std::nullopt;
     }
     adapt(started->plan);
-    std::vector<verify::ReplicatedStream> streams;
+    faults::Sandbox sandbox{.plan = std::move(started->plan),
+                            .directory = started->directory,
+                            .natsctl = globals_.program,
+                            .playbook = playbook_name_};
     {
-      Session session(globals_, started->plan);
+      Session session(globals_, sandbox.plan);
       const auto preview = playbook::make_preview(session.plan, playbook_, session.view());
       list = faults::draw_faults(seed, session.plan, preview.steps);
-      streams = replicated_streams(session.poller->latest());
+      const auto now = session.poller->latest();
+      sandbox.streams = replicated_streams(now);
+      sandbox.only_in_memory = data_only_in_memory(now);
     }
     std::vector<Fault> chosen;
     for (std::size_t at = 0; at < list.size(); ++at) {
       if (numbers.empty() || numbers.contains(at + 1)) chosen.push_back(list[at]);
     }
-    faults::Sandbox sandbox{.plan = std::move(started->plan),
-                            .directory = started->directory,
-                            .natsctl = globals_.program,
-                            .playbook = playbook_name_,
-                            .streams = std::move(streams)};
     auto result = faults::run_with_faults(sandbox, chosen, globals_.graceful());
     if (result.canceled) {
       if (!stopped()) print_error(result.notes.back());

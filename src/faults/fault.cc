@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "faults/fault.h"
 
+#include "base/text.h"
 #include "faults/fault_kinds.h"
 #include "playbook/action_type.h"
 
@@ -14,6 +15,9 @@ namespace faults {
 namespace {
 
 using run::EventKind;
+
+// Reaches the records within a step and between two steps, such as waits and recoveries.
+constexpr std::size_t kMaxLaterRecords = 3;
 
 // Whether the node of the step may be down while the step is in progress.
 bool is_down_during(const playbook::Step& step) {
@@ -60,6 +64,7 @@ class Draw {
     const auto& step = steps_.list[number_below(steps_.list.size())];
     fault.event = number_below(2) == 0 ? EventKind::step_started : EventKind::step_finished;
     fault.step = step.id;
+    if (fault.kind == "natsctl-killed") fault.later_records = number_below(kMaxLaterRecords + 1);
     if (group == Group::natsctl && !find_kind(fault.kind).effect) return fault;
     fault.node = another_node(group == Group::server ? step.node : "");
     if (fault.node.empty()) return std::nullopt;
@@ -103,9 +108,10 @@ class Draw {
 }  // namespace
 
 std::string Fault::text() const {
-  return fmt::format("{}{} at {}{}",
+  return fmt::format("{}{} {} {}{}",
                      kind,
                      node.empty() ? "" : " " + node,
+                     later_records == 0 ? "at" : base::count_of(later_records, "record") + " after",
                      run::name_of(event),
                      step.empty() ? "" : " " + step);
 }

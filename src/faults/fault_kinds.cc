@@ -61,6 +61,14 @@ class Killed final : public NodeFault {
   }
 };
 
+// The loss of such data is no fault that the cluster tolerates.
+Result<void> check_data_survives(Sandbox& sandbox, const Fault& fault) {
+  const auto data = sandbox.only_in_memory.find(fault.node);
+  if (data == sandbox.only_in_memory.end()) return {};
+  return base::Error(base::ErrorCode::refused,
+                     data->second + " exists only in the memory of " + fault.node);
+}
+
 class Frozen final : public NodeFault {
  public:
   Frozen(Sandbox& sandbox, const Fault& fault) : NodeFault(sandbox, fault), frozen_(server()) {
@@ -264,6 +272,7 @@ const std::vector<FaultKind>& fault_kinds() {
        .meaning = "a server is killed, and started again after natsctl has paused",
        .group = Group::server,
        .effect = Effect::server_down,
+       .prepare = check_data_survives,
        .begin = begin<Killed>},
       {.name = "server-frozen",
        .meaning = "a server does not run for a while",

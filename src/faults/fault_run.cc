@@ -267,8 +267,10 @@ class FaultRun {
   bool begin_faults(const run::Event& event) {
     bool affected = false;
     std::erase_if(pending_, [&](const Fault* fault) {
-      if (fault->event != event.kind || (!fault->step.empty() && fault->step != event.step))
-        return false;
+      if (fault->event == event.kind && (fault->step.empty() || fault->step == event.step))
+        records_left_.try_emplace(fault, fault->later_records);
+      const auto left = records_left_.find(fault);
+      if (left == records_left_.end() || left->second-- > 0) return false;
       const auto& kind = find_kind(fault->kind);
       const auto from = now();
       auto active = kind.begin(sandbox_, *fault);
@@ -380,6 +382,7 @@ class FaultRun {
   Sandbox& sandbox_;
   std::stop_token stop_;
   std::vector<const Fault*> pending_;
+  std::map<const Fault*, std::size_t> records_left_;  // of the faults whose event has occurred
   std::list<InjectedFault> active_faults_;
   std::optional<ServerRecorder> recorder_;
   std::vector<std::string> unsynced_;

@@ -26,6 +26,8 @@ struct Sandbox {
   std::string playbook = {};     // empty: that of the plan
   std::string search_path = {};  // of natsctl's commands, before $PATH; empty: none
   std::vector<verify::ReplicatedStream> streams = {};
+  // By node: a stream or consumer that has its only replica in the memory of that node.
+  std::map<std::string, std::string> only_in_memory = {};
 
   std::map<std::string, std::unique_ptr<MonitoringProxy>> proxies = {};  // by node
   std::unique_ptr<SmallDisk> disk = {};  // of natsctl's state directory; usually none

@@ -80,7 +80,8 @@ class Simulation {
     } else if (type.effect == Effect::stops_server) {
       row.moved = stop_server(step.node);
     } else if (type.effect == Effect::balances_clients) {
-      row.moved = rebalance();
+      for (const auto& cluster : plan_.clusters())
+        row.moved += rebalance(cluster, max_over_mean_of(step));
       if (row.moved >= 0.5) row.takes += kRebalance;
     }
     if (type.needs_leases()) stable_for_ = {};
@@ -130,22 +131,29 @@ class Simulation {
     return clients;
   }
 
-  // Moves the surplus of each server above the mean of its cluster. Returns the number of moved
-  // clients.
-  double rebalance() {
-    std::map<std::string, std::pair<double, int>> sums;
-    for (const auto& [name, count] : load_) {
-      auto& [sum, servers] = sums[plan_.cluster_of(name)];
-      sum += count;
-      ++servers;
-    }
-    double moved = 0;
+  // Moves clients from the servers above the target to those below the mean of their cluster, if
+  // one exceeds the limit. Returns the number of moved clients.
+  double rebalance(const std::string& cluster, double max_over_mean) {
+    std::vector<double*> counts;
+    double sum = 0;
+    double max = 0;
     for (auto& [name, count] : load_) {
-      const auto& [sum, servers] = sums.at(plan_.cluster_of(name));
-      const double mean = sum / servers;
-      moved += std::max(0.0, count - mean);
-      count = mean;
+      if (plan_.cluster_of(name) != cluster) continue;
+      counts.push_back(&count);
+      sum += count;
+      max = std::max(max, count);
     }
+    const double mean = sum / std::max(1.0, static_cast<double>(counts.size()));
+    if (max <= mean * max_over_mean) return 0;
+    const double target = rebalance_target(mean, max_over_mean);
+    double moved = 0;
+    double room = 0;
+    for (const auto* count : counts) {
+      moved += std::max(0.0, *count - target);
+      room += std::max(0.0, mean - *count);
+    }
+    for (auto* count : counts)
+      *count = *count < mean ? *count + moved * (mean - *count) / room : std::min(*count, target);
     return moved;
   }
 
@@ -207,6 +215,17 @@ base::nanoseconds drain_time(const plan::Policy::Drain& drain,
                              double clients) {
   return can_drain_in_batches(drain, has_access, version) ? batched_drain_time(drain, clients)
                                                           : drain_time(drain, clients);
+}
+
+double max_over_mean_of(const Step& step) {
+  constexpr double kDefault = 1.2;
+  const auto argument = step.args.find("max_over_mean");
+  const auto number = base::parse_float(argument == step.args.end() ? "" : argument->second);
+  return number && *number >= 1 ? *number : kDefault;
+}
+
+double rebalance_target(double mean, double max_over_mean) {
+  return std::max(std::ceil(mean), std::floor(mean * (1 + max_over_mean) / 2));
 }
 
 base::nanoseconds copy_time(const plan::Replication& replication) {

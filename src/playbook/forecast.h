@@ -62,6 +62,13 @@ base::nanoseconds drain_time(const plan::Policy::Drain& drain,
                              const std::string& version,
                              double clients);
 
+// Returns the limit of a rebalance-clients step for the clients of a server, relative to the mean.
+double max_over_mean_of(const Step& step);
+
+// Returns how many clients a rebalance leaves on a server that has too many: half-way between the
+// mean and the limit, because some come back.
+double rebalance_target(double mean, double max_over_mean);
+
 // Returns how long the servers take to fill the additional replicas.
 base::nanoseconds copy_time(const plan::Replication& replication);
 

@@ -45,6 +45,18 @@ TEST_CASE("a seed always selects the same faults, and all kinds occur") {
   CHECK(kinds.size() == faults::fault_kinds().size());
 }
 
+TEST_CASE("natsctl is also killed at the records within and between steps") {
+  const auto plan = plan_of({"A", "B", "C"});
+  std::set<std::size_t> distances;
+  for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+    for (const auto& fault : faults::draw_faults(seed, plan, steps_of(plan))) {
+      if (fault.kind == "natsctl-killed") distances.insert(fault.later_records);
+    }
+  }
+  CHECK(distances.contains(0));
+  CHECK(distances.size() > 2);
+}
+
 TEST_CASE("the last server of a cluster is never taken away") {
   const auto plan = plan_of({"A", "B"});
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
