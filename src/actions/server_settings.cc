@@ -296,7 +296,7 @@ HostPort client_address(const ConfigValue& config) {
 std::optional<Flows> flows_in(const ConfigValue& config) {
   if (has_jwts(config)) return std::nullopt;
   Flows flows;
-  add_mappings(flows, kGlobalAccount, config);
+  add_mappings(flows, nats::kGlobalAccount, config);
   if (const auto* accounts = config.find("accounts")) {
     for (const auto& account : accounts->fields()) {
       add_imports(flows, account.key, account.value);

@@ -102,6 +102,8 @@ class ServerRecorder {
       const auto processes = verify::read_server_log(node->name, text);
       result.insert(result.end(), processes.begin(), processes.end());
     }
+    // The start of a sandbox may have to restart a server.
+    std::erase_if(result, [&](const auto& one) { return one.stopped && *one.stopped < since_; });
     return result;
   }
 
@@ -141,6 +143,7 @@ class ServerRecorder {
   }
 
   const Sandbox& sandbox_;
+  const WallTime since_ = base::wall_now();
   std::vector<const plan::Node*> nodes_;
   std::map<std::string, std::vector<fs::path>> logs_;
   std::map<int, std::string> contexts_;
