@@ -20,7 +20,7 @@ namespace {
 enum class Harm {
   none,
   limits,  // changes what clients may do
-  breaks,  // causes loss of data, quorum or clients, or incompatible servers during the upgrade
+  breaks,  // loses data, quorum, clients or authentication, or makes servers incompatible
 };
 
 using HarmFunction = Harm (*)(const std::string& running, const std::string& on_disk);
@@ -39,10 +39,6 @@ Harm when_on(const std::string&, const std::string& on_disk) {
 
 Harm limits_when_on(const std::string&, const std::string& on_disk) {
   return on_disk == "on" ? Harm::limits : Harm::none;
-}
-
-Harm limits_when_off(const std::string&, const std::string& on_disk) {
-  return on_disk == "off" ? Harm::limits : Harm::none;
 }
 
 Harm when_fewer(const std::string& running, const std::string& on_disk) {
@@ -94,7 +90,7 @@ constexpr auto kRules = std::to_array<Rule>({
     {"https", when_moved, "your monitoring uses the previous address"},
     {"tls", always, "servers with TLS reject clients without it, and vice versa"},
     {"tls.verify", when_on, "clients without a certificate are rejected"},
-    {"tls.verify", limits_when_off, "clients no longer need a certificate"},
+    {"tls.verify", when_off, "clients no longer need a certificate"},
     {"cluster.name",
      always,
      "servers with different cluster names do not connect to each other: a run would pause after "
@@ -122,7 +118,7 @@ constexpr auto kRules = std::to_array<Rule>({
     {"authorization",
      limits_when_on,
      "clients without credentials are rejected, or assigned to the account of no_auth_user"},
-    {"authorization", limits_when_off, "anybody can connect without credentials"},
+    {"authorization", when_off, "anybody can connect without credentials"},
     {"max_connections", when_lower, "clients beyond the limit are rejected"},
     {"max_subscriptions", when_lower, "clients with more subscriptions are disconnected"},
     {"max_payload", when_lower, "clients that send larger messages are disconnected"},

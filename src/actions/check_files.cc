@@ -74,7 +74,8 @@ bool lacks_directory(exec::Executor& executor,
 std::vector<Finding> check_certificates(const plan::Plan& plan,
                                         const plan::Node& node,
                                         exec::Executor& executor,
-                                        const nats::ConfigValue& config) {
+                                        const nats::ConfigValue& config,
+                                        base::WallTime loaded) {
   std::vector<Finding> findings;
   const bool accepted = plan.policy.accepts_config_change("certificates");
   const auto report = [&](const std::string& file, const std::string& objection) {
@@ -99,10 +100,16 @@ std::vector<Finding> check_certificates(const plan::Plan& plan,
     if (name == "cluster") report(file, find_peer_objection(executor, *tls, *pem));
     if (name.empty()) report(file, find_client_objection(plan, node, *next, *pem));
   }
+  if (settings_in(config).at("tls.verify") != "on") return findings;
   // natsctl's own certificate stands for those of the clients.
-  if (const auto& own = plan.auth.cert;
-      !own.empty() && settings_in(config).at("tls.verify") == "on")
-    report(own, find_peer_objection(executor, *config.find("tls"), base::read_or_empty(own)));
+  const auto& tls = *config.find("tls");
+  if (const auto& own = plan.auth.cert; !own.empty()) {
+    report(own, find_peer_objection(executor, tls, base::read_or_empty(own)));
+  } else if (const auto file = text_at(tls, "ca_file"); !file.empty()) {
+    const auto changed = executor.change_time(gates::absolute_path(node, file));
+    if (!changed || *changed > loaded)
+      report(file, "may be newer than the one in use, and the plan has no auth.cert to test it");
+  }
   return findings;
 }
 

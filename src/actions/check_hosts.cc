@@ -233,9 +233,10 @@ void check_resources(std::vector<Finding>& findings, const NodeState& state) {
   const auto* sample = now.find(node.name);
   if (!sample || !sample->varz || !facts.running) return;  // a separate finding
   check_new_addresses(findings, node, *sample, facts, config);
-  for (const auto& more : {check_modified_files(plan, node, executor, *sample->varz, config),
-                           check_certificates(plan, node, executor, config),
-                           check_directories(node, executor, *sample, config)})
+  for (const auto& more :
+       {check_modified_files(plan, node, executor, *sample->varz, config),
+        check_certificates(plan, node, executor, config, sample->varz->config_load_time),
+        check_directories(node, executor, *sample, config)})
     findings.insert(findings.end(), more.begin(), more.end());
   const bool has_clients = std::any_of(now.nodes.begin(), now.nodes.end(), [](const auto& one) {
     return monitor::client_count(one.second) > 0;

@@ -123,6 +123,25 @@ void check_readable(std::vector<Finding>& findings,
   }
 }
 
+// Gates compare counters, which cannot tell a lost message from one that the stream has removed.
+void note_unverified_streams(std::vector<Finding>& findings,
+                             const plan::Plan& plan,
+                             const monitor::Snapshot& now) {
+  std::vector<std::string> names;
+  for (const auto& [key, group] : monitor::raft_groups(now)) {
+    if (group.consumer.empty() && !nats::has_no_limits(group.replicas.front().stream->config) &&
+        !plan::matches_asset(plan.policy.jetstream.verify_content, group.account, group.stream))
+      names.push_back(group.account + "/" + group.stream);
+  }
+  if (names.empty()) return;
+  findings.push_back(
+      {"",
+       "a loss of single messages may go unnoticed in streams that remove messages themselves: " +
+           base::first_few(names, kMaxNamedStreams),
+       "policy.jetstream.verify_content compares their replicas message by message",
+       Severity::note});
+}
+
 }  // namespace
 
 StreamChecks check_streams(const plan::Plan& plan,
@@ -159,6 +178,7 @@ StreamChecks check_streams(const plan::Plan& plan,
     findings.push_back(
         {"", "the playbook verifies no content", "add the step verify-content", Severity::warning});
   }
+  note_unverified_streams(findings, plan, now);
   return checks;
 }
 

@@ -241,7 +241,18 @@ Result<void> compare(Context& context, const std::vector<const plan::Node*>& mem
   return {};
 }
 
+constexpr const char* kGatewaysNotCompared =
+    "subscriptions behind gateways are not compared, only the gateway connections";
+
+bool uses_gateways(const monitor::Snapshot& now) {
+  return std::any_of(now.nodes.begin(), now.nodes.end(), [](const auto& node) {
+    return monitor::has_gateways(node.second);
+  });
+}
+
 Result<void> apply(Context& context) {
+  if (context.step.node.empty() && uses_gateways(context.poller.latest()))
+    context.add_note(kGatewaysNotCompared);
   for (const auto& cluster : context.plan.clusters()) {
     const auto members = servers_of(context.plan, cluster);
     const auto& node = context.step.node;
@@ -268,6 +279,8 @@ std::vector<Finding> check_interest(const plan::Plan& plan,
                                     monitor::Poller& poller,
                                     base::Clock& clock) {
   std::vector<Finding> findings;
+  if (uses_gateways(poller.latest()))
+    findings.push_back({"", kGatewaysNotCompared, {}, Severity::note});
   for (const auto& cluster : plan.clusters()) {
     const auto members = servers_of(plan, cluster);
     if (members.size() < 2) continue;

@@ -60,17 +60,6 @@ std::set<std::string> files_of(const nats::ConfigValue& config) {
   return files;
 }
 
-// Prints "SECONDS FILE" for each file, and for each symbolic link in its path. Uses the time of the
-// last status change too, since mv, cp -p and rsync -t keep an older modification time.
-constexpr const char* kChangeTimesScript = R"sh(for file; do
-  stat -Lc '%Y %n' -- "$file" && stat -Lc '%Z %n' -- "$file"
-  at=$file
-  while [ -n "$at" ]; do
-    [ -L "$at" ] && echo "$(stat -c %Z -- "$at") $file"
-    case $at in */*) at=${at%/*} ;; *) at= ;; esac
-  done
-done)sh";
-
 // Returns whether the running server was started with another config file than the plan names.
 bool runs_other_file(exec::Executor& executor, const plan::Node& node) {
   const auto facts = executor.facts();
@@ -89,30 +78,33 @@ std::optional<std::set<std::string>> find_modified_files(exec::Executor& executo
   if (files.empty()) return files;
   if (const auto digests = digests_of(executor, node, varz))
     return digests->file == digests->server ? std::set<std::string>() : files;
-  if (varz.config_load_time == base::WallTime() || node.executor.runs_image()) return std::nullopt;
-  if (runs_other_file(executor, node)) return files;
-  exec::Command command{{"sh", "-c", kChangeTimesScript, "sh"}, kCommandTimeout};
-  command.argv.insert(command.argv.end(), files.begin(), files.end());
-  const auto result = executor.run(command);
-  if (!result) return std::nullopt;
+  if (varz.config_load_time == base::WallTime()) return std::nullopt;
+  if (!node.executor.runs_image() && runs_other_file(executor, node)) return files;
   std::optional<std::set<std::string>> modified;
-  for (const auto& line : base::split(result->output, '\n')) {
-    const auto seconds = base::parse_int(line.substr(0, line.find(' ')));
-    if (!seconds) continue;  // not a file, such as the place of a variable
+  for (const auto& file : files) {
+    const auto time = executor.change_time(file);
+    // Not a file, such as the place of a variable.
+    if (!time && time.error().code == base::ErrorCode::not_found) continue;
+    if (!time) return std::nullopt;
     if (!modified) modified.emplace();
-    if (base::WallTime(std::chrono::seconds(*seconds)) > varz.config_load_time)
-      modified->insert(line.substr(line.find(' ') + 1));
+    if (*time > varz.config_load_time) modified->insert(file);
   }
   return modified;
 }
 
-bool has_restrictions(const nats::ConfigValue& config) {
-  return std::any_of(config.items().begin(), config.items().end(), has_restrictions) ||
-         std::any_of(config.fields().begin(), config.fields().end(), [](const auto& field) {
-           const auto key = base::lower(field.key);
-           return key.find("permission") != key.npos || key.starts_with("deny_") ||
-                  key == "limits" || has_restrictions(field.value);
-         });
+// Adds the kinds of settings in the config that monitoring does not show, by the name with which a
+// plan accepts their change.
+void add_hidden_settings(const nats::ConfigValue& config, std::set<std::string>& kinds) {
+  for (const auto& item : config.items())
+    add_hidden_settings(item, kinds);
+  for (const auto& field : config.fields()) {
+    const auto key = base::lower(field.key);
+    if (key.find("permission") != key.npos || key.starts_with("deny_") || key == "limits")
+      kinds.insert("permissions");
+    if (key == "authorization" || key == "users" || key == "operator" || key == "ca_file")
+      kinds.insert("credentials");
+    add_hidden_settings(field.value, kinds);
+  }
 }
 
 }  // namespace
@@ -143,25 +135,24 @@ std::vector<Finding> check_modified_files(const plan::Plan& plan,
   std::vector<Finding> findings;
   const auto modified = find_modified_files(executor, node, varz, config);
   // Any file can change them, by a variable or an include.
-  const bool is_unverifiable =
-      has_restrictions(config) && !plan.policy.accepts_config_change("permissions");
-  const std::string review =
-      "natsctl cannot verify that clients and leaf nodes keep their permissions and limits; "
-      "review them, and add permissions to policy.accept_config_changes";
-  if (!modified && is_unverifiable)
-    findings.push_back({node.name,
-                        "unknown whether its config was modified after it was loaded",
-                        review,
-                        Severity::warning});
+  std::set<std::string> kinds;
+  add_hidden_settings(config, kinds);
+  std::erase_if(kinds, [&](const auto& kind) { return plan.policy.accepts_config_change(kind); });
+  const auto review = fmt::format(
+      "natsctl cannot verify that clients, leaf nodes and routes keep their {0}; review them, and "
+      "add {0} to policy.accept_config_changes",
+      base::join({kinds.rbegin(), kinds.rend()}, " and "));
+  if (!modified && !kinds.empty())
+    findings.push_back(
+        {node.name, "unknown whether its config was modified after it was loaded", review});
   for (const auto& file : modified.value_or(std::set<std::string>())) {
     const auto what = file + " was modified or replaced after the server loaded its config";
-    if (is_unverifiable) {
+    if (!kinds.empty()) {
       findings.push_back({node.name, what, review});
     } else {
       findings.push_back({node.name,
                           what,
-                          "the next start also activates changes that monitoring does not show: "
-                          "users, passwords, certificates, route credentials",
+                          "the next start also activates changes that monitoring does not show",
                           Severity::warning});
     }
   }

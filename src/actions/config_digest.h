@@ -23,9 +23,9 @@ std::string config_mismatch(exec::Executor& executor,
                             const nats::Varz& varz);
 
 // Reports the files of the config, with includes, that have changed since the server loaded them: by
-// digest, or else by their times. In a config with permissions or limits of accounts, that is an
-// error unless the plan accepts it: monitoring shows neither them nor the messages that they deny,
-// so no gate would notice.
+// digest, or else by their times. In a config with credentials, permissions or limits of accounts, that
+// is an error unless the plan accepts it, and so is an unknown time: monitoring shows neither these
+// settings nor the clients and messages that they deny, so no gate would notice.
 std::vector<Finding> check_modified_files(const plan::Plan& plan,
                                           const plan::Node& node,
                                           exec::Executor& executor,

@@ -97,6 +97,7 @@ const plan::Node* find_isolated_node(const LocalCluster& cluster) {
 }
 
 Result<void> wait_for_mesh(LocalCluster& cluster) {
+  constexpr int kMaxRestarts = 3;  // a restart can be affected, too
   playbook::Step step{.id = "cluster/up", .action = "up", .node = {}, .args = {}, .gate = {}};
   step.gate = playbook::Gate{
       .name = "cluster-up",
@@ -106,24 +107,23 @@ Result<void> wait_for_mesh(LocalCluster& cluster) {
   const monitor::Baseline no_baseline;
   gates::GateRequest request{
       .plan = cluster.plan, .step = step, .before = no_baseline, .stop = cluster.stop};
-  const auto started = cluster.clock.now();
-  const plan::Node* isolated = nullptr;
-  request.find_failure = [&]() -> std::string {
-    if (cluster.clock.now() - started >= kMetaLeaderTimeout) isolated = find_isolated_node(cluster);
-    return isolated ? isolated->name + ": missing from the JetStream meta group" : "";
-  };
   gates::GateWaiter waiter(cluster.clock, [&] { return cluster.poller.poll_now(); });
-  auto result = waiter.wait(request);
-  if (isolated) {
-    cluster.report_progress(fmt::format("{}; restarting it once", result.failure));
+  for (int restarts = 0;; ++restarts) {
+    const auto started = cluster.clock.now();
+    const plan::Node* isolated = nullptr;
+    request.find_failure = [&]() -> std::string {
+      if (restarts < kMaxRestarts && cluster.clock.now() - started >= kMetaLeaderTimeout)
+        isolated = find_isolated_node(cluster);
+      return isolated ? isolated->name + ": missing from the JetStream meta group" : "";
+    };
+    const auto result = waiter.wait(request);
+    if (!isolated) return result.status(*step.gate);
+    cluster.report_progress(fmt::format("{}; restarting it", result.failure));
     LocalContext local(cluster, isolated->name);
     local.before[isolated->name] =
         monitor::node_baseline(isolated->name, cluster.poller.poll_now());
     TRY(restart(local.context, *isolated));
-    request.find_failure = nullptr;
-    result = waiter.wait(request);
   }
-  return result.status(*step.gate);
 }
 
 Result<void> stop_server(LocalCluster& cluster, const plan::Node& node) {

@@ -56,6 +56,13 @@ void merge_include_errors(std::vector<Finding>& findings, const gates::ServerCon
   findings = std::move(kept);
 }
 
+// Without a change of release, the purpose of a run is to load the config, with new users too.
+plan::Plan accepting_credentials(plan::Plan plan, playbook::ReleaseChange release) {
+  if (release == playbook::ReleaseChange::none)
+    plan.policy.accept_config_changes.emplace_back("credentials");
+  return plan;
+}
+
 Result<void> apply(Context& context) {
   const auto now = context.poller.poll_now();
   const auto streams = check_streams(
@@ -131,7 +138,7 @@ std::vector<Finding> preflight(plan::Plan plan,
   append(findings, check_users(plan, configs));
   append(findings, check_configs(plan, configs));
   append(findings, check_config_changes(plan, now, configs, release, poller));
-  append(findings, check_hosts(plan, now, executors, configs));
+  append(findings, check_hosts(accepting_credentials(plan, release), now, executors, configs));
   auto release_findings = check_release(plan, executors);
   const auto rule_findings = check_versions(plan, now, executors, configs);
   std::erase_if(release_findings,
@@ -159,8 +166,13 @@ std::vector<Finding> check_next_config(const plan::Plan& plan,
   append(findings, check_config_changes(single, now, configs, release, poller));
   if (const auto* sample = now.find(node); sample && sample->varz && configs.at(node)) {
     auto& executor = *executors.at(node);
-    append(findings, check_modified_files(plan, own, executor, *sample->varz, *configs.at(node)));
-    append(findings, check_certificates(plan, own, executor, *configs.at(node)));
+    append(
+        findings,
+        check_modified_files(
+            accepting_credentials(plan, release), own, executor, *sample->varz, *configs.at(node)));
+    append(
+        findings,
+        check_certificates(plan, own, executor, *configs.at(node), sample->varz->config_load_time));
   }
   const auto error = find_config_error(single, own, executors.at(node).get());
   if (!error.empty()) findings.push_back({node, error, "correct its config"});

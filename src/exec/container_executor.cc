@@ -129,12 +129,12 @@ Result<TarFile> read_archived_file(Engine& engine,
 // Returns the path on the engine's host of a container's file in a bind mount.
 plan::fs::path host_path(const Container& container, const plan::fs::path& file) {
   for (const auto& mount : container.response["Mounts"].items()) {
-    const plan::fs::path container_ports = mount["Destination"].text();
+    const plan::fs::path destination = mount["Destination"].text();
     if (mount["Type"].text() != "bind" ||
-        (file != container_ports && !base::is_below(file, container_ports)))
+        (file != destination && !base::is_below(file, destination)))
       continue;
     const plan::fs::path source = mount["Source"].text();
-    return file == container_ports ? source : source / file.lexically_relative(container_ports);
+    return file == destination ? source : source / file.lexically_relative(destination);
   }
   return {};
 }
@@ -833,6 +833,17 @@ Result<std::string> ContainerExecutor::read_file(const plan::fs::path& file) {
   auto found = read_archived_file(*engine_, current, file);
   if (!found) return std::move(found).error().in(current.name);
   return std::move(found->text);
+}
+
+Result<base::WallTime> ContainerExecutor::change_time(const plan::fs::path& file) {
+  if (is_host_file(file)) return host_->change_time(file);
+  const auto current = TRY(container());
+  // Only the host knows that a file was replaced by one with an older date.
+  if (const auto mounted = host_path(current, file); !mounted.empty()) {
+    if (auto time = host_->change_time(mounted)) return time;
+  }
+  const auto found = TRY(read_archived_file(*engine_, current, file));
+  return base::WallTime(std::chrono::seconds(found.modified));
 }
 
 Result<void> ContainerExecutor::write_file(const plan::fs::path& file,

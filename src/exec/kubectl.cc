@@ -161,6 +161,22 @@ Result<Json> Kubectl::get(const std::string& kind, const std::string& name) {
   return run_json({"get", kind, name, "-o", "json"});
 }
 
+// kubectl hides managedFields from 1.21 on, except in raw responses.
+Result<base::WallTime> Kubectl::change_time(const Json& object) {
+  const auto path = fmt::format("/api/v1/namespaces/{}/{}s/{}",
+                                object["metadata"]["namespace"].text(),
+                                base::lower(object["kind"].text()),
+                                object["metadata"]["name"].text());
+  const auto raw = TRY(run_json({"get", "--raw", path}));
+  std::string latest;  // RFC 3339 in UTC sorts by time
+  for (const auto& entry : raw["metadata"]["managedFields"].items()) {
+    if (entry["fieldsV1"].find("f:data"))
+      latest = std::max(latest, std::string(entry["time"].text()));
+  }
+  if (latest.empty()) return Error(ErrorCode::io, path + ": has no managedFields");
+  return base::parse_time(latest);
+}
+
 Result<Json> Kubectl::list(const std::string& kind, const std::string& selector) {
   std::vector<std::string> args = {"get", kind, "-o", "json"};
   if (!selector.empty()) args.insert(args.end(), {"-l", selector});

@@ -57,6 +57,8 @@ class Kubectl {
   // Deletes the object only if it is unchanged; otherwise returns ErrorCode::protocol.
   base::Result<void> remove_unchanged(const base::Json& object);
 
+  // Returns when the data of a ConfigMap or Secret was last written.
+  base::Result<base::WallTime> change_time(const base::Json& object);
   // Returns the user's permissions in a namespace: the status of a SelfSubjectRulesReview.
   base::Result<base::Json> permissions_in(const std::string& name_space);
 

@@ -714,9 +714,9 @@ bool KubernetesExecutor::is_local_file(const plan::fs::path& file) const {
   return base::is_below(file, dir_);
 }
 
-// Returns the text of a file mounted by the template; absent if its source is not readable through
+// Returns a file that is mounted by the template; absent if its source is not readable through
 // the API.
-Result<std::optional<std::string>> KubernetesExecutor::read_mounted_file(
+Result<std::optional<KubernetesExecutor::MountedFile>> KubernetesExecutor::read_mounted_file(
     const plan::fs::path& file) {
   const auto pods = TRY(set()).object["spec"]["template"]["spec"];
   const Json* mount_point = nullptr;
@@ -727,7 +727,7 @@ Result<std::optional<std::string>> KubernetesExecutor::read_mounted_file(
         mount_point == nullptr || at.string().size() > (*mount_point)["mountPath"].text().size();
     if (contains_file && is_more_specific) mount_point = &mount;
   }
-  if (mount_point == nullptr) return std::optional<std::string>();
+  if (mount_point == nullptr) return std::optional<MountedFile>();
   const plan::fs::path at = (*mount_point)["mountPath"].text();
   plan::fs::path inside = (*mount_point)["subPath"].text();
   if (file != at) inside /= file.lexically_relative(at);
@@ -739,18 +739,26 @@ Result<std::optional<std::string>> KubernetesExecutor::read_mounted_file(
       const bool secret = source.kind == "secret";
       const auto name = source.spec["name"].text(source.spec["secretName"].text());
       const auto object = TRY(kubectl_.get(source.kind, name));
-      if (const auto* text = object["data"].find(key))
-        return std::optional(secret ? TRY(base::from_base64(text->text())) : text->text());
+      const auto* data = object["data"].find(key);
+      if (!data) continue;
+      auto text = secret ? TRY(base::from_base64(data->text())) : data->text();
+      return std::optional(MountedFile{.text = std::move(text), .source = object});
     }
   }
-  return std::optional<std::string>();
+  return std::optional<MountedFile>();
+}
+
+Result<base::WallTime> KubernetesExecutor::change_time(const plan::fs::path& file) {
+  const auto mounted = TRY(read_mounted_file(file));
+  if (!mounted) return Error(ErrorCode::io, file.string() + ": not in a ConfigMap or Secret");
+  return kubectl_.change_time(mounted->source);
 }
 
 Result<std::string> KubernetesExecutor::read_file(const plan::fs::path& file) {
   if (is_local_file(file)) return base::read_file(file);
-  auto text = read_mounted_file(file);
-  if (!text) return std::move(text).error().in(file.string());
-  if (*text) return std::move(**text);
+  auto mounted = read_mounted_file(file);
+  if (!mounted) return std::move(mounted).error().in(file.string());
+  if (*mounted) return std::move((*mounted)->text);
   auto read = kubectl_.run({"exec", pod_, "-c", container_, "--", "cat", file.string()});
   if (read) return read;
   return Error(read.error())

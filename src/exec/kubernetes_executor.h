@@ -64,6 +64,7 @@ class KubernetesExecutor final : public Executor {
   base::Result<plan::fs::path> program(const std::string& version) override;
   base::Result<void> forget() override;
   base::Result<std::string> read_file(const plan::fs::path& file) override;
+  base::Result<base::WallTime> change_time(const plan::fs::path& file) override;
   base::Result<void> write_file(const plan::fs::path& file,
                                 const std::string& text,
                                 bool secret) override;
@@ -99,7 +100,13 @@ class KubernetesExecutor final : public Executor {
                                         base::nanoseconds timeout);
   base::Result<CommandResult> wait_for_trial(const base::Json& trial, base::nanoseconds timeout);
   base::Result<void> remove_finished_trials();
-  base::Result<std::optional<std::string>> read_mounted_file(const plan::fs::path& file);
+
+  struct MountedFile {
+    std::string text;
+    base::Json source;  // its ConfigMap or Secret
+  };
+
+  base::Result<std::optional<MountedFile>> read_mounted_file(const plan::fs::path& file);
   bool is_local_file(const plan::fs::path& file) const;
 
   plan::Node node_;

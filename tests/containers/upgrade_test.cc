@@ -230,6 +230,12 @@ TEST_SUITE("rehearsal: containers") {
     cluster.write_plan(cluster.archive_of(new_server()));
     const auto clients = old_clients();
     cluster.remove_old_user();
+    const auto refused = cluster.natsctl.run({"check", cluster.plan()});
+    CHECK_MESSAGE(refused.exit_code == 3, refused.text);
+    CHECK_MESSAGE(refused.has("add credentials to policy.accept_config_changes"), refused.text);
+    auto plan = *base::read_file(cluster.plan());
+    plan.insert(plan.find(" drain: {"), " accept_config_changes: [credentials],");
+    REQUIRE(base::write_file(cluster.plan(), plan));
     const auto failed = cluster.natsctl.run({"upgrade", cluster.plan(), "--yes"});
     CHECK_MESSAGE(failed.exit_code == 5, failed.text);
     CHECK_MESSAGE(failed.has("new authentication failures of 3 clients"), failed.text);

@@ -22,7 +22,7 @@ struct LocalServers : JetStreamHosts {
 }  // namespace
 
 TEST_SUITE("actions: up") {
-  TEST_CASE("a server left out of the meta group is restarted once, with a note") {
+  TEST_CASE("a server left out of the meta group is restarted, with a note") {
     LocalServers site;
     SUBCASE("all servers are healthy, but the leader has only two peers") {
       support::FakeJetStream{.peers = {"A", "B"}}.show(site.cluster);
@@ -43,7 +43,7 @@ TEST_SUITE("actions: up") {
       support::FakeJetStream().show(site.cluster);
     };
     CHECK(site.up() == "");
-    CHECK(site.result.find("D: missing from the JetStream meta group; restarting it once") !=
+    CHECK(site.result.find("D: missing from the JetStream meta group; restarting it") !=
           std::string::npos);
     CHECK(*site.calls == std::vector<std::string>{"D signal interrupt", "D start"});
   }

@@ -102,6 +102,8 @@ TEST_SUITE("rehearsal: next start") {
     check_refused(testbed, {"check", testbed.plan()}, {"users.conf was modified", "permissions"});
 
     edit_user("password: typo");
+    check_refused(testbed, {"check", testbed.plan()}, {"users.conf was modified", "credentials"});
+    testbed.change_plan("policy: {", "policy: { accept_config_changes: [credentials],");
     const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
     CAPTURE(result.text);
     CHECK(result.exit_code == 5);
