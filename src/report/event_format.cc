@@ -43,7 +43,7 @@ std::string format_text(const run::Event& event, const Terminal& terminal) {
     case EventKind::step_finished:
       return fmt::format("{} {}{}",
                          step,
-                         terminal.paint(Color::green, "done"),
+                         terminal.paint(Color::green, "succeeded"),
                          event.text.empty() ? "" : ": " + event.text);
     case EventKind::step_failed:
       return fmt::format(
