@@ -335,7 +335,6 @@ TEST_SUITE("rehearsal: streams, slow" * doctest::skip()) {
     shop.add_stream("MEMORY", 1, kInMemory);
     shop.add_consumer("FILE");
     shop.set_policy("backup: backups");
-  if (from == "2.9") shop.set_policy("accept_offline: [FILE]");  // because of its consumer
     const auto result = shop.expect(0, {"rehearse", shop.testbed.plan(), "--data", "1MB"});
     CHECK_MESSAGE(result.has("previous replica count: SHOP > FILE, SHOP > MEMORY"), result.text);
     CHECK_FALSE(std::filesystem::exists(shop.testbed.path("backups")));
