@@ -105,7 +105,7 @@ rules:
     message: >-
       since 2.14 a replica stores the messages that a leader before 2.12 rejects because a stream with
       `discard: new` is full: the stream exceeds its limit, and its replicas can differ; streams
-      with a limit: {who}
+      with a limit: {matches}
     hint: >-
       make sure that no stream with `discard: new` is full during the upgrade, also none that is kept
       online; or upgrade to the last 2.12 release first
