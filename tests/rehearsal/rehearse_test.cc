@@ -143,7 +143,8 @@ TEST_SUITE("rehearsal: rehearse") {
         testbed,
         {"--from-binary", testbed.file("other-cpu", header), "--junit", testbed.path("result.xml")},
         {"built for 386"});
-    CHECK(base::read_or_empty(testbed.path("result.xml")).find("built for 386") != std::string::npos);
+    CHECK(base::read_or_empty(testbed.path("result.xml")).find("built for 386") !=
+          std::string::npos);
     const auto newer =
         testbed.file("newer.json", R"({"apiVersion":"natsctl/v2","kind":"ClusterSnapshot"})");
     check_rehearsal_refused(testbed, {"--snapshot", newer}, {"update natsctl"});
