@@ -151,3 +151,12 @@ foreach(directory rules plan playbook exec monitor gates actions run report rehe
 endforeach()
 
 add_subdirectory(tests)
+
+# What `cmake --install`, and so every package, contains. natsctl finds the brokers next to its own binary.
+install(TARGETS natsctl DESTINATION lib/natsctl)
+install(DIRECTORY ${CMAKE_BINARY_DIR}/releases DESTINATION lib/natsctl USE_SOURCE_PERMISSIONS)
+file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/links)
+file(CREATE_LINK ../lib/natsctl/natsctl ${CMAKE_BINARY_DIR}/links/natsctl SYMBOLIC)
+file(CREATE_LINK ../lib/natsctl/releases/${BROKER_VERSION}/nats-broker ${CMAKE_BINARY_DIR}/links/nats-broker SYMBOLIC)
+install(DIRECTORY ${CMAKE_BINARY_DIR}/links/ DESTINATION bin)
+install(FILES LICENSE /usr/share/common-licenses/Apache-2.0 DESTINATION share/doc/natsctl)

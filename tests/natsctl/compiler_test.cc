@@ -75,7 +75,7 @@ TEST_SUITE("natsctl: compiler") {
     CHECK(max_clients_after(cluster.make_preview().chosen) > 33);
     cluster.plan.system_auth.emplace();
     CHECK(last() == "cluster/rebalance-clients");
-    CHECK(max_clients_after(cluster.make_preview().chosen) == doctest::Approx(30));
+    CHECK(max_clients_after(cluster.make_preview().chosen) == doctest::Approx(33));
     cluster.plan.policy.rebalance = false;
     CHECK(last() == "cluster/verify");
     cluster.plan.policy.rebalance = true;

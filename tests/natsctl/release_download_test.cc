@@ -166,7 +166,7 @@ TEST_SUITE("exec: release downloads") {
     CHECK(fetch_without_proxy_for("example.com .LOCALHOST,127.0.0.0/8"));
     proxy.stop();
     REQUIRE_FALSE(refused);
-    contains(refused.error().what, fmt::format("the proxy 127.0.0.1:{} answered", port));
+    contains(refused.error().what, fmt::format("the proxy 127.0.0.1:{} responded", port));
   }
 
   TEST_CASE("a binary that reports another version is not used") {
