@@ -61,11 +61,12 @@ test-seeds: all
 	@tests/faults/seeds build 2.9 1 25
 	@tests/faults/seeds build 2.10 26 25
 
-# What rehearsals of NODESxCLIENTS cost; writes the table of src/rehearsal/README.md.
+# What rehearsals of NODESxCLIENTS cost, each until DEADLINE at most; writes the table of src/rehearsal/README.md.
 SIZES = $(foreach nodes,3 9 27 81,$(nodes)x100 $(nodes)x1000 $(nodes)x10000) 100x5000
+DEADLINE = 45s
 bench-rehearsal: build/build.ninja
 	@cmake --build --preset release --target rehearsal_scale
-	@SIZES='$(SIZES)' build/tests/rehearsal/rehearsal_scale
+	@SIZES='$(SIZES)' DEADLINE='$(DEADLINE)' build/tests/rehearsal/rehearsal_scale
 
 # Streams stay online through upgrades from 2.9 to the newest release, rollbacks and aborts. It takes six minutes.
 test-streams: all

@@ -4,12 +4,14 @@
 #include "base/files.h"
 #include "base/text.h"
 #include "rehearsal/cluster_snapshot.h"
+#include "run/exit_code.h"
 #include "tests/project_paths.h"
 #include "tests/rehearsal/testbed.h"
 #include "tests/support/replace_part.h"
 
 #include <fstream>
 #include <iostream>
+#include <regex>
 #include <thread>
 
 #include <doctest/doctest.h>
@@ -100,14 +102,40 @@ std::string limiting_factor(const Cost& cost) {
   return cost.natsctl_cpu > cost.servers_cpu ? "CPU of natsctl" : "CPU of the servers";
 }
 
+struct Progress {
+  int nodes = 0;
+  double seconds_per_node = 0;
+};
+
+// Reads the lines "12:00:07  n1/start-node  succeeded" of natsctl's output.
+Progress progress_of(const std::string& output) {
+  constexpr int kDay = 24 * 60 * 60;
+  const std::regex step(R"((\d\d):(\d\d):(\d\d) +n\d+/([a-z-]+) +(\w+))");
+  Progress progress;
+  std::optional<int> first;
+  int last = 0;
+  for (const auto& line : base::split(output, '\n')) {
+    std::smatch match;
+    if (!std::regex_search(line, match, step)) continue;
+    const int time = (std::stoi(match[1]) * 60 + std::stoi(match[2])) * 60 + std::stoi(match[3]);
+    if (!first) first = time;
+    last = time;
+    if (match[4] == "start-node" && match[5] == "succeeded") ++progress.nodes;
+  }
+  if (progress.nodes > 0)
+    progress.seconds_per_node = 1.0 * ((last - *first + kDay) % kDay) / progress.nodes;
+  return progress;
+}
+
 }  // namespace
 
 TEST_CASE("rehearsals of large clusters succeed") {
-  const char* sizes = std::getenv("SIZES");  // NOLINT(concurrency-mt-unsafe)
-  REQUIRE(sizes != nullptr);
+  const char* sizes = std::getenv("SIZES");        // NOLINT(concurrency-mt-unsafe)
+  const char* deadline = std::getenv("DEADLINE");  // NOLINT(concurrency-mt-unsafe)
+  REQUIRE((sizes != nullptr && deadline != nullptr));
   std::string table =
-      "| nodes | clients | exit code | duration | CPU of natsctl and clients | CPU of servers | "
-      "memory | limited by |\n|--:|--:|--:|--:|--:|--:|--:|---|\n";
+      "| nodes | clients | nodes upgraded | duration | per node | CPU of natsctl and clients | CPU "
+      "of servers | memory | limited by |\n|--:|--:|--:|--:|--:|--:|--:|--:|---|\n";
   for (const auto& text : base::split(sizes, ' ')) {
     const auto size = base::split(text, 'x');
     rehearsal::TestbedOptions options;
@@ -126,21 +154,27 @@ TEST_CASE("rehearsals of large clusters succeed") {
                                                 snapshot,
                                                 "--from-binary",
                                                 options.from.binary,
+                                                "--deadline",
+                                                deadline,
                                                 "--clients",
                                                 size.at(1)});
     const auto cost = measure(*natsctl);
     ::prctl(PR_SET_CHILD_SUBREAPER, 0);
     const auto result = natsctl->wait();
-    CHECK(result.exit_code == 0);
-    table += fmt::format("| {} | {} | {} | {:.0f} s | {:.1f} s | {:.1f} s | {} MiB | {} |\n",
-                         size.at(0),
-                         size.at(1),
-                         result.exit_code,
-                         cost.seconds,
-                         cost.natsctl_cpu,
-                         cost.servers_cpu,
-                         cost.peak_kib / 1024,
-                         limiting_factor(cost));
+    CHECK((result.exit_code == 0 || result.exit_code == run::kDeadlineExceeded));
+    const auto progress = progress_of(result.text);
+    table += fmt::format(
+        "| {} | {} | {} | {:.0f} s | {:.1f} s | {:.1f} s | {:.1f} s | {} MiB | {} |\n",
+        size.at(0),
+        size.at(1),
+        result.exit_code == 0 ? "all"
+                              : fmt::format("{} (exit code {})", progress.nodes, result.exit_code),
+        cost.seconds,
+        progress.seconds_per_node,
+        cost.natsctl_cpu,
+        cost.servers_cpu,
+        cost.peak_kib / 1024,
+        limiting_factor(cost));
     std::cout << result.text << table << std::flush;
     support::replace_part(support::in_project("src/rehearsal/README.md"), "scale", table);
   }
