@@ -45,14 +45,14 @@ test-kubernetes: all
 	@tests/kubernetes/cluster sweep
 	@ctest --preset release $(CTEST_RETRY) -L kubernetes --no-tests=error
 
-# Rehearsals with faults: natsctl keeps its invariants, and planted defects are detected. It takes a quarter of an hour.
+# Rehearsals with faults: natsctl keeps its invariants, and planted defects are detected. It takes eight minutes.
 test-faults: all
 	@.ci/install-packages test
 	@tests/support/get-nats-servers
 	@cmake --build --preset release --target defects_tests
 	@build/tests/faults/defects_tests
 
-# 500 rehearsals with faults on nats-broker and 50 on real servers. It takes an hour and a half.
+# 500 rehearsals with faults on nats-broker and 50 on real servers. It takes about 50 minutes.
 test-seeds: all
 	@.ci/install-packages test
 	@tests/support/get-nats-servers

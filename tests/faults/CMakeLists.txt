@@ -1,6 +1,6 @@
 tests(faults_tests DEPENDS verify faults test_support)
 
-# Not tests of ctest, since they take a quarter of an hour: `make test-faults`.
+# Not tests of ctest, since they take eight minutes: `make test-faults`.
 add_executable(natsctl_with_defects EXCLUDE_FROM_ALL defects/natsctl_with_defects.cc)
 target_link_libraries(natsctl_with_defects PRIVATE cli)
 target_precompile_headers(natsctl_with_defects REUSE_FROM standard_library)

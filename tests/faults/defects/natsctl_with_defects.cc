@@ -3,6 +3,7 @@
 // natsctl with one deliberate defect, named by NATSCTL_DEFECT. `rehearse --inject-faults` must
 // detect each of them (defects_test.cc).
 #include "cli/command_line.h"
+#include "exec/proc.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -29,11 +30,12 @@ bool requires_other_nodes(const playbook::Gate& gate) {
 base::Result<void> wait_for(const run::WaitAtGate& wait,
                             const gates::GateRequest& request,
                             Conditions conditions,
-                            std::string node) {
+                            std::string node,
+                            const plan::Plan& plan) {
   auto step = request.step;
   step.node = std::move(node);
   step.gate->conditions = std::move(conditions);
-  return wait({.plan = request.plan,
+  return wait({.plan = plan,
                .step = step,
                .before = request.before,
                .temp_node_expected = request.temp_node_expected,
@@ -42,15 +44,26 @@ base::Result<void> wait_for(const run::WaitAtGate& wait,
                .find_failure = request.find_failure});
 }
 
+// No condition of JetStream is met while a node of the plan does not respond.
+plan::Plan without_stopped_nodes(plan::Plan plan) {
+  std::erase_if(plan.nodes, [](const auto& node) { return !exec::listener_on(node.client); });
+  return plan;
+}
+
 run::WaitAtGate defective(const run::WaitAtGate& wait) {
   return [wait](const gates::GateRequest& request) -> base::Result<void> {
     const bool precedes_stop = requires_other_nodes(*request.step.gate);
     if (defect() == "other-nodes-ignored" && precedes_stop) return {};
-    if (defect() == "healthz-trusted-alone") return wait_for(wait, request, {"healthz-ok"}, "");
+    if (defect() == "healthz-trusted-alone")
+      return wait_for(wait, request, {"healthz-ok"}, "", request.plan);
     if (defect() == "mesh-gate-omitted" && precedes_stop)
-      return wait_for(wait, request, {"healthz-ok", "identity-matches-plan"}, "");
+      return wait_for(wait, request, {"healthz-ok", "identity-matches-plan"}, "", request.plan);
     if (defect() == "stream-quorum-ignored" && precedes_stop)
-      return wait_for(wait, request, {"meta-quorum-without-node"}, request.step.node);
+      return wait_for(wait,
+                      request,
+                      {"meta-quorum-without-node"},
+                      request.step.node,
+                      without_stopped_nodes(request.plan));
     auto result = wait(request);
     const bool timed_out = !result && result.error().code == base::ErrorCode::timeout;
     return defect() == "timeout-ignored" && timed_out ? base::Result<void>() : std::move(result);
