@@ -163,6 +163,11 @@ Result<Json> Kubectl::get(const std::string& kind, const std::string& name) {
 
 // kubectl hides managedFields from 1.21 on, except in raw responses.
 Result<base::WallTime> Kubectl::change_time(const Json& object) {
+  // Before 1.25, the time stays when a manager changes a value again. Source: kubernetes PR 110058.
+  constexpr int kMinMinorVersion = 25;
+  const std::string minor(TRY(run_json({"get", "--raw", "/version"}))["minor"].text());  // or "28+"
+  if (TRY(base::parse_int(minor.substr(0, minor.find('+')))) < kMinMinorVersion)
+    return Error(ErrorCode::io, "Kubernetes before 1.25 does not record the time of each change");
   const auto path = fmt::format("/api/v1/namespaces/{}/{}s/{}",
                                 object["metadata"]["namespace"].text(),
                                 base::lower(object["kind"].text()),

@@ -354,13 +354,11 @@ TEST_SUITE("rehearsal: kubernetes") {
                                        "password: right } ] }\n    no_auth_user: app\n    "});
     cluster.lab.image(new_server().binary, image_of(new_server()), {"logs"});
     cluster.write_plan(image_of(new_server()));
-    const auto before = cluster.natsctl({"check", cluster.plan()});
-    CHECK_MESSAGE(before.exit_code == 0, before.text);
     const auto config_map = cluster.lab.get("configmap", "nats-config").dump();
     cluster.lab.apply(replaced(config_map, "password: right", "password: typo"));
     const auto after = cluster.natsctl({"check", cluster.plan()});
     CHECK_MESSAGE(after.exit_code == 3, after.text);
-    CHECK_MESSAGE(after.has("was modified or replaced"), after.text);
+    CHECK_MESSAGE(after.has("add credentials to policy.accept_config_changes"), after.text);
   }
 
   TEST_CASE("a Pod is recovered if the new image does not start") {

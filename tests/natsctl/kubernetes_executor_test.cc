@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/files.h"
 #include "base/json.h"
+#include "exec/kubectl.h"
 #include "exec/make_executor.h"
 #include "tests/project_paths.h"
 #include "tests/support/eventually.h"
@@ -256,4 +257,28 @@ TEST_SUITE("exec: kubernetes executor") {
     }
     CHECK(host.kubectl({"get", "pods", "-o", "json"})["items"] == members);
   }
+}
+
+TEST_CASE("the time of a ConfigMap's last edit is known from Kubernetes 1.25 on") {
+  const support::TempDir dir;
+  const auto change_time = [&](const std::string& minor) {
+    plan::ExecutorSpec spec;
+    spec.kubectl = dir.file("kubectl-" + minor, "#!/bin/sh\nminor=" + minor + R"sh(
+case "$*" in
+  */version*) echo "{\"minor\":\"$minor\"}" ;;
+  */api/v1/namespaces/shop/configmaps/nats*) echo '{"metadata":{"managedFields":[
+    {"time":"2026-01-02T00:00:00Z","fieldsV1":{"f:data":{}}},
+    {"time":"2026-01-03T00:00:00Z","fieldsV1":{"f:metadata":{}}},
+    {"time":"2026-01-01T00:00:00Z","fieldsV1":{"f:data":{}}}]}}' ;;
+esac
+)sh")
+                       .string();
+    std::filesystem::permissions(spec.kubectl, std::filesystem::perms::owner_all);
+    return exec::Kubectl(spec).change_time(*base::Json::parse(
+        R"({"kind":"ConfigMap","metadata":{"name":"nats","namespace":"shop"}})"));
+  };
+  const auto known = change_time("28+");
+  REQUIRE(known);
+  CHECK(*known == *base::parse_time("2026-01-02T00:00:00Z"));
+  CHECK_FALSE(change_time("24"));
 }
