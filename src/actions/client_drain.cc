@@ -27,9 +27,11 @@ constexpr base::nanoseconds kAcceptTimeout =
     std::chrono::seconds(3);  // client libraries retry after 2 s
 constexpr base::nanoseconds kKickInterval = std::chrono::milliseconds(10);    // see disconnect()
 constexpr base::nanoseconds kMaxKickSpread = std::chrono::milliseconds(500);  // of one batch
+constexpr base::nanoseconds kTlsKickInterval = std::chrono::milliseconds(100);
 // The grace period ends when no client has reacted to its notification for this long.
 constexpr base::nanoseconds kReactionTime = std::chrono::seconds(1);
-// A batch waits for pauses in its clients' traffic for at most this part of the drain's duration.
+// A batch waits for pauses in its clients' traffic, and for their TLS handshakes, for at most this
+// part of the drain's duration.
 constexpr int kPauseBudgetDivisor = 15;
 constexpr int kMaxTimingAttempts = 3;
 // Max number of consecutive batches without a client that reconnected elsewhere.
@@ -207,11 +209,12 @@ Result<void> disconnect(const Context& context,
   const auto deadline =
       context.clock.now() + context.plan.policy.drain.duration / kPauseBudgetDivisor;
   for (const auto& client : clients) {
-    if (context.clock.now() < deadline) wait_for_pause(context, id, client);
+    const bool has_time = context.clock.now() < deadline;
+    if (has_time) wait_for_pause(context, id, client);
     TRY(request_for_client(*system, id, "KICK", client.cid));
     // A reconnect takes several times as long if many happen at once.
     const auto interval = std::min(kKickInterval, kMaxKickSpread / std::ssize(clients));
-    TRY(context.wait(interval));
+    TRY(context.wait(has_time && is_busy_tls_subscriber(client) ? kTlsKickInterval : interval));
   }
   return {};
 }

@@ -27,4 +27,9 @@ base::nanoseconds delay_until_pause(base::nanoseconds interval, base::nanosecond
   return (interval + best - idle % interval) % interval;
 }
 
+bool is_busy_tls_subscriber(const nats::ConnInfo& client) {
+  return !client.tls_version.empty() && client.out_msgs >= 2 &&
+         (client.last_activity - client.start) / client.out_msgs <= kMaxMessageInterval;
+}
+
 }  // namespace actions

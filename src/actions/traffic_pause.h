@@ -23,4 +23,8 @@ std::optional<base::nanoseconds> message_interval(const nats::ConnInfo& client);
 // activity of a client with this message interval. Less than `interval`.
 base::nanoseconds delay_until_pause(base::nanoseconds interval, base::nanoseconds idle);
 
+// Returns whether the client receives messages so often that it misses some during a TLS handshake,
+// which takes 10 ms or more, and several times as long if it competes with other handshakes.
+bool is_busy_tls_subscriber(const nats::ConnInfo& client);
+
 }  // namespace actions

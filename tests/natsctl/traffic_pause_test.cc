@@ -29,6 +29,20 @@ TEST_SUITE("actions: pauses in traffic") {
     CHECK_FALSE(interval_of(10, 0));
     CHECK_FALSE(interval_of(0, 1000000));
   }
+
+  TEST_CASE("only clients that miss messages during a TLS handshake need time to reconnect") {
+    const auto is_busy = [](const std::string& tls, int sent, int received) {
+      return actions::is_busy_tls_subscriber({.last_activity = base::WallTime(10s),
+                                              .in_msgs = sent,
+                                              .out_msgs = received,
+                                              .tls_version = tls});
+    };
+    CHECK(is_busy("1.3", 0, 2000));
+    CHECK(is_busy("1.3", 0, 1000000));
+    CHECK_FALSE(is_busy("", 0, 2000));
+    CHECK_FALSE(is_busy("1.3", 2000, 0));
+    CHECK_FALSE(is_busy("1.3", 0, 10));
+  }
 }
 
 TEST_SUITE("actions: departures") {
