@@ -1,4 +1,5 @@
 # Distribute the new files first (Ansible, a ConfigMap, an editor). Servers keep the old configuration until they reload it.
+# A lowered limit must be accepted by name; `natsctl check --playbook config` prints the line.
 # If the config contains permissions, whose effect no gate can see, add `permissions` to policy.accept_config_changes.
 apiVersion: natsctl/v1
 kind: Playbook
@@ -17,6 +18,7 @@ steps:
       - lame-duck: { unless: config-loaded }
       - stop-node: { unless: config-loaded }
       - start-node: { gate: config-applied }                       # already running if the reload was sufficient
+      - wait-for-reconnects                                        # reports missing clients
       - wait: { gate: jetstream-healthy, when: jetstream }
       - compare-interest                                           # messages reach the subscribers of every server
   - compare-interest

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actions/client_counts.h"
 #include "actions/scaled_group.h"
 #include "base/clock.h"
 #include "base/result.h"
@@ -40,9 +39,6 @@ struct Context {
   std::function<void(const std::string& sentence)> report_progress;
   // Adds a note to the result of the step, in the journal and in the report.
   std::function<void(const std::string& sentence)> add_note = [](const std::string&) {};
-  // The clients of each node drained in this run, by node name. Kept in memory only: a resumed run
-  // continues without them. nullptr: not recorded.
-  std::map<std::string, Clients>* drained_clients = nullptr;
   // State of the host of the step's node at the start of the step; see facts_of() in server.h.
   std::optional<exec::Facts> facts = {};
   // Waits until the cluster can do without the step's server, by current data. See confirm_stop()

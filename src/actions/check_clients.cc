@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/client_counts.h"
 #include "actions/preflight.h"
+#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "exec/for_each_node_parallel.h"
@@ -168,6 +169,14 @@ std::vector<Finding> check_clients(const plan::Plan& plan, const monitor::Poller
       std::any_of(snapshot.nodes.begin(), snapshot.nodes.end(), [](const auto& at) {
         return !monitor::route_peers(at.second).empty();
       });
+  if (plan.has_unmonitored_servers() && !base::contains(plan.policy.accept_missing_clients, "*")) {
+    findings.push_back(
+        {"",
+         "clients that move to an excluded server cannot be seen, so the run would end with exit "
+         "code 13",
+         "add the excluded servers to `nodes`, too, or set policy.accept_missing_clients: ['*']",
+         Severity::warning});
+  }
   if (has_others) {
     findings.push_back(finding_of_urls(not_advertising, by_node));
     check_single_url_clients(findings, not_advertising, by_node);

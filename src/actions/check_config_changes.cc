@@ -17,46 +17,38 @@ namespace actions {
 
 namespace {
 
-enum class Harm {
-  none,
-  limits,  // changes what clients may do
-  breaks,  // loses data, quorum, clients or authentication, or makes servers incompatible
-};
+// Returns whether a change loses data, quorum, clients or authentication, limits what clients may
+// do, or makes servers incompatible.
+using HarmFunction = bool (*)(const std::string& running, const std::string& on_disk);
 
-using HarmFunction = Harm (*)(const std::string& running, const std::string& on_disk);
-
-Harm always(const std::string&, const std::string&) {
-  return Harm::breaks;
+bool always(const std::string&, const std::string&) {
+  return true;
 }
 
-Harm when_off(const std::string&, const std::string& on_disk) {
-  return on_disk == "off" ? Harm::breaks : Harm::none;
+bool when_off(const std::string&, const std::string& on_disk) {
+  return on_disk == "off";
 }
 
-Harm when_on(const std::string&, const std::string& on_disk) {
-  return on_disk == "on" ? Harm::breaks : Harm::none;
+bool when_on(const std::string&, const std::string& on_disk) {
+  return on_disk == "on";
 }
 
-Harm limits_when_on(const std::string&, const std::string& on_disk) {
-  return on_disk == "on" ? Harm::limits : Harm::none;
-}
-
-Harm when_fewer(const std::string& running, const std::string& on_disk) {
+bool when_fewer(const std::string& running, const std::string& on_disk) {
   const auto now = base::parse_int(running);
   const auto next = base::parse_int(on_disk);
-  return now && next && *next < *now ? Harm::breaks : Harm::none;
+  return now && next && *next < *now;
 }
 
-Harm when_none(const std::string&, const std::string& on_disk) {
-  return on_disk == "none" ? Harm::limits : Harm::none;
+bool when_none(const std::string&, const std::string& on_disk) {
+  return on_disk == "none";
 }
 
-Harm when_lower(const std::string& running, const std::string& on_disk) {
+bool when_lower(const std::string& running, const std::string& on_disk) {
   const auto now = base::parse_int(running);
   const auto next = base::parse_int(on_disk);
   const bool unlimited = next && *next <= 0;
   const bool lower = now && next && (*next < *now || *now <= 0);
-  return lower && !unlimited ? Harm::limits : Harm::none;
+  return lower && !unlimited;
 }
 
 std::string port_of(const std::string& address) {
@@ -65,15 +57,15 @@ std::string port_of(const std::string& address) {
 
 // An address that was not in use has no clients to lose; listening on all interfaces includes the
 // previous address.
-Harm when_moved(const std::string& running, const std::string& on_disk) {
+bool when_moved(const std::string& running, const std::string& on_disk) {
   const bool wider = on_disk.starts_with("0.0.0.0:") || on_disk.starts_with("[::]:");
   const bool stays = wider && port_of(running) == port_of(on_disk);
-  return running == "off" || stays ? Harm::none : Harm::breaks;
+  return running != "off" && !stays;
 }
 
 struct Rule {
   std::string_view key;
-  HarmFunction evaluate;
+  HarmFunction is_harmful;
   std::string_view reason;
 };
 
@@ -102,7 +94,7 @@ constexpr auto kRules = std::to_array<Rule>({
      "server"},
     {"cluster.routes", when_none, "it joins the cluster only if the other servers connect to it"},
     {"cluster.no_advertise",
-     limits_when_on,
+     when_on,
      "clients no longer discover other servers, and those with a single URL cannot reconnect "
      "elsewhere"},
     {"gateway.name", always, "other clusters use the previous name"},
@@ -116,7 +108,7 @@ constexpr auto kRules = std::to_array<Rule>({
      "servers with different system accounts cannot communicate, and JetStream loses its quorum: "
      "the run would pause after the first server"},
     {"authorization",
-     limits_when_on,
+     when_on,
      "clients without credentials are rejected, or assigned to the account of no_auth_user"},
     {"authorization", when_off, "anybody can connect without credentials"},
     {"max_connections", when_lower, "clients beyond the limit are rejected"},
@@ -130,9 +122,8 @@ constexpr auto kRules = std::to_array<Rule>({
 
 struct Change {
   std::string key;
-  std::string what;    // "running 'a', on disk 'b'"
-  std::string reason;  // the effect
-  Harm harm = Harm::none;
+  std::string what;  // "running 'a', on disk 'b'"
+  std::string harm;  // the effect; empty: harmless
 
   auto operator<=>(const Change&) const = default;
 };
@@ -152,17 +143,14 @@ std::vector<Change> changed_settings(const Settings& now, const nats::ConfigValu
         .key = key,
         .what = fmt::format(
             "running {}, on disk {}", text_or_none(running->second), text_or_none(on_disk)),
-        .reason = {}};
+        .harm = {}};
     for (const auto& rule : kRules) {
-      if (rule.key != key || change.harm != Harm::none) continue;
-      change.harm = rule.evaluate(running->second, on_disk);
-      if (change.harm != Harm::none) change.reason = rule.reason;
+      if (rule.key == key && rule.is_harmful(running->second, on_disk)) change.harm = rule.reason;
     }
     // It still listens there, and only advertises another address.
     if (key == "listen" && running->second == client_address(config).text()) {
       change.key = "client_advertise";
-      change.reason = "clients that discover this server must be able to reach that address";
-      change.harm = Harm::limits;
+      change.harm = "clients that discover this server must be able to reach that address";
     }
     changes.push_back(std::move(change));
   }
@@ -187,11 +175,9 @@ std::vector<Change> hidden_streams(const monitor::Sample& sample, const nats::Co
                              base::count_of(names.size(), "stream"),
                              base::first_few(names, 5),
                              account.name),
-         .reason =
-             "these streams become inaccessible, and each restarted server leaves their Raft "
-             "groups; back them up (nats stream backup) and restore them in an account of the "
-             "new configuration",
-         .harm = Harm::breaks});
+         .harm = "these streams become inaccessible, and each restarted server leaves their Raft "
+                 "groups; back them up (nats stream backup) and restore them in an account of the "
+                 "new configuration"});
   }
   return changes;
 }
@@ -237,8 +223,7 @@ std::vector<Change> lost_clients(const std::vector<nats::ConnInfo>& clients,
                        .what = fmt::format("running: {} connected: {}",
                                            base::count_of(names.size(), "client"),
                                            base::first_few(names, 5)),
-                       .reason = reason,
-                       .harm = Harm::breaks});
+                       .harm = reason});
   };
   add(rejected, "authorization", "the config on disk rejects these clients");
   add(moved, "accounts", "the config on disk assigns these clients to another account");
@@ -264,8 +249,7 @@ base::Result<std::vector<Change>> lost_flows(const monitor::Poller& poller,
   return std::vector<Change>{
       {.key = "imports_and_mappings",
        .what = "running, but not on disk: " + base::first_few(lost, 5),
-       .reason = "streams and subscribers no longer receive these messages, without any error",
-       .harm = Harm::breaks}};
+       .harm = "streams and subscribers no longer receive these messages, without any error"}};
 }
 
 base::Result<std::vector<Change>> changes_of(const plan::Node& node,
@@ -292,22 +276,10 @@ base::Result<std::vector<Change>> changes_of(const plan::Node& node,
   return changes;
 }
 
-Severity severity_of(Harm harm, playbook::ReleaseChange release) {
-  switch (harm) {
-    case Harm::none:
-      return Severity::note;
-    case Harm::limits:
-      // Without a change of release, the purpose of the run is to load the config.
-      return release == playbook::ReleaseChange::none ? Severity::warning : Severity::error;
-    case Harm::breaks:
-      return Severity::error;
-  }
-  return Severity::error;
-}
-
 // Returns the plan's setting that accepts these keys in addition to those already accepted.
 std::string accept_setting(const plan::Plan& plan, const std::set<std::string>& keys) {
   auto all = plan.policy.accept_config_changes;
+  std::erase(all, kReloadedCredentials);
   all.insert(all.end(), keys.begin(), keys.end());
   return "policy.accept_config_changes: " + base::yaml_list(all);
 }
@@ -317,7 +289,6 @@ std::string accept_setting(const plan::Plan& plan, const std::set<std::string>& 
 std::vector<Finding> check_config_changes(const plan::Plan& plan,
                                           const monitor::Snapshot& now,
                                           const gates::ServerConfigs& configs,
-                                          playbook::ReleaseChange release,
                                           const monitor::Poller* poller) {
   std::map<Change, std::vector<std::string>> found;  // merges equal changes of several nodes
   std::vector<const plan::Node*> nodes;
@@ -349,10 +320,9 @@ std::vector<Finding> check_config_changes(const plan::Plan& plan,
   std::set<std::string> rejected;
   for (const auto& [change, affected] : found) {
     const bool accepted = plan.policy.accepts_config_change(change.key);
-    const auto default_severity = severity_of(change.harm, release);
-    const auto severity =
-        accepted ? std::max(default_severity, Severity::warning) : default_severity;
-    auto hint = change.reason;
+    const auto if_harmful = accepted ? Severity::warning : Severity::error;
+    const auto severity = change.harm.empty() ? Severity::note : if_harmful;
+    auto hint = change.harm;
     if (severity == Severity::error) {
       rejected.insert(change.key);
       hint += "; restore the previous value, or accept the change: " +

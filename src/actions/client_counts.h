@@ -5,7 +5,6 @@
 
 #include <compare>
 #include <map>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -58,12 +57,5 @@ int count_pending_logins(const ClientCounts& before, const ClientCounts& now);
 // Returns how many connections without subscriptions in `now` do not belong to a client of
 // `before`. A client has no name until the server has processed its CONNECT. Pure.
 int count_unnamed_logins(const ClientCounts& before, const ClientCounts& now);
-
-// A snapshot of the clients of a cluster.
-struct Clients {
-  ClientCounts of_node;  // clients of the node in progress
-  ClientCounts all;
-  std::set<std::string> responsive_servers;  // the other servers that responded
-};
 
 }  // namespace actions

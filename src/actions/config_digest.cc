@@ -138,6 +138,7 @@ std::vector<Finding> check_modified_files(const plan::Plan& plan,
   std::set<std::string> kinds;
   add_hidden_settings(config, kinds);
   std::erase_if(kinds, [&](const auto& kind) { return plan.policy.accepts_config_change(kind); });
+  if (plan.policy.accepts_config_change(kReloadedCredentials)) kinds.erase("credentials");
   const auto review = fmt::format(
       "natsctl cannot verify that clients, leaf nodes and routes keep their {0}; review them, and "
       "add {0} to policy.accept_config_changes",

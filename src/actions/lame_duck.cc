@@ -123,10 +123,8 @@ base::Result<void> apply(Context& context) {
   if (!server && server.error().code == ErrorCode::not_found) return {};
   if (!server) return std::move(server).error();
   auto* executor = TRY(executor_of(context, node->name));
-  const auto clients = list_clients_by_server(context.poller, node->name);
-  if (clients && context.drained_clients != nullptr)
-    (*context.drained_clients)[node->name] = *clients;
   if (!is_in_lame_duck_mode(*server, *node)) {
+    TRY(expect_reconnects(context, node->name));
     const bool has_no_routes = is_alone(context, node->name);
     const auto drained = has_no_routes ? DrainResult() : drain_before_lame_duck(context, *node);
     TRY(confirm_stop(context));

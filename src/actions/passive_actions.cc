@@ -84,7 +84,7 @@ Result<void> wait_until_verified(Context& context) {
   const auto end = context.clock.now() + context.plan.policy.gates.timeout;
   for (;;) {
     const auto results = evaluate_final_conditions(context);
-    if (gates::all_met(results)) return check_rejected_clients_returned(context);
+    if (gates::all_met(results)) return wait_for_reconnects(context);
     std::vector<std::string> unmet;
     for (const auto& result : results) {
       if (result.status != gates::ConditionStatus::met) unmet.push_back(result.sentence());

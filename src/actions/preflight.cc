@@ -56,19 +56,15 @@ void merge_include_errors(std::vector<Finding>& findings, const gates::ServerCon
   findings = std::move(kept);
 }
 
-// Without a change of release, the purpose of a run is to load the config, with new users too.
-plan::Plan accepting_credentials(plan::Plan plan, playbook::ReleaseChange release) {
-  if (release == playbook::ReleaseChange::none)
-    plan.policy.accept_config_changes.emplace_back("credentials");
-  return plan;
-}
-
 Result<void> apply(Context& context) {
   const auto now = context.poller.poll_now();
-  const auto streams = check_streams(
-      context.plan, context.steps ? *context.steps : playbook::Steps(), now, &context.poller);
-  auto findings = preflight(
-      streams.plan, now, context.executors, playbook::release_of(context.step), &context.poller);
+  const auto steps = context.steps ? *context.steps : playbook::Steps();
+  const auto streams = check_streams(context.plan, steps, now, &context.poller);
+  auto findings = preflight(accepting_reloaded_credentials(streams.plan, steps),
+                            now,
+                            context.executors,
+                            playbook::release_of(context.step),
+                            &context.poller);
   append(findings, streams.findings);
   append(findings, check_members(context.plan, context.poller));
   append(findings, check_monitoring(context.plan, context.poller));
@@ -123,6 +119,14 @@ std::vector<Finding> merge_unreachable_findings(std::vector<Finding> findings) {
   return result;
 }
 
+plan::Plan accepting_reloaded_credentials(plan::Plan plan, const playbook::Steps& steps) {
+  if (std::ranges::any_of(steps.list, [](const playbook::Step& step) {
+        return step.type().effect == playbook::Effect::reloads_config;
+      }))
+    plan.policy.accept_config_changes.emplace_back(kReloadedCredentials);
+  return plan;
+}
+
 // NOLINTNEXTLINE(readability-function-size): the inputs of every check
 std::vector<Finding> preflight(plan::Plan plan,
                                const monitor::Snapshot& now,
@@ -137,8 +141,8 @@ std::vector<Finding> preflight(plan::Plan plan,
   append(findings, check_jetstream(plan, now, release));
   append(findings, check_users(plan, configs));
   append(findings, check_configs(plan, configs));
-  append(findings, check_config_changes(plan, now, configs, release, poller));
-  append(findings, check_hosts(accepting_credentials(plan, release), now, executors, configs));
+  append(findings, check_config_changes(plan, now, configs, poller));
+  append(findings, check_hosts(plan, now, executors, configs));
   auto release_findings = check_release(plan, executors);
   const auto rule_findings = check_versions(plan, now, executors, configs);
   std::erase_if(release_findings,
@@ -150,12 +154,10 @@ std::vector<Finding> preflight(plan::Plan plan,
   return merge_unreachable_findings(std::move(findings));
 }
 
-// NOLINTNEXTLINE(readability-function-size): the inputs of every check
 std::vector<Finding> check_next_config(const plan::Plan& plan,
                                        const std::string& node,
                                        const monitor::Snapshot& now,
                                        Executors& executors,
-                                       playbook::ReleaseChange release,
                                        const monitor::Poller* poller) {
   auto single = plan;
   std::erase_if(single.nodes, [&](const auto& other) { return other.name != node; });
@@ -163,13 +165,10 @@ std::vector<Finding> check_next_config(const plan::Plan& plan,
   if (own.config.empty()) return {};
   const auto configs = gates::read_server_configs(single);
   auto findings = check_configs(single, configs);
-  append(findings, check_config_changes(single, now, configs, release, poller));
+  append(findings, check_config_changes(single, now, configs, poller));
   if (const auto* sample = now.find(node); sample && sample->varz && configs.at(node)) {
     auto& executor = *executors.at(node);
-    append(
-        findings,
-        check_modified_files(
-            accepting_credentials(plan, release), own, executor, *sample->varz, *configs.at(node)));
+    append(findings, check_modified_files(plan, own, executor, *sample->varz, *configs.at(node)));
     append(
         findings,
         check_certificates(plan, own, executor, *configs.at(node), sample->varz->config_load_time));

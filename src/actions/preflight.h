@@ -43,6 +43,11 @@ std::vector<Finding> merge_unreachable_findings(std::vector<Finding> findings);
 
 using Executors = std::map<std::string, std::unique_ptr<exec::Executor>>;
 
+// Steps that reload the config are run to load it, with new users and passwords too; they fail if
+// that locks out a connected client. Returns the plan for their checks, which accepts this change.
+inline constexpr const char* kReloadedCredentials = "reloaded credentials";
+plan::Plan accepting_reloaded_credentials(plan::Plan plan, const playbook::Steps& steps);
+
 // Runs all checks below that need no other input. `release`: the change of release that the
 // playbook requires. `poller`: used to fetch clients and accounts; these checks are skipped if it
 // is nullptr. `options`: for the download of a release that the plan names only by version.
@@ -88,7 +93,6 @@ std::vector<Finding> check_users(const plan::Plan& plan, const gates::ServerConf
 std::vector<Finding> check_config_changes(const plan::Plan& plan,
                                           const monitor::Snapshot& now,
                                           const gates::ServerConfigs& configs,
-                                          playbook::ReleaseChange release,
                                           const monitor::Poller* poller = nullptr);
 
 // Checks for config errors that a server rejects at its start, but not with -t.
@@ -143,7 +147,6 @@ std::vector<Finding> check_next_config(const plan::Plan& plan,
                                        const std::string& node,
                                        const monitor::Snapshot& now,
                                        Executors& executors,
-                                       playbook::ReleaseChange release,
                                        const monitor::Poller* poller);
 
 // Returns why the release rejects the node's config; empty if it accepts it, or if that cannot be

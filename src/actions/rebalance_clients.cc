@@ -2,6 +2,7 @@
 #include "actions/action_factories.h"
 #include "actions/client_balance.h"
 #include "actions/client_drain.h"
+#include "actions/reconnects.h"
 #include "actions/server.h"
 #include "base/text.h"
 #include "playbook/forecast.h"
@@ -137,11 +138,12 @@ Result<void> rebalance_cluster(Context& context, const std::string& cluster) {
 }
 
 Result<void> rebalance_all_clusters(Context& context) {
+  if (context.poller.system()) TRY(expect_reconnects(context, ""));
   for (const auto& cluster : context.plan.clusters()) {
     if (context.plan.nodes_of_cluster(cluster).size() > 1 || context.plan.clusters().size() == 1)
       TRY(rebalance_cluster(context, cluster));
   }
-  return {};
+  return wait_for_reconnects(context);
 }
 
 Result<ActionStatus> probe_empty(Context& context) {
@@ -151,9 +153,10 @@ Result<ActionStatus> probe_empty(Context& context) {
 
 Result<void> drain_node(Context& context) {
   const auto* node = TRY(node_of(context));
+  TRY(expect_reconnects(context, node->name));
   const auto drained = drain_server(context, *node);
   if (drained.clients > 0) context.add_note(drained.text());
-  if (drained.incomplete_reason.empty()) return {};
+  if (drained.incomplete_reason.empty()) return wait_for_reconnects(context);
   return Error(ErrorCode::refused,
                fmt::format("{}: not fully drained: {}", node->name, drained.incomplete_reason));
 }

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/reconnects.h"
 
+#include "actions/expected_clients.h"
+#include "base/contains.h"
 #include "base/files.h"
+#include "base/log.h"
 #include "base/text.h"
 
 #include <algorithm>
@@ -12,37 +15,91 @@ namespace actions {
 
 namespace {
 
+using base::Result;
+using Connections = std::vector<nats::ConnInfo>;
+
 // Client libraries retry every 2 s.
 constexpr base::nanoseconds kReconnectTimeout = std::chrono::seconds(30);
 constexpr base::nanoseconds kPollInterval = std::chrono::seconds(1);
+constexpr const char* kRecordFile = "expected-clients.json";
+constexpr int kListAttempts = 3;
+constexpr int kMaxClosedConnections = 1024;  // per server, the latest
 
-std::set<std::string> find_responsive_servers(const monitor::Poller& poller) {
-  std::set<std::string> names;
+std::vector<std::string> find_responsive_servers(const monitor::Poller& poller) {
+  std::vector<std::string> names;
   const auto snapshot = poller.latest();
   for (const auto& [name, sample] : snapshot.nodes) {
-    if (sample.varz) names.insert(name);
+    if (sample.varz) names.push_back(name);
   }
   return names;
 }
 
-// Returns nothing if one of the servers cannot list its clients.
-std::optional<ClientCounts> count_clients_on(const monitor::Poller& poller,
-                                             const std::set<std::string>& servers) {
-  ClientCounts counts;
-  for (const auto& name : servers) {
-    const auto clients = poller.clients(name);
-    if (!clients) return std::nullopt;
-    merge(counts, count_clients(*clients));
+void append_connections(Connections& to, const Connections& more) {
+  to.insert(to.end(), more.begin(), more.end());
+}
+
+Result<ExpectedClients> load_record(const base::fs::path& run_directory) {
+  const auto file = run_directory / kRecordFile;
+  if (std::error_code failure; !base::fs::exists(file, failure) && !failure)
+    return ExpectedClients();
+  auto json = base::Json::parse(TRY(base::read_file(file)));
+  if (!json) return std::move(json).error().in(file.string());
+  return ExpectedClients::from_json(*json);
+}
+
+Result<void> save_record(const Context& context, const ExpectedClients& expected) {
+  return base::write_file(context.run_directory / kRecordFile,
+                          expected.to_json().dump_pretty() + "\n");
+}
+
+Result<void> add_clients_of(const Context& context,
+                            const std::string& node,
+                            ExpectedClients& expected) {
+  const auto time = context.clock.wall();
+  auto servers = find_responsive_servers(context.poller);
+  if (!node.empty() && !base::contains(servers, node)) servers.push_back(node);
+  Connections leaving;
+  Connections all;
+  for (const auto& server : servers) {
+    const auto clients = TRY(context.poller.clients(server));
+    append_connections(all, clients);
+    if (node.empty() || server == node) append_connections(leaving, clients);
   }
-  return counts;
+  expected.add(leaving, all, context.plan.policy.accept_missing_clients, time);
+  return {};
 }
 
-base::fs::path rejected_clients_file(const Context& context) {
-  return context.run_directory / "rejected-clients";
+Result<void> record_clients_of(const Context& context, const std::string& node) {
+  if (base::contains(context.plan.policy.accept_missing_clients, "*")) return {};
+  auto expected = TRY(load_record(context.run_directory));
+  for (int attempt = 1; !add_clients_of(context, node, expected); ++attempt) {
+    if (attempt == kListAttempts) {
+      expected.add_unlisted(node.empty() ? "the cluster" : node);
+      break;
+    }
+    TRY(context.wait(kPollInterval));
+  }
+  if (expected.empty() && expected.unlisted_nodes().empty()) return {};
+  return save_record(context, expected);
 }
 
-base::fs::path missing_clients_file(const base::fs::path& run_directory) {
-  return run_directory / "missing-clients";
+Result<Connections> closed_connections(const monitor::Poller& poller, const std::string& server) {
+  const auto options = base::Json::object(
+      {{"state", monitor::kClosedConnections}, {"sort", "stop"}, {"limit", kMaxClosedConnections}});
+  const auto response = TRY(poller.request(server, monitor::MonitoringEndpoint::connz, options));
+  return TRY(nats::Connz::from_json(response)).connections;
+}
+
+// A client on a server that does not respond counts as missing. The closed connections are read
+// first, so that none is counted both as open and as closed.
+ClientCounts find_missing(const monitor::Poller& poller, ExpectedClients& expected) {
+  Connections connections;
+  for (const auto& server : find_responsive_servers(poller)) {
+    if (const auto closed = closed_connections(poller, server))
+      append_connections(connections, *closed);
+    if (const auto open = poller.clients(server)) append_connections(connections, *open);
+  }
+  return expected.update(connections);
 }
 
 bool was_refused_before_run(const monitor::Baseline& before, const std::string& refusal) {
@@ -51,9 +108,8 @@ bool was_refused_before_run(const monitor::Baseline& before, const std::string& 
   });
 }
 
-// A client may stay away for reasons of its own, but not because the servers now reject its login.
-base::Result<void> check_not_rejected(const Context& context, const ClientCounts& missing_clients) {
-  if (context.plan.policy.accepts_config_change("authorization")) return {};
+// Returns the missing clients whose login the servers reject now.
+ClientCounts find_rejected(const Context& context, const ClientCounts& missing_clients) {
   ClientCounts rejected;
   const auto snapshot = context.poller.poll_now();
   for (const auto& [node, sample] : snapshot.nodes) {
@@ -66,11 +122,58 @@ base::Result<void> check_not_rejected(const Context& context, const ClientCounts
       }
     }
   }
+  return rejected;
+}
+
+// Returns the clients that are still missing.
+Result<ClientCounts> wait_for_clients(const Context& context, ExpectedClients& expected) {
+  const auto end = context.clock.now() + kReconnectTimeout;
+  for (;;) {
+    auto missing_clients = find_missing(context.poller, expected);
+    if (!expected.is_waiting() || context.clock.now() >= end) return missing_clients;
+    context.report_progress("waiting for clients to reconnect: " + client_names(missing_clients));
+    TRY(context.wait(kPollInterval));
+  }
+}
+
+}  // namespace
+
+std::optional<ClientCounts> count_clients_elsewhere(const monitor::Poller& poller,
+                                                    const std::string& node) {
+  ClientCounts counts;
+  for (const auto& server : find_responsive_servers(poller)) {
+    if (server == node) continue;
+    const auto clients = poller.clients(server);
+    if (!clients) return std::nullopt;
+    merge(counts, count_clients(*clients));
+  }
+  return counts;
+}
+
+Result<void> expect_reconnects(Context& context, const std::string& node) {
+  auto recorded = record_clients_of(context, node);
+  context.changed_nothing = !recorded;
+  return recorded;
+}
+
+Result<void> wait_for_reconnects(const Context& context) {
+  auto expected = TRY(load_record(context.run_directory));
+  if (!expected.is_waiting()) return {};
+  const auto missing_clients = TRY(wait_for_clients(context, expected));
+  ClientCounts rejected;
+  if (expected.is_waiting()) {
+    context.add_note(fmt::format("clients not reconnected within {}: {}",
+                                 base::format_duration(kReconnectTimeout),
+                                 client_names(missing_clients)));
+    rejected = find_rejected(context, missing_clients);
+  }
+  if (context.plan.policy.accepts_config_change("authorization"))
+    expected.remove(std::exchange(rejected, {}));
+  expected.give_up();
+  // The previous record expects more clients, not fewer.
+  if (const auto saved = save_record(context, expected); !saved)
+    base::log::warn("{}", saved.error().what);
   if (rejected.empty()) return {};
-  auto lines = base::read_or_empty(rejected_clients_file(context));
-  for (const auto& [client, presence] : rejected)
-    lines += client.text() + "\n";
-  TRY(base::write_file(rejected_clients_file(context), lines));
   return base::Error(
       base::ErrorCode::refused,
       fmt::format("the servers reject the login of clients that were connected: {}; restore their "
@@ -78,97 +181,25 @@ base::Result<void> check_not_rejected(const Context& context, const ClientCounts
                   client_names(rejected)));
 }
 
-}  // namespace
-
-std::optional<ClientCounts> count_clients_elsewhere(const monitor::Poller& poller,
-                                                    const std::string& node) {
-  auto servers = find_responsive_servers(poller);
-  servers.erase(node);
-  return count_clients_on(poller, servers);
-}
-
-std::optional<Clients> list_clients_by_server(const monitor::Poller& poller,
-                                              const std::string& node) {
-  const auto own = poller.clients(node);
-  if (!own) return std::nullopt;
-  auto servers = find_responsive_servers(poller);
-  servers.erase(node);
-  const auto others = count_clients_on(poller, servers);
-  if (!others) return std::nullopt;
-  Clients clients{.of_node = count_clients(*own), .all = *others, .responsive_servers = servers};
-  merge(clients.all, clients.of_node);
-  return clients;
-}
-
-base::Result<void> wait_for_reconnects(const Context& context,
-                                       const std::string& node,
-                                       const std::optional<Clients>& before) {
-  if (!before) {
-    context.add_note("unknown whether its clients reconnected: they were not listed before");
-    return {};
+std::string describe_missing_clients(const plan::Plan& plan,
+                                     const monitor::Poller& poller,
+                                     const std::filesystem::path& run_directory) {
+  auto expected = load_record(run_directory);
+  if (!expected) return "it is unknown whether all clients reconnected: " + expected.error().what;
+  const auto missing_clients = expected->empty() ? ClientCounts() : find_missing(poller, *expected);
+  if (!missing_clients.empty()) {
+    return fmt::format(
+        "disconnected clients have not returned{}: {}; restart them; for clients "
+        "that come and go, add their names to policy.accept_missing_clients",
+        plan.has_unmonitored_servers() ? ", unless to an excluded server" : "",
+        client_names(missing_clients));
   }
-  if (context.plan.has_unmonitored_servers()) {
-    context.add_note(
-        "unknown whether its clients reconnected: they may be on servers that the plan excludes");
-    return {};
-  }
-  const auto end = context.clock.now() + kReconnectTimeout;
-  ClientCounts missing_clients;
-  bool known = false;
-  for (;;) {
-    const auto servers = find_responsive_servers(context.poller);
-    // A server that responded before and does not now may have the clients, so the missing ones are
-    // unknown.
-    known = std::includes(servers.begin(),
-                          servers.end(),
-                          before->responsive_servers.begin(),
-                          before->responsive_servers.end());
-    const auto now = known ? count_clients_on(context.poller, servers) : std::nullopt;
-    known = now.has_value();
-    if (now) {
-      missing_clients = missing(before->of_node, before->all, *now);
-      if (missing_clients.empty()) return {};
-      context.report_progress(fmt::format(
-          "{}: waiting for clients to reconnect: {}", node, client_names(missing_clients)));
-    }
-    if (context.clock.now() >= end) break;
-    TRY(context.wait(kPollInterval));
-  }
-  if (known) {
-    TRY(check_not_rejected(context, missing_clients));
-    const auto file = missing_clients_file(context.run_directory);
-    TRY(base::write_file(file, base::read_or_empty(file) + client_names(missing_clients) + "\n"));
-  }
-  context.add_note(known ? fmt::format("clients not reconnected within {}: {}",
-                                       base::format_duration(kReconnectTimeout),
-                                       client_names(missing_clients))
-                         : "unknown whether its clients reconnected: a server does not respond");
-  return {};
-}
-
-std::string describe_missing_clients(const base::fs::path& run_directory) {
-  auto names = base::split(base::read_or_empty(missing_clients_file(run_directory)), '\n');
-  std::erase(names, "");
-  if (names.empty()) return {};
-  return fmt::format("; clients not reconnected within {}: {}",
-                     base::format_duration(kReconnectTimeout),
-                     base::join(names, ", "));
-}
-
-base::Result<void> check_rejected_clients_returned(const Context& context) {
-  const auto file = rejected_clients_file(context);
-  auto absent = base::split(base::read_or_empty(file), '\n');
-  std::erase(absent, "");
-  if (absent.empty()) return {};
-  const auto connected = count_clients_on(context.poller, find_responsive_servers(context.poller));
-  for (const auto& [client, presence] : connected.value_or(ClientCounts()))
-    std::erase(absent, client.text());
-  if (absent.empty()) return {};
-  return base::Error(base::ErrorCode::refused,
-                     fmt::format("clients whose login was rejected are still not connected: {}; if "
-                                 "that is intended, remove {} and resume the run",
-                                 base::join(absent, ", "),
-                                 file.string()));
+  const auto& unlisted = expected->unlisted_nodes();
+  if (unlisted.empty()) return {};
+  return fmt::format(
+      "it is unknown whether the clients of {} reconnected, since /connz did not list them "
+      "before; check the applications",
+      base::join({unlisted.begin(), unlisted.end()}, ", "));
 }
 
 }  // namespace actions

@@ -8,7 +8,8 @@
 #include <optional>
 #include <string>
 
-// Checks that the clients of a stopped server have reconnected.
+// Checks that the clients that a run disconnects come back. They are recorded in the run's
+// directory (expected_clients.h), so that a resumed run still expects them.
 namespace actions {
 
 // Fetches the clients of all responding servers except `node`. Returns nothing if one of them
@@ -16,20 +17,17 @@ namespace actions {
 std::optional<ClientCounts> count_clients_elsewhere(const monitor::Poller& poller,
                                                     const std::string& node);
 
-// Returns nothing if a responding server cannot list its clients.
-std::optional<Clients> list_clients_by_server(const monitor::Poller& poller,
-                                              const std::string& node);
+// Records the clients of a node, or of all nodes if it is empty, before they are disconnected. If
+// the record cannot be written, fails and sets Context::changed_nothing.
+base::Result<void> expect_reconnects(Context& context, const std::string& node);
 
-// Waits up to 30 seconds until all of these clients have reconnected; adds a note to the step that
-// names the missing ones. Fails if the servers reject their login.
-base::Result<void> wait_for_reconnects(const Context& context,
-                                       const std::string& node,
-                                       const std::optional<Clients>& before);
+// Waits up to 30 seconds until the recorded clients have reconnected; adds a note to the step that
+// names the missing ones. Fails if the servers reject their login. Waits once for each client.
+base::Result<void> wait_for_reconnects(const Context& context);
 
-// Returns a suffix for the result of a run that names the clients that wait_for_reconnects() missed.
-std::string describe_missing_clients(const std::filesystem::path& run_directory);
-
-// Fails while a client is absent for which wait_for_reconnects() has failed in this run.
-base::Result<void> check_rejected_clients_returned(const Context& context);
+// Returns which recorded clients are still missing or unknown, with the remedy; empty if none is.
+std::string describe_missing_clients(const plan::Plan& plan,
+                                     const monitor::Poller& poller,
+                                     const std::filesystem::path& run_directory);
 
 }  // namespace actions

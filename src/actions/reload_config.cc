@@ -83,7 +83,7 @@ Result<void> apply(Context& context) {
   auto* executor = TRY(executor_of(context, node->name));
   const auto before = fetch_varz(context, *node);
   // A reload disconnects the clients whose login is no longer valid.
-  const auto clients = list_clients_by_server(context.poller, node->name);
+  TRY(expect_reconnects(context, node->name));
   TRY(executor->signal(exec::Signal::reload, server.id));
   context.report_progress(
       fmt::format("{}: process {} reloads its configuration", node->name, server.id.pid));
@@ -91,7 +91,7 @@ Result<void> apply(Context& context) {
   while (context.clock.now() - started < kReloadTimeout) {
     const auto now = fetch_varz(context, *node);
     if (now && before && now->config_load_time != before->config_load_time)
-      return wait_for_reconnects(context, node->name, clients);
+      return wait_for_reconnects(context);
     if (!context.clock.wait(kPollInterval, context.stop))
       return Error(ErrorCode::canceled, node->name + ": stopped waiting for the config reload");
   }

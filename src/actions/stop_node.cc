@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
 #include "actions/manual_commands.h"
+#include "actions/reconnects.h"
 #include "actions/server.h"
+
+#include <algorithm>
 
 // stop-node: stops the server with SIGINT, SIGTERM or SIGKILL. The exit code is not significant:
 // after SIGTERM it is 1 up to 2.10, and 0 later. A server in lame duck mode ignores SIGTERM, but
@@ -17,6 +20,13 @@ base::Result<ActionStatus> probe(Context& context) {
   return facts.running ? ActionStatus::no : ActionStatus::yes;
 }
 
+// A recovery stops a failed server, which may not be able to list its clients.
+bool is_planned(const Context& context) {
+  return context.steps != nullptr &&
+         std::ranges::any_of(context.steps->list,
+                             [&](const auto& step) { return step.id == context.step.id; });
+}
+
 base::Result<void> apply(Context& context) {
   const auto* node = TRY(node_of(context));
   TRY(adopt(context, *node));
@@ -24,6 +34,7 @@ base::Result<void> apply(Context& context) {
   if (!server && server.error().code == base::ErrorCode::not_found) return {};
   if (!server) return server.error();
   TRY(confirm_stop(context));
+  if (is_planned(context)) TRY(expect_reconnects(context, node->name));
   return stop_with_escalation(context, *node, server->id);
 }
 

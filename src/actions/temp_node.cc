@@ -127,7 +127,7 @@ Result<void> drain(Context& context, const plan::Node& node) {
   // Its only client is natsctl, for which lame duck mode would wait.
   if (sample && monitor::is_access_only(*sample))
     return stop_with_escalation(context, node, server->id);
-  const auto clients = list_clients_by_server(context.poller, node.name);
+  TRY(expect_reconnects(context, node.name));
   drain_before_lame_duck(context, node);
   TRY(confirm_stop(context));
   if (auto sent = executor->signal(exec::Signal::lame_duck, server->id); !sent) {
@@ -138,7 +138,7 @@ Result<void> drain(Context& context, const plan::Node& node) {
     context.report_progress(exited.error().what + "; stopping it");
     exited = stop_with_escalation(context, node, server->id);
   }
-  return exited ? wait_for_reconnects(context, node.name, clients) : exited;
+  return exited ? wait_for_reconnects(context) : exited;
 }
 
 Result<void> remove(Context& context) {

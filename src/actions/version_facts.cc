@@ -26,9 +26,14 @@ AssetFacts asset_of(const std::string& account, const nats::StreamDetail& stream
                    .replicas = config.num_replicas,
                    .mirror = is_set(config.mirror),
                    .consumers = stream.state.consumer_count};
+  constexpr double kNearlyFull = 0.9;
+  const bool rejects = config.retention == "limits" && config.discard == "new" &&
+                       (config.max_msgs > 0 || config.max_bytes > 0);
+  const double level = nats::rejection_level(stream);
   const std::pair<const char*, bool> uses[] = {
       {"compression", !config.compression.empty() && config.compression != "none"},
-      {"size_limit", config.retention == "limits" && (config.max_msgs > 0 || config.max_bytes > 0)},
+      {"discard_new", rejects && level < kNearlyFull},
+      {"discard_new_nearly_full", rejects && level >= kNearlyFull},
       {"first_seq", config.first_seq > 1},
       {"subject_transform", is_set(config.subject_transform)},
       {"consumer_limits", is_set(config.consumer_limits)},

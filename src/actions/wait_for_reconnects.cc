@@ -2,7 +2,6 @@
 #include "actions/action_factories.h"
 #include "actions/manual_commands.h"
 #include "actions/reconnects.h"
-#include "actions/server.h"
 
 // wait-for-reconnects: waits until the clients closed by lame-duck have reconnected, or names the
 // missing ones. Runs after the member has been restarted, because clients that know only this
@@ -10,14 +9,6 @@
 namespace actions {
 
 namespace {
-
-base::Result<void> apply(Context& context) {
-  const auto* node = TRY(node_of(context));
-  if (context.drained_clients == nullptr) return {};
-  auto before = context.drained_clients->extract(node->name);
-  return wait_for_reconnects(
-      context, node->name, before ? std::optional(std::move(before.mapped())) : std::nullopt);
-}
 
 std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook::Step&) {
   Lines lines;
@@ -31,8 +22,7 @@ std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook:
 
 Action wait_for_reconnects_action() {
   return {.name = "wait-for-reconnects",
-
-          .apply = apply,
+          .apply = wait_for_reconnects,
           .manual_commands = manual_commands};
 }
 

@@ -63,7 +63,7 @@ std::vector<verify::ReplicatedStream> replicated_streams(const monitor::Snapshot
 std::map<std::string, std::string> data_only_in_memory(const monitor::Snapshot& now) {
   std::map<std::string, std::string> by_node;
   for (const auto& [key, group] : monitor::raft_groups(now)) {
-    if (group.replicas.size() == 1 && monitor::ReplicationCandidate{key, group}.in_memory())
+    if (group.replicas.size() == 1 && group.is_in_memory())
       by_node[group.replicas.front().node] = group.name();
   }
   return by_node;

@@ -47,13 +47,15 @@ int check(const Globals& globals, const PlanOptions& options) {
 // none.
 std::string summarize_preflight_errors(Session& session,
                                        const playbook::Playbook& playbook,
+                                       const playbook::Steps& steps,
                                        const std::string& plan) {
-  const auto findings = actions::preflight(session.plan,
-                                           session.poller->latest(),
-                                           session.executors,
-                                           playbook.release,
-                                           session.poller.get(),
-                                           download_options(session.globals));
+  const auto findings =
+      actions::preflight(actions::accepting_reloaded_credentials(session.plan, steps),
+                         session.poller->latest(),
+                         session.executors,
+                         playbook.release,
+                         session.poller.get(),
+                         download_options(session.globals));
   const auto errors = static_cast<std::size_t>(
       std::count_if(findings.begin(), findings.end(), [](const actions::Finding& finding) {
         return finding.severity == actions::Severity::error;
@@ -80,7 +82,8 @@ int show_plan(const Globals& globals, const PlanOptions& options) {
     text = playbook::to_dot(session->plan, preview);
   } else {
     text = playbook::to_text(session->plan, preview);
-    const auto error_summary = summarize_preflight_errors(*session, *playbook, options.plan);
+    const auto error_summary =
+        summarize_preflight_errors(*session, *playbook, preview.steps, options.plan);
     if (!error_summary.empty()) text += "\n" + error_summary + "\n";
   }
   print(text);

@@ -120,18 +120,20 @@ Result<TarFile> read_archived_file(Engine& engine,
     const auto archive = TRY(engine.request({.path = archive_path(container, file)}));
     auto found = read_tar(archive);
     if (!found) return std::move(found).error().in(file.string());
+    found->name = file.string();
     if (found->link.empty()) return found;
     file = (file.parent_path() / found->link).lexically_normal();
   }
   return Error(ErrorCode::invalid, file.string() + ": too many symbolic links");
 }
 
-// Returns the path on the engine's host of a container's file in a bind mount.
-plan::fs::path host_path(const Container& container, const plan::fs::path& file) {
+// Returns the path on the engine's host of a container's file in a mount of this type.
+plan::fs::path host_path(const Container& container,
+                         const plan::fs::path& file,
+                         std::string_view type = "bind") {
   for (const auto& mount : container.response["Mounts"].items()) {
     const plan::fs::path destination = mount["Destination"].text();
-    if (mount["Type"].text() != "bind" ||
-        (file != destination && !base::is_below(file, destination)))
+    if (mount["Type"].text() != type || (file != destination && !base::is_below(file, destination)))
       continue;
     const plan::fs::path source = mount["Source"].text();
     return file == destination ? source : source / file.lexically_relative(destination);
@@ -838,12 +840,23 @@ Result<std::string> ContainerExecutor::read_file(const plan::fs::path& file) {
 Result<base::WallTime> ContainerExecutor::change_time(const plan::fs::path& file) {
   if (is_host_file(file)) return host_->change_time(file);
   const auto current = TRY(container());
-  // Only the host knows that a file was replaced by one with an older date.
-  if (const auto mounted = host_path(current, file); !mounted.empty()) {
-    if (auto time = host_->change_time(mounted)) return time;
-  }
   const auto found = TRY(read_archived_file(*engine_, current, file));
-  return base::WallTime(std::chrono::seconds(found.modified));
+  // The engine reports the modification time only, which a replaced file can have kept.
+  const Error unknown(ErrorCode::io, file.string() + ": the time of its last change is unknown");
+  for (const auto& path : {file.string(), found.name}) {
+    for (const auto* type : {"bind", "volume"}) {
+      const auto mounted = host_path(current, path, type);
+      if (mounted.empty()) continue;
+      const auto time = host_->change_time(mounted);
+      return time ? time : unknown;
+    }
+  }
+  const auto changes = TRY(engine_->get(container_path(current.name) + "/changes"));
+  for (const auto& change : changes.items()) {
+    if (change["Path"].text() == file.string() || change["Path"].text() == found.name)
+      return unknown;
+  }
+  return base::WallTime();  // it is the file of the image
 }
 
 Result<void> ContainerExecutor::write_file(const plan::fs::path& file,

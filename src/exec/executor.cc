@@ -11,9 +11,13 @@ namespace {
 
 // Prints the times of the file, and of each symbolic link in its path. Uses the time of the last
 // status change too, since mv, cp -p and rsync -t keep an older modification time.
-constexpr const char* kChangeTimesScript = R"sh([ -e "$1" ] || exit 0
+constexpr const char* kChangeTimesScript = R"sh(at=$1
+until [ -e "$at" ]; do at=$(dirname -- "$at"); done
+if [ "$at" != "$1" ]; then
+  [ ! -d "$at" ] || [ -x "$at" ] || { echo "$at: permission denied"; exit 1; }
+  exit 0
+fi
 stat -Lc %Y -- "$1" && stat -Lc %Z -- "$1" || exit
-at=$1
 while [ -n "$at" ]; do
   [ ! -L "$at" ] || stat -c %Z -- "$at"
   case $at in */*) at=${at%/*} ;; *) at= ;; esac

@@ -172,7 +172,7 @@ class Executor {
 
   virtual base::Result<std::string> read_file(const plan::fs::path& file) = 0;
   // Returns when the file was last written or replaced, in whole seconds; ErrorCode::not_found if
-  // it does not exist. The default asks the host with run().
+  // it does not exist. Another error: the time is unknown.
   virtual base::Result<base::WallTime> change_time(const plan::fs::path& file);
   virtual base::Result<void> write_file(const plan::fs::path& file,
                                         const std::string& text,

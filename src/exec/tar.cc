@@ -97,8 +97,7 @@ base::Result<TarFile> read_tar(const std::string& archive, const std::string& na
                      .mode = static_cast<unsigned>(number_in(header, kMode)),
                      .owner = static_cast<std::uint32_t>(number_in(header, kOwner)),
                      .group = static_cast<std::uint32_t>(number_in(header, kGroup)),
-                     .link = type == kIsLink ? text_in(header, kLink) : std::string(),
-                     .modified = static_cast<std::int64_t>(number_in(header, kTime))};
+                     .link = type == kIsLink ? text_in(header, kLink) : std::string()};
     }
     at += padded(size);
   }

@@ -16,8 +16,7 @@ struct TarFile {
   unsigned mode = 0644;
   std::uint32_t owner = 0;
   std::uint32_t group = 0;
-  std::string link = {};      // target, if the entry is a symbolic link
-  std::int64_t modified = 0;  // seconds since 1970; only read
+  std::string link = {};  // target, if the entry is a symbolic link
 };
 
 std::string write_tar(const TarFile& file);

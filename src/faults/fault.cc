@@ -64,7 +64,8 @@ class Draw {
     const auto& step = steps_.list[number_below(steps_.list.size())];
     fault.event = number_below(2) == 0 ? EventKind::step_started : EventKind::step_finished;
     fault.step = step.id;
-    if (fault.kind == "natsctl-killed") fault.later_records = number_below(kMaxLaterRecords + 1);
+    if (find_kind(fault.kind).begins_at_any_record)
+      fault.later_records = number_below(kMaxLaterRecords + 1);
     if (group == Group::natsctl && !find_kind(fault.kind).effect) return fault;
     fault.node = another_node(group == Group::server ? step.node : "");
     if (fault.node.empty()) return std::nullopt;

@@ -337,6 +337,7 @@ const std::vector<FaultKind>& fault_kinds() {
       {.name = "natsctl-killed",
        .meaning = "natsctl is killed, and the run resumed",
        .group = Group::natsctl,
+       .begins_at_any_record = true,
        .begin = [](Sandbox& sandbox, const Fault&) -> BeginResult {
          sandbox.kill_natsctl = true;
          return std::unique_ptr<ActiveFault>();

@@ -36,6 +36,8 @@ struct FaultKind {
   std::optional<verify::Disturbance::Effect> effect = std::nullopt;
   // Zero: until natsctl stops and the cause is repaired.
   base::milliseconds duration{};
+  // It may also begin at the journal records between the start and the end of a step.
+  bool begins_at_any_record = false;
   // Changes the sandbox before the run; nullptr: not needed.
   std::function<base::Result<void>(Sandbox&, const Fault&)> prepare = nullptr;
   std::function<base::Result<std::unique_ptr<ActiveFault>>(Sandbox&, const Fault&)> begin;

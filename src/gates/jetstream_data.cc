@@ -221,6 +221,25 @@ const GroupReplica* find_leader(const JetStreamContext& jetstream, const std::st
   return at == jetstream.groups.end() ? nullptr : at->second.leader();
 }
 
+// See the rule discard-new in rules/rules.yaml.
+void check_limit(LimitedResults& problems,
+                 const RaftGroupView& group,
+                 const monitor::StreamBaseline& baseline) {
+  for (const auto& replica : group.replicas) {
+    const auto& state = stream_state(replica);
+    if (replica.stream->config.retention != "limits" ||
+        nats::rejection_level(*replica.stream) <= 1 || state.messages <= baseline.messages)
+      continue;
+    problems.add(replica.node,
+                 fmt::format("{} exceeds its limit with {} messages: it stores rejected ones",
+                             group.name(),
+                             state.messages),
+                 "no more than its limit",
+                 "publishers were told that the newest messages are not stored; delete these, or "
+                 "raise the limit");
+  }
+}
+
 std::vector<ConditionResult> no_stream_data_lost(const GateContext& context) {
   return compare_with_baseline(
       "no-stream-data-lost",
@@ -238,6 +257,7 @@ std::vector<ConditionResult> no_stream_data_lost(const GateContext& context) {
             problems.add(leader ? leader->node : "",
                          "stream " + key + " " + change,
                          "its previous messages");
+          if (leader) check_limit(problems, jetstream.groups.at(key), baseline);
         }
       });
 }
@@ -275,7 +295,7 @@ std::vector<Condition> jetstream_data_conditions() {
            "the node's replicas have every message that their leaders had in the previous sample",
            streams_caught_up},
           {"no-stream-data-lost",
-           "no stream lost messages, and no deleted messages reappeared",
+           "no stream lost messages, and none has deleted or rejected ones",
            no_stream_data_lost},
           {"no-consumer-state-lost",
            "every durable consumer exists, and no consumer lost acknowledgments",

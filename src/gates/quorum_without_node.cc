@@ -137,10 +137,7 @@ bool goes_offline_with(const RaftGroupView& group, const std::string& node) {
 // acknowledged messages starts over and delivers all of them again, also without a durable name
 // (observed on 2.9.10, 2.10.27 and 2.15.1).
 bool is_lost_with_server(const RaftGroupView& group) {
-  const auto& replica = group.replicas.front();
-  const bool in_memory = replica.stream->config.storage == "memory" ||
-                         (replica.consumer && replica.consumer->config.mem_storage);
-  return in_memory && group.expected_replicas() == 1 && !group.may_be_recreated();
+  return group.is_in_memory() && group.expected_replicas() == 1 && !group.may_be_recreated();
 }
 
 bool is_lost_with_stream(const RaftGroupView& group) {

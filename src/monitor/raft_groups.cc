@@ -98,6 +98,12 @@ bool RaftGroupView::is_ephemeral() const {
   return consumer_here && consumer_here->config.durable_name.empty();
 }
 
+bool RaftGroupView::is_in_memory() const {
+  const auto& replica = replicas.front();
+  return replica.stream->config.storage == "memory" ||
+         (replica.consumer && replica.consumer->config.mem_storage);
+}
+
 bool RaftGroupView::may_be_recreated() const {
   return is_ephemeral() && replicas.front().consumer->config.ack_policy == "none";
 }

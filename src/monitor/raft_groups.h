@@ -41,6 +41,7 @@ struct RaftGroupView {
   // empty replica (observed on 2.10.27).
   const GroupReplica* leader() const;
   int expected_replicas() const;  // from the configuration of the stream or consumer
+  bool is_in_memory() const;      // a consumer is, too, if its stream is
 
   // Returns whether this is a consumer without a durable name. Its server deletes it when it has no
   // client for a while.

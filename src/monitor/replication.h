@@ -23,7 +23,6 @@ struct ReplicationCandidate {
   RaftGroupView group;        // refers to the snapshot
   std::string obstacle = {};  // why it cannot be kept online; empty: it can
 
-  bool in_memory() const;
   std::uint64_t bytes_to_copy() const;
 };
 

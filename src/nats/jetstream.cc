@@ -84,6 +84,7 @@ void describe_fields(V& v, T& x) {
   v.always("max_bytes", x.max_bytes);
   v.always("max_age", x.max_age);
   v.always("max_msgs_per_subject", x.max_msgs_per_subject);
+  v.omit_empty("discard", x.discard);
   v.always("storage", x.storage);
   v.always("num_replicas", x.num_replicas);
   v.omit_empty("mirror", x.mirror);
@@ -195,6 +196,15 @@ int replicas_of(const ConsumerSettings& consumer, const StreamSettings& stream) 
 bool removes_oldest_only(const StreamSettings& stream) {
   return stream.retention == "limits" && stream.max_msgs_per_subject <= 0 &&
          !stream.allow_rollup_hdrs && !stream.allow_msg_ttl;
+}
+
+double rejection_level(const StreamDetail& stream) {
+  const auto level = [](std::uint64_t used, std::int64_t limit) {
+    return limit > 0 ? static_cast<double>(used) / static_cast<double>(limit) : 0;
+  };
+  if (stream.config.discard != "new") return 0;
+  return std::max(level(stream.state.messages, stream.config.max_msgs),
+                  level(stream.state.bytes, stream.config.max_bytes));
 }
 
 bool has_no_limits(const StreamSettings& stream) {

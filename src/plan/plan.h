@@ -225,6 +225,8 @@ struct Policy {
   // IDs of compatibility rules (src/rules) whose warnings are accepted
   std::vector<std::string> accept_rules;
   std::vector<std::string> accept_config_changes;  // settings that a restart may change: "listen"
+  // Shell patterns for the names of clients that need not reconnect: "batch-*", "unnamed"
+  std::vector<std::string> accept_missing_clients;
 
   bool accepts_config_change(const std::string& key) const;
 

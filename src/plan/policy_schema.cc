@@ -234,6 +234,11 @@ const MapSchema<Policy>& policy_map() {
                   "Changed settings in config files that a restart may activate although they can "
                   "affect clients, data or quorum, such as server_name or jetstream.store_dir; "
                   "natsctl check lists them"),
+      key<Policy>("accept_missing_clients",
+                  &Policy::accept_missing_clients,
+                  texts_value(),
+                  "Names of clients that come and go, and need not reconnect; * matches any text, "
+                  "and `unnamed` the clients without a name"),
   };
   return shape;
 }

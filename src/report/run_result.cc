@@ -124,6 +124,8 @@ std::string describe_result(const run::RunState& state) {
       return "locked by another run";
     case run::kMessagesLost:
       return "messages lost or unconfirmed";
+    case run::kClientsMissing:
+      return "completed, but clients are missing";
     case run::kAborted:
       return "aborted";
     case run::kDrift:

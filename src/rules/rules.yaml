@@ -100,15 +100,29 @@ rules:
     kind: mixed-mesh
     from: "<2.12"
     to: ">=2.14"
-    when: { jetstream: clustered, asset_uses: size_limit }
+    when: { jetstream: clustered, asset_uses: discard_new }
     severity: warning
     message: >-
       since 2.14 a replica stores the messages that a leader before 2.12 rejects because a stream with
       `discard: new` is full: the stream exceeds its limit, and its replicas can differ; streams
-      with a limit: {matches}
+      that can become full: {matches}
     hint: >-
       make sure that no stream with `discard: new` is full during the upgrade, also none that is kept
       online; or upgrade to the last 2.12 release first
+    source: nats-server PR 7608; seen with 2.10.27 and 2.15.1
+
+  - id: discard-new-full
+    kind: mixed-mesh
+    from: "<2.12"
+    to: ">=2.14"
+    when: { jetstream: clustered, asset_uses: discard_new_nearly_full }
+    severity: error
+    acceptable: true
+    message: >-
+      since 2.14 a replica stores the messages that a leader before 2.12 rejects because a stream with
+      `discard: new` is full: the stream exceeds its limit, and its replicas can differ; streams
+      at 90 % of their limit or more: {matches}
+    hint: raise their limits or stop their publishers during the upgrade, or upgrade to the last 2.12 release first
     source: nats-server PR 7608; seen with 2.10.27 and 2.15.1
 
   - id: strict-api

@@ -18,6 +18,7 @@ inline constexpr int kAborted = 10;
 inline constexpr int kDrift = 11;  // the cluster no longer matches the plan
 // A rehearsal succeeded, but not with the plan's releases, or without its change of the config.
 inline constexpr int kOtherReleases = 12;
+inline constexpr int kClientsMissing = 13;  // the run is complete, but clients have not reconnected
 inline constexpr int kDeadlineExceeded = 124;
 inline constexpr int kInterrupted = 130;  // at a safe point; resumable
 

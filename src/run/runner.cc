@@ -169,17 +169,11 @@ Result<void> Runner::check_accepts_clients(const std::string& node) const {
 Result<void> Runner::check_config(const std::string& node) const {
   const auto& context = run_.context;
   const auto& steps = state().steps.list;
-  const auto preflight = std::find_if(steps.begin(), steps.end(), [](const Step& step) {
-    return step.action == playbook::kPreflight;
-  });
-  if (preflight == steps.end()) return {};
+  if (std::ranges::find(steps, playbook::kPreflight, &Step::action) == steps.end()) return {};
+  const auto plan = actions::accepting_reloaded_credentials(context.plan, state().steps);
   std::vector<std::string> errors;
-  for (const auto& finding : actions::check_next_config(context.plan,
-                                                        node,
-                                                        context.poller.latest(),
-                                                        context.executors,
-                                                        playbook::release_of(*preflight),
-                                                        &context.poller)) {
+  for (const auto& finding : actions::check_next_config(
+           plan, node, context.poller.latest(), context.executors, &context.poller)) {
     if (finding.severity == actions::Severity::error) errors.push_back(finding.sentence());
   }
   if (errors.empty()) return {};
@@ -243,11 +237,13 @@ Result<Outcome> Runner::final_outcome() {
   const bool is_upgrade = options.find_outdated_servers && state().command == kUpgrade;
   if (auto servers = is_upgrade ? options.find_outdated_servers() : std::string(); !servers.empty())
     return Outcome{.exit_code = kHalted, .text = std::move(servers)};
-  const auto remarks =
-      actions::describe_missing_clients(run_.recorder.directory()) + describe_running_temp_node();
+  const auto missing = actions::describe_missing_clients(
+      run_.context.plan, run_.context.poller, run_.recorder.directory());
+  const auto result =
+      state().verified + (missing.empty() ? "" : ", but " + missing) + describe_running_temp_node();
   return Outcome{EventKind::run_finished,
-                 kSuccess,
-                 state().verified + remarks + run_.remove_temp_node_files()};
+                 missing.empty() ? kSuccess : kClientsMissing,
+                 result + run_.remove_temp_node_files()};
 }
 
 // Records the outcome, with the traffic ledger and the final state of JetStream.

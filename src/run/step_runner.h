@@ -67,7 +67,6 @@ class StepRunner {
   std::vector<std::string> notes_;  // on the result of the current step
   base::Json result_;               // of its action
   bool changed_nothing_ = false;
-  std::map<std::string, actions::Clients> drained_clients_;  // by node
   std::string last_progress_;
   std::optional<base::Time> last_progress_at_;
   // Time of the last progress event, by its text without numbers.

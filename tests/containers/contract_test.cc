@@ -56,6 +56,21 @@ void a_restart_is_waited_for(const std::string& type, EngineAccess access = Engi
   CHECK(host.facts().running->id == found->id);
 }
 
+// The engine gives a copied file the date from the archive, here 1970.
+void a_copied_file_has_no_known_time(const std::string& type) {
+  containers::EngineLab engine(type);
+  engine.load(
+      engine.archive_of(support::old_server(), containers::image_of(support::old_server())));
+  containers::ContainerHost host(engine);
+  host.start_foreign();
+  CHECK(host.executor->change_time("/bin/nats-server"));
+  CHECK(host.executor->change_time("/users.conf").error().code == base::ErrorCode::not_found);
+  REQUIRE(host.executor->write_file("/users.conf", "authorization { token: new }\n", false));
+  const auto time = host.executor->change_time("/users.conf");
+  REQUIRE_FALSE(time);
+  CHECK(time.error().code != base::ErrorCode::not_found);
+}
+
 }  // namespace
 
 TEST_SUITE("exec: containers") {
@@ -69,6 +84,11 @@ TEST_SUITE("exec: containers") {
 
   TEST_CASE("a Docker container behind ssh meets the executor contract") {
     check_contract("docker", EngineAccess::ssh);
+  }
+
+  TEST_CASE("a file that was copied into a container is not taken for unchanged") {
+    a_copied_file_has_no_known_time("docker");
+    a_copied_file_has_no_known_time("podman");
   }
 
   TEST_CASE("the executor waits for a restart of Docker behind ssh") {

@@ -166,6 +166,22 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK(has(fixture.unmet("no-stream-data-lost"), "started at sequence 11 and now starts at 5"));
   }
 
+  TEST_CASE("no replica of a stream that rejects messages at its limit may exceed it") {
+    JetStreamFixture fixture;
+    const auto show_with = [&](std::uint64_t messages_on_d) {
+      fixture.show_twice([&](const std::string& node, nats::Jsz& jsz) {
+        auto& stream = jsz.account_details[0].stream_detail[0];
+        stream.config.discard = "new";
+        stream.config.max_msgs = 100;
+        if (node == "D") stream.state.messages = stream.state.last_seq = messages_on_d;
+      });
+    };
+    show_with(100);
+    CHECK(fixture.is_met({"no-stream-data-lost"}));
+    show_with(101);
+    CHECK(has(fixture.unmet("no-stream-data-lost"), "D: stream APP > ORDERS exceeds its limit"));
+  }
+
   TEST_CASE("limits that are far from being reached do not explain missing messages") {
     JetStreamFixture fixture;
     for (auto& [node, before] : fixture.before) {

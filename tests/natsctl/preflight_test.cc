@@ -461,7 +461,6 @@ TEST_CASE("a config is not accepted for a server whose clients cannot be listed"
   const auto findings = actions::check_config_changes(fixture.plan,
                                                       fixture.cluster.snapshot(fixture.clock.now()),
                                                       gates::read_server_configs(fixture.plan),
-                                                      playbook::ReleaseChange::any,
                                                       &without_servers);
   REQUIRE_FALSE(findings.empty());
   CHECK(findings.front().severity == Severity::error);

@@ -55,10 +55,10 @@ TEST_CASE("version ranges ignore suffixes, and omitted parts are 0") {
   CHECK_FALSE(rules::Range::parse(">=new"));
 }
 
-TEST_CASE("streams that could not be seen count as if they were mirrors") {
+TEST_CASE("streams that could not be seen count as if they were mirrors, and full") {
   auto facts = cluster("2.10.27", "2.15.1");
   facts.assets.reset();
-  CHECK(blocks(facts) == std::set<std::string>{"raft-delete-range"});
+  CHECK(blocks(facts) == std::set<std::string>{"discard-new-full", "raft-delete-range"});
   CHECK(finding(facts, "raft-delete-range")->message.find("unknown") != std::string::npos);
 }
 

@@ -122,7 +122,10 @@ TEST_CASE("going up to 2.12 and 2.15 changes what clients may do") {
 }
 
 TEST_CASE("streams that can be full are named before 2.10 runs together with 2.14") {
-  const AssetFacts capped{.name = "APP > CAPPED", .uses = {"size_limit"}};
+  const AssetFacts capped{.name = "APP > CAPPED", .uses = {"discard_new"}};
+  const AssetFacts full{.name = "APP > FULL", .uses = {"discard_new_nearly_full"}};
+  CHECK(verdict(with(cluster("2.10.27", "2.15.1"), full), "discard-new-full") == "error");
+  CHECK(verdict(with(cluster("2.10.27", "2.15.1"), capped), "discard-new-full") == "");
   CHECK(verdict(with(cluster("2.10.27", "2.15.1"), capped), "discard-new") == "warning");
   CHECK(verdict(with(cluster("2.12.5", "2.15.1"), capped), "discard-new") == "");
   CHECK(verdict(cluster("2.10.27", "2.15.1"), "discard-new") == "");

@@ -6,6 +6,8 @@
 #include "tests/rehearsal/testbed.h"
 #include "tests/support/eventually.h"
 
+#include <csignal>
+
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
@@ -181,10 +183,12 @@ TEST_CASE("clients that know only one server are reported and not kicked endless
 TEST_CASE("a client that does not reconnect is reported, and a drained server keeps running") {
   Cluster cluster(three_nodes(Release::real("2.10"), Release::real("newest")));
   cluster.connect("gone-for-good", cluster.url("n1"), monitor::ConnectSettings::Reconnect::none);
-  for (int i = 0; i < 6; ++i)
+  cluster.connect("batch-7", cluster.url("n3"), monitor::ConnectSettings::Reconnect::none);
+  cluster.testbed.change_plan("policy: {", "policy: { accept_missing_clients: [batch-*],");
+  for (int i = 0; i < 18; ++i)
     cluster.connect("app", cluster.testbed.urls(), monitor::ConnectSettings::Reconnect::forever);
   const auto checked = cluster.testbed.natsctl({"check", cluster.testbed.plan()});
-  CHECK(checked.has("7 clients with C 3."));
+  CHECK(checked.has("20 clients with C 3."));
   CHECK(checked.has("monitored over HTTP"));
 
   const auto drained = cluster.testbed.natsctl({"drain", "n2", cluster.testbed.plan()});
@@ -196,8 +200,8 @@ TEST_CASE("a client that does not reconnect is reported, and a drained server ke
 
   const auto upgraded = cluster.testbed.natsctl({"upgrade", "--yes", cluster.testbed.plan()});
   CAPTURE(upgraded.text);
-  CHECK(upgraded.exit_code == 0);
-  CHECK(upgraded.has("; clients not reconnected within 30s: gone-for-good"));  // in the result
+  CHECK(upgraded.exit_code == 13);
+  CHECK(upgraded.has("but disconnected clients have not returned: gone-for-good (127.0.0.1);"));
   CHECK(cluster.testbed.natsctl({"report"}).has("gone-for-good (127.0.0.1)"));
   const auto journal = cluster.testbed.natsctl({"journal"});
   CAPTURE(journal.text);
@@ -206,6 +210,23 @@ TEST_CASE("a client that does not reconnect is reported, and a drained server ke
   const auto named = journal.text.find("clients not reconnected within 30s: gone-for-good");
   REQUIRE(named != std::string::npos);
   CHECK(journal.text.find("n1/wait-for-reconnects") < named);
+}
+
+TEST_CASE(
+    "a resumed run still expects the clients that natsctl disconnected before it was killed") {
+  Cluster cluster(three_nodes(Release::real("2.10"), Release::real("newest")));
+  cluster.connect("gone-for-good", cluster.url("n1"), monitor::ConnectSettings::Reconnect::none);
+  const auto killed = cluster.testbed.start_natsctl({"upgrade", "--yes", cluster.testbed.plan()});
+  support::eventually(
+      "the client is disconnected",
+      [&] { return cluster.clients.front()->server().empty(); },
+      std::chrono::minutes(2));
+  killed->signal(SIGKILL);
+  killed->wait();
+  const auto resumed = cluster.testbed.natsctl({"resume"});
+  CAPTURE(resumed.text);
+  CHECK(resumed.exit_code == 13);
+  CHECK(resumed.has("have not returned: gone-for-good"));
 }
 
 TEST_CASE("2.9 cannot drain in batches, which is reported, and uses lame duck mode") {

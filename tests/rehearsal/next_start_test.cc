@@ -103,14 +103,15 @@ TEST_SUITE("rehearsal: next start") {
 
     edit_user("password: typo");
     check_refused(testbed, {"check", testbed.plan()}, {"users.conf was modified", "credentials"});
+    check_refused(testbed, {"check", testbed.plan(), "--playbook", "restart"}, {"credentials"});
     testbed.change_plan("policy: {", "policy: { accept_config_changes: [credentials],");
     const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
     CAPTURE(result.text);
     CHECK(result.exit_code == 5);
     CHECK(result.has("reject the login of clients that were connected: billing"));
     const auto resumed = testbed.natsctl({"resume"});
-    CHECK(resumed.exit_code == 5);
-    CHECK_MESSAGE(resumed.has("still not connected: billing"), resumed.text);
+    CHECK(resumed.exit_code == 13);
+    CHECK_MESSAGE(resumed.has("have not returned: billing"), resumed.text);
   }
 
   TEST_CASE("a relative store_dir is resolved in the server's working directory and is no change") {

@@ -73,13 +73,13 @@ TEST_CASE("config: reloads if possible, restarts otherwise, and never applies an
     testbed.up();
     const auto first = testbed.server_ids();
     for (const auto* node : {"A", "B"})
-      change_config(testbed, node, "max_payload: 2048");
+      change_config(testbed, node, "max_payload: 2000000");
     const auto read = play(testbed, "config", testbed.before());
     CAPTURE(read.text);
     REQUIRE(read.exit_code == 0);
     CHECK(testbed.server_ids() == first);
-    CHECK(testbed.varz("A")["max_payload"].integer() == 2048);
-    CHECK(testbed.varz("B")["max_payload"].integer() == 2048);
+    CHECK(testbed.varz("A")["max_payload"].integer() == 2000000);
+    CHECK(testbed.varz("B")["max_payload"].integer() == 2000000);
 
     change_config(testbed, "B", "max_pending: 10000000");  // not supported by a reload
     const auto restarted = play(testbed, "config", testbed.before());

@@ -60,6 +60,13 @@ struct RunningPair {
 
 TEST_SUITE_BEGIN("rehearsal: silent changes");
 
+TEST_CASE("a lowered limit is refused, also by a playbook that keeps the release") {
+  const RunningPair pair("max_payload: 4096\n");
+  pair.testbed.up();
+  pair.edit("4096", "1024");
+  pair.refuses({"max_payload", "clients that send larger messages are disconnected"});
+}
+
 TEST_CASE("imports and mappings that the config on disk lacks are refused, and no others") {
   for (const auto* release : {"2.9", "2.10"}) {
     CAPTURE(release);
@@ -131,7 +138,7 @@ TEST_CASE("permissions and limits do not change unnoticed through a file with an
         [&] {
           change();
           const auto result = pair.check();
-          return result.exit_code == 3 && result.has("add permissions to policy");
+          return result.exit_code == 3 && result.has("add permissions and credentials to policy");
         },
         std::chrono::seconds(30));
   };

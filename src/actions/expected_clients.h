@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actions/client_counts.h"
+#include "base/json.h"
+#include "base/units.h"
+
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace actions {
+
+// The clients that a run has disconnected and that have not been seen again. Pure.
+//
+// Connections with the same name and library are counted together, since a client may reach its
+// next server from another address.
+class ExpectedClients {
+ public:
+  // Adds the clients `leaving`, which are among `all` clients of the servers at `time`. Ignores
+  // natsctl's own, connections that have not logged in, and those whose name matches a shell
+  // pattern of `accepted`.
+  void add(const std::vector<nats::ConnInfo>& leaving,
+           const std::vector<nats::ConnInfo>& all,
+           const std::vector<std::string>& accepted,
+           base::WallTime time);
+
+  // Notes that the clients of a node are disconnected although they could not be listed.
+  void add_unlisted(const std::string& node) { unlisted_nodes_.insert(node); }
+
+  // Removes the clients that are among `connections` again, with their subscriptions, or that have
+  // ended a connection themselves since they were added. Returns the others.
+  ClientCounts update(const std::vector<nats::ConnInfo>& connections);
+
+  // Removes these clients, and those that are counted together with them.
+  void remove(const ClientCounts& clients);
+
+  // Returns whether clients were added since the last call of give_up().
+  bool is_waiting() const;
+  void give_up();
+
+  bool empty() const { return groups_.empty(); }
+
+  const std::set<std::string>& unlisted_nodes() const { return unlisted_nodes_; }
+
+  base::Json to_json() const;
+  static ExpectedClients from_json(const base::Json& json);
+
+ private:
+  struct Group {
+    ClientCounts clients;  // on all servers
+    base::WallTime since;
+    bool is_overdue = false;
+  };
+
+  std::map<std::pair<std::string, std::string>, Group> groups_;  // by name and library
+  std::set<std::string> unlisted_nodes_;
+};
+
+}  // namespace actions

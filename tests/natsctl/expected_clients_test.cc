@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "actions/expected_clients.h"
+
+#include "monitor/probe_connection.h"
+
+#include <doctest/doctest.h>
+
+using namespace std::chrono_literals;
+
+namespace {
+
+using ConnectionList = std::vector<nats::ConnInfo>;
+
+constexpr base::WallTime kListed(100s);
+
+nats::ConnInfo go_client(const std::string& name, const std::string& ip = "10.0.0.1") {
+  return {.ip = ip, .subscriptions = 1, .name = name, .lang = "go"};
+}
+
+nats::ConnInfo closed_at(nats::ConnInfo client, base::WallTime time, const std::string& reason) {
+  client.stop = time;
+  client.reason = reason;
+  return client;
+}
+
+actions::ExpectedClients expecting(const ConnectionList& leaving, const ConnectionList& all) {
+  actions::ExpectedClients expected;
+  expected.add(leaving, all, {"batch-*"}, kListed);
+  return actions::ExpectedClients::from_json(expected.to_json());
+}
+
+std::string missing_from(actions::ExpectedClients expected, const ConnectionList& now) {
+  return actions::client_names(expected.update(now));
+}
+
+}  // namespace
+
+TEST_SUITE("actions: expected clients") {
+  TEST_CASE("a client is back when it has its subscriptions, from any address") {
+    const auto orders = go_client("orders");
+    const auto expected = expecting({orders}, {orders, go_client("not-disconnected")});
+    auto unsubscribed = orders;
+    unsubscribed.subscriptions = 0;
+    CHECK(missing_from(expected, {go_client("another")}) == "orders (10.0.0.1)");
+    CHECK(missing_from(expected, {unsubscribed}) == "orders (10.0.0.1)");
+    CHECK(missing_from(expected, {orders}) == "");
+    CHECK(missing_from(expected, {go_client("orders", "127.0.0.1")}) == "");
+  }
+
+  TEST_CASE("a client of the same name on another server does not replace a missing one") {
+    const auto leaving = go_client("", "10.0.0.1");
+    const auto staying = go_client("", "10.0.0.2");
+    auto expected = expecting({leaving}, {leaving, staying});
+    CHECK(missing_from(expected, {staying}) == "unnamed go client (10.0.0.1)");
+    expected.give_up();
+    CHECK_FALSE(expected.is_waiting());
+    expected.add({staying}, {staying}, {}, kListed + 1min);  // the next node
+    CHECK(expected.is_waiting());
+    CHECK(missing_from(expected, {staying}) == "unnamed go client (10.0.0.1)");
+  }
+
+  TEST_CASE("only a connection that the client has ended itself since explains its absence") {
+    const auto job = go_client("job");
+    const auto expected = expecting({job}, {job});
+    CHECK(missing_from(expected, {closed_at(job, kListed + 1s, "Client Closed")}) == "");
+    CHECK(missing_from(expected, {closed_at(job, kListed - 1s, "Client Closed")}) != "");
+    CHECK(missing_from(expected, {closed_at(job, kListed + 1s, "Kicked")}) != "");
+    CHECK(missing_from(expected, {closed_at(job, kListed + 1s, "Authentication Failure")}) != "");
+  }
+
+  TEST_CASE("accepted clients, port checks and natsctl's own clients are not expected") {
+    const ConnectionList all{
+        go_client("batch-7"), {.ip = "10.0.0.9"}, go_client(std::string(monitor::kProbeName))};
+    CHECK(expecting(all, all).empty());
+  }
+}
