@@ -276,15 +276,14 @@ base::Result<std::vector<Change>> changes_of(const plan::Node& node,
   return changes;
 }
 
-// Returns the plan's setting that accepts these keys in addition to those already accepted.
+}  // namespace
+
 std::string accept_setting(const plan::Plan& plan, const std::set<std::string>& keys) {
   auto all = plan.policy.accept_config_changes;
   std::erase(all, kReloadedCredentials);
   all.insert(all.end(), keys.begin(), keys.end());
   return "policy.accept_config_changes: " + base::yaml_list(all);
 }
-
-}  // namespace
 
 std::vector<Finding> check_config_changes(const plan::Plan& plan,
                                           const monitor::Snapshot& now,

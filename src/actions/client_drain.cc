@@ -134,6 +134,7 @@ class ClientDrain {
   // Returns the max size of the next batch.
   Result<int> close_next_batch(const std::vector<nats::ConnInfo>& clients, int batch) {
     if (stalled_batches_ == 0) initial_clients_ = static_cast<int>(clients.size());
+    TRY(expect_new_clients(context_, node_, clients, newest_client_));
     const auto closed = TRY(close_batch(context_, node_, clients, batch));
     stalled_batches_ = closed.accepted == 0 ? stalled_batches_ + 1 : 0;
     result_.clients += closed.closed;
@@ -151,6 +152,7 @@ class ClientDrain {
   Result<std::vector<nats::ConnInfo>> notify_all() {
     const auto id = TRY(id_of(context_.poller.latest(), node_));
     auto all = TRY(context_.poller.clients(node_));
+    TRY(expect_new_clients(context_, node_, all, newest_client_));
     for (const auto& client : all)
       TRY(request_for_client(*context_.poller.system(), id, "LDM", client.cid));
     if (!all.empty()) {
@@ -180,6 +182,7 @@ class ClientDrain {
   const plan::Policy::Drain& drain_;
   const std::string node_;
   const base::Time end_;
+  std::uint64_t newest_client_ = 0;  // of the recorded ones
   int stalled_batches_ = 0;  // consecutive batches without a client that reconnected elsewhere
   int initial_clients_ = 0;  // number of clients before the first of them
   DrainResult result_;

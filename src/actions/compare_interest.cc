@@ -116,29 +116,31 @@ std::string describe_subscriber(const monitor::Poller& poller, const MissingInte
   if (!missing.subscriber.leaf.empty()) return "leaf node " + missing.subscriber.leaf;
   if (const auto clients = poller.clients(missing.at)) {
     for (const auto& client : *clients) {
-      if (client.cid == missing.subscriber.cid && !client.name.empty())
-        return "client " + client.name;
+      if (client.cid == missing.subscriber.cid)
+        return "client " + (client.name.empty() ? fmt::format("cid:{}", client.cid) : client.name);
     }
   }
-  return fmt::format("client cid:{}", missing.subscriber.cid);
+  return "a stream or consumer";
 }
 
 Finding finding_of(const monitor::Poller& poller,
                    const MissingInterest& missing,
                    const monitor::RaftGroupView* stream) {
   const auto& [account, subject] = missing.subscription;
-  return {missing.unknown_to,
-          fmt::format("messages published there to '{}' (account {}) do not reach {} on {}: the "
-                      "server does not know the subscription",
-                      subject,
-                      account,
-                      stream ? stream->name() : describe_subscriber(poller, missing),
-                      missing.at),
-          stream ? fmt::format("as a user of account {}: nats stream cluster step-down {}",
-                               stream->account,
-                               stream->stream)
-                 : fmt::format("disconnect and reconnect it, or restart {}", missing.unknown_to),
-          Severity::warning};
+  return {
+      missing.unknown_to,
+      fmt::format("messages published there to '{}' (account {}) do not reach {} on {}: the "
+                  "server does not know the subscription",
+                  subject,
+                  account,
+                  stream ? stream->name() : describe_subscriber(poller, missing),
+                  missing.at),
+      stream ? fmt::format("as a user of account {}: nats stream cluster step-down {}",
+                           stream->account,
+                           stream->stream)
+             : fmt::format("reconnect the subscriber if it is a client or leaf node, or restart {}",
+                           missing.unknown_to),
+      Severity::warning};
 }
 
 // The first findings, with hints, and the streams that own missing subscriptions.

@@ -141,8 +141,9 @@ std::vector<Finding> check_modified_files(const plan::Plan& plan,
   if (plan.policy.accepts_config_change(kReloadedCredentials)) kinds.erase("credentials");
   const auto review = fmt::format(
       "natsctl cannot verify that clients, leaf nodes and routes keep their {0}; review them, and "
-      "add {0} to policy.accept_config_changes",
-      base::join({kinds.rbegin(), kinds.rend()}, " and "));
+      "add {0} to {1}",
+      base::join({kinds.rbegin(), kinds.rend()}, " and "),
+      accept_setting(plan, kinds));
   if (!modified && !kinds.empty())
     findings.push_back(
         {node.name, "unknown whether its config was modified after it was loaded", review});

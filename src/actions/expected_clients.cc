@@ -13,6 +13,8 @@ namespace {
 
 using GroupKey = std::pair<std::string, std::string>;
 
+constexpr auto kShortLife = std::chrono::seconds(10);
+
 GroupKey group_of(const auto& client) {
   return {client.name, client.lang};
 }
@@ -50,6 +52,16 @@ bool has_ended_itself(const nats::ConnInfo& closed) {
   return closed.reason == "Client Closed" || closed.reason == "Read Error";
 }
 
+// It may have unsubscribed before its end.
+bool was_subscriber(const nats::ConnInfo& closed) {
+  return closed.subscriptions > 0 || closed.out_msgs > 0;
+}
+
+struct Finished {
+  Presence listed;  // connections that existed when the clients were listed
+  int later = 0;
+};
+
 }  // namespace
 
 void ExpectedClients::add(const std::vector<nats::ConnInfo>& leaving,
@@ -59,6 +71,10 @@ void ExpectedClients::add(const std::vector<nats::ConnInfo>& leaving,
   std::vector<nats::ConnInfo> logged_in;
   std::ranges::copy_if(all, std::back_inserter(logged_in), has_logged_in);
   auto current = count_by_group(logged_in);
+  std::map<GroupKey, int> recent;
+  for (const auto& client : logged_in) {
+    if (time - client.start < kShortLife) ++recent[group_of(client)];
+  }
   for (const auto& client : leaving) {
     if (monitor::is_natsctl_client(client) || !has_logged_in(client) ||
         matches_client(accepted, client))
@@ -67,20 +83,27 @@ void ExpectedClients::add(const std::vector<nats::ConnInfo>& leaving,
     group.is_overdue = false;
     // Fewer than before: some are still missing.
     const auto& counts = current[group_of(client)];
-    if (total_presence(counts) > total_presence(group.clients)) group = {counts, time};
+    if (total_presence(counts) > total_presence(group.clients))
+      group = {counts, time, recent[group_of(client)]};
   }
 }
 
 ClientCounts ExpectedClients::update(const std::vector<nats::ConnInfo>& connections) {
   std::vector<nats::ConnInfo> open;
-  std::map<GroupKey, int> ended;
+  std::map<GroupKey, Finished> finished;
   for (const auto& client : connections) {
     const auto group = groups_.find(group_of(client));
     if (group == groups_.end() || !has_logged_in(client)) continue;
     if (!client.stop) {
       open.push_back(client);
     } else if (has_ended_itself(client) && *client.stop >= group->second.since) {
-      ++ended[group->first];
+      auto& of_group = finished[group->first];
+      if (client.start >= group->second.since) {
+        ++of_group.later;
+      } else {
+        ++of_group.listed.connections;
+        if (was_subscriber(client)) ++of_group.listed.subscribers;
+      }
     }
   }
   auto current = count_by_group(open);
@@ -89,13 +112,31 @@ ClientCounts ExpectedClients::update(const std::vector<nats::ConnInfo>& connecti
     const auto& before = entry.second.clients;
     const auto expected = total_presence(before);
     const auto found = total_presence(current[entry.first]);
-    if (std::max(expected.connections - found.connections,
-                 expected.subscribers - found.subscribers) <= ended[entry.first])
+    const auto& ended = finished[entry.first];
+    const int ended_connections =
+        ended.listed.connections + std::min(ended.later, entry.second.recent);
+    if (found.connections + ended_connections >= expected.connections &&
+        found.subscribers + ended.listed.subscribers >= expected.subscribers)
       return true;
     merge(absent, missing(before, before, current[entry.first]));
     return false;
   });
   return absent;
+}
+
+void ExpectedClients::remove_finished(const std::vector<nats::ConnInfo>& closed) {
+  for (const auto& client : closed) {
+    const auto group = groups_.find(group_of(client));
+    if (group == groups_.end() || !client.stop || !has_ended_itself(client)) continue;
+    const auto since = group->second.since;
+    const bool was_listed = client.start < since && since <= *client.stop;
+    if (!was_listed || (was_subscriber(client) && *client.stop - client.start >= kShortLife))
+      continue;
+    auto& presence = group->second.clients[{client.name, client.ip, client.lang}];
+    presence.connections = std::max(0, presence.connections - 1);
+    presence.subscribers = std::clamp(
+        presence.subscribers - (was_subscriber(client) ? 1 : 0), 0, presence.connections);
+  }
 }
 
 void ExpectedClients::remove(const ClientCounts& clients) {
@@ -122,6 +163,7 @@ base::Json ExpectedClients::to_json() const {
                                        {"connections", presence.connections},
                                        {"subscribers", presence.subscribers},
                                        {"since", base::format_time(group.since)},
+                                       {"recent", group.recent},
                                        {"overdue", group.is_overdue}}));
     }
   }
@@ -139,6 +181,7 @@ ExpectedClients ExpectedClients::from_json(const base::Json& json) {
                              static_cast<int>(item["subscribers"].integer())};
     const auto since = base::parse_time(item["since"].text());
     group.since = since ? *since : base::WallTime::max();
+    group.recent = static_cast<int>(item["recent"].integer());
     group.is_overdue = item["overdue"].boolean();
   }
   for (const auto& node : json["unlisted_nodes"].texts())

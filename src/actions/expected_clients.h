@@ -30,9 +30,13 @@ class ExpectedClients {
   // Notes that the clients of a node are disconnected although they could not be listed.
   void add_unlisted(const std::string& node) { unlisted_nodes_.insert(node); }
 
-  // Removes the clients that are among `connections` again, with their subscriptions, or that have
-  // ended a connection themselves since they were added. Returns the others.
+  // Removes the clients that are among the open `connections` again, subscribers with a
+  // subscription, and those that have finished, according to the closed ones. Returns the others.
   ClientCounts update(const std::vector<nats::ConnInfo>& connections);
+
+  // Removes the clients that have finished on a draining server before it could disconnect them.
+  // Keeps long-lived subscribers, which must have left because of the notification.
+  void remove_finished(const std::vector<nats::ConnInfo>& closed);
 
   // Removes these clients, and those that are counted together with them.
   void remove(const ClientCounts& clients);
@@ -52,6 +56,9 @@ class ExpectedClients {
   struct Group {
     ClientCounts clients;  // on all servers
     base::WallTime since;
+    // Those that had just connected. Such a publisher may reconnect and finish before it is seen.
+    // For all other clients, a later connection that has ended proves nothing.
+    int recent = 0;
     bool is_overdue = false;
   };
 

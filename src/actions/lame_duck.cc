@@ -116,35 +116,44 @@ base::Result<ActionStatus> probe(Context& context) {
              : ActionStatus::no;
 }
 
+base::Result<void> drain_and_stop(Context& context,
+                                  const plan::Node& node,
+                                  const exec::RunningServer& server,
+                                  DrainRecorder& recorder) {
+  auto* executor = TRY(executor_of(context, node.name));
+  if (!is_in_lame_duck_mode(server, node)) {
+    const bool has_no_routes = is_alone(context, node.name);
+    const auto drained = has_no_routes ? DrainResult() : drain_before_lame_duck(context, node);
+    TRY(recorder.confirm_stop());
+    if (has_no_routes) return notify_and_stop(context, node, *executor, server.id);
+    if (drained.know_only_this_server) return stop_with_escalation(context, node, server.id);
+    if (auto sent = executor->signal(exec::Signal::lame_duck, server.id); !sent) {
+      if (sent.error().code == ErrorCode::not_found) return {};
+      return sent;
+    }
+    context.report_progress(
+        fmt::format("{}: process {} is in lame duck mode", node.name, server.id.pid));
+  }
+  const auto is_stranded = make_stranded_check(context, node.name);
+  auto exited = wait_for_exit(context, node, server.id, drain_limit(context.plan, node), [&] {
+    recorder.poll();
+    return is_stranded && is_stranded();
+  });
+  if (exited || exited.error().code != ErrorCode::timeout) return exited;
+  context.add_note("stopped before lame duck mode was complete: " + exited.error().what);
+  return stop_with_escalation(context, node, server.id);
+}
+
 base::Result<void> apply(Context& context) {
   const auto* node = TRY(node_of(context));
   TRY(adopt(context, *node));
   auto server = verified_server(context, *node);
   if (!server && server.error().code == ErrorCode::not_found) return {};
   if (!server) return std::move(server).error();
-  auto* executor = TRY(executor_of(context, node->name));
-  if (!is_in_lame_duck_mode(*server, *node)) {
-    TRY(expect_reconnects(context, node->name));
-    const bool has_no_routes = is_alone(context, node->name);
-    const auto drained = has_no_routes ? DrainResult() : drain_before_lame_duck(context, *node);
-    TRY(confirm_stop(context));
-    if (has_no_routes) return notify_and_stop(context, *node, *executor, server->id);
-    if (drained.know_only_this_server) return stop_with_escalation(context, *node, server->id);
-    if (auto sent = executor->signal(exec::Signal::lame_duck, server->id); !sent) {
-      if (sent.error().code == ErrorCode::not_found) return {};
-      return sent;
-    }
-    context.report_progress(
-        fmt::format("{}: process {} is in lame duck mode", node->name, server->id.pid));
-  }
-  auto exited = wait_for_exit(context,
-                              *node,
-                              server->id,
-                              drain_limit(context.plan, *node),
-                              make_stranded_check(context, node->name));
-  if (exited || exited.error().code != ErrorCode::timeout) return exited;
-  context.add_note("stopped before lame duck mode was complete: " + exited.error().what);
-  return stop_with_escalation(context, *node, server->id);
+  DrainRecorder recorder(context, node->name);
+  TRY(drain_and_stop(context, *node, *server, recorder));
+  recorder.finish();
+  return {};
 }
 
 std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook::Step& step) {

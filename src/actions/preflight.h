@@ -11,6 +11,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -94,6 +95,9 @@ std::vector<Finding> check_config_changes(const plan::Plan& plan,
                                           const monitor::Snapshot& now,
                                           const gates::ServerConfigs& configs,
                                           const monitor::Poller* poller = nullptr);
+
+// Returns the plan's setting that accepts these config changes in addition to the accepted ones.
+std::string accept_setting(const plan::Plan& plan, const std::set<std::string>& keys);
 
 // Checks for config errors that a server rejects at its start, but not with -t.
 std::vector<Finding> check_configs(const plan::Plan& plan, const gates::ServerConfigs& configs);

@@ -153,7 +153,6 @@ Result<ActionStatus> probe_empty(Context& context) {
 
 Result<void> drain_node(Context& context) {
   const auto* node = TRY(node_of(context));
-  TRY(expect_reconnects(context, node->name));
   const auto drained = drain_server(context, *node);
   if (drained.clients > 0) context.add_note(drained.text());
   if (drained.incomplete_reason.empty()) return wait_for_reconnects(context);

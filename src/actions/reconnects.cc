@@ -2,10 +2,12 @@
 #include "actions/reconnects.h"
 
 #include "actions/expected_clients.h"
+#include "actions/server.h"
 #include "base/contains.h"
 #include "base/files.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "monitor/client_library.h"
 
 #include <algorithm>
 
@@ -69,10 +71,15 @@ Result<void> add_clients_of(const Context& context,
   return {};
 }
 
-Result<void> record_clients_of(const Context& context, const std::string& node) {
+enum class IfUnlisted { retry, ignore };
+
+Result<void> record_clients_of(const Context& context,
+                               const std::string& node,
+                               IfUnlisted if_unlisted = IfUnlisted::retry) {
   if (base::contains(context.plan.policy.accept_missing_clients, "*")) return {};
   auto expected = TRY(load_record(context.run_directory));
   for (int attempt = 1; !add_clients_of(context, node, expected); ++attempt) {
+    if (if_unlisted == IfUnlisted::ignore) return {};
     if (attempt == kListAttempts) {
       expected.add_unlisted(node.empty() ? "the cluster" : node);
       break;
@@ -81,6 +88,20 @@ Result<void> record_clients_of(const Context& context, const std::string& node) 
   }
   if (expected.empty() && expected.unlisted_nodes().empty()) return {};
   return save_record(context, expected);
+}
+
+// For a record that expects fewer clients, so that the previous one is safe.
+void try_to_save(const Context& context, const ExpectedClients& expected) {
+  if (const auto saved = save_record(context, expected); !saved)
+    base::log::warn("{}", saved.error().what);
+}
+
+// Returns whether a client is newer than `newest`, and updates that.
+bool has_new_client(const Connections& clients, std::uint64_t& newest) {
+  const auto previous = newest;
+  for (const auto& client : clients)
+    newest = std::max(newest, client.cid);
+  return newest > previous;
 }
 
 Result<Connections> closed_connections(const monitor::Poller& poller, const std::string& server) {
@@ -92,9 +113,12 @@ Result<Connections> closed_connections(const monitor::Poller& poller, const std:
 
 // A client on a server that does not respond counts as missing. The closed connections are read
 // first, so that none is counted both as open and as closed.
-ClientCounts find_missing(const monitor::Poller& poller, ExpectedClients& expected) {
+ClientCounts find_missing(const monitor::Poller& poller,
+                          ExpectedClients& expected,
+                          const std::string& stopped_node = {}) {
   Connections connections;
   for (const auto& server : find_responsive_servers(poller)) {
+    if (server == stopped_node) continue;
     if (const auto closed = closed_connections(poller, server))
       append_connections(connections, *closed);
     if (const auto open = poller.clients(server)) append_connections(connections, *open);
@@ -156,6 +180,39 @@ Result<void> expect_reconnects(Context& context, const std::string& node) {
   return recorded;
 }
 
+Result<void> expect_new_clients(const Context& context,
+                                const std::string& node,
+                                const Connections& clients,
+                                std::uint64_t& newest) {
+  return has_new_client(clients, newest) ? record_clients_of(context, node) : Result<void>();
+}
+
+Result<void> DrainRecorder::confirm_stop() {
+  if (const auto open = context_.poller.clients(node_)) has_new_client(*open, newest_client_);
+  TRY(expect_reconnects(context_, node_));
+  TRY(actions::confirm_stop(context_));
+  poll();
+  return {};
+}
+
+void DrainRecorder::poll() {
+  if (!has_clients_) return;
+  const auto open = context_.poller.clients(node_);
+  if (!open) return;
+  has_clients_ = !std::ranges::all_of(*open, monitor::is_natsctl_client);
+  if (has_new_client(*open, newest_client_))
+    static_cast<void>(record_clients_of(context_, node_, IfUnlisted::ignore));
+  if (auto closed = closed_connections(context_.poller, node_)) closed_ = *std::move(closed);
+}
+
+void DrainRecorder::finish() {
+  auto expected = load_record(context_.run_directory);
+  if (!expected || expected->empty()) return;
+  expected->remove_finished(closed_);
+  find_missing(context_.poller, *expected, node_);
+  try_to_save(context_, *expected);
+}
+
 Result<void> wait_for_reconnects(const Context& context) {
   auto expected = TRY(load_record(context.run_directory));
   if (!expected.is_waiting()) return {};
@@ -170,9 +227,7 @@ Result<void> wait_for_reconnects(const Context& context) {
   if (context.plan.policy.accepts_config_change("authorization"))
     expected.remove(std::exchange(rejected, {}));
   expected.give_up();
-  // The previous record expects more clients, not fewer.
-  if (const auto saved = save_record(context, expected); !saved)
-    base::log::warn("{}", saved.error().what);
+  try_to_save(context, expected);
   if (rejected.empty()) return {};
   return base::Error(
       base::ErrorCode::refused,

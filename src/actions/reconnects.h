@@ -7,6 +7,8 @@
 #include <filesystem>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 // Checks that the clients that a run disconnects come back. They are recorded in the run's
 // directory (expected_clients.h), so that a resumed run still expects them.
@@ -20,6 +22,36 @@ std::optional<ClientCounts> count_clients_elsewhere(const monitor::Poller& polle
 // Records the clients of a node, or of all nodes if it is empty, before they are disconnected. If
 // the record cannot be written, fails and sets Context::changed_nothing.
 base::Result<void> expect_reconnects(Context& context, const std::string& node);
+
+// Records the clients of a node if some of `clients` are newer than `newest`, and updates that.
+// Servers number their connections in ascending order.
+base::Result<void> expect_new_clients(const Context& context,
+                                      const std::string& node,
+                                      const std::vector<nats::ConnInfo>& clients,
+                                      std::uint64_t& newest);
+
+// Keeps the record up to date while a node is stopped by lame duck mode: clients still come and go.
+class DrainRecorder {
+ public:
+  DrainRecorder(Context& context, std::string node) : context_(context), node_(std::move(node)) {}
+
+  // Like confirm_stop() of server.h, and records the clients that the stop will disconnect.
+  base::Result<void> confirm_stop();
+
+  // Reads the connections of a server in lame duck mode, which may exit at any time. Does nothing
+  // once it is empty: a request that times out would delay its start.
+  void poll();
+
+  // After its exit, removes the clients that have finished or reconnected.
+  void finish();
+
+ private:
+  Context& context_;
+  const std::string node_;
+  std::uint64_t newest_client_ = 0;
+  bool has_clients_ = true;
+  std::vector<nats::ConnInfo> closed_;
+};
 
 // Waits up to 30 seconds until the recorded clients have reconnected; adds a note to the step that
 // names the missing ones. Fails if the servers reject their login. Waits once for each client.

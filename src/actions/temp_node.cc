@@ -127,18 +127,23 @@ Result<void> drain(Context& context, const plan::Node& node) {
   // Its only client is natsctl, for which lame duck mode would wait.
   if (sample && monitor::is_access_only(*sample))
     return stop_with_escalation(context, node, server->id);
-  TRY(expect_reconnects(context, node.name));
   drain_before_lame_duck(context, node);
-  TRY(confirm_stop(context));
+  DrainRecorder recorder(context, node.name);
+  TRY(recorder.confirm_stop());
   if (auto sent = executor->signal(exec::Signal::lame_duck, server->id); !sent) {
     return sent.error().code == ErrorCode::not_found ? Result<void>() : sent;
   }
-  auto exited = wait_for_exit(context, node, server->id, drain_limit(context.plan, node));
+  auto exited = wait_for_exit(context, node, server->id, drain_limit(context.plan, node), [&] {
+    recorder.poll();
+    return false;
+  });
   if (!exited && exited.error().code == ErrorCode::timeout) {
     context.report_progress(exited.error().what + "; stopping it");
     exited = stop_with_escalation(context, node, server->id);
   }
-  return exited ? wait_for_reconnects(context) : exited;
+  if (!exited) return exited;
+  recorder.finish();
+  return wait_for_reconnects(context);
 }
 
 Result<void> remove(Context& context) {

@@ -19,6 +19,11 @@ bool is_set(const base::Json& json) {
   return !json.is_null() && !(json.is_object() && json.fields().empty());
 }
 
+// 90 % or more
+bool is_near_limit(std::uint64_t used, std::int64_t limit) {
+  return limit > 0 && used >= static_cast<std::uint64_t>(limit - limit / 10);
+}
+
 AssetFacts asset_of(const std::string& account, const nats::StreamDetail& stream) {
   const nats::StreamSettings& config = stream.config;
   AssetFacts asset{.name = account + " > " + stream.name,
@@ -26,14 +31,15 @@ AssetFacts asset_of(const std::string& account, const nats::StreamDetail& stream
                    .replicas = config.num_replicas,
                    .mirror = is_set(config.mirror),
                    .consumers = stream.state.consumer_count};
-  constexpr double kNearlyFull = 0.9;
-  const bool rejects = config.retention == "limits" && config.discard == "new" &&
-                       (config.max_msgs > 0 || config.max_bytes > 0);
-  const double level = nats::rejection_level(stream);
+  const auto& state = stream.state;
+  const bool rejects = nats::rejects_when_full(config);
+  const auto next_size = state.bytes / std::max<std::uint64_t>(state.messages, 1);
   const std::pair<const char*, bool> uses[] = {
       {"compression", !config.compression.empty() && config.compression != "none"},
-      {"discard_new", rejects && level < kNearlyFull},
-      {"discard_new_nearly_full", rejects && level >= kNearlyFull},
+      {"discard_new", rejects},
+      {"discard_new_per_subject", config.discard_new_per_subject},
+      {"near_max_msgs", rejects && is_near_limit(state.messages + 1, config.max_msgs)},
+      {"near_max_bytes", rejects && is_near_limit(state.bytes + next_size, config.max_bytes)},
       {"first_seq", config.first_seq > 1},
       {"subject_transform", is_set(config.subject_transform)},
       {"consumer_limits", is_set(config.consumer_limits)},

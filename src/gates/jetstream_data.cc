@@ -49,8 +49,9 @@ bool differs_while_idle(const JetStreamContext& jetstream,
 std::string damaged_replica_hint(const RaftGroupView& group) {
   const auto replicas = group.expected_replicas();
   return fmt::format(
-      "an overloaded server may need more time; if the replica's sequence does not advance, it is "
-      "damaged: recreate it from its leader, as a "
+      "an overloaded server may need more time; if the replica's sequence does not advance, it or "
+      "its leader is damaged; if the leader's messages are the right ones, recreate it from its "
+      "leader, as a "
       "user of account {}: nats stream edit {} --replicas 1, then --replicas {}",
       group.account,
       group.stream,
@@ -225,10 +226,15 @@ const GroupReplica* find_leader(const JetStreamContext& jetstream, const std::st
 void check_limit(LimitedResults& problems,
                  const RaftGroupView& group,
                  const monitor::StreamBaseline& baseline) {
+  const auto exceeds = [](std::uint64_t used, std::int64_t limit) {
+    return limit > 0 && used > static_cast<std::uint64_t>(limit);
+  };
   for (const auto& replica : group.replicas) {
     const auto& state = stream_state(replica);
-    if (replica.stream->config.retention != "limits" ||
-        nats::rejection_level(*replica.stream) <= 1 || state.messages <= baseline.messages)
+    const auto& config = replica.stream->config;
+    const bool is_too_large =
+        exceeds(state.messages, config.max_msgs) || exceeds(state.bytes, config.max_bytes);
+    if (!nats::rejects_when_full(config) || !is_too_large || state.messages <= baseline.messages)
       continue;
     problems.add(replica.node,
                  fmt::format("{} exceeds its limit with {} messages: it stores rejected ones",

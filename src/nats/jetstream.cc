@@ -85,6 +85,7 @@ void describe_fields(V& v, T& x) {
   v.always("max_age", x.max_age);
   v.always("max_msgs_per_subject", x.max_msgs_per_subject);
   v.omit_empty("discard", x.discard);
+  v.omit_empty("discard_new_per_subject", x.discard_new_per_subject);
   v.always("storage", x.storage);
   v.always("num_replicas", x.num_replicas);
   v.omit_empty("mirror", x.mirror);
@@ -198,13 +199,9 @@ bool removes_oldest_only(const StreamSettings& stream) {
          !stream.allow_rollup_hdrs && !stream.allow_msg_ttl;
 }
 
-double rejection_level(const StreamDetail& stream) {
-  const auto level = [](std::uint64_t used, std::int64_t limit) {
-    return limit > 0 ? static_cast<double>(used) / static_cast<double>(limit) : 0;
-  };
-  if (stream.config.discard != "new") return 0;
-  return std::max(level(stream.state.messages, stream.config.max_msgs),
-                  level(stream.state.bytes, stream.config.max_bytes));
+bool rejects_when_full(const StreamSettings& stream) {
+  return stream.retention == "limits" && stream.discard == "new" &&
+         (stream.max_msgs > 0 || stream.max_bytes > 0);
 }
 
 bool has_no_limits(const StreamSettings& stream) {

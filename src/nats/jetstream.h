@@ -107,7 +107,8 @@ struct StreamSettings {
   std::int64_t max_msgs = 0;  // -1: no limit; also in the fields below
   std::int64_t max_bytes = 0;
   std::int64_t max_msgs_per_subject = 0;
-  std::string discard = {};     // "old", "new": which messages a full stream drops
+  std::string discard = {};  // "old", "new": which messages a full stream drops
+  bool discard_new_per_subject = false;
   base::nanoseconds max_age{};  // 0: no limit
   bool allow_rollup_hdrs = false;
   bool allow_msg_ttl = false;         // 2.11+
@@ -205,8 +206,7 @@ bool removes_oldest_only(const StreamSettings& stream);
 // before, they were deleted or lost.
 bool has_no_limits(const StreamSettings& stream);
 
-// Returns how full a stream is that rejects messages at its limit: 1 at the limit. Returns 0 for
-// other streams.
-double rejection_level(const StreamDetail& stream);
+// Returns whether the stream has a size limit, at which it rejects new messages.
+bool rejects_when_full(const StreamSettings& stream);
 
 }  // namespace nats

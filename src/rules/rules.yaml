@@ -115,15 +115,40 @@ rules:
     kind: mixed-mesh
     from: "<2.12"
     to: ">=2.14"
-    when: { jetstream: clustered, asset_uses: discard_new_nearly_full }
+    when: { jetstream: clustered, asset_uses: [near_max_msgs, near_max_bytes, discard_new_per_subject] }
     severity: error
     acceptable: true
     message: >-
       since 2.14 a replica stores the messages that a leader before 2.12 rejects because a stream with
-      `discard: new` is full: the stream exceeds its limit, and its replicas can differ; streams
-      at 90 % of their limit or more: {matches}
+      `discard: new` is full: the stream exceeds its limit or loses acknowledged messages, and its
+      replicas can differ; streams at 90 % of a limit, or with one per subject: {matches}
     hint: raise their limits or stop their publishers during the upgrade, or upgrade to the last 2.12 release first
     source: nats-server PR 7608; seen with 2.10.27 and 2.15.1
+
+  - id: discard-new-bytes
+    kind: mixed-mesh
+    from: "<2.10.5"
+    to: ">=2.10.5"
+    when: { jetstream: clustered, asset_uses: near_max_bytes }
+    severity: error
+    acceptable: true
+    message: >-
+      {from} and {to} disagree on when a stream with `discard: new` has reached max_bytes, so its
+      replicas diverge; streams at 90 % of it: {matches}
+    hint: raise their max_bytes or stop their publishers during the upgrade
+    source: nats-server server/filestore.go, storeRawMsg, of 2.10.4 and 2.10.5; seen with 2.9.10 and 2.10.27
+
+  - id: expected-sequence
+    kind: mixed-mesh
+    from: "<2.12"
+    to: ">=2.14"
+    when: { jetstream: clustered }
+    severity: warning
+    message: >-
+      since 2.14 a replica stores the messages that a leader before 2.12 rejects because of their header
+      Nats-Expected-Last-Sequence, so that replicas differ; monitoring does not show whether clients use it
+    hint: stop such publishers during the upgrade, or upgrade to the last 2.12 release first
+    source: nats-server server/stream.go, processJetStreamMsg; seen with 2.10.27 and 2.15.1
 
   - id: strict-api
     kind: upgrade

@@ -68,6 +68,30 @@ TEST_SUITE("actions: expected clients") {
     CHECK(missing_from(expected, {closed_at(job, kListed + 1s, "Authentication Failure")}) != "");
   }
 
+  TEST_CASE(
+      "connections that come and go do not stand in for a long-lived client or a subscriber") {
+    auto service = go_client("");
+    auto recent = service;
+    recent.start = kListed - 1s;
+    auto passing = closed_at(service, kListed + 3s, "Client Closed");
+    passing.start = kListed + 2s;
+    CHECK(missing_from(expecting({service}, {service}), {passing}) != "");
+    CHECK(missing_from(expecting({recent}, {recent}), {passing}) != "");
+    service.subscriptions = recent.subscriptions = 0;
+    CHECK(missing_from(expecting({service}, {service}), {passing}) != "");
+    CHECK(missing_from(expecting({recent}, {recent}), {passing}) == "");
+  }
+
+  TEST_CASE("a job may finish on the draining server, but a service must come back") {
+    const auto service = go_client("service");
+    auto job = go_client("job");
+    job.subscriptions = 0;
+    auto expected = expecting({service, job}, {service, job});
+    expected.remove_finished({closed_at(service, kListed + 1s, "Client Closed"),
+                              closed_at(job, kListed + 1s, "Client Closed")});
+    CHECK(missing_from(expected, {}) == "service (10.0.0.1)");
+  }
+
   TEST_CASE("accepted clients, port checks and natsctl's own clients are not expected") {
     const ConnectionList all{
         go_client("batch-7"), {.ip = "10.0.0.9"}, go_client(std::string(monitor::kProbeName))};

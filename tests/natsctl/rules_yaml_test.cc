@@ -123,7 +123,12 @@ TEST_CASE("going up to 2.12 and 2.15 changes what clients may do") {
 
 TEST_CASE("streams that can be full are named before 2.10 runs together with 2.14") {
   const AssetFacts capped{.name = "APP > CAPPED", .uses = {"discard_new"}};
-  const AssetFacts full{.name = "APP > FULL", .uses = {"discard_new_nearly_full"}};
+  const AssetFacts full{.name = "APP > FULL", .uses = {"near_max_bytes"}};
+  const AssetFacts once{.name = "APP > ONCE", .uses = {"discard_new_per_subject"}};
+  CHECK(verdict(with(cluster("2.10.27", "2.15.1"), once), "discard-new-full") == "error");
+  CHECK(verdict(with(cluster("2.9.10", "2.10.27"), full), "discard-new-bytes") == "error");
+  CHECK(verdict(with(cluster("2.10.5", "2.10.27"), full), "discard-new-bytes") == "");
+  CHECK(verdict(cluster("2.10.27", "2.15.1"), "expected-sequence") == "warning");
   CHECK(verdict(with(cluster("2.10.27", "2.15.1"), full), "discard-new-full") == "error");
   CHECK(verdict(with(cluster("2.10.27", "2.15.1"), capped), "discard-new-full") == "");
   CHECK(verdict(with(cluster("2.10.27", "2.15.1"), capped), "discard-new") == "warning");

@@ -6,6 +6,7 @@
 #include "tests/rehearsal/testbed.h"
 #include "tests/support/eventually.h"
 
+#include <atomic>
 #include <csignal>
 
 #include <doctest/doctest.h>
@@ -227,6 +228,29 @@ TEST_CASE(
   CAPTURE(resumed.text);
   CHECK(resumed.exit_code == 13);
   CHECK(resumed.has("have not returned: gone-for-good"));
+}
+
+TEST_CASE("clients come and go during a drain: only the one that it has cut off is missed") {
+  using Reconnect = monitor::ConnectSettings::Reconnect;
+  Cluster cluster(three_nodes(Release::real("2.10"), Release::real("newest")));
+  cluster.connect("job", cluster.url("n1"), Reconnect::none);
+  for (int i = 0; i < 20; ++i)
+    cluster.connect("app", cluster.url("n1"), Reconnect::forever);
+  std::atomic<bool> is_draining = false;
+  const auto observer = monitor::NatsConnection::open(
+      {.servers = {cluster.url("n1")}, .name = "observer", .auth = {}, .events = {.lame_duck = [&] {
+                                                                         is_draining = true;
+                                                                       }}});
+  REQUIRE(observer);
+  const auto upgrade = cluster.testbed.start_natsctl({"upgrade", "--yes", cluster.testbed.plan()});
+  support::eventually(
+      "the drain of n1 begins", [&] { return is_draining.load(); }, std::chrono::minutes(2));
+  cluster.clients.front()->close();
+  cluster.connect("latecomer", cluster.url("n1"), Reconnect::none);
+  const auto result = upgrade->wait();
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 13);
+  CHECK(result.has("have not returned: latecomer (127.0.0.1);"));
 }
 
 TEST_CASE("2.9 cannot drain in batches, which is reported, and uses lame duck mode") {
