@@ -9,6 +9,7 @@
 #include "actions/manual_commands.h"
 #include "base/text.h"
 
+#include <algorithm>
 #include <set>
 
 namespace actions {
