@@ -89,6 +89,23 @@ void wait_for_pause(const Context& context, const std::string& id, const nats::C
   }
 }
 
+// A poll keeps the servers busy for milliseconds, which delays the reconnects in progress. Steps
+// that move clients poll fast otherwise.
+class SlowPolling {
+ public:
+  explicit SlowPolling(monitor::Poller& poller) : poller_(poller) {
+    poller_.set_pace(monitor::Poller::Pace::normal);
+  }
+
+  ~SlowPolling() { poller_.set_pace(monitor::Poller::Pace::fast); }
+
+  SlowPolling(const SlowPolling&) = delete;
+  SlowPolling& operator=(const SlowPolling&) = delete;
+
+ private:
+  monitor::Poller& poller_;
+};
+
 // Runs the batches of one drain.
 class ClientDrain {
  public:
@@ -211,6 +228,7 @@ Result<void> disconnect(const Context& context,
   const auto id = TRY(id_of(context.poller.latest(), node));
   const auto deadline =
       context.clock.now() + context.plan.policy.drain.duration / kPauseBudgetDivisor;
+  const SlowPolling slow_polling(context.poller);
   for (const auto& client : clients) {
     const bool has_time = context.clock.now() < deadline;
     if (has_time) wait_for_pause(context, id, client);
