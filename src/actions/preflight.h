@@ -44,9 +44,11 @@ std::vector<Finding> merge_unreachable_findings(std::vector<Finding> findings);
 
 using Executors = std::map<std::string, std::unique_ptr<exec::Executor>>;
 
+// The accepted config change that accepting_reloaded_credentials() adds; no plan file has it.
+inline constexpr const char* kReloadedCredentials = "reloaded credentials";
+
 // Steps that reload the config are run to load it, with new users and passwords too; they fail if
 // that locks out a connected client. Returns the plan for their checks, which accepts this change.
-inline constexpr const char* kReloadedCredentials = "reloaded credentials";
 plan::Plan accepting_reloaded_credentials(plan::Plan plan, const playbook::Steps& steps);
 
 // Runs all checks below that need no other input. `release`: the change of release that the

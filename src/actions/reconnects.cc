@@ -54,8 +54,11 @@ Result<void> save_record(const Context& context, const ExpectedClients& expected
                           expected.to_json().dump_pretty() + "\n");
 }
 
+// Adds those with a higher ID than `newer_than`. The others must not be counted again: one that
+// hands over has two connections for a while.
 Result<void> add_clients_of(const Context& context,
                             const std::string& node,
+                            std::uint64_t newer_than,
                             ExpectedClients& expected) {
   const auto time = context.clock.wall();
   auto servers = find_responsive_servers(context.poller);
@@ -67,6 +70,7 @@ Result<void> add_clients_of(const Context& context,
     append_connections(all, clients);
     if (node.empty() || server == node) append_connections(leaving, clients);
   }
+  std::erase_if(leaving, [&](const auto& client) { return client.cid <= newer_than; });
   expected.add(leaving, all, context.plan.policy.accept_missing_clients, time);
   return {};
 }
@@ -75,10 +79,11 @@ enum class IfUnlisted { retry, ignore };
 
 Result<void> record_clients_of(const Context& context,
                                const std::string& node,
+                               std::uint64_t newer_than = 0,
                                IfUnlisted if_unlisted = IfUnlisted::retry) {
   if (base::contains(context.plan.policy.accept_missing_clients, "*")) return {};
   auto expected = TRY(load_record(context.run_directory));
-  for (int attempt = 1; !add_clients_of(context, node, expected); ++attempt) {
+  for (int attempt = 1; !add_clients_of(context, node, newer_than, expected); ++attempt) {
     if (if_unlisted == IfUnlisted::ignore) return {};
     if (attempt == kListAttempts) {
       expected.add_unlisted(node.empty() ? "the cluster" : node);
@@ -96,12 +101,10 @@ void try_to_save(const Context& context, const ExpectedClients& expected) {
     base::log::warn("{}", saved.error().what);
 }
 
-// Returns whether a client is newer than `newest`, and updates that.
-bool has_new_client(const Connections& clients, std::uint64_t& newest) {
-  const auto previous = newest;
+std::uint64_t newest_of(const Connections& clients, std::uint64_t newest) {
   for (const auto& client : clients)
     newest = std::max(newest, client.cid);
-  return newest > previous;
+  return newest;
 }
 
 Result<Connections> closed_connections(const monitor::Poller& poller, const std::string& server) {
@@ -184,11 +187,12 @@ Result<void> expect_new_clients(const Context& context,
                                 const std::string& node,
                                 const Connections& clients,
                                 std::uint64_t& newest) {
-  return has_new_client(clients, newest) ? record_clients_of(context, node) : Result<void>();
+  const auto previous = std::exchange(newest, newest_of(clients, newest));
+  return newest > previous ? record_clients_of(context, node, previous) : Result<void>();
 }
 
 Result<void> DrainRecorder::confirm_stop() {
-  if (const auto open = context_.poller.clients(node_)) has_new_client(*open, newest_client_);
+  if (const auto open = context_.poller.clients(node_)) newest_client_ = newest_of(*open, 0);
   TRY(expect_reconnects(context_, node_));
   TRY(actions::confirm_stop(context_));
   poll();
@@ -200,8 +204,9 @@ void DrainRecorder::poll() {
   const auto open = context_.poller.clients(node_);
   if (!open) return;
   has_clients_ = !std::ranges::all_of(*open, monitor::is_natsctl_client);
-  if (has_new_client(*open, newest_client_))
-    static_cast<void>(record_clients_of(context_, node_, IfUnlisted::ignore));
+  const auto previous = std::exchange(newest_client_, newest_of(*open, newest_client_));
+  if (newest_client_ > previous)
+    static_cast<void>(record_clients_of(context_, node_, previous, IfUnlisted::ignore));
   if (auto closed = closed_connections(context_.poller, node_)) closed_ = *std::move(closed);
 }
 

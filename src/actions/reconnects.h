@@ -23,7 +23,7 @@ std::optional<ClientCounts> count_clients_elsewhere(const monitor::Poller& polle
 // the record cannot be written, fails and sets Context::changed_nothing.
 base::Result<void> expect_reconnects(Context& context, const std::string& node);
 
-// Records the clients of a node if some of `clients` are newer than `newest`, and updates that.
+// Records the clients of a node that are newer than `newest`, if `clients` has any, and updates it.
 // Servers number their connections in ascending order.
 base::Result<void> expect_new_clients(const Context& context,
                                       const std::string& node,

@@ -12,7 +12,7 @@ namespace {
 // Prints the times of the file, and of each symbolic link in its path. Uses the time of the last
 // status change too, since mv, cp -p and rsync -t keep an older modification time.
 constexpr const char* kChangeTimesScript = R"sh(at=$1
-until [ -e "$at" ]; do at=$(dirname -- "$at"); done
+until [ -e "$at" ] || [ "$at" = . ]; do at=$(dirname -- "$at"); done
 if [ "$at" != "$1" ]; then
   [ ! -d "$at" ] || [ -x "$at" ] || { echo "$at: permission denied"; exit 1; }
   exit 0
