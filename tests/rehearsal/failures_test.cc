@@ -243,7 +243,8 @@ TEST_CASE("a release that rejects existing clients is reverted: exit 5") {
     const std::string gone = ", { user: old, password: old }";
     testbed.file(node + ".conf", config.replace(config.find(gone), gone.size(), ""));
   }
-  testbed.change_plan("policy: {", "policy: { accept_config_changes: [authorization],");
+  testbed.change_plan("policy: {",
+                      "policy: { accept_config_changes: [authorization, credentials],");
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CAPTURE(result.text);
   CHECK(result.exit_code == 5);

@@ -123,6 +123,7 @@ TEST_CASE("resume on another host is rejected while leases may be live, and then
   testbed.up();
   auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
   support::eventually("the nodes are locked", [&] { return testbed.answers("C"); });
+  running->signal(SIGSTOP);  // or it could finish, and release its leases
   const auto copy = testbed.path("copied-state").string();
   std::filesystem::copy(
       testbed.path("natsctl-state"), copy, std::filesystem::copy_options::recursive);
