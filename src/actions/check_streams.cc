@@ -8,6 +8,7 @@
 #include "base/first_few.h"
 #include "monitor/replication.h"
 #include "playbook/forecast.h"
+#include "playbook/playbook.h"
 
 #include <algorithm>
 
@@ -22,18 +23,12 @@ constexpr std::size_t kMaxNamedStreams = 20;
 // Returns why the run will have no access to the group; empty if it will.
 using AccessObstacle = std::function<std::string(const monitor::RaftGroupView&)>;
 
-bool has_effect(const playbook::Steps& steps, playbook::Effect effect) {
-  return std::any_of(steps.list.begin(), steps.list.end(), [&](const playbook::Step& step) {
-    return step.type().effect == effect;
-  });
-}
-
 void check_keep_online(StreamChecks& checks,
                        const playbook::Steps& steps,
                        const monitor::Snapshot& now,
                        const AccessObstacle& access_obstacle) {
-  const bool adds = has_effect(steps, playbook::Effect::adds_replicas);
-  if (adds && !has_effect(steps, playbook::Effect::restores_replicas))
+  const bool adds = playbook::has_effect(steps, playbook::Effect::adds_replicas);
+  if (adds && !playbook::has_effect(steps, playbook::Effect::restores_replicas))
     checks.findings.push_back({"",
                                "the playbook adds replicas and does not remove them",
                                "add the step restore-replicas after each-node"});
@@ -163,7 +158,7 @@ StreamChecks check_streams(const plan::Plan& plan,
   check_keep_online(checks, steps, now, access_obstacle);
   auto& findings = checks.findings;
   const auto& policy = plan.policy.jetstream;
-  if (has_effect(steps, playbook::Effect::backs_up_streams)) {
+  if (playbook::has_effect(steps, playbook::Effect::backs_up_streams)) {
     check_readable(findings, "policy.jetstream.backup", {"*"}, now, access_obstacle);
     for (auto& finding : check_backup(plan, now, access.has_value()))
       findings.push_back(std::move(finding));
@@ -171,7 +166,7 @@ StreamChecks check_streams(const plan::Plan& plan,
     findings.push_back(
         {"", "the playbook makes no backup", "add the step backup-streams", Severity::warning});
   }
-  if (has_effect(steps, playbook::Effect::reads_replicas)) {
+  if (playbook::has_effect(steps, playbook::Effect::reads_replicas)) {
     check_readable(
         findings, "policy.jetstream.verify_content", policy.verify_content, now, access_obstacle);
   } else if (!policy.verify_content.empty()) {

@@ -75,16 +75,18 @@ void ExpectedClients::add(const std::vector<nats::ConnInfo>& leaving,
   for (const auto& client : logged_in) {
     if (time - client.start < kShortLife) ++recent[group_of(client)];
   }
+  std::set<GroupKey> affected;
   for (const auto& client : leaving) {
-    if (monitor::is_natsctl_client(client) || !has_logged_in(client) ||
-        matches_client(accepted, client))
-      continue;
-    auto& group = groups_[group_of(client)];
+    if (!monitor::is_natsctl_client(client) && has_logged_in(client) &&
+        !matches_client(accepted, client))
+      affected.insert(group_of(client));
+  }
+  for (const auto& key : affected) {
+    auto& group = groups_[key];
     group.is_overdue = false;
     // Fewer than before: some are still missing.
-    const auto& counts = current[group_of(client)];
-    if (total_presence(counts) > total_presence(group.clients))
-      group = {counts, time, recent[group_of(client)]};
+    if (total_presence(current[key]) > total_presence(group.clients))
+      group = {current[key], time, recent[key]};
   }
 }
 

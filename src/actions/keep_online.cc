@@ -102,7 +102,7 @@ Result<void> check_tier(StreamAccess& access,
   const auto account = TRY(api->account_info(group.account));
   if (account["tiers"].fields().empty()) return {};
   const auto& tier = account["tiers"]["R3"];
-  const std::string kind = candidate.group.is_in_memory() ? "memory" : "storage";
+  const std::string kind = group.is_in_memory() ? "memory" : "storage";
   auto& bytes = added[group.account + " " + kind];
   bytes += group.replicas.front().stream->state.bytes * kOnlineReplicas;
   const auto& limit = tier["limits"]["max_" + kind];

@@ -134,11 +134,7 @@ base::Result<void> drain_and_stop(Context& context,
     context.report_progress(
         fmt::format("{}: process {} is in lame duck mode", node.name, server.id.pid));
   }
-  const auto is_stranded = make_stranded_check(context, node.name);
-  auto exited = wait_for_exit(context, node, server.id, drain_limit(context.plan, node), [&] {
-    recorder.poll();
-    return is_stranded && is_stranded();
-  });
+  auto exited = recorder.wait_for_exit(server.id, make_stranded_check(context, node.name));
   if (exited || exited.error().code != ErrorCode::timeout) return exited;
   context.add_note("stopped before lame duck mode was complete: " + exited.error().what);
   return stop_with_escalation(context, node, server.id);
@@ -150,7 +146,7 @@ base::Result<void> apply(Context& context) {
   auto server = verified_server(context, *node);
   if (!server && server.error().code == ErrorCode::not_found) return {};
   if (!server) return std::move(server).error();
-  DrainRecorder recorder(context, node->name);
+  DrainRecorder recorder(context, *node);
   TRY(drain_and_stop(context, *node, *server, recorder));
   recorder.finish();
   return {};

@@ -121,9 +121,7 @@ std::vector<Finding> merge_unreachable_findings(std::vector<Finding> findings) {
 }
 
 plan::Plan accepting_reloaded_credentials(plan::Plan plan, const playbook::Steps& steps) {
-  if (std::ranges::any_of(steps.list, [](const playbook::Step& step) {
-        return step.type().effect == playbook::Effect::reloads_config;
-      }))
+  if (playbook::has_effect(steps, playbook::Effect::reloads_config))
     plan.policy.accept_config_changes.emplace_back(kReloadedCredentials);
   return plan;
 }

@@ -10,6 +10,7 @@
 #include "monitor/client_library.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/core.h>
 
@@ -192,29 +193,37 @@ Result<void> expect_new_clients(const Context& context,
 }
 
 Result<void> DrainRecorder::confirm_stop() {
-  if (const auto open = context_.poller.clients(node_)) newest_client_ = newest_of(*open, 0);
-  TRY(expect_reconnects(context_, node_));
+  if (const auto open = context_.poller.clients(node_.name)) newest_client_ = newest_of(*open, 0);
+  TRY(expect_reconnects(context_, node_.name));
   TRY(actions::confirm_stop(context_));
   poll();
   return {};
 }
 
+Result<void> DrainRecorder::wait_for_exit(const exec::ProcessId& id,
+                                          const std::function<bool()>& should_give_up) {
+  return actions::wait_for_exit(context_, node_, id, drain_limit(context_.plan, node_), [&] {
+    poll();
+    return should_give_up && should_give_up();
+  });
+}
+
 void DrainRecorder::poll() {
   if (!has_clients_) return;
-  const auto open = context_.poller.clients(node_);
+  const auto open = context_.poller.clients(node_.name);
   if (!open) return;
   has_clients_ = !std::ranges::all_of(*open, monitor::is_natsctl_client);
   const auto previous = std::exchange(newest_client_, newest_of(*open, newest_client_));
   if (newest_client_ > previous)
-    static_cast<void>(record_clients_of(context_, node_, previous, IfUnlisted::ignore));
-  if (auto closed = closed_connections(context_.poller, node_)) closed_ = *std::move(closed);
+    static_cast<void>(record_clients_of(context_, node_.name, previous, IfUnlisted::ignore));
+  if (auto closed = closed_connections(context_.poller, node_.name)) closed_ = *std::move(closed);
 }
 
 void DrainRecorder::finish() {
   auto expected = load_record(context_.run_directory);
   if (!expected || expected->empty()) return;
   expected->remove_finished(closed_);
-  find_missing(context_.poller, *expected, node_);
+  find_missing(context_.poller, *expected, node_.name);
   try_to_save(context_, *expected);
 }
 

@@ -5,9 +5,9 @@
 #include "actions/client_counts.h"
 
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 // Checks that the clients that a run disconnects come back. They are recorded in the run's
@@ -33,21 +33,25 @@ base::Result<void> expect_new_clients(const Context& context,
 // Keeps the record up to date while a node is stopped by lame duck mode: clients still come and go.
 class DrainRecorder {
  public:
-  DrainRecorder(Context& context, std::string node) : context_(context), node_(std::move(node)) {}
+  DrainRecorder(Context& context, const plan::Node& node) : context_(context), node_(node) {}
 
   // Like confirm_stop() of server.h, and records the clients that the stop will disconnect.
   base::Result<void> confirm_stop();
 
-  // Reads the connections of a server in lame duck mode, which may exit at any time. Does nothing
-  // once it is empty: a request that times out would delay its start.
-  void poll();
+  // Like wait_for_exit() of server.h, with the node's drain limit; follows its clients meanwhile.
+  base::Result<void> wait_for_exit(const exec::ProcessId& id,
+                                   const std::function<bool()>& should_give_up = nullptr);
 
   // After its exit, removes the clients that have finished or reconnected.
   void finish();
 
  private:
+  // Reads the connections of a server that may exit at any time. Does nothing once it is empty: a
+  // request that times out would delay its start.
+  void poll();
+
   Context& context_;
-  const std::string node_;
+  const plan::Node& node_;
   std::uint64_t newest_client_ = 0;
   bool has_clients_ = true;
   std::vector<nats::ConnInfo> closed_;

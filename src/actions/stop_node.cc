@@ -33,8 +33,7 @@ base::Result<void> apply(Context& context) {
   const auto server = verified_server(context, *node);
   if (!server && server.error().code == base::ErrorCode::not_found) return {};
   if (!server) return server.error();
-  TRY(is_planned(context) ? DrainRecorder(context, node->name).confirm_stop()
-                          : confirm_stop(context));
+  TRY(is_planned(context) ? DrainRecorder(context, *node).confirm_stop() : confirm_stop(context));
   return stop_with_escalation(context, *node, server->id);
 }
 

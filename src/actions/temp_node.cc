@@ -128,15 +128,12 @@ Result<void> drain(Context& context, const plan::Node& node) {
   if (sample && monitor::is_access_only(*sample))
     return stop_with_escalation(context, node, server->id);
   drain_before_lame_duck(context, node);
-  DrainRecorder recorder(context, node.name);
+  DrainRecorder recorder(context, node);
   TRY(recorder.confirm_stop());
   if (auto sent = executor->signal(exec::Signal::lame_duck, server->id); !sent) {
     return sent.error().code == ErrorCode::not_found ? Result<void>() : sent;
   }
-  auto exited = wait_for_exit(context, node, server->id, drain_limit(context.plan, node), [&] {
-    recorder.poll();
-    return false;
-  });
+  auto exited = recorder.wait_for_exit(server->id);
   if (!exited && exited.error().code == ErrorCode::timeout) {
     context.report_progress(exited.error().what + "; stopping it");
     exited = stop_with_escalation(context, node, server->id);

@@ -5,7 +5,6 @@
 #include "exec/process.h"
 #include "faults/fault_kinds.h"
 #include "monitor/raft_groups.h"
-#include "monitor/replication.h"
 
 #include <algorithm>
 #include <atomic>

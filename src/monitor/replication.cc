@@ -68,7 +68,7 @@ bool is_selected(const plan::Plan& plan, const ReplicationCandidate& candidate) 
   if (!is_on_member || in(policy.accept_unhealthy)) return false;
   if (policy.keep_online) return in(*policy.keep_online);
   if (in(policy.accept_loss)) return false;
-  const bool would_be_lost = candidate.group.is_in_memory() && group.expected_replicas() == 1;
+  const bool would_be_lost = group.is_in_memory() && group.expected_replicas() == 1;
   return would_be_lost || !(plan.policy.accept_interruption || in(policy.accept_offline));
 }
 
@@ -152,7 +152,7 @@ class ObstacleFinder {
     const auto servers = servers_for_new_replicas(group);
     if (std::ssize(servers) + group.expected_replicas() < kOnlineReplicas)
       return "fewer than three JetStream servers of the cluster match the placement";
-    const bool in_memory = candidate.group.is_in_memory();
+    const bool in_memory = group.is_in_memory();
     auto& added = in_memory ? memory_ : disk_;
     const auto size = first.stream->state.bytes;
     for (const auto* server : servers) {

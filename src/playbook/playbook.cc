@@ -30,6 +30,12 @@ bool is_access_only(const Step& step) {
   return step.args.contains(kOnlyFor);
 }
 
+bool has_effect(const Steps& steps, Effect effect) {
+  return std::any_of(steps.list.begin(), steps.list.end(), [&](const Step& step) {
+    return step.type().effect == effect;
+  });
+}
+
 ReleaseChange release_of(const Step& preflight) {
   const auto given = preflight.args.find("release");
   if (given == preflight.args.end()) return ReleaseChange::any;

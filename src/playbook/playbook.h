@@ -48,6 +48,9 @@ const std::map<std::string, ReleaseChange>& release_change_names();
 std::string release_change_name(ReleaseChange release);  // "any"
 ReleaseChange release_of(const Step& preflight);         // as recorded by the compiler
 
+// Returns whether one of the steps has this effect; the steps of a recovery do not count.
+bool has_effect(const Steps& steps, Effect effect);
+
 struct StepTemplate {
   std::string action;
   std::map<std::string, std::string> args;  // values may contain {node} and {release.version}
