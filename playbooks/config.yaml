@@ -1,6 +1,7 @@
 # Distribute the new files first (Ansible, a ConfigMap, an editor). Servers keep the old configuration until they reload it.
 # A lowered limit must be accepted by name; `natsctl check --playbook config` prints the line.
-# If the config contains permissions, whose effect no gate can see, add `permissions` to policy.accept_config_changes.
+# If the config contains permissions, whose effect no gate can see, add `permissions` to policy.accept_config_changes;
+# likewise `credentials`, if it has passwords that no connected client uses.
 apiVersion: natsctl/v1
 kind: Playbook
 name: config

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/yaml_writer.h"
 #include "exec/for_each_node_parallel.h"
+#include "monitor/interest.h"
 
 #include <array>
 #include <set>
@@ -182,26 +183,6 @@ std::vector<Change> hidden_streams(const monitor::Sample& sample, const nats::Co
   return changes;
 }
 
-std::string account_of(const nats::ConnInfo& client) {
-  return client.account.empty() ? "$G" : client.account;
-}
-
-// Returns whether the server generated this user for clients without credentials. Source:
-// nats-server server/auth.go, sysAccOnlyNoAuthUser.
-bool is_generated_user(const std::string& user) {
-  return user.size() == 13 && user.starts_with("nats-");
-}
-
-// Returns the account of a connected client after the next start; nothing if it will be rejected.
-std::optional<std::string> next_account(const nats::ConnInfo& client, const Logins& logins) {
-  if (!logins.needed) return "$G";
-  if (client.authorized_user.empty() || is_generated_user(client.authorized_user))
-    return logins.anonymous;
-  const auto user = logins.accounts.find(client.authorized_user);
-  if (user != logins.accounts.end()) return user->second;
-  return std::nullopt;
-}
-
 // Omits user names, since some servers report a client's token as its user name.
 std::vector<Change> lost_clients(const std::vector<nats::ConnInfo>& clients,
                                  const nats::ConfigValue& config) {
@@ -267,8 +248,16 @@ base::Result<std::vector<Change>> changes_of(const plan::Node& node,
     connected = TRY(poller->clients(node.name));
     changes = TRY(lost_flows(*poller, node.name, names, config));
   }
-  for (auto& change : changed_settings(settings, config))
+  for (auto& change : changed_settings(settings, config)) {
+    // See monitor/interest.h.
+    if (change.key == "accounts" &&
+        sample.varz->subscriptions.value_or(0) > monitor::kMaxSubscriptions)
+      change.harm =
+          "a server drops the subscriptions in an account that it does not have yet, and there are "
+          "too many to verify them; add subscribers and imports only after all servers have the "
+          "account";
     changes.push_back(std::move(change));
+  }
   for (auto& change : hidden_streams(sample, config))
     changes.push_back(std::move(change));
   for (auto& change : lost_clients(connected, config))

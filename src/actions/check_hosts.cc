@@ -226,15 +226,16 @@ struct NodeState {
   exec::Executor& executor;
   const exec::Facts& facts;
   const nats::ConfigValue& config;
+  const monitor::Poller* poller;
 };
 
 void check_resources(std::vector<Finding>& findings, const NodeState& state) {
-  const auto& [plan, node, now, executor, facts, config] = state;
+  const auto& [plan, node, now, executor, facts, config, poller] = state;
   const auto* sample = now.find(node.name);
   if (!sample || !sample->varz || !facts.running) return;  // a separate finding
   check_new_addresses(findings, node, *sample, facts, config);
   for (const auto& more :
-       {check_modified_files(plan, node, executor, *sample->varz, config),
+       {check_modified_files(plan, node, executor, *sample->varz, config, poller),
         check_certificates(plan, node, executor, config, sample->varz->config_load_time),
         check_directories(node, executor, *sample, config)})
     findings.insert(findings.end(), more.begin(), more.end());
@@ -262,11 +263,13 @@ void check_resources(std::vector<Finding>& findings, const NodeState& state) {
 }
 
 // Runs all checks of one host.
+// NOLINTNEXTLINE(readability-function-size): the inputs of every check
 std::vector<Finding> check_host(const plan::Plan& plan,
                                 const plan::Node& node,
                                 const monitor::Snapshot& now,
                                 exec::Executor& executor,
-                                const base::Result<nats::ConfigValue>& config) {
+                                const base::Result<nats::ConfigValue>& config,
+                                const monitor::Poller* poller) {
   std::vector<Finding> findings;
   const auto facts = executor.facts();
   if (!facts) return {{node.name, facts.error().what}};
@@ -286,7 +289,7 @@ std::vector<Finding> check_host(const plan::Plan& plan,
   if (config) {
     for (auto& finding : check_store(plan, node, *facts, *config, now))
       findings.push_back(std::move(finding));
-    check_resources(findings, {plan, node, now, executor, *facts, *config});
+    check_resources(findings, {plan, node, now, executor, *facts, *config, poller});
   }
   return findings;
 }
@@ -343,7 +346,8 @@ std::optional<Finding> check_free_space(const plan::Plan& plan,
 std::vector<Finding> check_hosts(const plan::Plan& plan,
                                  const monitor::Snapshot& now,
                                  Executors& executors,
-                                 const gates::ServerConfigs& configs) {
+                                 const gates::ServerConfigs& configs,
+                                 const monitor::Poller* poller) {
   std::vector<Finding> findings;
   std::vector<const plan::Node*> nodes;
   std::map<std::string, std::vector<Finding>> found;
@@ -357,7 +361,7 @@ std::vector<Finding> check_hosts(const plan::Plan& plan,
   }
   exec::for_each_node_parallel(nodes, [&](const plan::Node& node) {
     found.at(node.name) =
-        check_host(plan, node, now, *executors.at(node.name), configs.at(node.name));
+        check_host(plan, node, now, *executors.at(node.name), configs.at(node.name), poller);
   });
   for (const auto* node : nodes) {
     for (auto& finding : found[node->name])

@@ -7,14 +7,14 @@
 #include "base/text.h"
 #include "exec/for_each_node_parallel.h"
 
-#include <iterator>
+#include <algorithm>
 #include <mutex>
 
 #include <fmt/core.h>
 
-// compare-interest: checks that each server knows the subscriptions of the other servers of its
-// cluster (monitor/interest.h). Otherwise messages published there are lost, while streams have a
-// leader, replicas are current and /healthz returns ok.
+// compare-interest: checks that each server knows the subscriptions of the other servers, in its
+// cluster and behind gateways (monitor/interest.h). Otherwise messages published there are lost,
+// while streams have a leader, replicas are current and /healthz returns ok.
 //
 // A stream subscribes again when its leader changes, so natsctl requests a step-down, repeatedly
 // until all servers know the leader's subscriptions: a server may consider a dropped subscription
@@ -39,19 +39,21 @@ constexpr base::nanoseconds kElectionTimeout = std::chrono::seconds(10);
 constexpr base::nanoseconds kSubscribeTimeout = std::chrono::seconds(2);  // by a new leader
 constexpr std::size_t kMaxFindings = 5;
 
-// Returns the servers of a cluster that can be compared: its members, and the excluded servers that
-// the plan describes.
-std::vector<const plan::Node*> servers_of(const plan::Plan& plan, const std::string& cluster) {
-  auto servers = plan.nodes_of_cluster(cluster);
-  for (const auto& node : plan.excluded_nodes) {
-    if (plan.cluster_of(node.name) == cluster) servers.push_back(&node);
+// Returns the servers that can be compared: the members, and the excluded servers that the plan
+// describes.
+std::vector<const plan::Node*> servers_of(const plan::Plan& plan) {
+  std::vector<const plan::Node*> servers;
+  for (const auto* nodes : {&plan.nodes, &plan.excluded_nodes}) {
+    for (const auto& node : *nodes)
+      servers.push_back(&node);
   }
   return servers;
 }
 
 struct Subscriptions {
   std::map<std::string, monitor::Interest> servers;
-  std::map<std::string, std::string> unavailable;  // with the reason
+  std::map<std::string, std::string> unchecked;  // by node: what was not checked, and why
+  std::set<std::string> failed;                  // those of them whose requests failed
 };
 
 Subscriptions fetch_subscriptions(const monitor::Poller& poller,
@@ -61,11 +63,23 @@ Subscriptions fetch_subscriptions(const monitor::Poller& poller,
   exec::for_each_node_parallel(members, [&](const plan::Node& node) {
     auto interest = poller.interest(node.name);
     const std::lock_guard guard(mutex);
-    if (interest) {
-      subscriptions.servers[node.name] = *std::move(interest);
-    } else {
-      subscriptions.unavailable[node.name] = interest.error().what;
+    if (!interest) {
+      subscriptions.unchecked[node.name] = fmt::format(
+          "no response: {}; subscriptions known to it were not checked", interest.error().what);
+      subscriptions.failed.insert(node.name);
+      return;
     }
+    if (interest->is_too_large) {
+      subscriptions.unchecked[node.name] =
+          fmt::format("subscriptions known to it were not checked: it has more than {}",
+                      monitor::kMaxSubscriptions);
+      return;
+    }
+    if (interest->hides_gateways)
+      subscriptions.unchecked[node.name] =
+          "subscriptions behind its gateways were not checked: releases before 2.10.26 do not list "
+          "them";
+    subscriptions.servers[node.name] = *std::move(interest);
   });
   return subscriptions;
 }
@@ -114,11 +128,11 @@ const monitor::RaftGroupView* stream_of(const MissingInterest& missing,
 
 std::string describe_subscriber(const monitor::Poller& poller, const MissingInterest& missing) {
   if (!missing.subscriber.leaf.empty()) return "leaf node " + missing.subscriber.leaf;
-  if (const auto clients = poller.clients(missing.at)) {
-    for (const auto& client : *clients) {
-      if (client.cid == missing.subscriber.cid)
-        return "client " + (client.name.empty() ? fmt::format("cid:{}", client.cid) : client.name);
-    }
+  const auto clients = poller.clients(missing.at);
+  if (!clients) return fmt::format("subscriber cid:{}", missing.subscriber.cid);
+  for (const auto& client : *clients) {
+    if (client.cid == missing.subscriber.cid)
+      return "client " + (client.name.empty() ? fmt::format("cid:{}", client.cid) : client.name);
   }
   return "a stream or consumer";
 }
@@ -199,22 +213,36 @@ void wait_for_leaders(Context& context,
   }
 }
 
-std::string describe_skipped_check(const std::string& reason) {
-  return "subscriptions known to it were not checked: " + reason;
+// Like find_missing_subscriptions(), until all members have responded.
+Result<std::pair<Missing, Subscriptions>> compare_all_members(
+    const Context& context, const std::vector<const plan::Node*>& servers) {
+  const auto end = context.clock.now() + context.plan.policy.gates.timeout;
+  for (;;) {
+    auto found = find_missing_subscriptions(
+        context.poller, context.clock, context.stop, servers, context.step.node);
+    if (context.stop.stop_requested())
+      return Error(ErrorCode::canceled, "stopped waiting for subscriptions to propagate");
+    const auto& members = context.plan.nodes;
+    const auto silent = std::ranges::find_if(
+        members, [&](const auto& node) { return found.second.failed.contains(node.name); });
+    if (silent == members.end()) return found;
+    const auto what = silent->name + ": " + found.second.unchecked.at(silent->name);
+    if (context.clock.now() >= end) return Error(ErrorCode::refused, what);
+    context.report_progress("waiting for the subscriptions of " + silent->name);
+    TRY(context.wait(kPollInterval));
+  }
 }
 
-Result<void> compare(Context& context, const std::vector<const plan::Node*>& members) {
+Result<void> apply(Context& context) {
+  const auto members = servers_of(context.plan);
+  if (members.size() < 2) return {};
   const auto started = context.clock.now();
   std::set<std::string> moved;
   for (int round = 0;; ++round) {
-    const auto found = find_missing_subscriptions(
-        context.poller, context.clock, context.stop, members, context.step.node);
-    const auto& missing = found.first;
-    const auto& subscriptions = found.second;
-    if (context.stop.stop_requested())
-      return Error(ErrorCode::canceled, "stopped waiting for subscriptions to propagate");
-    for (const auto& [node, reason] : subscriptions.unavailable) {
-      if (round == 0) context.add_note(node + ": " + describe_skipped_check(reason));
+    const auto [missing, subscriptions] = TRY(compare_all_members(context, members));
+    for (const auto& [node, what] : subscriptions.unchecked) {
+      const bool is_relevant = context.step.node.empty() || context.step.node == node;
+      if (round == 0 && is_relevant) context.add_note(fmt::format("{}: {}", node, what));
     }
     if (missing.empty()) break;
     const auto leaders = find_leaders(context.poller);
@@ -243,27 +271,6 @@ Result<void> compare(Context& context, const std::vector<const plan::Node*>& mem
   return {};
 }
 
-constexpr const char* kGatewaysNotCompared =
-    "subscriptions behind gateways are not compared, only the gateway connections";
-
-bool uses_gateways(const monitor::Snapshot& now) {
-  return std::any_of(now.nodes.begin(), now.nodes.end(), [](const auto& node) {
-    return monitor::has_gateways(node.second);
-  });
-}
-
-Result<void> apply(Context& context) {
-  if (context.step.node.empty() && uses_gateways(context.poller.latest()))
-    context.add_note(kGatewaysNotCompared);
-  for (const auto& cluster : context.plan.clusters()) {
-    const auto members = servers_of(context.plan, cluster);
-    const auto& node = context.step.node;
-    if (members.size() < 2 || (!node.empty() && context.plan.cluster_of(node) != cluster)) continue;
-    TRY(compare(context, members));
-  }
-  return {};
-}
-
 std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook::Step&) {
   Lines lines;
   for (const auto& node : plan.nodes) {
@@ -280,21 +287,12 @@ std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook:
 std::vector<Finding> check_interest(const plan::Plan& plan,
                                     monitor::Poller& poller,
                                     base::Clock& clock) {
-  std::vector<Finding> findings;
-  if (uses_gateways(poller.latest()))
-    findings.push_back({"", kGatewaysNotCompared, {}, Severity::note});
-  for (const auto& cluster : plan.clusters()) {
-    const auto members = servers_of(plan, cluster);
-    if (members.size() < 2) continue;
-    const auto found = find_missing_subscriptions(poller, clock, {}, members, "");
-    const auto& missing = found.first;
-    const auto& subscriptions = found.second;
-    for (const auto& [node, reason] : subscriptions.unavailable)
-      findings.push_back({node, describe_skipped_check(reason), {}, Severity::note});
-    const auto leaders = find_leaders(poller);
-    for (auto& finding : find_causes(poller, missing, subscriptions, leaders).findings)
-      findings.push_back(std::move(finding));
-  }
+  const auto members = servers_of(plan);
+  if (members.size() < 2) return {};
+  const auto [missing, subscriptions] = find_missing_subscriptions(poller, clock, {}, members, "");
+  auto findings = find_causes(poller, missing, subscriptions, find_leaders(poller)).findings;
+  for (const auto& [node, what] : subscriptions.unchecked)
+    findings.push_back({node, what, {}, Severity::note});
   return findings;
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/config_digest.h"
 
+#include "actions/unverified_logins.h"
 #include "base/text.h"
 #include "gates/server_args.h"
 #include "gates/server_config.h"
@@ -127,23 +128,33 @@ std::string config_mismatch(exec::Executor& executor,
                      digests->file.substr(0, kDigestPrefix));
 }
 
+// NOLINTNEXTLINE(readability-function-size): the node as it runs, and as it is on disk
 std::vector<Finding> check_modified_files(const plan::Plan& plan,
                                           const plan::Node& node,
                                           exec::Executor& executor,
                                           const nats::Varz& varz,
-                                          const nats::ConfigValue& config) {
+                                          const nats::ConfigValue& config,
+                                          const monitor::Poller* poller) {
   std::vector<Finding> findings;
   const auto modified = find_modified_files(executor, node, varz, config);
+  if (modified && modified->empty()) return findings;
   // Any file can change them, by a variable or an include.
   std::set<std::string> kinds;
   add_hidden_settings(config, kinds);
   std::erase_if(kinds, [&](const auto& kind) { return plan.policy.accepts_config_change(kind); });
-  if (plan.policy.accepts_config_change(kReloadedCredentials)) kinds.erase("credentials");
+  std::string reason;
+  if (kinds.contains("credentials") && poller &&
+      plan.policy.accepts_config_change(kReloadedCredentials)) {
+    reason = find_unverified_logins(plan, node.name, config, *poller);
+    if (reason.empty()) kinds.erase("credentials");
+  }
   const auto review = fmt::format(
-      "natsctl cannot verify that clients, leaf nodes and routes keep their {0}; review them, and "
+      "natsctl cannot verify that clients, leaf nodes and routes keep their {0}{2}; review them, "
+      "and "
       "add {0} to {1}",
       base::join({kinds.rbegin(), kinds.rend()}, " and "),
-      accept_setting(plan, kinds));
+      accept_setting(plan, kinds),
+      reason.empty() ? "" : ": " + reason);
   if (!modified && !kinds.empty())
     findings.push_back(
         {node.name, "unknown whether its config was modified after it was loaded", review});

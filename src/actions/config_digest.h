@@ -26,11 +26,13 @@ std::string config_mismatch(exec::Executor& executor,
 // digest, or else by their times. In a config with credentials, permissions or limits of accounts, that
 // is an error unless the plan accepts it, and so is an unknown time: monitoring shows neither these
 // settings nor the clients and messages that they deny, so no gate would notice.
+// A playbook that reloads needs no acceptance of credentials that it can verify with `poller`.
 std::vector<Finding> check_modified_files(const plan::Plan& plan,
                                           const plan::Node& node,
                                           exec::Executor& executor,
                                           const nats::Varz& varz,
-                                          const nats::ConfigValue& config);
+                                          const nats::ConfigValue& config,
+                                          const monitor::Poller* poller);
 
 // Returns whether the server has loaded its config, by a start or a reload, since the baseline was
 // taken. Compares only times of the server's own clock.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actions/client_counts.h"
+#include "actions/expected_subjects.h"
 #include "base/json.h"
 #include "base/units.h"
 
@@ -12,6 +13,15 @@
 #include <vector>
 
 namespace actions {
+
+struct MissingClients {
+  ClientCounts absent;
+  std::vector<std::string> incomplete;  // "orders (10.0.0.7) without its subscription to a, b"
+
+  bool empty() const { return absent.empty() && incomplete.empty(); }
+
+  std::string text() const;
+};
 
 // The clients that a run has disconnected and that have not been seen again. Pure.
 //
@@ -30,16 +40,20 @@ class ExpectedClients {
   // Notes that the clients of a node are disconnected although they could not be listed.
   void add_unlisted(const std::string& node) { unlisted_nodes_.insert(node); }
 
-  // Removes the clients that are among the open `connections` again, subscribers with a
-  // subscription, and those that have finished, according to the closed ones. Returns the others.
-  ClientCounts update(const std::vector<nats::ConnInfo>& connections);
+  // Removes the clients that are among the open `connections` again with their
+  // subscriptions, and those that have finished, according to the closed ones. Returns the others.
+  MissingClients update(const std::vector<nats::ConnInfo>& connections);
 
   // Removes the clients that have finished on a draining server before it could disconnect them.
-  // Keeps long-lived subscribers, which must have left because of the notification.
+  // Keeps long-lived subscribers, which must have left because of the notification. Also removes the
+  // subscriptions that clients have ended there.
   void remove_finished(const std::vector<nats::ConnInfo>& closed);
 
   // Removes these clients, and those that are counted together with them.
   void remove(const ClientCounts& clients);
+
+  // Removes the clients whose name matches a shell pattern of `accepted`.
+  void remove_accepted(const std::vector<std::string>& accepted);
 
   // Returns whether clients were added since the last call of give_up().
   bool is_waiting() const;
@@ -55,6 +69,7 @@ class ExpectedClients {
  private:
   struct Group {
     ClientCounts clients;  // on all servers
+    ExpectedSubjects subjects;
     base::WallTime since;
     // Those that had just connected. Such a publisher may reconnect and finish before it is seen.
     // For all other clients, a later connection that has ended proves nothing.

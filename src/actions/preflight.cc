@@ -141,7 +141,7 @@ std::vector<Finding> preflight(plan::Plan plan,
   append(findings, check_users(plan, configs));
   append(findings, check_configs(plan, configs));
   append(findings, check_config_changes(plan, now, configs, poller));
-  append(findings, check_hosts(plan, now, executors, configs));
+  append(findings, check_hosts(plan, now, executors, configs, poller));
   auto release_findings = check_release(plan, executors);
   const auto rule_findings = check_versions(plan, now, executors, configs);
   std::erase_if(release_findings,
@@ -167,7 +167,8 @@ std::vector<Finding> check_next_config(const plan::Plan& plan,
   append(findings, check_config_changes(single, now, configs, poller));
   if (const auto* sample = now.find(node); sample && sample->varz && configs.at(node)) {
     auto& executor = *executors.at(node);
-    append(findings, check_modified_files(plan, own, executor, *sample->varz, *configs.at(node)));
+    append(findings,
+           check_modified_files(plan, own, executor, *sample->varz, *configs.at(node), poller));
     append(
         findings,
         check_certificates(plan, own, executor, *configs.at(node), sample->varz->config_load_time));

@@ -48,7 +48,8 @@ using Executors = std::map<std::string, std::unique_ptr<exec::Executor>>;
 inline constexpr const char* kReloadedCredentials = "reloaded credentials";
 
 // Steps that reload the config are run to load it, with new users and passwords too; they fail if
-// that locks out a connected client. Returns the plan for their checks, which accepts this change.
+// that locks out a connected client. Returns the plan for their checks, which accepts this change
+// for the logins that can be verified (unverified_logins.h).
 plan::Plan accepting_reloaded_credentials(plan::Plan plan, const playbook::Steps& steps);
 
 // Runs all checks below that need no other input. `release`: the change of release that the
@@ -130,7 +131,8 @@ std::vector<Finding> check_clients(const plan::Plan& plan, const monitor::Poller
 std::vector<Finding> check_hosts(const plan::Plan& plan,
                                  const monitor::Snapshot& now,
                                  Executors& executors,
-                                 const gates::ServerConfigs& configs);
+                                 const gates::ServerConfigs& configs,
+                                 const monitor::Poller* poller = nullptr);
 
 // Checks that the disk of the node's directory has room for the releases.
 std::optional<Finding> check_free_space(const plan::Plan& plan,

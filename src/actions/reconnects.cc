@@ -26,7 +26,7 @@ constexpr base::nanoseconds kReconnectTimeout = std::chrono::seconds(30);
 constexpr base::nanoseconds kPollInterval = std::chrono::seconds(1);
 constexpr const char* kRecordFile = "expected-clients.json";
 constexpr int kListAttempts = 3;
-constexpr int kMaxClosedConnections = 1024;  // per server, the latest
+constexpr auto kWithSubjects = monitor::Poller::Subjects::list;
 
 std::vector<std::string> find_responsive_servers(const monitor::Poller& poller) {
   std::vector<std::string> names;
@@ -50,9 +50,8 @@ Result<ExpectedClients> load_record(const base::fs::path& run_directory) {
   return ExpectedClients::from_json(*json);
 }
 
-Result<void> save_record(const Context& context, const ExpectedClients& expected) {
-  return base::write_file(context.run_directory / kRecordFile,
-                          expected.to_json().dump_pretty() + "\n");
+Result<void> save_record(const base::fs::path& run_directory, const ExpectedClients& expected) {
+  return base::write_file(run_directory / kRecordFile, expected.to_json().dump() + "\n");
 }
 
 // Adds those with a higher ID than `newer_than`. The others must not be counted again: one that
@@ -67,7 +66,7 @@ Result<void> add_clients_of(const Context& context,
   Connections leaving;
   Connections all;
   for (const auto& server : servers) {
-    const auto clients = TRY(context.poller.clients(server));
+    const auto clients = TRY(context.poller.clients(server, kWithSubjects));
     append_connections(all, clients);
     if (node.empty() || server == node) append_connections(leaving, clients);
   }
@@ -93,12 +92,12 @@ Result<void> record_clients_of(const Context& context,
     TRY(context.wait(kPollInterval));
   }
   if (expected.empty() && expected.unlisted_nodes().empty()) return {};
-  return save_record(context, expected);
+  return save_record(context.run_directory, expected);
 }
 
 // For a record that expects fewer clients, so that the previous one is safe.
 void try_to_save(const Context& context, const ExpectedClients& expected) {
-  if (const auto saved = save_record(context, expected); !saved)
+  if (const auto saved = save_record(context.run_directory, expected); !saved)
     base::log::warn("{}", saved.error().what);
 }
 
@@ -108,24 +107,17 @@ std::uint64_t newest_of(const Connections& clients, std::uint64_t newest) {
   return newest;
 }
 
-Result<Connections> closed_connections(const monitor::Poller& poller, const std::string& server) {
-  const auto options = base::Json::object(
-      {{"state", monitor::kClosedConnections}, {"sort", "stop"}, {"limit", kMaxClosedConnections}});
-  const auto response = TRY(poller.request(server, monitor::MonitoringEndpoint::connz, options));
-  return TRY(nats::Connz::from_json(response)).connections;
-}
-
 // A client on a server that does not respond counts as missing. The closed connections are read
 // first, so that none is counted both as open and as closed.
-ClientCounts find_missing(const monitor::Poller& poller,
-                          ExpectedClients& expected,
-                          const std::string& stopped_node = {}) {
+MissingClients find_missing(const monitor::Poller& poller,
+                            ExpectedClients& expected,
+                            const std::string& stopped_node = {}) {
   Connections connections;
   for (const auto& server : find_responsive_servers(poller)) {
     if (server == stopped_node) continue;
-    if (const auto closed = closed_connections(poller, server))
-      append_connections(connections, *closed);
-    if (const auto open = poller.clients(server)) append_connections(connections, *open);
+    if (const auto closed = poller.closed_clients(server)) append_connections(connections, *closed);
+    if (const auto open = poller.clients(server, kWithSubjects))
+      append_connections(connections, *open);
   }
   return expected.update(connections);
 }
@@ -154,12 +146,12 @@ ClientCounts find_rejected(const Context& context, const ClientCounts& missing_c
 }
 
 // Returns the clients that are still missing.
-Result<ClientCounts> wait_for_clients(const Context& context, ExpectedClients& expected) {
+Result<MissingClients> wait_for_clients(const Context& context, ExpectedClients& expected) {
   const auto end = context.clock.now() + kReconnectTimeout;
   for (;;) {
     auto missing_clients = find_missing(context.poller, expected);
     if (!expected.is_waiting() || context.clock.now() >= end) return missing_clients;
-    context.report_progress("waiting for clients to reconnect: " + client_names(missing_clients));
+    context.report_progress("waiting for clients to reconnect: " + missing_clients.text());
     TRY(context.wait(kPollInterval));
   }
 }
@@ -216,7 +208,8 @@ void DrainRecorder::poll() {
   const auto previous = std::exchange(newest_client_, newest_of(*open, newest_client_));
   if (newest_client_ > previous)
     static_cast<void>(record_clients_of(context_, node_.name, previous, IfUnlisted::ignore));
-  if (auto closed = closed_connections(context_.poller, node_.name)) closed_ = *std::move(closed);
+  if (auto closed = context_.poller.closed_clients(node_.name, kWithSubjects))
+    closed_ = *std::move(closed);
 }
 
 void DrainRecorder::finish() {
@@ -235,8 +228,8 @@ Result<void> wait_for_reconnects(const Context& context) {
   if (expected.is_waiting()) {
     context.add_note(fmt::format("clients not reconnected within {}: {}",
                                  base::format_duration(kReconnectTimeout),
-                                 client_names(missing_clients)));
-    rejected = find_rejected(context, missing_clients);
+                                 missing_clients.text()));
+    rejected = find_rejected(context, missing_clients.absent);
   }
   if (context.plan.policy.accepts_config_change("authorization"))
     expected.remove(std::exchange(rejected, {}));
@@ -250,21 +243,31 @@ Result<void> wait_for_reconnects(const Context& context) {
                   client_names(rejected)));
 }
 
+Result<void> inherit_expected_clients(const std::filesystem::path& previous_run,
+                                      const std::filesystem::path& run_directory) {
+  auto expected = TRY(load_record(previous_run));
+  if (expected.empty() && expected.unlisted_nodes().empty()) return {};
+  expected.give_up();
+  return save_record(run_directory, expected);
+}
+
 std::string describe_missing_clients(const plan::Plan& plan,
                                      const monitor::Poller& poller,
                                      const std::filesystem::path& run_directory) {
   auto expected = load_record(run_directory);
   if (!expected) return "it is unknown whether all clients reconnected: " + expected.error().what;
-  const auto missing_clients = expected->empty() ? ClientCounts() : find_missing(poller, *expected);
+  expected->remove_accepted(plan.policy.accept_missing_clients);
+  const auto missing_clients =
+      expected->empty() ? MissingClients() : find_missing(poller, *expected);
   if (!missing_clients.empty()) {
     return fmt::format(
         "disconnected clients have not returned{}: {}; restart them; for clients "
-        "that come and go, add their names to policy.accept_missing_clients",
+        "or subscriptions that come and go, add their names to policy.accept_missing_clients",
         plan.has_unmonitored_servers() ? ", unless to an excluded server" : "",
-        client_names(missing_clients));
+        missing_clients.text());
   }
   const auto& unlisted = expected->unlisted_nodes();
-  if (unlisted.empty()) return {};
+  if (unlisted.empty() || base::contains(plan.policy.accept_missing_clients, "*")) return {};
   return fmt::format(
       "it is unknown whether the clients of {} reconnected, since /connz did not list them "
       "before; check the applications",

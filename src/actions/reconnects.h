@@ -61,6 +61,10 @@ class DrainRecorder {
 // names the missing ones. Fails if the servers reject their login. Waits once for each client.
 base::Result<void> wait_for_reconnects(const Context& context);
 
+// Makes a new run expect the clients that an earlier one still missed.
+base::Result<void> inherit_expected_clients(const std::filesystem::path& previous_run,
+                                            const std::filesystem::path& run_directory);
+
 // Returns which recorded clients are still missing or unknown, with the remedy; empty if none is.
 std::string describe_missing_clients(const plan::Plan& plan,
                                      const monitor::Poller& poller,

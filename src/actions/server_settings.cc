@@ -216,12 +216,24 @@ std::string normalize_directory(const std::string& text) {
   return directory;
 }
 
+// Returns whether the server generated this user for clients without credentials. Source:
+// nats-server server/auth.go, sysAccOnlyNoAuthUser.
+bool is_generated_user(const std::string& user) {
+  return user.size() == 13 && user.starts_with("nats-");
+}
+
+void add_user(Logins& logins, const ConfigValue* user, const std::string& account) {
+  const auto name = text_in(user, {"user", "username", "nkey"});
+  if (name.empty()) return;
+  logins.accounts[name] = account;
+  if (auto password = text_in(user, {"password", "pass"}); !password.empty())
+    logins.passwords[name] = std::move(password);
+}
+
 void add_users(Logins& logins, const ConfigValue* users, const std::string& account) {
   if (!users) return;
-  for (const auto& user : users->items()) {
-    const auto name = text_in(&user, {"user", "username", "nkey"});
-    if (!name.empty()) logins.accounts[name] = account;
-  }
+  for (const auto& user : users->items())
+    add_user(logins, &user, account);
 }
 
 // Servers report references to wildcards ($1, {{wildcard(1)}}) differently, some as "*".
@@ -457,8 +469,7 @@ std::optional<Logins> logins_in(const ConfigValue& config) {
       flag_in(tls, {"verify_and_map"}))
     return std::nullopt;
   Logins logins;
-  const auto single = text_in(authorization, {"user", "username"});
-  if (!single.empty()) logins.accounts[single] = nats::kGlobalAccount;
+  add_user(logins, authorization, nats::kGlobalAccount);
   logins.token = find_any(authorization, {"token"}) != nullptr;
   add_users(logins, find_any(authorization, {"users"}), nats::kGlobalAccount);
   const auto system = system_account_in(config);
@@ -478,6 +489,19 @@ std::optional<Logins> logins_in(const ConfigValue& config) {
     logins.anonymous = nats::kGlobalAccount;
   }
   return logins;
+}
+
+std::string account_of(const nats::ConnInfo& client) {
+  return client.account.empty() ? "$G" : client.account;
+}
+
+std::optional<std::string> next_account(const nats::ConnInfo& client, const Logins& logins) {
+  if (!logins.needed) return "$G";
+  if (client.authorized_user.empty() || is_generated_user(client.authorized_user))
+    return logins.anonymous;
+  const auto user = logins.accounts.find(client.authorized_user);
+  if (user != logins.accounts.end()) return user->second;
+  return std::nullopt;
 }
 
 std::optional<std::map<std::string, AccountLimits>> jetstream_accounts(const ConfigValue& config) {

@@ -60,13 +60,19 @@ JetStreamOptions jetstream_options(const nats::ConfigValue& config);
 
 // The logins that the config defines; absent with JWTs or an authorization service.
 struct Logins {
-  std::map<std::string, std::string> accounts = {};  // by user name or public key
-  std::optional<std::string> anonymous = {};         // the account of clients without credentials
+  std::map<std::string, std::string> accounts = {};   // by user name or public key
+  std::map<std::string, std::string> passwords = {};  // by user name, if it has one; may be a hash
+  std::optional<std::string> anonymous = {};          // the account of clients without credentials
   bool token = false;
   bool needed = false;  // clients need credentials, or no_auth_user applies
 };
 
 std::optional<Logins> logins_in(const nats::ConfigValue& config);
+
+std::string account_of(const nats::ConnInfo& client);
+
+// Returns the account of a client with these logins; nothing if they reject it.
+std::optional<std::string> next_account(const nats::ConnInfo& client, const Logins& logins);
 
 // The limits of an account with JetStream in the config; absent: unlimited.
 struct AccountLimits {

@@ -3,6 +3,7 @@
 
 #include "actions/action_table.h"
 #include "actions/preflight.h"
+#include "actions/reconnects.h"
 #include "base/build_info.h"
 #include "base/digest.h"
 #include "base/host_name.h"
@@ -333,7 +334,7 @@ std::optional<plan::Plan> load_plan_of_run(const run::RunStore& store, const run
 void add_take_over_option(CLI::App& app, RunOptions& options) {
   app.add_flag("--take-over",
                options.take_over,
-               "Take over the node leases of a natsctl process that no longer runs");
+               "Take over from an earlier run: its node leases, pending work and missing clients");
   // Hidden: for natsctl processes that a rehearsal starts.
   app.add_flag("--await-acknowledgment", options.await_acknowledgment)->group("");
 }
@@ -360,6 +361,9 @@ RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions
   const auto create_journal = [&]() -> Result<run::Journal> {
     active_run->run = TRY(active_run->store.add(session.plan.cluster, session.clock->wall()));
     TRY(base::write_file(active_run->store.plan_of(active_run->run), text, base::FileMode::secret));
+    if (const auto& store = active_run->store; !new_run.repeats.empty())
+      TRY(actions::inherit_expected_clients(store.run_directory(new_run.repeats),
+                                            store.run_directory(active_run->run)));
     return run::Journal::create(
         active_run->store.journal_of(active_run->run), active_run->run, *session.clock);
   };

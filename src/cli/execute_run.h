@@ -17,8 +17,9 @@ struct NewRun {
   playbook::Steps steps;
   playbook::Forecast forecast;
   std::string playbook;
-  std::string command;   // "upgrade"; for messages and the state lock
-  std::string verified;  // success message: "every node runs 2.10.28"
+  std::string command;       // "upgrade"; for messages and the state lock
+  std::string verified;      // success message: "every node runs 2.10.28"
+  std::string repeats = {};  // ID of a failed run, whose missing clients this one expects, too
 };
 
 // Options of commands that execute steps.

@@ -49,9 +49,8 @@ bool share_a_server(const plan::Plan& one, const plan::Plan& other) {
   });
 }
 
-// Returns the last upgrade of these servers if it has pending work.
-std::optional<run::RunState> find_unfinished_run(const run::RunStore& store,
-                                                 const plan::Plan& plan) {
+// Returns the last upgrade of these servers that has changed them or succeeded.
+std::optional<run::RunState> find_previous_run(const run::RunStore& store, const plan::Plan& plan) {
   if (store.holder()) return {};  // the state lock reports a live run
   const auto runs = store.runs();
   for (auto id = runs.rbegin(); id != runs.rend(); ++id) {
@@ -61,10 +60,16 @@ std::optional<run::RunState> find_unfinished_run(const run::RunStore& store,
     if (state.command != "upgrade" || !has_taken_effect(state)) continue;
     const auto previous = load_plan_of_run(store, state);
     if (previous && !share_a_server(plan, *previous)) continue;
-    if (run::pending_work(state).empty()) break;
     return state;
   }
   return {};
+}
+
+bool repeats_failure(const run::RunState& previous,
+                     const plan::Plan& plan,
+                     const playbook::Playbook& playbook) {
+  return previous.exit_code != run::kSuccess && previous.release == plan.release.version &&
+         previous.playbook == playbook.name;
 }
 
 // A repeated command, such as the retry of a CI job, must not turn a failed run into a success.
@@ -101,8 +106,9 @@ int upgrade(const Globals& globals, const UpgradeOptions& options) {
   const auto playbook = session ? load_playbook(session->plan, options.playbook) : std::nullopt;
   if (!playbook) return run::kUsageError;
   const auto previous =
-      options.dry_run ? std::nullopt : find_unfinished_run(globals.store(), session->plan);
-  if (previous && !options.run_options.take_over)
+      options.dry_run ? std::nullopt : find_previous_run(globals.store(), session->plan);
+  const bool is_unfinished = previous && !run::pending_work(*previous).empty();
+  if (is_unfinished && !options.run_options.take_over)
     return reject_second_run(*previous, session->view());
   const auto preview = playbook::make_preview(session->plan, *playbook, session->view());
   if (globals.output == report::Output::text || options.dry_run) {
@@ -121,13 +127,21 @@ int upgrade(const Globals& globals, const UpgradeOptions& options) {
                  .playbook = playbook->name,
                  .command = "upgrade",
                  .verified = success_message(session->plan)};
-  if (previous && !previous->scaled.empty()) {
+  if (previous && repeats_failure(*previous, session->plan, *playbook) &&
+      !options.run_options.take_over)
+    new_run.repeats = previous->run;
+  if (is_unfinished && !previous->scaled.empty()) {
     new_run.verified += fmt::format("; run {} left additional replicas; remove them with {}",
                                     previous->run,
                                     actions::restore_commands(previous->scaled));
   }
   const auto summary = execute_run(*session, new_run, options.run_options);
-  if (previous && has_taken_effect(run::fold(summary.events))) {
+  if (!new_run.repeats.empty() && summary.exit_code == run::kClientsMissing)
+    print_error(
+        fmt::format("this includes clients that run {} missed; if they are gone on purpose, repeat "
+                    "the command with --take-over",
+                    new_run.repeats));
+  if (is_unfinished && has_taken_effect(run::fold(summary.events))) {
     if (const auto done = abandon(*session, previous->run, summary.run); !done)
       print_error(done.error().what);
   }

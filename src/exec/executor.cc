@@ -4,6 +4,7 @@
 #include "base/text.h"
 
 #include <algorithm>
+#include <optional>
 
 namespace exec {
 
@@ -11,29 +12,42 @@ namespace {
 
 // Prints the times of the file, and of each symbolic link in its path. Uses the time of the last
 // status change too, since mv, cp -p and rsync -t keep an older modification time.
-constexpr const char* kChangeTimesScript = R"sh(at=$1
+constexpr const char* kChangeTimesScript = R"sh(export TZ=UTC0; at=$1
 until [ -e "$at" ] || [ "$at" = . ]; do at=$(dirname -- "$at"); done
 if [ "$at" != "$1" ]; then
   [ ! -d "$at" ] || [ -x "$at" ] || { echo "$at: permission denied"; exit 1; }
   exit 0
 fi
-stat -Lc %Y -- "$1" && stat -Lc %Z -- "$1" || exit
+stat -Lc %y -- "$1" && stat -Lc %z -- "$1" || exit
 while [ -n "$at" ]; do
-  [ ! -L "$at" ] || stat -c %Z -- "$at"
+  [ ! -L "$at" ] || stat -c %z -- "$at"
   case $at in */*) at=${at%/*} ;; *) at= ;; esac
 done)sh";
+
+// Parses "2026-12-26 02:27:30.123456789 +0000". If the file system or `stat` has only whole
+// seconds, returns the end of that second.
+std::optional<base::WallTime> parse_stat_time(const std::string& line) {
+  const auto words = base::split(line, ' ');
+  if (words.size() < 2) return std::nullopt;
+  const auto time = base::parse_time(words[0] + "T" + words[1] + "Z");
+  if (!time) return std::nullopt;
+  const bool is_whole_second = std::chrono::floor<std::chrono::seconds>(*time) == *time;
+  return is_whole_second ? *time + std::chrono::seconds(1) : *time;
+}
 
 }  // namespace
 
 base::Result<base::WallTime> Executor::change_time(const plan::fs::path& file) {
   const auto result = TRY(run({{"sh", "-c", kChangeTimesScript, "sh", file.string()}}));
   if (!result.ok()) return base::Error(base::ErrorCode::io, std::string(base::trim(result.output)));
-  std::int64_t latest = 0;
-  for (const auto& line : base::split(result.output, '\n')) {
-    if (const auto seconds = base::parse_int(line)) latest = std::max(latest, *seconds);
-  }
-  if (latest == 0) return base::Error(base::ErrorCode::not_found, file.string() + ": no such file");
-  return base::WallTime(std::chrono::seconds(latest));
+  if (base::trim(result.output).empty())
+    return base::Error(base::ErrorCode::not_found, file.string() + ": no such file");
+  std::optional<base::WallTime> latest;
+  for (const auto& line : base::split(result.output, '\n'))
+    latest = std::max(latest, parse_stat_time(line));
+  if (!latest)
+    return base::Error(base::ErrorCode::io, "unexpected output of stat: " + result.output);
+  return *latest;
 }
 
 }  // namespace exec

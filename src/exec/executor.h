@@ -171,8 +171,8 @@ class Executor {
   virtual base::Result<void> forget() = 0;
 
   virtual base::Result<std::string> read_file(const plan::fs::path& file) = 0;
-  // Returns when the file was last written or replaced, in whole seconds; ErrorCode::not_found if
-  // it does not exist. Another error: the time is unknown.
+  // Returns when the file was last written or replaced, rounded up if only seconds are known;
+  // ErrorCode::not_found if it does not exist. Another error: the time is unknown.
   virtual base::Result<base::WallTime> change_time(const plan::fs::path& file);
   virtual base::Result<void> write_file(const plan::fs::path& file,
                                         const std::string& text,

@@ -179,7 +179,7 @@ Result<base::WallTime> Kubectl::change_time(const Json& object) {
       latest = std::max(latest, std::string(entry["time"].text()));
   }
   if (latest.empty()) return Error(ErrorCode::io, path + ": has no managedFields");
-  return base::parse_time(latest);
+  return TRY(base::parse_time(latest)) + std::chrono::seconds(1);  // it has whole seconds
 }
 
 Result<Json> Kubectl::list(const std::string& kind, const std::string& selector) {

@@ -2,6 +2,8 @@
 #include "base/text.h"
 #include "gates/jetstream_context.h"
 
+#include <algorithm>
+
 #include <fmt/core.h>
 
 // Checks that JetStream data is complete: the contents of each replica, and the streams and
@@ -14,6 +16,8 @@ namespace {
 
 using monitor::GroupReplica;
 using monitor::RaftGroupView;
+
+constexpr auto kClockMargin = std::chrono::minutes(5);  // between servers
 
 const nats::StreamState& stream_state(const GroupReplica& replica) {
   return replica.stream->state;
@@ -42,6 +46,33 @@ bool differs_while_idle(const JetStreamContext& jetstream,
   };
   return previous_replica && previous_leader && same(*previous_replica, replica) &&
          same(*previous_leader, leader) && !same(replica, leader);
+}
+
+// Returns whether the message of this time, on the replica's server, can have reached max_age.
+bool may_have_expired(const GroupReplica& replica, const std::string& message_time) {
+  const auto max_age = replica.stream->config.max_age;
+  const auto time = base::parse_time(message_time);
+  return max_age > base::nanoseconds(0) &&
+         (!time || replica.sample->jsz.now - *time + kClockMargin >= max_age);
+}
+
+// Returns whether the replica lacked, in an earlier sample, the oldest messages that the leader
+// still has. This holds under load, too, unless consumers remove the messages.
+bool lacks_oldest_messages(const JetStreamContext& jetstream,
+                           const std::string& key,
+                           const GroupReplica& replica,
+                           const GroupReplica& leader) {
+  const auto* earlier = find_previous_replica(jetstream, key, replica.node);
+  const auto& expected = stream_state(leader);
+  if (!earlier || earlier->sample->taken >= leader.sample->requested || expected.messages == 0 ||
+      leader.stream->config.retention != "limits" ||
+      stream_state(*earlier).first_seq <= expected.first_seq)
+    return false;
+  // Each server expires messages by its own clock.
+  const auto first = base::parse_time(stream_state(*earlier).first_ts);
+  const auto expected_first = base::parse_time(expected.first_ts);
+  return !may_have_expired(leader, expected.first_ts) ||
+         (first && expected_first && *first - *expected_first > kClockMargin);
 }
 
 // Does not suggest a peer removal: if there are only as many servers as replicas, it removes the
@@ -81,7 +112,8 @@ void check_replica(LimitedResults& problems,
                              stream_state(*earlier).last_seq),
                  "all messages of its leader",
                  damaged_replica_hint(group));
-  } else if (differs_while_idle(jetstream, key, replica, *leader)) {
+  } else if (differs_while_idle(jetstream, key, replica, *leader) ||
+             lacks_oldest_messages(jetstream, key, replica, *leader)) {
     problems.add(replica.node,
                  fmt::format("{} has {} messages from sequence {}, its leader {} has {} from {}",
                              group.name(),
@@ -131,23 +163,45 @@ std::vector<ConditionResult> streams_caught_up(const GateContext& context) {
                          });
 }
 
-// Returns whether a limit may have removed messages since the baseline. The margins allow for large
-// messages and for the clocks of different servers.
-bool may_have_reached_limit(const GroupReplica& leader, const monitor::StreamBaseline& baseline) {
-  constexpr auto kClockMargin = std::chrono::minutes(5);
+// Returns whether max_msgs or max_bytes may have removed messages. The margin allows for large ones.
+bool may_be_full(const GroupReplica& replica) {
   constexpr std::uint64_t kMessageMargin = 8 * 1024 * 1024;
-  const auto& config = leader.stream->config;
-  const auto& now = stream_state(leader);
-  const auto is_near = [](std::uint64_t used, std::int64_t limit) {
-    return limit > 0 && 2 * used >= static_cast<std::uint64_t>(limit);
+  const auto& config = replica.stream->config;
+  const auto& state = stream_state(replica);
+  const auto reaches = [](std::uint64_t used, std::int64_t limit) {
+    return limit > 0 && used >= static_cast<std::uint64_t>(limit);
   };
-  const auto oldest = base::parse_time(baseline.first_ts);
-  const bool may_expire =
-      config.max_age > base::nanoseconds(0) &&
-      (!oldest || leader.sample->jsz.now - *oldest + kClockMargin >= config.max_age);
-  return !nats::removes_oldest_only(config) || may_expire ||
-         is_near(now.messages, config.max_msgs) ||
-         is_near(now.bytes + kMessageMargin, config.max_bytes);
+  return reaches(state.messages, config.max_msgs) ||
+         reaches(2 * (state.bytes + kMessageMargin), config.max_bytes);
+}
+
+// Returns the number of sequences without a message between the first and the last one.
+std::uint64_t count_gaps(const auto& state) {
+  const auto sequences = state.last_seq + 1 - state.first_seq;
+  return state.messages == 0 ? 0 : sequences - std::min(sequences, state.messages);
+}
+
+// For a stream whose limits remove only its oldest messages. Returns which messages it lacks
+// although no limit can have removed them; empty if there are none.
+std::string find_loss(const GroupReplica& leader, const monitor::StreamBaseline& baseline) {
+  const auto& now = stream_state(leader);
+  const bool is_full = may_be_full(leader);
+  if (baseline.messages > 0 && !is_full && !may_have_expired(leader, baseline.first_ts)) {
+    if (now.messages < baseline.messages)
+      return fmt::format("had {} messages and now has {}", baseline.messages, now.messages);
+    // New messages may have made up for the lost ones.
+    if (now.first_seq > baseline.first_seq)
+      return fmt::format(
+          "started at sequence {} and now starts at {}", baseline.first_seq, now.first_seq);
+  }
+  if (baseline.messages > 0 && !is_full && !may_have_expired(leader, baseline.last_ts) &&
+      count_gaps(baseline) == 0 && (now.messages == 0 || now.first_seq > baseline.last_seq))
+    return fmt::format("no longer has its recent message {}", baseline.last_seq);
+  // A mirror has the gaps of its origin.
+  if (leader.stream->config.mirror.fields().empty() && count_gaps(now) > count_gaps(baseline))
+    return fmt::format("lacks {} between its first and its last one",
+                       base::count_of(count_gaps(now) - count_gaps(baseline), "message"));
+  return {};
 }
 
 // Returns how the stream differs from its baseline in an unexpected way; empty if it does not.
@@ -168,20 +222,12 @@ std::string find_unexpected_change(const GroupReplica& leader,
         now.last_seq - baseline.last_seq,
         now.messages);
   }
-  if (baseline.messages == 0 || may_have_reached_limit(leader, baseline)) return {};
-  if (now.messages < baseline.messages) {
-    return fmt::format("had {} messages and now has {}, but none of its limits removes messages",
-                       baseline.messages,
-                       now.messages);
-  }
-  // New messages may have made up for the lost ones.
-  if (now.first_seq > baseline.first_seq) {
-    return fmt::format(
-        "started at sequence {} and now starts at {}, but none of its limits removes messages",
-        baseline.first_seq,
-        now.first_seq);
-  }
-  return {};
+  if (!nats::removes_oldest_only(leader.stream->config)) return {};
+  const auto loss = find_loss(leader, baseline);
+  if (loss.empty()) return {};
+  return loss +
+         ", which its limits do not explain; if applications delete its messages, the plan must "
+         "name it in policy.jetstream.accept_loss";
 }
 
 // `key` is a key of monitor::RaftGroups: "APP > ORDERS > DUR", "leaf: APP > ORDERS".
@@ -241,8 +287,8 @@ void check_limit(LimitedResults& problems,
                              group.name(),
                              state.messages),
                  "no more than its limit",
-                 "publishers were told that the newest messages are not stored; delete these, or "
-                 "raise the limit");
+                 "its newest messages were rejected, and their publishers received an error; "
+                 "delete them, or raise the limit");
   }
 }
 

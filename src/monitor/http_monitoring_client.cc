@@ -19,17 +19,18 @@ constexpr std::size_t kMaxResponseBytes = 32 * 1024 * 1024;
 
 // Maps an option name of the system account to its HTTP name where they differ. Source: nats-server
 // server/monitor.go: JSzOptions, HandleJsz and similar.
-std::string http_option_name(const std::string& option) {
+std::string http_option_name(MonitoringEndpoint endpoint, const std::string& option) {
+  if (option == "accounts" && endpoint == MonitoringEndpoint::gatewayz) return "accs";
   if (option == "consumer") return "consumers";
   if (option == "account") return "acc";
   return option.starts_with("subscriptions") ? "subs" : option;
 }
 
 // {"accounts":true,"limit":256} -> "?accounts=1&limit=256"
-std::string make_query(const Json& options) {
+std::string make_query(MonitoringEndpoint endpoint, const Json& options) {
   std::string query;
   for (const auto& [key, value] : options.fields()) {
-    const auto name = http_option_name(key);
+    const auto name = http_option_name(endpoint, key);
     const auto text = key == "state"                        ? "closed"
                       : key == "subscriptions_detail"       ? "detail"
                       : value.kind() == Json::Kind::boolean ? (value.boolean() ? "1" : "0")
@@ -109,7 +110,7 @@ Result<Json> HttpMonitoringClient::request(MonitoringEndpoint endpoint,
                                            base::nanoseconds timeout) {
   TRY(open());
   const std::string path = std::string("/") + endpoint_name(endpoint);
-  const auto target = path + make_query(options);
+  const auto target = path + make_query(endpoint, options);
   const auto started = std::chrono::steady_clock::now();
   auto result = get(connection_->client, target, timeout, is_ephemeral_address_);
   // The server may have closed a connection kept from an earlier poll, which says nothing about its

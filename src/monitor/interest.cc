@@ -4,7 +4,7 @@
 #include "base/text.h"
 #include "nats/monitoring.h"
 
-#include <fmt/core.h>
+#include <algorithm>
 
 namespace monitor {
 
@@ -89,7 +89,9 @@ Result<void> add_leafs(Interest& interest, MonitoringClient& server) {
 Result<void> add_others(Interest& interest, MonitoringClient& server) {
   const auto options = Json::object({{"subscriptions_detail", true}});
   const auto routez = TRY(fetch_page<nats::Routez>(server, MonitoringEndpoint::routez, options));
-  interest.filters = routez.import || routez.export_;
+  for (const auto& permissions : {routez.import, routez.export_}) {
+    if (permissions) interest.filters.push_back(*permissions);
+  }
   for (const auto& route : routez.routes) {
     auto& known = interest.of_others[route.remote_id];
     for (const auto& one : route.subscriptions_list_detail)
@@ -98,15 +100,33 @@ Result<void> add_others(Interest& interest, MonitoringClient& server) {
   return {};
 }
 
+// Source: nats-server server/gateway.go, gatewayInterest.
+Result<void> add_gateways(Interest& interest, MonitoringClient& server) {
+  const auto options = Json::object({{"accounts", true}, {"subscriptions", true}});
+  const auto gatewayz =
+      TRY(server.request(MonitoringEndpoint::gatewayz, options, kInterestTimeout));
+  interest.gateway = gatewayz["name"].text();
+  for (const auto& [cluster, gateway] : gatewayz["outbound_gateways"].fields()) {
+    auto& known = interest.of_gateways[cluster];
+    // Since 2.9, an account without an entry has no interest.
+    for (const auto& account : interest.accounts)
+      known[account];
+    for (const auto& account : gateway["accounts"].items()) {
+      const auto subjects = account["subscriptions_list"].texts();
+      known[account["name"].text()].insert(subjects.begin(), subjects.end());
+      if (account["interest_mode"].text() != "Interest-Only") known.erase(account["name"].text());
+      if (subjects.empty() && account["num_subs"].integer() > 0) interest.hides_gateways = true;
+    }
+  }
+  if (interest.hides_gateways) interest.of_gateways.clear();
+  return {};
+}
+
 }  // namespace
 
 Result<Interest> fetch_interest(MonitoringClient& server) {
   const auto varz = TRY(fetch_page<nats::Varz>(server, MonitoringEndpoint::varz));
-  if (varz.subscriptions.value_or(0) > kMaxSubscriptions) {
-    return base::Error(
-        base::ErrorCode::refused,
-        fmt::format("too many subscriptions to compare: {}", varz.subscriptions.value_or(0)));
-  }
+  if (varz.subscriptions.value_or(0) > kMaxSubscriptions) return Interest{.is_too_large = true};
   const auto accountz = TRY(server.request(MonitoringEndpoint::accountz, {}, kInterestTimeout));
   Interest interest{.server_id = varz.server_id};
   for (const auto& account : accountz["accounts"].texts()) {
@@ -116,27 +136,83 @@ Result<Interest> fetch_interest(MonitoringClient& server) {
     TRY(add_own(interest, server, account));
   if (!varz.leaf.fields().empty()) TRY(add_leafs(interest, server));
   TRY(add_others(interest, server));
+  if (!varz.gateway["name"].text().empty()) TRY(add_gateways(interest, server));
   return interest;
 }
 
 namespace {
 
-bool is_known(const std::set<Subscription>& known, const Subscription& subscription) {
-  return known.contains(subscription) || known.contains({"", subscription.subject});
+enum class Match { all, some };
+
+// Returns whether the filter matches all or some of the messages of a subscription to `subject`.
+bool filter_matches(const std::string& filter, const std::string& subject, Match match) {
+  const auto expected = base::split(filter, '.');
+  const auto tokens = base::split(subject, '.');
+  for (std::size_t i = 0; i < std::min(expected.size(), tokens.size()); ++i) {
+    if (expected[i] == ">") return true;
+    if (tokens[i] == ">") return match == Match::some;
+    if (expected[i] != "*" && expected[i] != tokens[i] && (tokens[i] != "*" || match == Match::all))
+      return false;
+  }
+  return expected.size() == tokens.size();
+}
+
+// Returns whether cluster permissions may keep the subject from other servers on purpose.
+bool may_be_filtered(const std::map<std::string, Interest>& servers, const std::string& subject) {
+  const auto matches = [&](const std::vector<std::string>& filters, Match match) {
+    return std::ranges::any_of(
+        filters, [&](const auto& filter) { return filter_matches(filter, subject, match); });
+  };
+  for (const auto& [name, server] : servers) {
+    for (const auto& [allow, deny] : server.filters) {
+      if ((!allow.empty() && !matches(allow, Match::all)) || matches(deny, Match::some))
+        return true;
+    }
+  }
+  return false;
+}
+
+// Returns the accounts that all servers of the server's cluster have. A gateway may connect to any of
+// them, and learns only the subscriptions that this one knows.
+std::set<std::string> common_accounts(const std::map<std::string, Interest>& servers,
+                                      const Interest& server) {
+  auto accounts = server.accounts;
+  for (const auto& [name, other] : servers) {
+    const auto& known = other.accounts;
+    if (other.gateway == server.gateway)
+      std::erase_if(accounts, [&](const auto& account) { return !known.contains(account); });
+  }
+  return accounts;
+}
+
+// Returns whether `peer` does not know a subscription of `server`. False if they are not connected,
+// which the conditions full-mesh and gateways-connected cover.
+bool is_unknown(const Interest& server,
+                const Interest& peer,
+                const Subscription& subscription,
+                const std::set<std::string>& gateway_accounts) {
+  if (!peer.accounts.contains(subscription.account)) return false;
+  if (const auto route = peer.of_others.find(server.server_id); route != peer.of_others.end())
+    return !route->second.contains(subscription) &&
+           !route->second.contains({"", subscription.subject});
+  const auto gateway = peer.of_gateways.find(server.gateway);
+  if (gateway == peer.of_gateways.end() || !gateway_accounts.contains(subscription.account))
+    return false;
+  const auto known = gateway->second.find(subscription.account);
+  return known != gateway->second.end() && !known->second.contains(subscription.subject);
 }
 
 }  // namespace
 
-std::set<MissingInterest> missing_interest(const std::map<std::string, Interest>& cluster) {
+std::set<MissingInterest> missing_interest(const std::map<std::string, Interest>& servers) {
   std::set<MissingInterest> missing;
-  for (const auto& [at, server] : cluster) {
-    for (const auto& [other, peer] : cluster) {
-      if (at == other || server.filters || peer.filters) continue;
-      const auto known = peer.of_others.find(server.server_id);
-      // No route; the full-mesh condition covers this.
-      if (known == peer.of_others.end()) continue;
+  for (const auto& [at, server] : servers) {
+    const auto gateway_accounts = common_accounts(servers, server);
+    for (const auto& [other, peer] : servers) {
+      if (at == other) continue;
       for (const auto& [subscription, subscribers] : server.own) {
-        if (!peer.accounts.contains(subscription.account) || is_known(known->second, subscription))
+        if (!is_unknown(server, peer, subscription, gateway_accounts) ||
+            may_be_filtered(servers, subscription.subject))
           continue;
         for (const auto& subscriber : subscribers)
           missing.insert({at, other, subscription, subscriber});

@@ -3,6 +3,7 @@
 
 #include "base/result.h"
 #include "monitor/monitoring_client.h"
+#include "nats/server_info.h"
 
 #include <cstdint>
 #include <map>
@@ -11,7 +12,7 @@
 #include <vector>
 
 // Interest: the subjects to which a server's own clients, streams and services subscribe, and the
-// subscriptions that it knows of the other servers in its cluster. A message reaches a subscriber
+// subscriptions that it knows of other servers and clusters. A message reaches a subscriber
 // on another server only if the server where it is published knows the subscription.
 //
 // Interest can be lost permanently: a server drops a subscription in an account that it does not
@@ -42,11 +43,18 @@ struct Interest {
   std::map<Subscription, std::set<Subscriber>> own = {};
   // Known subscriptions of other servers, by server ID.
   std::map<std::string, std::set<Subscription>> of_others = {};
-  bool filters = false;  // cluster permissions intentionally exclude subjects of other servers
+  std::string gateway = {};  // name of its cluster at gateways; empty: it has none
+  // Known subscriptions of other clusters, by gateway name and account. Lacks the accounts whose
+  // messages it forwards regardless of interest.
+  std::map<std::string, std::map<std::string, std::set<std::string>>> of_gateways = {};
+  bool hides_gateways = false;  // releases before 2.10.26 do not list these subscriptions
+  std::vector<nats::SubjectPermissions> filters = {};  // cluster permissions: import, export
+  bool is_too_large = false;  // it has more than kMaxSubscriptions, which were not queried
 };
 
-// Queries the interest of one server. ErrorCode::refused if it has more than kMaxSubscriptions.
 inline constexpr std::int64_t kMaxSubscriptions = 100'000;
+
+// Queries the interest of one server.
 base::Result<Interest> fetch_interest(MonitoringClient& server);
 
 // Subscription of `subscriber` at server `at` that server `unknown_to` does not know, although it
@@ -60,8 +68,8 @@ struct MissingInterest {
   auto operator<=>(const MissingInterest&) const = default;
 };
 
-// Compares the servers of one cluster, by node name. A recent subscription may not have propagated
+// Compares the servers, by node name, that have a route or gateway to each other. A recent subscription may not have propagated
 // yet, so only one that is missing in two consecutive calls is lost. Pure.
-std::set<MissingInterest> missing_interest(const std::map<std::string, Interest>& cluster);
+std::set<MissingInterest> missing_interest(const std::map<std::string, Interest>& servers);
 
 }  // namespace monitor

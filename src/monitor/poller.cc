@@ -262,11 +262,13 @@ base::Result<std::vector<std::string>> Poller::accounts(const std::string& node)
   return TRY(server->request(MonitoringEndpoint::accountz, {}, kPageTimeout))["accounts"].texts();
 }
 
-base::Result<std::vector<nats::ConnInfo>> Poller::clients(const std::string& node) const {
+base::Result<std::vector<nats::ConnInfo>> Poller::clients(const std::string& node,
+                                                          Subjects subjects) const {
   const auto server = TRY(state_->open_client(node));
   std::vector<nats::ConnInfo> all;
   for (;;) {
     const auto options = base::Json::object({{"auth", true},
+                                             {"subscriptions", subjects == Subjects::list},
                                              {"limit", kClientsPerPage},
                                              {"offset", static_cast<std::int64_t>(all.size())}});
     const auto response = TRY(server->request(MonitoringEndpoint::connz, options, kPageTimeout));
@@ -275,6 +277,17 @@ base::Result<std::vector<nats::ConnInfo>> Poller::clients(const std::string& nod
       all.push_back(std::move(client));
     if (page.connections.size() < static_cast<std::size_t>(kClientsPerPage)) return all;
   }
+}
+
+base::Result<std::vector<nats::ConnInfo>> Poller::closed_clients(const std::string& node,
+                                                                 Subjects subjects) const {
+  const auto options = base::Json::object({{"state", kClosedConnections},
+                                           {"sort", "stop"},
+                                           {"auth", true},
+                                           {"subscriptions", subjects == Subjects::list},
+                                           {"limit", kClientsPerPage}});
+  const auto response = TRY(request(node, MonitoringEndpoint::connz, options));
+  return TRY(nats::Connz::from_json(response)).connections;
 }
 
 base::Result<Interest> Poller::interest(const std::string& node) const {

@@ -46,7 +46,13 @@ class Poller {
   void renew_jetstream();
 
   // Queries all clients of a polled node. A sample contains the first ones only.
-  base::Result<std::vector<nats::ConnInfo>> clients(const std::string& node) const;
+  enum class Subjects { omit, list };  // of their subscriptions
+  base::Result<std::vector<nats::ConnInfo>> clients(const std::string& node,
+                                                    Subjects subjects = Subjects::omit) const;
+
+  // Queries the connections that were closed last, up to 1,024.
+  base::Result<std::vector<nats::ConnInfo>> closed_clients(
+      const std::string& node, Subjects subjects = Subjects::omit) const;
 
   // Queries a monitoring endpoint of a polled node; see MonitoringClient::request().
   base::Result<base::Json> request(const std::string& node,

@@ -187,7 +187,8 @@ JetStreamBaseline make_jetstream_baseline(const Snapshot& snapshot) {
       result.streams[key] = {.messages = state.messages,
                              .first_seq = state.first_seq,
                              .last_seq = state.last_seq,
-                             .first_ts = state.first_ts};
+                             .first_ts = state.first_ts,
+                             .last_ts = state.last_ts};
     }
   }
   for (const auto& [node, sample] : snapshot.nodes) {

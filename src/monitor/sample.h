@@ -102,6 +102,7 @@ struct StreamBaseline {
   std::uint64_t first_seq = 0;
   std::uint64_t last_seq = 0;
   std::string first_ts = {};
+  std::string last_ts = {};
 
   bool operator==(const StreamBaseline&) const = default;
 };

@@ -107,6 +107,7 @@ void describe_fields(V& v, T& x) {
   v.always("last_seq", x.last_seq);
   v.always("consumer_count", x.consumer_count);
   v.omit_empty("first_ts", x.first_ts);
+  v.omit_empty("last_ts", x.last_ts);
 }
 
 template <class V, Is<StreamDetail> T>

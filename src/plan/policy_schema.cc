@@ -115,7 +115,8 @@ const MapSchema<Policy::JetStream>& jetstream_map() {
       key<JetStream>("accept_loss",
                      &JetStream::accept_loss,
                      texts_value(),
-                     "Streams with a single in-memory replica whose messages may be lost, and "
+                     "Streams whose messages may be lost (a single in-memory replica, or "
+                     "applications delete them), and "
                      "consumers whose acknowledgments may be lost; same format"),
       key<JetStream>("accept_unhealthy",
                      &JetStream::accept_unhealthy,

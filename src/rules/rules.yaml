@@ -143,11 +143,14 @@ rules:
     from: "<2.12"
     to: ">=2.14"
     when: { jetstream: clustered }
-    severity: warning
+    severity: error
+    acceptable: true
     message: >-
       since 2.14 a replica stores the messages that a leader before 2.12 rejects because of their header
       Nats-Expected-Last-Sequence, so that replicas differ; monitoring does not show whether clients use it
-    hint: stop such publishers during the upgrade, or upgrade to the last 2.12 release first
+    hint: >-
+      upgrade every server to the last 2.12 release first; or accept this rule if no publisher uses that header
+      during the upgrade
     source: nats-server server/stream.go, processJetStreamMsg; seen with 2.10.27 and 2.15.1
 
   - id: strict-api

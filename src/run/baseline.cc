@@ -12,8 +12,10 @@ using base::Json;
 Json to_json(const monitor::JetStreamBaseline& jetstream) {
   auto streams = Json::object();
   for (const auto& [name, stream] : jetstream.streams)
-    streams.set(name,
-                Json::Array{stream.messages, stream.first_seq, stream.last_seq, stream.first_ts});
+    streams.set(
+        name,
+        Json::Array{
+            stream.messages, stream.first_seq, stream.last_seq, stream.first_ts, stream.last_ts});
   auto consumers = Json::object();
   for (const auto& [name, consumer] : jetstream.consumers)
     consumers.set(
@@ -35,6 +37,10 @@ std::uint64_t number(const Json& list, std::size_t index) {
   return index < list.items().size() ? list.items()[index].unsigned_integer() : 0;
 }
 
+std::string text(const Json& list, std::size_t index) {
+  return index < list.items().size() ? list.items()[index].text() : std::string();
+}
+
 bool flag(const Json& list, std::size_t index) {
   return index < list.items().size() && list.items()[index].boolean();
 }
@@ -47,7 +53,8 @@ monitor::JetStreamBaseline jetstream_from_json(const Json& json) {
     jetstream.streams[name] = {.messages = number(list, 0),
                                .first_seq = number(list, 1),
                                .last_seq = number(list, 2),
-                               .first_ts = list.items().size() > 3 ? list.items()[3].text() : ""};
+                               .first_ts = text(list, 3),
+                               .last_ts = text(list, 4)};
   }
   for (const auto& [name, list] : json["consumers"].fields()) {
     jetstream.consumers[name] = {.delivered = number(list, 0),

@@ -34,9 +34,34 @@ TEST_CASE("interest is not expected for unknown accounts or denied subjects") {
   CHECK(monitor::missing_interest(cluster).empty());
   cluster["B"].accounts.insert("EDGE");
   CHECK(monitor::missing_interest(cluster).size() == 1);
-  cluster["B"].filters = true;
+  cluster["B"].filters = {{.allow = {"*"}, .deny = {"other", "edge.>"}}};
+  CHECK(monitor::missing_interest(cluster).size() == 1);
+  cluster["B"].filters = {{.allow = {}, .deny = {"*"}}};
   CHECK(monitor::missing_interest(cluster).empty());
-  cluster["B"].filters = false;
+  cluster["B"].filters = {{.allow = {"other"}, .deny = {}}};
+  CHECK(monitor::missing_interest(cluster).empty());
+  cluster["B"].filters.clear();
   cluster["B"].of_others.erase("1");  // covered by the condition full-mesh
   CHECK(monitor::missing_interest(cluster).empty());
+}
+
+TEST_CASE("a subscription that a server of another cluster does not know is missing there") {
+  const auto of_cluster = [](const std::string& id, const std::string& name) {
+    return Interest{.server_id = id, .accounts = {"APP"}, .gateway = name};
+  };
+  std::map<std::string, Interest> servers = {{"A", of_cluster("1", "east")},
+                                             {"B", of_cluster("2", "east")},
+                                             {"W", of_cluster("3", "west")}};
+  servers["A"].own[kOrders] = {kClient};
+  CHECK(monitor::missing_interest(servers).empty());  // covered by the condition gateways-connected
+  servers["W"].of_gateways["east"]["APP"] = {"other"};
+  CHECK(monitor::missing_interest(servers) ==
+        std::set<MissingInterest>{{"A", "W", kOrders, kClient}});
+  SUBCASE("it arrives") {
+    servers["W"].of_gateways["east"]["APP"].insert("orders");
+  }
+  SUBCASE("the account is still being rolled out") {
+    servers["B"].accounts.clear();
+  }
+  CHECK(monitor::missing_interest(servers).empty());
 }

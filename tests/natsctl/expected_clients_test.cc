@@ -17,6 +17,13 @@ nats::ConnInfo go_client(const std::string& name, const std::string& ip = "10.0.
   return {.ip = ip, .subscriptions = 1, .name = name, .lang = "go"};
 }
 
+nats::ConnInfo subscriber(const std::vector<std::string>& subjects, int port = 1000) {
+  auto client = go_client("shop");
+  client.port = port;
+  client.subscriptions_list = subjects;
+  return client;
+}
+
 nats::ConnInfo closed_at(nats::ConnInfo client, base::WallTime time, const std::string& reason) {
   client.stop = time;
   client.reason = reason;
@@ -30,7 +37,7 @@ actions::ExpectedClients expecting(const ConnectionList& leaving, const Connecti
 }
 
 std::string missing_from(actions::ExpectedClients expected, const ConnectionList& now) {
-  return actions::client_names(expected.update(now));
+  return expected.update(now).text();
 }
 
 }  // namespace
@@ -90,6 +97,36 @@ TEST_SUITE("actions: expected clients") {
     expected.remove_finished({closed_at(service, kListed + 1s, "Client Closed"),
                               closed_at(job, kListed + 1s, "Client Closed")});
     CHECK(missing_from(expected, {}) == "service (10.0.0.1)");
+  }
+
+  TEST_CASE("a client is not back without one of its subjects") {
+    const auto before = subscriber({"orders", "refunds", "session.1"});
+    const auto expected = expecting({before}, {before});
+    CHECK(missing_from(expected, {subscriber({"orders", "session.1"})}) ==
+          "shop (10.0.0.1) without its subscription to refunds");
+    CHECK(missing_from(expected, {subscriber({"orders", "session.2"})}) != "");
+    CHECK(missing_from(expected, {subscriber({"orders", "refunds", "session.2"})}) == "");
+  }
+
+  TEST_CASE("another subscriber of the same name does not replace a missing subscription") {
+    const auto leaving = subscriber({"orders", "refunds"}, 1);
+    const auto staying = subscriber({"orders", "refunds"}, 2);
+    auto expected = expecting({leaving}, {leaving, staying});
+    const auto returned = subscriber({"orders"}, 3);
+    CHECK(missing_from(expected, {returned, staying}) != "");
+    const auto more = subscriber({"orders"}, 4);
+    expected.add({more}, {returned, staying, more}, {}, kListed + 1min);  // the next node
+    CHECK(missing_from(expected, {returned, staying, more}) != "");
+  }
+
+  TEST_CASE("inboxes, and subscriptions that a client has ended, are not expected") {
+    const auto before =
+        subscriber({"orders", "_INBOX.a.*", "reply.Xk3vR8uQmZ1pLw0aB7cD9e", "job.7"});
+    const auto after = subscriber({"orders"}, 2000);
+    auto expected = expecting({before}, {before});
+    CHECK(missing_from(expected, {after}) == "shop (10.0.0.1) without its subscription to job.7");
+    expected.remove_finished({closed_at(subscriber({"orders"}), kListed + 1s, "Kicked")});
+    CHECK(missing_from(expected, {after}) == "");
   }
 
   TEST_CASE("accepted clients, port checks and natsctl's own clients are not expected") {

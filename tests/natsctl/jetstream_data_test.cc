@@ -160,6 +160,10 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.stream().first = 31;
     fixture.stream().messages = 80;
     fixture.show_twice(limited);
+    CHECK(has(fixture.unmet("no-stream-data-lost"), "had 100 messages and now has 80"));
+    fixture.stream().last = 130;
+    fixture.stream().messages = 100;
+    fixture.show_twice(limited);
     CHECK(fixture.is_met({"no-stream-data-lost"}));
     fixture.stream().first = 5;
     fixture.show_twice(limited);
@@ -201,6 +205,48 @@ TEST_SUITE("gates: jetstream data and quorum") {
     };
     CHECK_FALSE(is_explained_at("2026-01-01T12:00:00Z"));
     CHECK(is_explained_at("2026-01-02T00:00:00Z"));
+  }
+
+  TEST_CASE("limits explain neither a gap nor the loss of recent messages") {
+    JetStreamFixture fixture;
+    for (auto& [node, before] : fixture.before) {
+      if (!before.jetstream) continue;
+      before.jetstream->streams["APP > ORDERS"].first_ts = "2026-01-01T00:00:00Z";
+      before.jetstream->streams["APP > ORDERS"].last_ts = "2026-01-02T00:00:00Z";
+    }
+    const auto unmet_with = [&](std::uint64_t first, std::uint64_t messages) {
+      fixture.stream().first = first;
+      fixture.stream().last = 150;
+      fixture.stream().messages = messages;
+      fixture.show_twice([&](const std::string&, nats::Jsz& jsz) {
+        jsz.account_details[0].stream_detail[0].config.max_age = std::chrono::hours(24);
+        jsz.now = *base::parse_time("2026-01-02T01:00:00Z");
+      });
+      return fixture.unmet("no-stream-data-lost");
+    };
+    CHECK(unmet_with(11, 140) == "");
+    CHECK(has(unmet_with(11, 139), "lacks 1 message between its first and its last one"));
+    CHECK(has(unmet_with(101, 50), "no longer has its recent message 100"));
+  }
+
+  TEST_CASE("a replica has the oldest messages of its leader, also under load") {
+    JetStreamFixture fixture;
+    const auto is_met_with = [&](const std::string& first_time_on_d) {
+      for (int sample = 0; sample < 2; ++sample) {
+        fixture.stream().last = fixture.stream().messages += 10;
+        fixture.show([&](const std::string& node, nats::Jsz& jsz) {
+          auto& stream = jsz.account_details[0].stream_detail[0];
+          stream.config.max_age = std::chrono::hours(24);
+          stream.state.first_ts = node == "D" ? first_time_on_d : "2026-01-01T00:00:00Z";
+          stream.state.first_seq = node == "D" ? 41 : 1;
+          stream.state.messages -= stream.state.first_seq - 1;
+          jsz.now = *base::parse_time("2026-01-02T00:00:00Z");
+        });
+      }
+      return fixture.is_met({"streams-caught-up"});
+    };
+    CHECK(is_met_with("2026-01-01T00:00:02Z"));  // its clock is ahead
+    CHECK_FALSE(is_met_with("2026-01-01T09:00:00Z"));
   }
 
   TEST_CASE("a durable consumer keeps its acknowledgments") {

@@ -279,6 +279,6 @@ esac
   };
   const auto known = change_time("28+");
   REQUIRE(known);
-  CHECK(*known == *base::parse_time("2026-01-02T00:00:00Z"));
+  CHECK(*known == *base::parse_time("2026-01-02T00:00:01Z"));  // the end of that second
   CHECK_FALSE(change_time("24"));
 }

@@ -58,7 +58,8 @@ TEST_CASE("version ranges ignore suffixes, and omitted parts are 0") {
 TEST_CASE("streams that could not be seen count as if they were mirrors, and full") {
   auto facts = cluster("2.10.27", "2.15.1");
   facts.assets.reset();
-  CHECK(blocks(facts) == std::set<std::string>{"discard-new-full", "raft-delete-range"});
+  CHECK(blocks(facts) ==
+        std::set<std::string>{"discard-new-full", "expected-sequence", "raft-delete-range"});
   CHECK(finding(facts, "raft-delete-range")->message.find("unknown") != std::string::npos);
 }
 

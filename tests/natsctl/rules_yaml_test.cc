@@ -7,8 +7,8 @@ using namespace rules_fixture;
 
 TEST_SUITE_BEGIN("rules");
 
-TEST_CASE("2.10 to 2.15 with JetStream is blocked by existing or possible replicated mirrors") {
-  const auto plain = cluster("2.10.27", "2.15.1");
+TEST_CASE("2.12 to 2.15 with JetStream is blocked by existing or possible replicated mirrors") {
+  const auto plain = cluster("2.12.4", "2.15.1");
   CHECK(blocks(plain) == std::set<std::string>{"raft-delete-range-possible"});
   CHECK(blocks(with(plain, kStream)) == std::set<std::string>{"raft-delete-range-possible"});
   const auto mirrored = with(plain, kMirror);
@@ -20,7 +20,7 @@ TEST_CASE("2.10 to 2.15 with JetStream is blocked by existing or possible replic
 }
 
 TEST_CASE("2.15 is allowed via 2.14, without JetStream, on one server or with the flag off") {
-  CHECK(blocks(with(cluster("2.10.27", "2.14.8"), kMirror)).empty());
+  CHECK(blocks(with(cluster("2.12.4", "2.14.8"), kMirror)).empty());
   CHECK(blocks(with(cluster("2.14.8", "2.15.1"), kMirror)).empty());
   CHECK(blocks(core("2.10.27", "2.15.1")).empty());
   CHECK(blocks(core("2.9.10", "2.15.1")).empty());
@@ -36,8 +36,8 @@ TEST_CASE("2.15 is allowed via 2.14, without JetStream, on one server or with th
 
 TEST_CASE("following the hint about delete ranges clears the finding") {
   auto off = with_config(with(cluster("2.10.27", "2.15.1"), kMirror), kFlagOff);
-  CHECK(blocks(off) == std::set<std::string>{"conf-of-2.14"});
-  off.accepted = {"conf-of-2.14"};
+  CHECK(blocks(off) == std::set<std::string>{"conf-of-2.14", "expected-sequence"});
+  off.accepted = {"conf-of-2.14", "expected-sequence"};
   CHECK(blocks(off).empty());
   const auto hint = finding(with(cluster("2.10.27", "2.15.1"), kMirror), "raft-delete-range")->hint;
   CHECK(hint.find("accept conf-of-2.14") != std::string::npos);
@@ -128,7 +128,8 @@ TEST_CASE("streams that can be full are named before 2.10 runs together with 2.1
   CHECK(verdict(with(cluster("2.10.27", "2.15.1"), once), "discard-new-full") == "error");
   CHECK(verdict(with(cluster("2.9.10", "2.10.27"), full), "discard-new-bytes") == "error");
   CHECK(verdict(with(cluster("2.10.5", "2.10.27"), full), "discard-new-bytes") == "");
-  CHECK(verdict(cluster("2.10.27", "2.15.1"), "expected-sequence") == "warning");
+  CHECK(verdict(cluster("2.10.27", "2.15.1"), "expected-sequence") == "error");
+  CHECK(verdict(cluster("2.12.4", "2.15.1"), "expected-sequence") == "");
   CHECK(verdict(with(cluster("2.10.27", "2.15.1"), full), "discard-new-full") == "error");
   CHECK(verdict(with(cluster("2.10.27", "2.15.1"), capped), "discard-new-full") == "");
   CHECK(verdict(with(cluster("2.10.27", "2.15.1"), capped), "discard-new") == "warning");

@@ -42,6 +42,7 @@ struct Accounts {
     options.jetstream = true;
     options.users = config = accounts();
     testbed = std::make_unique<Testbed>(options);
+    testbed->change_plan("policy: {", "policy: { accept_config_changes: [credentials],");
     testbed->up();
   }
 
@@ -54,7 +55,7 @@ struct Accounts {
     config = to;
   }
 
-  rehearsal::CommandOutput sandbox_config_text() const {
+  rehearsal::CommandOutput apply_config() const {
     return testbed->natsctl({"upgrade", "--yes", "--playbook", "config", testbed->plan()});
   }
 
@@ -111,7 +112,7 @@ TEST_SUITE("rehearsal: data flow") {
         "  EDGE { users: [ { user: edge, password: edge } ], exports: [ { stream: 'edge.>' } ] }\n";
     const std::string from_edge = "{ stream: { account: EDGE, subject: 'edge.>' } }";
     cluster.change(accounts("imports: [ " + from_edge + " ]", edge));
-    const auto reloaded = cluster.sandbox_config_text();
+    const auto reloaded = cluster.apply_config();
     CAPTURE(reloaded.text);
     REQUIRE(reloaded.exit_code == 0);
     cluster.publish_at_each("edge", "edge.1");
@@ -131,7 +132,7 @@ TEST_SUITE("rehearsal: data flow") {
         accounts("imports: [ " + from_edge + ", { stream: { account: SHOP, subject: 'shop.>' } } ]",
                  edge + "  SHOP { users: [ { user: shop, password: shop } ], exports: [ { stream: "
                         "'shop.>' } ] }\n"));
-    const auto paused = cluster.sandbox_config_text();
+    const auto paused = cluster.apply_config();
     CAPTURE(paused.text);
     CHECK(paused.exit_code == 5);
     CHECK(paused.has("listener"));
@@ -174,7 +175,13 @@ TEST_SUITE("rehearsal: data flow") {
     testbed.change_plan("policy: {", "policy: { jetstream: { accept_unhealthy: [ORDERS/GHOST] },");
     auto text = *base::read_file(testbed.path("A.conf"));
     testbed.file("A.conf", text + "max_pending: 10000000\n");  // requires a restart
-    const auto restarted = cluster.sandbox_config_text();
+    support::eventually(
+        "B has rejoined JetStream",
+        [&] {
+          return testbed.natsctl({"check", "--playbook", "config", testbed.plan()}).exit_code == 0;
+        },
+        kLong);
+    const auto restarted = cluster.apply_config();
     CAPTURE(restarted.text);
     CHECK(restarted.exit_code == 0);
     CHECK(testbed.varz("A")["max_pending"].integer() == 10000000);

@@ -104,7 +104,7 @@ TEST_SUITE("rehearsal: jetstream") {
         "policy: { jetstream: { keep_online: [] },",
         // This test creates no mirror.
         "policy: { jetstream: { accept_offline: [SINGLE], accept_loss: [CACHE] }, "
-        "accept_rules: [raft-delete-range-possible],");
+        "accept_rules: [raft-delete-range-possible, expected-sequence],");
 
     rehearsal::Traffic traffic(cluster.urls, "ORDERS.2");
     for (const std::string line : {"2.10", "newest"}) {

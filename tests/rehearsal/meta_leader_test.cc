@@ -125,7 +125,8 @@ TEST_SUITE("rehearsal: meta leader") {
     options.plan = "system_auth: { user: sys, password_file: sys.password }\n";
     const Testbed testbed(options);
     testbed.file("sys.password", "sesame\n");
-    testbed.change_plan("policy: {", "policy: { accept_rules: [raft-delete-range-possible],");
+    testbed.change_plan("policy: {",
+                        "policy: { accept_rules: [raft-delete-range-possible, expected-sequence],");
     testbed.up();
     upgrade_with_one_move(testbed, [] { return false; });
   }
@@ -133,7 +134,8 @@ TEST_SUITE("rehearsal: meta leader") {
   TEST_CASE("without a system account user anywhere, natsctl moves clients and leaders itself") {
     const Testbed testbed(three_with_jetstream("2.10", "newest"));
     testbed.change_plan("use: always", "use: auto");
-    testbed.change_plan("policy: {", "policy: { accept_rules: [raft-delete-range-possible],");
+    testbed.change_plan("policy: {",
+                        "policy: { accept_rules: [raft-delete-range-possible, expected-sequence],");
     testbed.up();
     std::vector<std::unique_ptr<monitor::NatsConnection>> clients;
     for (int i = 0; i < 12; ++i) {

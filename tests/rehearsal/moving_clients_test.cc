@@ -228,6 +228,36 @@ TEST_CASE(
   CAPTURE(resumed.text);
   CHECK(resumed.exit_code == 13);
   CHECK(resumed.has("have not returned: gone-for-good"));
+
+  // The retry of a CI job does not turn this into a success.
+  const std::vector<std::string> upgrade = {"upgrade", "--yes", cluster.testbed.plan()};
+  const auto repeated = cluster.testbed.natsctl(upgrade);
+  CAPTURE(repeated.text);
+  CHECK(repeated.exit_code == 13);
+  CHECK(repeated.has("have not returned: gone-for-good"));
+  cluster.connect("gone-for-good", cluster.url("n2"), monitor::ConnectSettings::Reconnect::none);
+  CHECK(cluster.testbed.natsctl(upgrade).exit_code == 0);
+}
+
+TEST_CASE("a client that returns without one of its subscriptions is reported") {
+  Cluster cluster(three_nodes(Release::real("2.10"), Release::real("newest")));
+  const auto subscribe = [&](const std::string& node, const std::vector<std::string>& subjects) {
+    cluster.connect("shop", cluster.url(node), monitor::ConnectSettings::Reconnect::none);
+    for (const auto& subject : subjects)
+      REQUIRE(cluster.clients.back()->subscribe(subject, "", [](const auto&) {}));
+    REQUIRE(cluster.clients.back()->flush(std::chrono::seconds(5)));
+  };
+  subscribe("n1", {"orders", "refunds"});
+  const auto drain = cluster.testbed.start_natsctl({"drain", "n1", cluster.testbed.plan()});
+  support::eventually(
+      "the client is disconnected",
+      [&] { return cluster.clients.front()->server().empty(); },
+      std::chrono::minutes(1));
+  subscribe("n2", {"orders"});
+  const auto result = drain->wait();
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 13);
+  CHECK(result.has("shop (127.0.0.1) without its subscription to refunds;"));
 }
 
 TEST_CASE("clients come and go during a drain: only the one that it has cut off is missed") {

@@ -182,7 +182,7 @@ TEST_SUITE("rehearsal: rehearse") {
       testbed.change_plan(
           "policy: {",
           "policy: { jetstream: { accept_offline: [SINGLE], accept_loss: [CACHE] }, "
-          "accept_rules: [raft-delete-range-possible],");
+          "accept_rules: [raft-delete-range-possible, expected-sequence],");
       testbed.change_plan("use: always", "use: never");
       const auto ids = testbed.server_ids();
       const auto taken =

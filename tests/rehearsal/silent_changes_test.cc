@@ -3,11 +3,14 @@
 // Changes on disk after which every server is healthy and every gate passes, although clients have
 // lost something. Only `check` can find them.
 #include "base/files.h"
+#include "monitor/nats_connection.h"
 #include "tests/rehearsal/jetstream_client.h"
 #include "tests/rehearsal/testbed.h"
 #include "tests/support/certificates.h"
 #include "tests/support/eventually.h"
 #include "tests/support/ports.h"
+
+#include <csignal>
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
@@ -31,11 +34,13 @@ struct RunningPair {
     return options;
   }
 
-  void edit(const std::string& from, const std::string& to) const {
-    auto text = *base::read_file(testbed.path("A.conf"));
+  void edit(const std::string& from,
+            const std::string& to,
+            const std::string& file = "A.conf") const {
+    auto text = *base::read_file(testbed.path(file));
     const auto at = text.find(from);
     REQUIRE(at != std::string::npos);
-    testbed.file("A.conf", text.replace(at, from.size(), to));
+    testbed.file(file, text.replace(at, from.size(), to));
   }
 
   rehearsal::CommandOutput check() const {
@@ -131,33 +136,78 @@ TEST_CASE("permissions and limits do not change unnoticed through a file with an
   fs::create_symlink("first", testbed.path("current"));
   testbed.up();
   pair.passes();
-  // Times are compared in whole seconds.
-  const auto is_found = [&](const std::function<void()>& change) {
-    support::eventually(
-        "check finds it",
-        [&] {
-          change();
-          const auto result = pair.check();
-          return result.exit_code == 3 && result.has("add permissions and credentials to policy");
-        },
-        std::chrono::seconds(30));
-  };
+  const std::string hint = "add permissions and credentials to policy";
   SUBCASE("a symbolic link") {
-    is_found([&] {
-      fs::remove(testbed.path("current"));
-      fs::create_symlink("second", testbed.path("current"));
-    });
+    fs::remove(testbed.path("current"));
+    fs::create_symlink("second", testbed.path("current"));
+    pair.refuses({hint});
   }
   SUBCASE("a copy that keeps the modification time") {
-    is_found([&] {
-      const auto file = testbed.file("first/users.conf", accounts("limits { max_payload: 1 }"));
-      fs::last_write_time(file, fs::last_write_time(testbed.path("second/users.conf")));
-    });
+    const auto file = testbed.file("first/users.conf", accounts("limits { max_payload: 1 }"));
+    fs::last_write_time(file, fs::last_write_time(testbed.path("second/users.conf")));
+    pair.refuses({hint});
   }
   SUBCASE("a plan that names another config than the server runs") {
     testbed.change_plan("A.conf", "other.conf");
     const auto result = testbed.natsctl({"check", testbed.plan()});
     CHECK_MESSAGE(result.has("other.conf was modified or replaced"), result.text);
+  }
+}
+
+TEST_CASE("a password that is edited just after a reload is found") {
+  const RunningPair pair(
+      "no_auth_user: app\nauthorization { users: [ { user: app, password: old } ] }");
+  pair.testbed.up();
+  const auto loaded = [&] { return pair.testbed.varz("A")["config_load_time"].text(); };
+  const auto before = loaded();
+  ::kill(pair.testbed.pid_of("A"), SIGHUP);
+  support::eventually("the server has reloaded", [&] { return loaded() != before; });
+  const auto time = *base::parse_time(loaded());
+  // File times advance with the kernel's timer.
+  support::eventually("its next tick", [&] {
+    return std::chrono::system_clock::now() > time + std::chrono::milliseconds(20);
+  });
+  pair.edit("password: old", "password: new");
+  pair.refuses({"A.conf was modified or replaced"});
+}
+
+TEST_CASE("a reload does not change the logins of absent clients unless the plan accepts it") {
+  const RunningPair pair(
+      "no_auth_user: app\naccounts { APP { users: [ { user: app }, { user: job, password: old } ] "
+      "} }");
+  const auto& testbed = pair.testbed;
+  testbed.up();
+  const auto check = [&] {
+    return testbed.natsctl({"check", "--playbook", "config", testbed.before()});
+  };
+  const auto refuses = [&](const std::string& part) {
+    const auto result = check();
+    CHECK_MESSAGE((result.exit_code == 3 && result.has(part)), result.text);
+  };
+  const auto connect = [&] {
+    auto job = monitor::NatsConnection::open(
+        {.servers = {fmt::format("nats://job:old@127.0.0.1:{}", testbed.client_port("A"))},
+         .name = "nightly",
+         .auth = {},
+         .events = {}});
+    REQUIRE(job);
+    return *std::move(job);
+  };
+  const auto edit_both = [&](const std::string& from, const std::string& to) {
+    pair.edit(from, to);
+    pair.edit(from, to, "B.conf");
+  };
+  SUBCASE("a password") {
+    edit_both("password: old", "password: new");
+    refuses("no connected client uses the password of job");
+    const auto job = connect();  // the run would notice if the reload locked it out
+    const auto result = check();
+    CHECK_MESSAGE(result.exit_code == 0, result.text);
+  }
+  SUBCASE("a user") {
+    connect()->close();
+    edit_both(", { user: job, password: old }", "");
+    refuses("clients that were connected: nightly (127.0.0.1)");
   }
 }
 
