@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/files.h"
 #include "base/text.h"
+#include "monitor/http_monitoring_client.h"
+#include "monitor/interest.h"
+#include "monitor/nats_connection.h"
 #include "monitor/port_check.h"
 #include "nats/config_parser.h"
 #include "nats/url.h"
@@ -165,6 +168,37 @@ TEST_SUITE("rehearsal: super-cluster") {
     CHECK(result.exit_code == 0);
     CHECK(result.has("handover subscribers lost 0"));
     CHECK(std::filesystem::is_empty(dir));
+  }
+
+  TEST_CASE("subscriptions are compared with what a server knows of them through its gateway") {
+    for (const std::string release : {"2.10", "newest"}) {
+      CAPTURE(release);
+      TestbedOptions options;
+      options.members = {"E", "W"};
+      options.clusters = {{"E", "EAST"}, {"W", "WEST"}};
+      options.from = options.to = Release::real(release);
+      options.users = rehearsal::two_accounts();
+      const Testbed testbed(options);
+      testbed.up();
+      const auto fetch = [&](const std::string& node) {
+        monitor::HttpMonitoringClient server({"127.0.0.1", testbed.monitor_port(node)});
+        const auto interest = monitor::fetch_interest(server);
+        REQUIRE_MESSAGE(interest, interest.error().what);
+        return *interest;
+      };
+      const auto outdated = fetch("W");
+      monitor::ConnectSettings settings;
+      settings.servers = {fmt::format("nats://127.0.0.1:{}", testbed.client_port("E"))};
+      const auto client = monitor::NatsConnection::open(settings);
+      REQUIRE(client);
+      REQUIRE((*client)->subscribe("orders", "", [](const auto&) {}));
+      REQUIRE((*client)->subscribe("jobs", "workers", [](const auto&) {}));
+      REQUIRE((*client)->flush(std::chrono::seconds(5)));
+      CHECK(monitor::missing_interest({{"E", fetch("E")}, {"W", outdated}}).size() == 2);
+      support::eventually("W knows both", [&] {
+        return monitor::missing_interest({{"E", fetch("E")}, {"W", fetch("W")}}).empty();
+      });
+    }
   }
 
   TEST_CASE("a temporary broker stands in for a member of one cluster within a super-cluster") {
