@@ -141,6 +141,12 @@ plan::fs::path host_path(const Container& container,
   return {};
 }
 
+bool is_mount_point(const Container& container, const std::string& path) {
+  return std::ranges::any_of(container.response["Mounts"].items(), [&](const auto& mount) {
+    return mount["Destination"].text() == path;
+  });
+}
+
 }  // namespace
 
 std::unique_ptr<Executor> engine_host_executor(const plan::Node& node) {
@@ -848,7 +854,14 @@ Result<base::WallTime> ContainerExecutor::change_time(const plan::fs::path& file
       const auto mounted = host_path(current, path, type);
       if (mounted.empty()) continue;
       const auto time = host_->change_time(mounted);
-      return time ? time : unknown;
+      if (!time) return unknown;
+      if (!is_mount_point(current, path) || !current.running ||
+          time->time_since_epoch() <= base::nanoseconds(current.started))
+        return time;
+      // A mount keeps the file that was replaced, so a later reload does not load the new one.
+      const auto inside = fmt::format("/proc/{}/root{}", current.pid, path);
+      const auto is_same = host_->run({{"test", mounted.string(), "-ef", inside}});
+      return is_same && is_same->ok() ? time : unknown;
     }
   }
   const auto changes = TRY(engine_->get(container_path(current.name) + "/changes"));

@@ -11,7 +11,8 @@ namespace exec {
 namespace {
 
 // Prints the times of the file, and of each symbolic link in its path. Uses the time of the last
-// status change too, since mv, cp -p and rsync -t keep an older modification time.
+// status change too, since mv, cp -p and rsync -t keep an older modification time. A directory of
+// the path counts if its status changed later than its entries, as when it is moved into place.
 constexpr const char* kChangeTimesScript = R"sh(export TZ=UTC0; at=$1
 until [ -e "$at" ] || [ "$at" = . ]; do at=$(dirname -- "$at"); done
 if [ "$at" != "$1" ]; then
@@ -21,6 +22,7 @@ fi
 stat -Lc %y -- "$1" && stat -Lc %z -- "$1" || exit
 while [ -n "$at" ]; do
   [ ! -L "$at" ] || stat -c %z -- "$at"
+  times=$(stat -Lc '%y|%z' -- "$at") && [ "${times%|*}" != "${times#*|}" ] && echo "${times#*|}"
   case $at in */*) at=${at%/*} ;; *) at= ;; esac
 done)sh";
 

@@ -751,7 +751,13 @@ Result<std::optional<KubernetesExecutor::MountedFile>> KubernetesExecutor::read_
 Result<base::WallTime> KubernetesExecutor::change_time(const plan::fs::path& file) {
   const auto mounted = TRY(read_mounted_file(file));
   if (!mounted) return Error(ErrorCode::io, file.string() + ": not in a ConfigMap or Secret");
-  return kubectl_.change_time(mounted->source);
+  const auto time = TRY(kubectl_.change_time(mounted->source));
+  // The kubelet updates the file some time later, or never with subPath, so a reload proves nothing.
+  const auto current = TRY(pod());
+  if (current && current->running &&
+      time > TRY(base::parse_time(current->started_text)) + std::chrono::seconds(1))
+    return Error(ErrorCode::io, file.string() + ": changed after the Pod's start");
+  return time;
 }
 
 Result<std::string> KubernetesExecutor::read_file(const plan::fs::path& file) {

@@ -2,6 +2,7 @@
 
 // End-to-end upgrades of three containers of a Compose project, under traffic.
 #include "exec/container_set.h"
+#include "monitor/http_monitoring_client.h"
 #include "monitor/nats_connection.h"
 #include "monitor/probe_connection.h"
 #include "tests/containers/compose_cluster.h"
@@ -223,6 +224,36 @@ TEST_SUITE("rehearsal: containers") {
 
   TEST_CASE("Podman: the old container is restored if the new image does not start") {
     fail_and_recover("podman");
+  }
+
+  TEST_CASE("a mounted config that was replaced is pending, also after a reload") {
+    ComposeCluster cluster("docker", "SIGUSR2");
+    cluster.write_plan(cluster.archive_of(new_server()));
+    const auto reload_and_check = [&] {
+      for (const auto& name : ComposeCluster::kNames) {
+        const auto address = ComposeCluster::address_of(name, 8222);
+        const auto loaded = [&] {
+          monitor::HttpMonitoringClient server(address);
+          const auto varz =
+              server.request(monitor::MonitoringEndpoint::varz, {}, std::chrono::seconds(5));
+          REQUIRE(varz);
+          return (*varz)["config_load_time"].text();
+        };
+        const auto before = loaded();
+        cluster.engine().post("/containers/" + ComposeCluster::container_of(name) +
+                              "/kill?signal=HUP");
+        support::eventually(name + " has reloaded", [&] { return loaded() != before; });
+      }
+      return cluster.natsctl.run({"check", cluster.plan()});
+    };
+    cluster.remove_old_user();  // in place
+    const auto reloaded = reload_and_check();
+    CHECK_MESSAGE(reloaded.exit_code == 0, reloaded.text);
+    const auto file = cluster.natsctl.dir() / (ComposeCluster::kNames.front() + ".conf");
+    std::filesystem::copy_file(file, file.string() + ".new");
+    std::filesystem::rename(file.string() + ".new", file);
+    const auto replaced = reload_and_check();
+    CHECK_MESSAGE(replaced.has("add credentials to policy.accept_config_changes"), replaced.text);
   }
 
   TEST_CASE("the old container is restored if the new one rejects its clients") {

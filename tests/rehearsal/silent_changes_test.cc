@@ -142,6 +142,11 @@ TEST_CASE("permissions and limits do not change unnoticed through a file with an
     fs::create_symlink("second", testbed.path("current"));
     pair.refuses({hint});
   }
+  SUBCASE("a directory that is moved into place") {
+    fs::rename(testbed.path("first"), testbed.path("old"));
+    fs::rename(testbed.path("second"), testbed.path("first"));
+    pair.refuses({hint});
+  }
   SUBCASE("a copy that keeps the modification time") {
     const auto file = testbed.file("first/users.conf", accounts("limits { max_payload: 1 }"));
     fs::last_write_time(file, fs::last_write_time(testbed.path("second/users.conf")));
