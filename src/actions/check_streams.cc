@@ -131,7 +131,7 @@ void note_unverified_streams(std::vector<Finding>& findings,
   if (names.empty()) return;
   findings.push_back(
       {"",
-       "a loss of single messages may go unnoticed in streams that remove messages themselves: " +
+       "a loss of messages may go unnoticed in streams that remove messages themselves: " +
            base::first_few(names, kMaxNamedStreams),
        "policy.jetstream.verify_content compares their replicas message by message",
        Severity::note});

@@ -100,7 +100,8 @@ void add_hidden_settings(const nats::ConfigValue& config, std::set<std::string>&
     add_hidden_settings(item, kinds);
   for (const auto& field : config.fields()) {
     const auto key = base::lower(field.key);
-    if (key.find("permission") != key.npos || key.starts_with("deny_") || key == "limits")
+    if (key.find("permission") != key.npos || key.starts_with("deny_") || key == "limits" ||
+        key.ends_with("connection_types"))
       kinds.insert("permissions");
     if (key == "authorization" || key == "users" || key == "operator" || key == "ca_file")
       kinds.insert("credentials");

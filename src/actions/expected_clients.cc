@@ -106,7 +106,7 @@ MissingClients ExpectedClients::update(const std::vector<nats::ConnInfo>& connec
     if (!client.stop) {
       open[group->first].push_back(client);
     } else if (has_ended_itself(client) && *client.stop >= group->second.since) {
-      group->second.subjects.reduce(client, {});
+      group->second.subjects.remove(client);
       auto& of_group = finished[group->first];
       if (client.start >= group->second.since) {
         ++of_group.later;
@@ -149,12 +149,11 @@ void ExpectedClients::remove_finished(const std::vector<nats::ConnInfo>& closed)
     auto& group = at->second;
     if (!has_ended_itself(client)) {
       // The server may have cleared the list.
-      if (!client.subscriptions_list.empty())
-        group.subjects.reduce(client, client.subscriptions_list);
+      if (!client.subscriptions_list_detail.empty()) group.subjects.remove_unsubscribed(client);
       continue;
     }
     if (was_subscriber(client) && *client.stop - client.start >= kShortLife) continue;
-    group.subjects.reduce(client, {});
+    group.subjects.remove(client);
     const bool was_listed = client.start < group.since && group.since <= *client.stop;
     if (!was_listed) continue;
     auto& presence = group.clients[{client.name, client.ip, client.lang}];

@@ -13,25 +13,33 @@ namespace actions {
 namespace {
 
 // Subjects whose connection is gone, since an earlier reconnect.
-constexpr const char* kNoAddress = "";
+constexpr const char* kNoConnection = "";
 
-// The prefix is configurable, but libraries add a NUID: 22 letters and digits.
+// The prefix is configurable, but libraries append a NUID of 22 letters and digits, and to that a
+// wildcard or a number.
 bool is_inbox(const std::string& subject) {
+  auto tokens = base::split(subject, '.');
+  if (tokens.size() > 1 && (tokens.back() == "*" || base::parse_int(tokens.back())))
+    tokens.pop_back();
   const auto is_nuid = [](const std::string& token) {
     return token.size() == 22 &&
            std::ranges::any_of(token, [](unsigned char c) { return std::isupper(c) != 0; }) &&
            std::ranges::all_of(token, [](unsigned char c) { return std::isalnum(c) != 0; });
   };
-  return subject.starts_with("_INBOX") || std::ranges::any_of(base::split(subject, '.'), is_nuid);
+  return subject.starts_with("_INBOX") || (!tokens.empty() && is_nuid(tokens.back()));
 }
 
-std::string connection_address(const nats::ConnInfo& client) {
-  return fmt::format("{}:{}", client.ip, client.port);
+std::string connection_id(const nats::ConnInfo& client) {
+  return fmt::format("{}:{} cid:{}", client.ip, client.port, client.cid);
 }
 
 std::vector<std::string> lasting_subjects(const nats::ConnInfo& client) {
-  auto subjects = client.subscriptions_list;
-  std::erase_if(subjects, is_inbox);
+  std::vector<std::string> subjects;
+  for (const auto& one : client.subscriptions_list_detail) {
+    if (!is_inbox(one.subject))
+      subjects.push_back(
+          one.qgroup.empty() ? one.subject : fmt::format("{} (queue {})", one.subject, one.qgroup));
+  }
   return subjects;
 }
 
@@ -48,7 +56,7 @@ std::map<std::string, int> count_subjects(const std::vector<nats::ConnInfo>& cli
 
 ExpectedSubjects::Counts ExpectedSubjects::expected() const {
   Counts counts;
-  for (const auto& [address, subjects] : subjects_) {
+  for (const auto& [id, subjects] : subjects_) {
     for (const auto& subject : subjects)
       ++counts[subject];
   }
@@ -57,44 +65,57 @@ ExpectedSubjects::Counts ExpectedSubjects::expected() const {
 
 void ExpectedSubjects::expect(const std::vector<nats::ConnInfo>& clients) {
   auto current = count_subjects(clients);
+  const auto missing = update(clients);
   const auto before = expected();
   std::vector<std::string> still_missing;
-  for (const auto& subject : update(clients))
+  for (const auto& subject : missing)
     still_missing.insert(still_missing.end(),
                          static_cast<std::size_t>(before.at(subject) - current[subject]),
                          subject);
   seen_.clear();
-  subjects_ = {{kNoAddress, std::move(still_missing)}};
-  for (const auto& client : clients) {
-    for (auto& subject : lasting_subjects(client))
-      subjects_[connection_address(client)].push_back(std::move(subject));
-  }
+  subjects_ = {{kNoConnection, std::move(still_missing)}};
+  for (const auto& client : clients)
+    subjects_[connection_id(client)] = lasting_subjects(client);
 }
 
-void ExpectedSubjects::reduce(const nats::ConnInfo& connection,
-                              const std::vector<std::string>& subjects) {
-  const auto at = subjects_.find(connection_address(connection));
+void ExpectedSubjects::remove_unsubscribed(const nats::ConnInfo& connection) {
+  const auto at = subjects_.find(connection_id(connection));
   if (at == subjects_.end()) return;
+  const auto subjects = lasting_subjects(connection);
   const std::set kept(subjects.begin(), subjects.end());
   std::erase_if(at->second, [&](const auto& subject) { return !kept.contains(subject); });
 }
 
+void ExpectedSubjects::remove(const nats::ConnInfo& connection) {
+  subjects_.erase(connection_id(connection));
+}
+
 std::set<std::string> ExpectedSubjects::update(const std::vector<nats::ConnInfo>& clients) {
-  auto others = count_subjects(clients);
+  std::set<std::string> new_subjects;
+  for (const auto& client : clients) {
+    if (subjects_.contains(connection_id(client))) {
+      remove_unsubscribed(client);  // it was not disconnected
+    } else {
+      const auto subjects = lasting_subjects(client);
+      new_subjects.insert(subjects.begin(), subjects.end());
+    }
+  }
+  auto current = count_subjects(clients);
   std::set<std::string> missing;
   for (const auto& [subject, count] : expected()) {
-    if (others[subject] >= count) seen_.insert(subject);
+    if (current[subject] >= count) seen_.insert(subject);
     if (!seen_.contains(subject)) missing.insert(subject);
-    others.erase(subject);
+    new_subjects.erase(subject);
+    new_subjects.erase(subject.substr(0, subject.find(' ')));  // it has left its queue group
   }
-  if (missing.size() <= others.size()) missing.clear();
+  if (missing.size() <= new_subjects.size()) missing.clear();
   return missing;
 }
 
 base::Json ExpectedSubjects::to_json() const {
   auto connections = base::Json::array();
-  for (const auto& [address, subjects] : subjects_)
-    connections.push(base::Json::object({{"address", address}, {"subjects", subjects}}));
+  for (const auto& [id, subjects] : subjects_)
+    connections.push(base::Json::object({{"id", id}, {"subjects", subjects}}));
   return base::Json::object(
       {{"connections", std::move(connections)}, {"seen", std::vector(seen_.begin(), seen_.end())}});
 }
@@ -102,7 +123,7 @@ base::Json ExpectedSubjects::to_json() const {
 ExpectedSubjects ExpectedSubjects::from_json(const base::Json& json) {
   ExpectedSubjects expected;
   for (const auto& connection : json["connections"].items())
-    expected.subjects_[connection["address"].text()] = connection["subjects"].texts();
+    expected.subjects_[connection["id"].text()] = connection["subjects"].texts();
   const auto seen = json["seen"].texts();
   expected.seen_ = {seen.begin(), seen.end()};
   return expected;

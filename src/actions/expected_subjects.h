@@ -14,15 +14,17 @@ namespace actions {
 // The subjects to which a group of clients must subscribe again after a reconnect. Pure.
 //
 // Applications also change their subscriptions by themselves. So inboxes are ignored, a subject
-// needs to be seen only once, and each new subject stands in for a missing one.
+// needs to be seen only once, and each new subject of a new connection stands in for a
+// missing one.
 class ExpectedSubjects {
  public:
   // Expects the subjects of these clients. Those that are expected already and that they lack remain
   // expected.
   void expect(const std::vector<nats::ConnInfo>& clients);
 
-  // Expects only these of the subjects of an expected connection.
-  void reduce(const nats::ConnInfo& connection, const std::vector<std::string>& subjects);
+  // No longer expects the subjects of this connection that it lacks now, or all of them.
+  void remove_unsubscribed(const nats::ConnInfo& connection);
+  void remove(const nats::ConnInfo& connection);
 
   // Notes the subjects of the group's open connections. Returns the missing ones.
   std::set<std::string> update(const std::vector<nats::ConnInfo>& clients);
@@ -35,7 +37,7 @@ class ExpectedSubjects {
 
   Counts expected() const;
 
-  std::map<std::string, std::vector<std::string>> subjects_;  // by address of the connection
+  std::map<std::string, std::vector<std::string>> subjects_;  // by connection
   std::set<std::string> seen_;  // since expect(), with all their subscribers
 };
 

@@ -261,7 +261,8 @@ std::string describe_missing_clients(const plan::Plan& plan,
       expected->empty() ? MissingClients() : find_missing(poller, *expected);
   if (!missing_clients.empty()) {
     return fmt::format(
-        "disconnected clients have not returned{}: {}; restart them; for clients "
+        "disconnected clients have not returned{}: {}; check their logs and restart them; for "
+        "clients "
         "or subscriptions that come and go, add their names to policy.accept_missing_clients",
         plan.has_unmonitored_servers() ? ", unless to an excluded server" : "",
         missing_clients.text());

@@ -226,8 +226,7 @@ void add_user(Logins& logins, const ConfigValue* user, const std::string& accoun
   const auto name = text_in(user, {"user", "username", "nkey"});
   if (name.empty()) return;
   logins.accounts[name] = account;
-  if (auto password = text_in(user, {"password", "pass"}); !password.empty())
-    logins.passwords[name] = std::move(password);
+  if (!find_any(user, {"nkey"})) logins.passwords[name] = text_in(user, {"password", "pass"});
 }
 
 void add_users(Logins& logins, const ConfigValue* users, const std::string& account) {

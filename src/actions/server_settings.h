@@ -61,7 +61,7 @@ JetStreamOptions jetstream_options(const nats::ConfigValue& config);
 // The logins that the config defines; absent with JWTs or an authorization service.
 struct Logins {
   std::map<std::string, std::string> accounts = {};   // by user name or public key
-  std::map<std::string, std::string> passwords = {};  // by user name, if it has one; may be a hash
+  std::map<std::string, std::string> passwords = {};  // by user name; may be a hash, or empty
   std::optional<std::string> anonymous = {};          // the account of clients without credentials
   bool token = false;
   bool needed = false;  // clients need credentials, or no_auth_user applies

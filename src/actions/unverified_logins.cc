@@ -15,9 +15,9 @@ namespace {
 
 constexpr std::size_t kMaxNamedUsers = 5;
 
-// Returns the users with a password on disk that clients of the running server can have used.
-std::set<std::string> users_with_password(const Logins& logins,
-                                          const std::vector<std::string>& running_accounts) {
+// Returns the users on disk, except NKeys, that clients of the running server can have used.
+std::set<std::string> existing_users(const Logins& logins,
+                                     const std::vector<std::string>& running_accounts) {
   std::set<std::string> users;
   for (const auto& [user, password] : logins.passwords) {
     if (base::contains(running_accounts, logins.accounts.at(user))) users.insert(user);
@@ -60,7 +60,7 @@ std::string find_unverified_logins(const plan::Plan& plan,
   if (!accounts || !closed) return "the server does not list its accounts or closed connections";
   if (const auto former = count_clients(find_former_users(*closed, *logins)); !former.empty())
     return "the config rejects or moves clients that were connected: " + client_names(former);
-  auto users = users_with_password(*logins, *accounts);
+  auto users = existing_users(*logins, *accounts);
   remove_users_of_plan(users, *logins, plan);
   // Its clients may have sent no password.
   const auto* no_auth_user = config.find("no_auth_user");

@@ -3,8 +3,10 @@
 
 #include "exec/for_each_node_parallel.h"
 #include "gates/server_config.h"
+#include "monitor/snapshot_summary.h"
 #include "nats/version.h"
 
+#include <algorithm>
 #include <iterator>
 
 #include <fmt/core.h>
@@ -40,6 +42,7 @@ AssetFacts asset_of(const std::string& account, const nats::StreamDetail& stream
       {"discard_new_per_subject", config.discard_new_per_subject},
       {"near_max_msgs", rejects && is_near_limit(state.messages + 1, config.max_msgs)},
       {"near_max_bytes", rejects && is_near_limit(state.bytes + next_size, config.max_bytes)},
+      {"max_msgs_in_memory", config.storage == "memory" && config.max_msgs > 0},
       {"first_seq", config.first_seq > 1},
       {"subject_transform", is_set(config.subject_transform)},
       {"consumer_limits", is_set(config.consumer_limits)},
@@ -67,10 +70,16 @@ AssetFacts asset_of(const std::string& name,
 // Collects each stream and consumer once, regardless of the number of servers that report it.
 class Assets {
  public:
+  explicit Assets(bool has_clients) : has_clients_(has_clients) {}
+
   void add(const nats::Jsz& jsz) {
     for (const auto& account : jsz.account_details) {
       for (const auto& stream : account.stream_detail) {
         auto asset = asset_of(account.name, stream);
+        const auto last = base::parse_time(stream.state.last_ts);
+        if (has_clients_ && stream.state.last_seq > 0 &&
+            (!last || jsz.now - *last < std::chrono::hours(1)))
+          asset.uses.insert("publishers");
         for (const auto& consumer : stream.consumer_detail)
           add_asset(asset_of(asset.name, stream.config, consumer));
         add_asset(std::move(asset));
@@ -92,6 +101,7 @@ class Assets {
     entry = std::move(asset);
   }
 
+  bool has_clients_;
   std::map<std::string, AssetFacts> by_name_;
 };
 
@@ -148,7 +158,10 @@ rules::Facts version_facts(const plan::Plan& plan,
   rules::Facts facts{.target = plan.release.version,
                      .requires_rollback = plan.policy.on_failure == plan::OnFailure::rollback};
   facts.accepted = {plan.policy.accept_rules.begin(), plan.policy.accept_rules.end()};
-  Assets assets;
+  Assets assets(std::ranges::any_of(now.nodes, [](const auto& node) {
+    const auto& varz = node.second.varz;
+    return monitor::client_count(node.second) > 0 || (varz && varz->leafnodes > 0);
+  }));
   bool all_known = true;
   for (const auto& node : plan.nodes) {
     const auto* sample = now.find(node.name);

@@ -65,11 +65,8 @@ std::optional<run::RunState> find_previous_run(const run::RunStore& store, const
   return {};
 }
 
-bool repeats_failure(const run::RunState& previous,
-                     const plan::Plan& plan,
-                     const playbook::Playbook& playbook) {
-  return previous.exit_code != run::kSuccess && previous.release == plan.release.version &&
-         previous.playbook == playbook.name;
+bool repeats_failure(const run::RunState& previous, const plan::Plan& plan) {
+  return previous.exit_code != run::kSuccess && previous.release == plan.release.version;
 }
 
 // A repeated command, such as the retry of a CI job, must not turn a failed run into a success.
@@ -127,8 +124,7 @@ int upgrade(const Globals& globals, const UpgradeOptions& options) {
                  .playbook = playbook->name,
                  .command = "upgrade",
                  .verified = success_message(session->plan)};
-  if (previous && repeats_failure(*previous, session->plan, *playbook) &&
-      !options.run_options.take_over)
+  if (previous && repeats_failure(*previous, session->plan) && !options.run_options.take_over)
     new_run.repeats = previous->run;
   if (is_unfinished && !previous->scaled.empty()) {
     new_run.verified += fmt::format("; run {} left additional replicas; remove them with {}",

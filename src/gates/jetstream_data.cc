@@ -52,8 +52,10 @@ bool differs_while_idle(const JetStreamContext& jetstream,
 bool may_have_expired(const GroupReplica& replica, const std::string& message_time) {
   const auto max_age = replica.stream->config.max_age;
   const auto time = base::parse_time(message_time);
+  const auto margin =
+      std::clamp<base::nanoseconds>(max_age / 2, std::chrono::seconds(10), kClockMargin);
   return max_age > base::nanoseconds(0) &&
-         (!time || replica.sample->jsz.now - *time + kClockMargin >= max_age);
+         (!time || replica.sample->jsz.now - *time + margin >= max_age);
 }
 
 // Returns whether the replica lacked, in an earlier sample, the oldest messages that the leader
@@ -73,6 +75,20 @@ bool lacks_oldest_messages(const JetStreamContext& jetstream,
   const auto expected_first = base::parse_time(expected.first_ts);
   return !may_have_expired(leader, expected.first_ts) ||
          (first && expected_first && *first - *expected_first > kClockMargin);
+}
+
+// Returns whether one has a higher sequence than the other for the same last message. Replicas
+// share the times of their messages, so one has stored a message that the other has rejected.
+bool has_shifted_sequences(const GroupReplica& replica, const GroupReplica& leader) {
+  const auto& [behind, ahead] = std::minmax(
+      stream_state(replica), stream_state(leader), [](const auto& one, const auto& other) {
+        return one.last_seq < other.last_seq;
+      });
+  const auto behind_time = base::parse_time(behind.last_ts);
+  const auto ahead_time = base::parse_time(ahead.last_ts);
+  return nats::removes_oldest_only(leader.stream->config) && behind.last_seq < ahead.last_seq &&
+         behind.messages > 0 && ahead.messages > 0 && behind_time && ahead_time &&
+         *ahead_time == *behind_time;
 }
 
 // Does not suggest a peer removal: if there are only as many servers as replicas, it removes the
@@ -111,6 +127,15 @@ void check_replica(LimitedResults& problems,
                              leader->node,
                              stream_state(*earlier).last_seq),
                  "all messages of its leader",
+                 damaged_replica_hint(group));
+  } else if (has_shifted_sequences(replica, *leader)) {
+    problems.add(replica.node,
+                 fmt::format("{} has its last message at sequence {}, its leader {} at {}",
+                             group.name(),
+                             last_seq,
+                             leader->node,
+                             stream_state(*leader).last_seq),
+                 "the same messages",
                  damaged_replica_hint(group));
   } else if (differs_while_idle(jetstream, key, replica, *leader) ||
              lacks_oldest_messages(jetstream, key, replica, *leader)) {
@@ -163,16 +188,19 @@ std::vector<ConditionResult> streams_caught_up(const GateContext& context) {
                          });
 }
 
-// Returns whether max_msgs or max_bytes may have removed messages. The margin allows for large ones.
-bool may_be_full(const GroupReplica& replica) {
-  constexpr std::uint64_t kMessageMargin = 8 * 1024 * 1024;
+// Returns whether max_msgs or max_bytes may have removed messages since the baseline.
+bool may_be_full(const GroupReplica& replica,
+                 const monitor::StreamBaseline& baseline,
+                 std::uint64_t max_payload) {
   const auto& config = replica.stream->config;
   const auto& state = stream_state(replica);
   const auto reaches = [](std::uint64_t used, std::int64_t limit) {
     return limit > 0 && used >= static_cast<std::uint64_t>(limit);
   };
+  // The last message that max_bytes has removed may have been a large one.
   return reaches(state.messages, config.max_msgs) ||
-         reaches(2 * (state.bytes + kMessageMargin), config.max_bytes);
+         (state.last_seq > baseline.last_seq &&
+          reaches(state.bytes + 2 * max_payload, config.max_bytes));
 }
 
 // Returns the number of sequences without a message between the first and the last one.
@@ -183,9 +211,11 @@ std::uint64_t count_gaps(const auto& state) {
 
 // For a stream whose limits remove only its oldest messages. Returns which messages it lacks
 // although no limit can have removed them; empty if there are none.
-std::string find_loss(const GroupReplica& leader, const monitor::StreamBaseline& baseline) {
+std::string find_loss(const GroupReplica& leader,
+                      const monitor::StreamBaseline& baseline,
+                      std::uint64_t max_payload) {
   const auto& now = stream_state(leader);
-  const bool is_full = may_be_full(leader);
+  const bool is_full = may_be_full(leader, baseline, max_payload);
   if (baseline.messages > 0 && !is_full && !may_have_expired(leader, baseline.first_ts)) {
     if (now.messages < baseline.messages)
       return fmt::format("had {} messages and now has {}", baseline.messages, now.messages);
@@ -206,7 +236,8 @@ std::string find_loss(const GroupReplica& leader, const monitor::StreamBaseline&
 
 // Returns how the stream differs from its baseline in an unexpected way; empty if it does not.
 std::string find_unexpected_change(const GroupReplica& leader,
-                                   const monitor::StreamBaseline& baseline) {
+                                   const monitor::StreamBaseline& baseline,
+                                   std::uint64_t max_payload) {
   const auto& now = stream_state(leader);
   if (now.last_seq < baseline.last_seq)
     return fmt::format("ended at sequence {} and now ends at {}", baseline.last_seq, now.last_seq);
@@ -223,7 +254,7 @@ std::string find_unexpected_change(const GroupReplica& leader,
         now.messages);
   }
   if (!nats::removes_oldest_only(leader.stream->config)) return {};
-  const auto loss = find_loss(leader, baseline);
+  const auto loss = find_loss(leader, baseline, max_payload);
   if (loss.empty()) return {};
   return loss +
          ", which its limits do not explain; if applications delete its messages, the plan must "
@@ -292,17 +323,26 @@ void check_limit(LimitedResults& problems,
   }
 }
 
+std::uint64_t largest_max_payload(const monitor::Snapshot& samples) {
+  std::int64_t largest = 1024 * 1024;  // the default
+  for (const auto& [node, sample] : samples.nodes) {
+    if (sample.varz) largest = std::max<std::int64_t>(largest, sample.varz->max_payload);
+  }
+  return static_cast<std::uint64_t>(largest);
+}
+
 std::vector<ConditionResult> no_stream_data_lost(const GateContext& context) {
   return compare_with_baseline(
       "no-stream-data-lost",
       context,
       "every stream has its previous messages",
       [&](LimitedResults& problems, const JetStreamContext& jetstream, const auto& before) {
+        const auto max_payload = largest_max_payload(jetstream.samples);
         for (const auto& [key, baseline] : before.streams) {
           if (is_loss_accepted(context, key)) continue;
           const auto* leader = find_leader(jetstream, key);
           const auto change = leader
-                                  ? find_unexpected_change(*leader, baseline)
+                                  ? find_unexpected_change(*leader, baseline, max_payload)
                                   : fmt::format("with {} messages is not available on any server",
                                                 baseline.messages);
           if (!change.empty())

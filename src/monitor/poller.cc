@@ -52,6 +52,14 @@ struct NodePoller {
 
 using NodePollerPtr = std::shared_ptr<NodePoller>;
 
+base::Json connz_options(Poller::Subjects subjects) {
+  if (subjects == Poller::Subjects::omit)
+    return base::Json::object({{"auth", true}, {"limit", kClientsPerPage}});
+  // Only the details have the queue group. They take 200 bytes per subscription.
+  return base::Json::object(
+      {{"auth", true}, {"limit", kClientsPerPage / 4}, {"subscriptions_detail", true}});
+}
+
 }  // namespace
 
 // Leader/follower thread pool: few threads poll many nodes. The leader waits for the next due node
@@ -265,27 +273,24 @@ base::Result<std::vector<std::string>> Poller::accounts(const std::string& node)
 base::Result<std::vector<nats::ConnInfo>> Poller::clients(const std::string& node,
                                                           Subjects subjects) const {
   const auto server = TRY(state_->open_client(node));
+  auto options = connz_options(subjects);
   std::vector<nats::ConnInfo> all;
   for (;;) {
-    const auto options = base::Json::object({{"auth", true},
-                                             {"subscriptions", subjects == Subjects::list},
-                                             {"limit", kClientsPerPage},
-                                             {"offset", static_cast<std::int64_t>(all.size())}});
+    options.set("offset", static_cast<std::int64_t>(all.size()));
     const auto response = TRY(server->request(MonitoringEndpoint::connz, options, kPageTimeout));
     auto page = TRY(nats::Connz::from_json(response));
     for (auto& client : page.connections)
       all.push_back(std::move(client));
-    if (page.connections.size() < static_cast<std::size_t>(kClientsPerPage)) return all;
+    if (page.connections.size() < options["limit"].unsigned_integer()) return all;
   }
 }
 
 base::Result<std::vector<nats::ConnInfo>> Poller::closed_clients(const std::string& node,
                                                                  Subjects subjects) const {
-  const auto options = base::Json::object({{"state", kClosedConnections},
-                                           {"sort", "stop"},
-                                           {"auth", true},
-                                           {"subscriptions", subjects == Subjects::list},
-                                           {"limit", kClientsPerPage}});
+  auto options = connz_options(subjects);
+  options.set("state", kClosedConnections);
+  options.set("sort", "stop");
+  options.set("limit", kClientsPerPage);
   const auto response = TRY(request(node, MonitoringEndpoint::connz, options));
   return TRY(nats::Connz::from_json(response)).connections;
 }

@@ -153,6 +153,34 @@ rules:
       during the upgrade
     source: nats-server server/stream.go, processJetStreamMsg; seen with 2.10.27 and 2.15.1
 
+  - id: duplicate-messages
+    kind: mixed-mesh
+    from: "<2.10.14"
+    to: ">=2.10.14"
+    when: { jetstream: clustered, asset_uses: publishers }
+    severity: error
+    acceptable: true
+    message: >-
+      since 2.10.14 a replica stores the messages that an older leader rejects as duplicates (Nats-Msg-Id), so
+      that replicas differ permanently; monitoring does not show whether clients use that header; streams
+      with messages of the last hour: {matches}
+    hint: >-
+      stop publishers that repeat messages with that header during the upgrade, and accept this rule;
+      policy.jetstream.verify_content compares the replicas afterwards
+    source: nats-server server/stream.go, processJetStreamMsg, of 2.10.12 and 2.10.14; seen with 2.9.10 and 2.10.27
+
+  - id: memory-stream-catch-up
+    kind: mixed-mesh
+    from: "<2.10"
+    to: ">=2.10"
+    when: { jetstream: clustered, asset_uses: max_msgs_in_memory }
+    severity: warning
+    message: >-
+      an upgraded replica of a memory stream that has reached max_msgs may never catch up with a 2.9 leader
+      ("last sequence mismatch"), and the run pauses: {matches}
+    hint: if it does, scale the stream to one replica and back (nats stream edit --replicas), and resume the run
+    source: seen with 2.9.10 and 2.10.27
+
   - id: strict-api
     kind: upgrade
     from: "<2.12"

@@ -20,7 +20,8 @@ nats::ConnInfo go_client(const std::string& name, const std::string& ip = "10.0.
 nats::ConnInfo subscriber(const std::vector<std::string>& subjects, int port = 1000) {
   auto client = go_client("shop");
   client.port = port;
-  client.subscriptions_list = subjects;
+  for (const auto& subject : subjects)
+    client.subscriptions_list_detail.push_back({.subject = subject});
   return client;
 }
 
@@ -99,13 +100,27 @@ TEST_SUITE("actions: expected clients") {
     CHECK(missing_from(expected, {}) == "service (10.0.0.1)");
   }
 
-  TEST_CASE("a client is not back without one of its subjects") {
-    const auto before = subscriber({"orders", "refunds", "session.1"});
+  TEST_CASE("a client is not back without one of its subjects or queue groups") {
+    const auto before = subscriber({"orders", "refunds", "session.1"}, 1);
     const auto expected = expecting({before}, {before});
     CHECK(missing_from(expected, {subscriber({"orders", "session.1"})}) ==
           "shop (10.0.0.1) without its subscription to refunds");
     CHECK(missing_from(expected, {subscriber({"orders", "session.2"})}) != "");
     CHECK(missing_from(expected, {subscriber({"orders", "refunds", "session.2"})}) == "");
+    auto worker = subscriber({"jobs"}, 1);
+    worker.subscriptions_list_detail.front().qgroup = "q";
+    CHECK(missing_from(expecting({worker}, {worker}), {subscriber({"jobs"})}) != "");
+    const auto tenant = subscriber({"a", "tenant.Xk3vR8uQmZ1pLw0aB7cD9e.orders"}, 1);
+    CHECK(missing_from(expecting({tenant}, {tenant}), {subscriber({"a"})}) != "");
+  }
+
+  TEST_CASE("a client that stays connected may change its subscriptions, and replaces none") {
+    const auto leaving = subscriber({"orders", "payments"}, 1);
+    const auto expected = expecting({leaving}, {leaving, subscriber({"orders", "job.42"}, 2)});
+    CHECK(missing_from(expected,
+                       {subscriber({"orders", "payments"}, 3), subscriber({"orders"}, 2)}) == "");
+    CHECK(missing_from(expected,
+                       {subscriber({"orders"}, 3), subscriber({"orders", "job.43"}, 2)}) != "");
   }
 
   TEST_CASE("another subscriber of the same name does not replace a missing subscription") {

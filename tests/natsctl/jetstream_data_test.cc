@@ -249,6 +249,39 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK_FALSE(is_met_with("2026-01-01T09:00:00Z"));
   }
 
+  TEST_CASE("a replica that has stored a duplicate is found under load") {
+    JetStreamFixture fixture;
+    const auto is_met_with = [&](const std::string& last_time_on_d) {
+      fixture.stream().last = fixture.stream().messages += 10;
+      fixture.show([&](const std::string& node, nats::Jsz& jsz) {
+        auto& state = jsz.account_details[0].stream_detail[0].state;
+        state.last_ts = node == "D" ? last_time_on_d : "2026-01-01T00:00:00.1Z";
+        if (node == "D") state.messages = ++state.last_seq;
+      });
+      return fixture.is_met({"streams-caught-up"});
+    };
+    CHECK(is_met_with("2026-01-01T00:00:00.2Z"));  // it was asked later
+    CHECK_FALSE(is_met_with("2026-01-01T00:00:00.1Z"));
+  }
+
+  TEST_CASE("small limits do not explain the loss of a few recent messages") {
+    JetStreamFixture fixture;
+    for (auto& [node, before] : fixture.before) {
+      if (before.jetstream)
+        before.jetstream->streams["APP > ORDERS"].first_ts = "2026-01-01T00:00:00Z";
+    }
+    fixture.stream().first = 101;
+    fixture.stream().last = 300;
+    fixture.stream().messages = 200;
+    fixture.show_twice([&](const std::string&, nats::Jsz& jsz) {
+      auto& config = jsz.account_details[0].stream_detail[0].config;
+      config.max_bytes = 10'000'000;
+      config.max_age = std::chrono::minutes(5);
+      jsz.now = *base::parse_time("2026-01-01T00:01:00Z");
+    });
+    CHECK(has(fixture.unmet("no-stream-data-lost"), "now starts at 101"));
+  }
+
   TEST_CASE("a durable consumer keeps its acknowledgments") {
     JetStreamFixture fixture(FakeStream{.consumers = {{}}});
     fixture.stream().consumers[0].ack_floor = 4;

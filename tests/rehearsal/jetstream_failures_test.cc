@@ -147,6 +147,7 @@ TEST_SUITE("rehearsal: failures") {
     JetStreamClient client(urls_of(testbed, options));
     client.make_stream("ORDERS", 3);
     REQUIRE(client.publish("ORDERS.1"));
+    testbed.change_plan("policy: {", "policy: { accept_rules: [duplicate-messages],");
     const auto dies = rehearsal::fake_server_binary(
         testbed, options.to.version, "echo 'nats-server: open /logs: no such folder' >&2; exit 1");
     testbed.change_plan(options.to.binary, dies);
@@ -174,6 +175,7 @@ TEST_SUITE("rehearsal: failures") {
     client.make_stream("ORDERS", 3);
     for (int i = 0; i < 20; ++i)
       REQUIRE(client.publish("ORDERS.1"));
+    testbed.change_plan("policy: {", "policy: { accept_rules: [duplicate-messages],");
     // The new server runs, but the gate never passes.
     auto playbook = *base::read_file(support::in_project("playbooks/rolling.yaml"));
     const std::string expected = "on-target-version, identity";

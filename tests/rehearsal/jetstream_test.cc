@@ -102,9 +102,9 @@ TEST_SUITE("rehearsal: jetstream") {
     CHECK(refused.has("accept_loss: [$G/CACHE]"));
     cluster.testbed->change_plan(
         "policy: { jetstream: { keep_online: [] },",
-        // This test creates no mirror.
+        // This test creates no mirror, and publishes without headers.
         "policy: { jetstream: { accept_offline: [SINGLE], accept_loss: [CACHE] }, "
-        "accept_rules: [raft-delete-range-possible, expected-sequence],");
+        "accept_rules: [raft-delete-range-possible, expected-sequence, duplicate-messages],");
 
     rehearsal::Traffic traffic(cluster.urls, "ORDERS.2");
     for (const std::string line : {"2.10", "newest"}) {

@@ -143,6 +143,7 @@ TEST_SUITE("rehearsal: next start") {
     JetStreamClient client(urls_of(testbed));
     client.make_stream("ORDERS", 3, R"({"max_bytes":50000000})");
     REQUIRE(client.publish("ORDERS.1"));
+    testbed.change_plan("policy: {", "policy: { accept_rules: [duplicate-messages],");
     const auto good = testbed.natsctl({"check", testbed.plan()});
     CAPTURE(good.text);
     REQUIRE(good.exit_code == 0);

@@ -178,8 +178,11 @@ TEST_CASE("a password that is edited just after a reload is found") {
 
 TEST_CASE("a reload does not change the logins of absent clients unless the plan accepts it") {
   const RunningPair pair(
-      "no_auth_user: app\naccounts { APP { users: [ { user: app }, { user: job, password: old } ] "
-      "} }");
+      "accounts { APP { users: [ { user: app, password: app }, { user: job, password: old } ] } }");
+  pair.testbed.file("app.password", "app");
+  pair.testbed.file("before.yaml",
+                    *base::read_file(pair.testbed.before()) +
+                        "auth: { user: app, password_file: app.password }\n");
   const auto& testbed = pair.testbed;
   testbed.up();
   const auto check = [&] {
@@ -208,6 +211,14 @@ TEST_CASE("a reload does not change the logins of absent clients unless the plan
     const auto job = connect();  // the run would notice if the reload locked it out
     const auto result = check();
     CHECK_MESSAGE(result.exit_code == 0, result.text);
+  }
+  SUBCASE("a password that is removed") {
+    edit_both(", password: old", "");
+    refuses("no connected client uses the password of job");
+  }
+  SUBCASE("the types of connections") {
+    edit_both("password: app", "password: app, allowed_connection_types: [WEBSOCKET]");
+    refuses("add permissions");
   }
   SUBCASE("a user") {
     connect()->close();

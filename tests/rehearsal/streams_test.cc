@@ -41,9 +41,9 @@ rehearsal::TestbedOptions three_servers(const std::string& from, const std::stri
 struct Shop {
   Shop(const std::string& from, const std::string& to) : testbed(three_servers(from, to)) {
     testbed.change_plan("use: always", "use: auto");
-    testbed.change_plan(
-        "policy: {",
-        "policy: { jetstream: { }, accept_rules: [raft-delete-range-possible, expected-sequence],");
+    testbed.change_plan("policy: {",
+                        "policy: { jetstream: { }, accept_rules: [raft-delete-range-possible, "
+                        "expected-sequence, duplicate-messages],");
     testbed.up();
     for (const auto* node : {"A", "B", "D"})
       urls.push_back(fmt::format("nats://shop:shop@127.0.0.1:{}", testbed.client_port(node)));

@@ -247,7 +247,8 @@ TEST_SUITE("rehearsal: super-cluster") {
     CHECK(refused.exit_code == 3);
     CHECK(refused.has("of domain leaf has its only replica there"));
     CHECK(refused.has("L: only server of its cluster"));
-    testbed.change_plan("policy: {", "policy: { accept_interruption: true,");
+    testbed.change_plan("policy: {",
+                        "policy: { accept_interruption: true, accept_rules: [duplicate-messages],");
 
     const auto planned = testbed.natsctl({"plan", testbed.plan()});
     CAPTURE(planned.text);

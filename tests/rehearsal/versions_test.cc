@@ -2,6 +2,8 @@
 
 // Compatibility rules of `natsctl check` on real servers: supported and unsupported upgrade paths.
 #include "base/files.h"
+#include "base/text.h"
+#include "tests/rehearsal/jetstream_client.h"
 #include "tests/rehearsal/testbed.h"
 #include "tests/support/eventually.h"
 
@@ -99,6 +101,18 @@ TEST_CASE("an upgrade with JetStream from 2.10 to 2.15 is rejected with an upgra
 
   testbed.change_plan("policy: {", "policy: { accept_rules: [raft-delete-range],");
   CHECK(testbed.natsctl({"check", testbed.plan()}).has("it cannot be accepted"));
+}
+
+TEST_CASE("publishers that may repeat messages must be accepted from 2.9 to 2.10") {
+  Testbed testbed(options("2.9", "2.10"));
+  with_jetstream(testbed);
+  testbed.up();
+  rehearsal::JetStreamClient client(base::split(testbed.urls(), ','));
+  client.make_stream("ORDERS", 3, R"({"subjects":["orders"],"storage":"memory","max_msgs":10})");
+  const auto idle = check(testbed, "preflight passed");
+  CHECK(idle.has("memory-stream-catch-up"));
+  REQUIRE(testbed.natsctl({"pub", "-s", testbed.urls(), "orders", "x"}).exit_code == 0);
+  CHECK(check(testbed, "accept_rules: [duplicate-messages]").exit_code == 3);
 }
 
 TEST_CASE("a 2.15 store is not downgraded to 2.9, nor its settings to 2.10") {
