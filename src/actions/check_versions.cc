@@ -4,6 +4,10 @@
 #include "rules/evaluate_rules.h"
 #include "rules/rule_reader.h"
 
+#include <algorithm>
+
+#include <fmt/core.h>
+
 namespace actions {
 
 namespace {
@@ -65,6 +69,28 @@ std::string rollback_blocker(const plan::Plan& plan,
     if (found.direction == rules::Direction::rollback && rule->kind == rules::Kind::downgrade &&
         found.severity == rules::Severity::error)
       return found.message;
+  }
+  return {};
+}
+
+std::string find_late_incompatibility(const plan::Plan& plan,
+                                      const monitor::Snapshot& now,
+                                      const monitor::Baseline& before) {
+  auto facts = version_facts(plan, now, gates::read_server_configs(plan));
+  if (!facts.assets) return {};  // the verification reports that
+  for (auto& server : facts.servers) {
+    if (const auto at = before.find(server.name); at != before.end())
+      server.version = at->second.version;
+  }
+  const auto findings = rules::evaluate_rules(rules::built_in_rules(), facts);
+  facts.assets->clear();
+  const auto without_streams = rules::evaluate_rules(rules::built_in_rules(), facts);
+  for (const auto& found : findings) {
+    if (found.severity == rules::Severity::error &&
+        rules::built_in_rules().find(found.rule)->kind == rules::Kind::mixed_mesh &&
+        std::ranges::find(without_streams, found.rule, &rules::Finding::rule) ==
+            without_streams.end())
+      return fmt::format("{} [{}]", found.message, found.rule);
   }
   return {};
 }

@@ -52,6 +52,48 @@ std::map<std::string, int> count_subjects(const std::vector<nats::ConnInfo>& cli
   return counts;
 }
 
+// The new subjects of the connections that clients have opened since.
+class Replacements {
+ public:
+  Replacements(const std::map<std::string, int>& expected,
+               const std::vector<std::vector<std::string>>& connections) {
+    std::set<std::string> known;  // without queue groups: leaving one replaces nothing
+    for (const auto& [subject, count] : expected)
+      known.insert(without_queue(subject));
+    for (auto subjects : connections) {
+      const auto added = std::ranges::partition(
+          subjects, [&](const auto& subject) { return known.contains(without_queue(subject)); });
+      new_subjects_.insert(added.begin(), added.end());
+      if (added.size() == subjects.size())
+        most_of_unrelated_ = std::max(most_of_unrelated_, added.size());
+      for (auto kept = subjects.begin(); kept != added.begin(); ++kept)
+        most_by_subject_[*kept] = std::max(most_by_subject_[*kept], added.size());
+    }
+  }
+
+  std::size_t total() const { return new_subjects_.size(); }
+
+  // Returns the most new subjects of a connection that can be the successor of one with `subjects`:
+  // it shares a subject with that one, or with none.
+  std::size_t most_for(const std::vector<std::string>& subjects) const {
+    auto most = most_of_unrelated_;
+    for (const auto& subject : subjects) {
+      if (const auto at = most_by_subject_.find(subject); at != most_by_subject_.end())
+        most = std::max(most, at->second);
+    }
+    return most;
+  }
+
+ private:
+  static std::string without_queue(const std::string& subject) {
+    return subject.substr(0, subject.find(' '));
+  }
+
+  std::set<std::string> new_subjects_;
+  std::map<std::string, std::size_t> most_by_subject_;
+  std::size_t most_of_unrelated_ = 0;
+};
+
 }  // namespace
 
 ExpectedSubjects::Counts ExpectedSubjects::expected() const {
@@ -91,25 +133,32 @@ void ExpectedSubjects::remove(const nats::ConnInfo& connection) {
 }
 
 std::set<std::string> ExpectedSubjects::update(const std::vector<nats::ConnInfo>& clients) {
-  std::set<std::string> new_subjects;
+  std::vector<std::vector<std::string>> reconnected;
   for (const auto& client : clients) {
     if (subjects_.contains(connection_id(client))) {
       remove_unsubscribed(client);  // it was not disconnected
     } else {
-      const auto subjects = lasting_subjects(client);
-      new_subjects.insert(subjects.begin(), subjects.end());
+      reconnected.push_back(lasting_subjects(client));
     }
   }
   auto current = count_subjects(clients);
+  const auto counts = expected();
   std::set<std::string> missing;
-  for (const auto& [subject, count] : expected()) {
+  for (const auto& [subject, count] : counts) {
     if (current[subject] >= count) seen_.insert(subject);
     if (!seen_.contains(subject)) missing.insert(subject);
-    new_subjects.erase(subject);
-    new_subjects.erase(subject.substr(0, subject.find(' ')));  // it has left its queue group
   }
-  if (missing.size() <= new_subjects.size()) missing.clear();
-  return missing;
+  const Replacements replacements(counts, reconnected);
+  const bool are_replaced =
+      missing.size() <= replacements.total() &&
+      std::ranges::all_of(subjects_, [&](const auto& connection) {
+        if (connection.first == kNoConnection) return true;
+        const auto& subjects = connection.second;
+        const auto lost = std::ranges::count_if(
+            subjects, [&](const auto& subject) { return missing.contains(subject); });
+        return static_cast<std::size_t>(lost) <= replacements.most_for(subjects);
+      });
+  return are_replaced ? std::set<std::string>() : missing;
 }
 
 base::Json ExpectedSubjects::to_json() const {

@@ -191,6 +191,12 @@ std::string rollback_blocker(const plan::Plan& plan,
                              const std::string& node,
                              const monitor::NodeBaseline& before);
 
+// Returns a rule about mixed releases that would have refused the run if its streams had been as they
+// are now, at its end; empty if there is none.
+std::string find_late_incompatibility(const plan::Plan& plan,
+                                      const monitor::Snapshot& now,
+                                      const monitor::Baseline& before);
+
 // Checks that the temporary node's ports are free, that its binary runs, and that its config can be
 // created.
 std::vector<Finding> check_temp_node(const plan::Plan& plan,

@@ -58,6 +58,8 @@ std::string find_unverified_logins(const plan::Plan& plan,
   const auto accounts = poller.accounts(node);
   const auto closed = poller.closed_clients(node);
   if (!accounts || !closed) return "the server does not list its accounts or closed connections";
+  if (closed->size() >= monitor::Poller::kMaxClosedClients)
+    return "too many clients have come and gone to know their users";
   if (const auto former = count_clients(find_former_users(*closed, *logins)); !former.empty())
     return "the config rejects or moves clients that were connected: " + client_names(former);
   auto users = existing_users(*logins, *accounts);

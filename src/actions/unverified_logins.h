@@ -15,7 +15,7 @@ namespace actions {
 //
 // A password is verified by a connected client or by a login of the plan. Users of accounts that the
 // server does not have yet have no clients. Monitoring does not list users, so a removed one is found
-// only among the connections that were closed last.
+// only if it has connected since the server's start.
 std::string find_unverified_logins(const plan::Plan& plan,
                                    const std::string& node,
                                    const nats::ConfigValue& config,

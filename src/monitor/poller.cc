@@ -290,7 +290,7 @@ base::Result<std::vector<nats::ConnInfo>> Poller::closed_clients(const std::stri
   auto options = connz_options(subjects);
   options.set("state", kClosedConnections);
   options.set("sort", "stop");
-  options.set("limit", kClientsPerPage);
+  options.set("limit", kMaxClosedClients);
   const auto response = TRY(request(node, MonitoringEndpoint::connz, options));
   return TRY(nats::Connz::from_json(response)).connections;
 }

@@ -50,7 +50,8 @@ class Poller {
   base::Result<std::vector<nats::ConnInfo>> clients(const std::string& node,
                                                     Subjects subjects = Subjects::omit) const;
 
-  // Queries the connections that were closed last, up to 1,024.
+  // Queries the connections that were closed last.
+  static constexpr int kMaxClosedClients = 1024;
   base::Result<std::vector<nats::ConnInfo>> closed_clients(
       const std::string& node, Subjects subjects = Subjects::omit) const;
 

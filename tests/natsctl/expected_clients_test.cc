@@ -123,6 +123,13 @@ TEST_SUITE("actions: expected clients") {
                        {subscriber({"orders"}, 3), subscriber({"orders", "job.43"}, 2)}) != "");
   }
 
+  TEST_CASE("the new subject of one client does not replace the lost one of another") {
+    const ConnectionList all{subscriber({"u", "payments"}, 1), subscriber({"v"}, 2)};
+    const auto expected = expecting(all, all);
+    CHECK(missing_from(expected, {subscriber({"u"}, 3), subscriber({"v", "new"}, 4)}) != "");
+    CHECK(missing_from(expected, {subscriber({"u", "new"}, 3), subscriber({"v"}, 4)}) == "");
+  }
+
   TEST_CASE("another subscriber of the same name does not replace a missing subscription") {
     const auto leaving = subscriber({"orders", "refunds"}, 1);
     const auto staying = subscriber({"orders", "refunds"}, 2);

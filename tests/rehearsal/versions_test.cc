@@ -115,6 +115,27 @@ TEST_CASE("publishers that may repeat messages must be accepted from 2.9 to 2.10
   CHECK(check(testbed, "accept_rules: [duplicate-messages]").exit_code == 3);
 }
 
+TEST_CASE("such publishers fail the run if they appear after the preflight") {
+  Testbed testbed(options("2.9", "2.10"));
+  with_jetstream(testbed);
+  testbed.up();
+  call_api(
+      testbed, "STREAM.CREATE.ORDERS", R"({"name":"ORDERS","subjects":["o.>"],"num_replicas":3})");
+  check(testbed, "preflight passed");
+  const auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
+  support::eventually(
+      "the temporary node runs", [&] { return testbed.answers("C"); }, std::chrono::minutes(1));
+  rehearsal::JetStreamClient client(base::split(testbed.urls(), ','));
+  support::eventually(
+      "a message is stored",
+      [&] { return static_cast<bool>(client.publish("o.1")); },
+      std::chrono::minutes(1));
+  const auto result = running->wait();
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 5);
+  CHECK(result.has("began to apply during the run"));
+}
+
 TEST_CASE("a 2.15 store is not downgraded to 2.9, nor its settings to 2.10") {
   Testbed testbed(options("newest", "2.9"));
   with_jetstream(testbed);
