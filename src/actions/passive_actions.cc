@@ -64,6 +64,7 @@ std::vector<gates::ConditionResult> evaluate_final_conditions(Context& context) 
                            "meta-peers-match",
                            "raft-groups-have-leader",
                            "replicas-complete",
+                           "streams-caught-up",
                            "no-stream-data-lost",
                            "no-consumer-state-lost",
                            "sources-followed"},

@@ -80,15 +80,11 @@ bool lacks_oldest_messages(const JetStreamContext& jetstream,
 // Returns whether one has a higher sequence than the other for the same last message. Replicas
 // share the times of their messages, so one has stored a message that the other has rejected.
 bool has_shifted_sequences(const GroupReplica& replica, const GroupReplica& leader) {
-  const auto& [behind, ahead] = std::minmax(
-      stream_state(replica), stream_state(leader), [](const auto& one, const auto& other) {
-        return one.last_seq < other.last_seq;
-      });
-  const auto behind_time = base::parse_time(behind.last_ts);
-  const auto ahead_time = base::parse_time(ahead.last_ts);
-  return nats::removes_oldest_only(leader.stream->config) && behind.last_seq < ahead.last_seq &&
-         behind.messages > 0 && ahead.messages > 0 && behind_time && ahead_time &&
-         *ahead_time == *behind_time;
+  const auto& one = stream_state(replica);
+  const auto& other = stream_state(leader);
+  // A stream that has not stored a message since its server's start reports a zero time.
+  const bool has_time = one.last_ts >= "2000";
+  return has_time && one.last_ts == other.last_ts && one.last_seq != other.last_seq;
 }
 
 // Does not suggest a peer removal: if there are only as many servers as replicas, it removes the
@@ -96,10 +92,10 @@ bool has_shifted_sequences(const GroupReplica& replica, const GroupReplica& lead
 std::string damaged_replica_hint(const RaftGroupView& group) {
   const auto replicas = group.expected_replicas();
   return fmt::format(
-      "an overloaded server may need more time; if the replica's sequence does not advance, it or "
-      "its leader is damaged; if the leader's messages are the right ones, recreate it from its "
-      "leader, as a "
-      "user of account {}: nats stream edit {} --replicas 1, then --replicas {}",
+      "an overloaded server may need more time; otherwise it or its leader is damaged, and the one "
+      "with the higher sequence may have stored rejected messages, such as duplicates; make a "
+      "correct replica the leader, and recreate the others, as a user of account {0}: nats stream "
+      "cluster step-down {1}, nats stream edit {1} --replicas 1, then --replicas {2}",
       group.account,
       group.stream,
       replicas);

@@ -63,7 +63,7 @@ class StepListBuilder {
     const auto effect = step.type().effect;
     return effect == Effect::stages_release || effect == Effect::moves_leaders ||
            effect == Effect::balances_clients || step.type().changes_replicas() ||
-           step.type().reads_streams();
+           effect == Effect::backs_up_streams;
   }
 
   bool is_enabled(const StepTemplate& step) const {

@@ -254,6 +254,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     const auto is_met_with = [&](const std::string& last_time_on_d) {
       fixture.stream().last = fixture.stream().messages += 10;
       fixture.show([&](const std::string& node, nats::Jsz& jsz) {
+        jsz.account_details[0].stream_detail[0].config.max_msgs_per_subject = 1000;
         auto& state = jsz.account_details[0].stream_detail[0].state;
         state.last_ts = node == "D" ? last_time_on_d : "2026-01-01T00:00:00.1Z";
         if (node == "D") state.messages = ++state.last_seq;

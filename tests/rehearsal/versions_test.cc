@@ -134,6 +134,11 @@ TEST_CASE("such publishers fail the run if they appear after the preflight") {
   CAPTURE(result.text);
   CHECK(result.exit_code == 5);
   CHECK(result.has("began to apply during the run"));
+  // Follows the hint.
+  testbed.change_plan("policy: {", "policy: { jetstream: { verify_content: [ORDERS] },");
+  const auto repeated = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CHECK_MESSAGE(repeated.exit_code == 0, repeated.text);
+  CHECK(testbed.is_reported(repeated, "of 1 stream are identical on all replicas"));
 }
 
 TEST_CASE("a 2.15 store is not downgraded to 2.9, nor its settings to 2.10") {
