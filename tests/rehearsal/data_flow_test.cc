@@ -157,7 +157,7 @@ TEST_SUITE("rehearsal: data flow") {
     const auto place = testbed.path("jetstream/B/jetstream/APP/streams/ORDERS/obs/GHOST");
     support::eventually("every server has the consumer",
                         [&] { return std::filesystem::exists(place); });
-    ::kill(testbed.pid_of("B"), SIGKILL);
+    ::kill(testbed.pid_of("B"), SIGINT);  // as the meta leader, it hands over first
     support::eventually("B has ended", [&] { return !testbed.answers("B"); });
     std::filesystem::remove_all(place);
     REQUIRE(base::write_file(place, "in the way"));
