@@ -61,13 +61,14 @@ class Replacements {
     for (const auto& [subject, count] : expected)
       known.insert(without_queue(subject));
     for (auto subjects : connections) {
-      const auto added = std::ranges::partition(
-          subjects, [&](const auto& subject) { return known.contains(without_queue(subject)); });
-      new_subjects_.insert(added.begin(), added.end());
-      if (added.size() == subjects.size())
-        most_of_unrelated_ = std::max(most_of_unrelated_, added.size());
-      for (auto kept = subjects.begin(); kept != added.begin(); ++kept)
-        most_by_subject_[*kept] = std::max(most_by_subject_[*kept], added.size());
+      const auto added = std::erase_if(subjects, [&](const auto& subject) {
+        if (known.contains(without_queue(subject))) return false;
+        new_subjects_.insert(subject);
+        return true;
+      });
+      if (subjects.empty()) most_of_unrelated_ = std::max(most_of_unrelated_, added);
+      for (const auto& kept : subjects)
+        most_by_subject_[kept] = std::max(most_by_subject_[kept], added);
     }
   }
 

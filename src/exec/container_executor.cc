@@ -853,7 +853,7 @@ Result<base::WallTime> ContainerExecutor::change_time(const plan::fs::path& file
     for (const auto* type : {"bind", "volume"}) {
       const auto mounted = host_path(current, path, type);
       if (mounted.empty()) continue;
-      const auto time = host_->change_time(mounted);
+      auto time = host_->change_time(mounted);
       if (!time) return unknown;
       if (!is_mount_point(current, path) || !current.running ||
           time->time_since_epoch() <= base::nanoseconds(current.started))
