@@ -151,8 +151,7 @@ std::vector<Finding> check_modified_files(const plan::Plan& plan,
   }
   const auto review = fmt::format(
       "natsctl cannot verify that clients, leaf nodes and routes keep their {0}{2}; review them, "
-      "and "
-      "add {0} to {1}",
+      "and add {0} to {1}",
       base::join({kinds.rbegin(), kinds.rend()}, " and "),
       accept_setting(plan, kinds),
       reason.empty() ? "" : ": " + reason);

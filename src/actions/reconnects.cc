@@ -262,8 +262,8 @@ std::string describe_missing_clients(const plan::Plan& plan,
   if (!missing_clients.empty()) {
     return fmt::format(
         "disconnected clients have not returned{}: {}; check their logs and restart them; for "
-        "clients "
-        "or subscriptions that come and go, add their names to policy.accept_missing_clients",
+        "clients or subscriptions that come and go, add their names to "
+        "policy.accept_missing_clients",
         plan.has_unmonitored_servers() ? ", unless to an excluded server" : "",
         missing_clients.text());
   }

@@ -234,23 +234,21 @@ Result<Outcome> Runner::final_outcome() {
                    base::count_of(state().failed_drills, "application") +
                        " did not pass the drill" + run_.remove_temp_node_files()};
   }
-  const bool is_upgrade = options.find_outdated_servers && state().command == kUpgrade;
-  if (auto servers = is_upgrade ? options.find_outdated_servers() : std::string(); !servers.empty())
-    return Outcome{.exit_code = kHalted, .text = std::move(servers)};
-  if (const auto rule = is_upgrade
-                            ? actions::find_late_incompatibility(
-                                  run_.context.plan, run_.context.poller.poll_now(), state().before)
-                            : std::string();
-      !rule.empty()) {
-    return Outcome{
-        EventKind::run_finished,
-        kHalted,
-        fmt::format(
-            "{}, but a known incompatibility began to apply during the run: {}; compare the "
-            "replicas: add the streams to policy.jetstream.verify_content and repeat the upgrade{}",
-            state().verified,
-            rule,
-            run_.remove_temp_node_files())};
+  if (options.find_outdated_servers && state().command == kUpgrade) {
+    if (auto servers = options.find_outdated_servers(); !servers.empty())
+      return Outcome{.exit_code = kHalted, .text = std::move(servers)};
+    const auto rule = actions::find_late_incompatibility(
+        run_.context.plan, run_.context.poller.poll_now(), state().before);
+    if (!rule.empty()) {
+      return Outcome{EventKind::run_finished,
+                     kHalted,
+                     fmt::format("{}, but a known incompatibility began to apply during the run: "
+                                 "{}; compare the replicas: add the streams to "
+                                 "policy.jetstream.verify_content and repeat the upgrade{}",
+                                 state().verified,
+                                 rule,
+                                 run_.remove_temp_node_files())};
+    }
   }
   const auto missing = actions::describe_missing_clients(
       run_.context.plan, run_.context.poller, run_.recorder.directory());
