@@ -269,7 +269,6 @@ base::Result<std::vector<Change>> changes_of(const plan::Node& node,
 
 std::string accept_setting(const plan::Plan& plan, const std::set<std::string>& keys) {
   auto all = plan.policy.accept_config_changes;
-  std::erase(all, kReloadedCredentials);
   all.insert(all.end(), keys.begin(), keys.end());
   return "policy.accept_config_changes: " + base::yaml_list(all);
 }

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/check_files.h"
 
-#include "actions/server_settings.h"
-#include "base/files.h"
 #include "base/text.h"
 #include "gates/server_config.h"
-#include "monitor/certificate.h"
 
 #include <fmt/core.h>
 
@@ -16,35 +13,6 @@ namespace {
 std::string text_at(const nats::ConfigValue& block, const char* key) {
   const auto* value = block.find(key);
   return value ? value->as_text() : "";
-}
-
-// Returns why clients that accept the server's present certificate may reject the one in `pem`.
-std::string find_client_objection(const plan::Plan& plan,
-                                  const plan::Node& node,
-                                  const monitor::Certificate& next,
-                                  const std::string& pem) {
-  const auto served = monitor::served_certificate(node.client);
-  if (!served || *served == next) return {};
-  for (const auto& host : served->hosts) {
-    if (!next.hosts.contains(host)) return "lacks " + host + ", which the present one has";
-  }
-  if (!plan.auth.ca.empty()) {
-    if (monitor::is_signed_by(pem, base::read_or_empty(plan.auth.ca))) return {};
-    return "is not signed by an authority in " + plan.auth.ca.string();
-  }
-  if (next.issuer == served->issuer || monitor::is_signed_by(pem, std::nullopt)) return {};
-  return "is signed by another authority than the present one, and the plan has no auth.ca";
-}
-
-// Returns why a server with this tls block rejects the certificate of a client or another server.
-std::string find_peer_objection(exec::Executor& executor,
-                                const nats::ConfigValue& tls,
-                                const std::string& pem) {
-  const auto file = text_at(tls, "ca_file");
-  if (file.empty() || tls.find("insecure")) return {};
-  const auto authorities = executor.read_file(file);
-  if (!authorities || monitor::is_signed_by(pem, *authorities)) return {};
-  return "is not signed by an authority in " + file;
 }
 
 bool has_file_streams(const monitor::Sample& sample) {
@@ -70,48 +38,6 @@ bool lacks_directory(exec::Executor& executor,
 }
 
 }  // namespace
-
-std::vector<Finding> check_certificates(const plan::Plan& plan,
-                                        const plan::Node& node,
-                                        exec::Executor& executor,
-                                        const nats::ConfigValue& config,
-                                        base::WallTime loaded) {
-  std::vector<Finding> findings;
-  const bool accepted = plan.policy.accepts_config_change("certificates");
-  const auto report = [&](const std::string& file, const std::string& objection) {
-    if (objection.empty()) return;
-    findings.push_back(
-        {node.name,
-         fmt::format("new connections may fail: the certificate in {} {}", file, objection),
-         accepted ? "" : "correct the files, or add certificates to policy.accept_config_changes",
-         accepted ? Severity::warning : Severity::error});
-  };
-  for (const std::string name : {"", "cluster", "gateway", "leafnodes", "websocket", "mqtt"}) {
-    const auto* block = name.empty() ? &config : config.find(name);
-    const auto* tls = block ? block->find("tls") : nullptr;
-    const auto file = tls ? text_at(*tls, "cert_file") : "";
-    if (file.empty()) continue;
-    const auto pem = executor.read_file(file);
-    if (!pem) continue;  // -t reports it
-    const auto next = monitor::certificate_in(*pem);
-    if (!next) continue;
-    if (!next->is_current) report(file, "is not valid now; it ends on " + next->expires_at);
-    // Servers of a cluster verify each other with the same ca_file.
-    if (name == "cluster") report(file, find_peer_objection(executor, *tls, *pem));
-    if (name.empty()) report(file, find_client_objection(plan, node, *next, *pem));
-  }
-  if (settings_in(config).at("tls.verify") != "on") return findings;
-  // natsctl's own certificate stands for those of the clients.
-  const auto& tls = *config.find("tls");
-  if (const auto& own = plan.auth.cert; !own.empty()) {
-    report(own, find_peer_objection(executor, tls, base::read_or_empty(own)));
-  } else if (const auto file = text_at(tls, "ca_file"); !file.empty()) {
-    const auto changed = executor.change_time(gates::absolute_path(node, file));
-    if (!changed || *changed > loaded)
-      report(file, "may be newer than the one in use, and the plan has no auth.cert to test it");
-  }
-  return findings;
-}
 
 std::vector<Finding> check_directories(const plan::Node& node,
                                        exec::Executor& executor,

@@ -7,14 +7,6 @@
 // Checks the files to which a config refers, where `nats-server -t` does not.
 namespace actions {
 
-// Reports certificates on disk that clients or other servers would reject. No gate notices them
-// after a reload, because open connections stay open. `loaded`: when the server loaded its config.
-std::vector<Finding> check_certificates(const plan::Plan& plan,
-                                        const plan::Node& node,
-                                        exec::Executor& executor,
-                                        const nats::ConfigValue& config,
-                                        base::WallTime loaded);
-
 // Reports directories that the next start of a plain process would not find: those of its log file
 // and pid file, and that of its streams.
 std::vector<Finding> check_directories(const plan::Node& node,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/binary_version.h"
+#include "actions/check_certificates.h"
 #include "actions/check_files.h"
 #include "actions/complete_releases.h"
 #include "actions/config_digest.h"
@@ -236,7 +237,7 @@ void check_resources(std::vector<Finding>& findings, const NodeState& state) {
   check_new_addresses(findings, node, *sample, facts, config);
   for (const auto& more :
        {check_modified_files(plan, node, executor, *sample->varz, config, poller),
-        check_certificates(plan, node, executor, config, sample->varz->config_load_time),
+        check_certificates(plan, node, executor, *sample->varz, config),
         check_directories(node, executor, *sample, config)})
     findings.insert(findings.end(), more.begin(), more.end());
   const bool has_clients = std::any_of(now.nodes.begin(), now.nodes.end(), [](const auto& one) {

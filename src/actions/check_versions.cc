@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/version_facts.h"
 #include "base/text.h"
+#include "monitor/raft_groups.h"
 #include "rules/evaluate_rules.h"
 #include "rules/rule_reader.h"
 
@@ -74,10 +75,19 @@ std::string rollback_blocker(const plan::Plan& plan,
 }
 
 std::string find_late_incompatibility(const plan::Plan& plan,
+                                      const playbook::Steps& steps,
                                       const monitor::Snapshot& now,
                                       const monitor::Baseline& before) {
   auto facts = version_facts(plan, now, gates::read_server_configs(plan));
   if (!facts.assets) return {};  // the verification reports that
+  if (playbook::has_effect(steps, playbook::Effect::reads_replicas)) {
+    for (const auto& [key, group] : monitor::raft_groups(now)) {
+      if (!plan::matches_asset(plan.policy.jetstream.verify_content, group.account, group.stream))
+        continue;
+      const auto name = group.account + " > " + group.stream;
+      std::erase_if(*facts.assets, [&](const auto& asset) { return asset.name == name; });
+    }
+  }
   for (auto& server : facts.servers) {
     if (const auto at = before.find(server.name); at != before.end())
       server.version = at->second.version;
@@ -90,7 +100,11 @@ std::string find_late_incompatibility(const plan::Plan& plan,
         rules::built_in_rules().find(found.rule)->kind == rules::Kind::mixed_mesh &&
         std::ranges::find(without_streams, found.rule, &rules::Finding::rule) ==
             without_streams.end())
-      return fmt::format("{} [{}]", found.message, found.rule);
+      return fmt::format(
+          "{} [{}]; compare the replicas: add the streams to policy.jetstream.verify_content and "
+          "repeat the upgrade",
+          found.message,
+          found.rule);
   }
   return {};
 }

@@ -129,6 +129,14 @@ std::string config_mismatch(exec::Executor& executor,
                      digests->file.substr(0, kDigestPrefix));
 }
 
+bool is_config_unmodified(exec::Executor& executor,
+                          const plan::Node& node,
+                          const nats::Varz& varz,
+                          const nats::ConfigValue& config) {
+  const auto modified = find_modified_files(executor, node, varz, config);
+  return modified && modified->empty();
+}
+
 // NOLINTNEXTLINE(readability-function-size): the node as it runs, and as it is on disk
 std::vector<Finding> check_modified_files(const plan::Plan& plan,
                                           const plan::Node& node,
@@ -144,9 +152,8 @@ std::vector<Finding> check_modified_files(const plan::Plan& plan,
   add_hidden_settings(config, kinds);
   std::erase_if(kinds, [&](const auto& kind) { return plan.policy.accepts_config_change(kind); });
   std::string reason;
-  if (kinds.contains("credentials") && poller &&
-      plan.policy.accepts_config_change(kReloadedCredentials)) {
-    reason = find_unverified_logins(plan, node.name, config, *poller);
+  if (kinds.contains("credentials") && poller) {
+    reason = find_unverified_logins(plan, varz, config, *poller);
     if (reason.empty()) kinds.erase("credentials");
   }
   const auto review = fmt::format(

@@ -22,11 +22,17 @@ std::string config_mismatch(exec::Executor& executor,
                             const plan::Node& node,
                             const nats::Varz& varz);
 
+// Returns whether the files of the config are known to be as the server has loaded them.
+bool is_config_unmodified(exec::Executor& executor,
+                          const plan::Node& node,
+                          const nats::Varz& varz,
+                          const nats::ConfigValue& config);
+
 // Reports the files of the config, with includes, that have changed since the server loaded them: by
 // digest, or else by their times. In a config with credentials, permissions or limits of accounts, that
 // is an error unless the plan accepts it, and so is an unknown time: monitoring shows neither these
 // settings nor the clients and messages that they deny, so no gate would notice.
-// A playbook that reloads needs no acceptance of credentials that it can verify with `poller`.
+// `poller` is given for a playbook that reloads: credentials that it verifies need no acceptance.
 std::vector<Finding> check_modified_files(const plan::Plan& plan,
                                           const plan::Node& node,
                                           exec::Executor& executor,

@@ -13,9 +13,8 @@ namespace actions {
 
 // The subjects to which a group of clients must subscribe again after a reconnect. Pure.
 //
-// Applications also change their subscriptions by themselves. So inboxes are ignored, a subject
-// needs to be seen only once, and each new subject of a client stands in for a
-// missing one.
+// Applications also change their subscriptions by themselves. So inboxes are only counted, a subject
+// needs to be seen only once, and each new subject of a client stands in for a missing one.
 class ExpectedSubjects {
  public:
   // Expects the subjects of these clients. Those that are expected already and that they lack remain

@@ -2,7 +2,7 @@
 #include "actions/preflight.h"
 
 #include "actions/action_factories.h"
-#include "actions/check_files.h"
+#include "actions/check_certificates.h"
 #include "actions/check_streams.h"
 #include "actions/complete_releases.h"
 #include "actions/config_digest.h"
@@ -61,10 +61,10 @@ Result<void> apply(Context& context) {
   const auto now = context.poller.poll_now();
   const auto steps = context.steps ? *context.steps : playbook::Steps();
   const auto streams = check_streams(context.plan, steps, now, &context.poller);
-  auto findings = preflight(accepting_reloaded_credentials(streams.plan, steps),
+  auto findings = preflight(streams.plan,
                             now,
                             context.executors,
-                            playbook::release_of(context.step),
+                            {playbook::release_of(context.step), reloads_config(steps)},
                             &context.poller);
   append(findings, streams.findings);
   append(findings, check_members(context.plan, context.poller));
@@ -120,28 +120,27 @@ std::vector<Finding> merge_unreachable_findings(std::vector<Finding> findings) {
   return result;
 }
 
-plan::Plan accepting_reloaded_credentials(plan::Plan plan, const playbook::Steps& steps) {
-  if (playbook::has_effect(steps, playbook::Effect::reloads_config))
-    plan.policy.accept_config_changes.emplace_back(kReloadedCredentials);
-  return plan;
+bool reloads_config(const playbook::Steps& steps) {
+  return playbook::has_effect(steps, playbook::Effect::reloads_config);
 }
 
 // NOLINTNEXTLINE(readability-function-size): the inputs of every check
 std::vector<Finding> preflight(plan::Plan plan,
                                const monitor::Snapshot& now,
                                Executors& executors,
-                               playbook::ReleaseChange release,
+                               Rollout rollout,
                                const monitor::Poller* poller,
                                const exec::DownloadOptions& options) {
   const auto configs = gates::read_server_configs(plan);
-  auto findings = check_cluster(plan, now, release);
+  auto findings = check_cluster(plan, now, rollout.release);
   append(findings, complete_releases(plan, now, executors, options));
-  append(findings, check_release_change(release, plan, now));
-  append(findings, check_jetstream(plan, now, release));
+  append(findings, check_release_change(rollout.release, plan, now));
+  append(findings, check_jetstream(plan, now, rollout.release));
   append(findings, check_users(plan, configs));
   append(findings, check_configs(plan, configs));
   append(findings, check_config_changes(plan, now, configs, poller));
-  append(findings, check_hosts(plan, now, executors, configs, poller));
+  append(findings,
+         check_hosts(plan, now, executors, configs, rollout.reloads_config ? poller : nullptr));
   auto release_findings = check_release(plan, executors);
   const auto rule_findings = check_versions(plan, now, executors, configs);
   std::erase_if(release_findings,
@@ -155,23 +154,23 @@ std::vector<Finding> preflight(plan::Plan plan,
 
 std::vector<Finding> check_next_config(const plan::Plan& plan,
                                        const std::string& node,
-                                       const monitor::Snapshot& now,
                                        Executors& executors,
-                                       const monitor::Poller* poller) {
+                                       const playbook::Steps& steps,
+                                       const monitor::Poller& poller) {
+  const auto now = poller.latest();
   auto single = plan;
   std::erase_if(single.nodes, [&](const auto& other) { return other.name != node; });
   const auto& own = single.nodes.front();
   if (own.config.empty()) return {};
   const auto configs = gates::read_server_configs(single);
   auto findings = check_configs(single, configs);
-  append(findings, check_config_changes(single, now, configs, poller));
+  append(findings, check_config_changes(single, now, configs, &poller));
   if (const auto* sample = now.find(node); sample && sample->varz && configs.at(node)) {
     auto& executor = *executors.at(node);
-    append(findings,
-           check_modified_files(plan, own, executor, *sample->varz, *configs.at(node), poller));
-    append(
-        findings,
-        check_certificates(plan, own, executor, *configs.at(node), sample->varz->config_load_time));
+    const auto& config = *configs.at(node);
+    const auto* verifier = reloads_config(steps) ? &poller : nullptr;
+    append(findings, check_modified_files(plan, own, executor, *sample->varz, config, verifier));
+    append(findings, check_certificates(plan, own, executor, *sample->varz, config));
   }
   const auto error = find_config_error(single, own, executors.at(node).get());
   if (!error.empty()) findings.push_back({node, error, "correct its config"});

@@ -44,21 +44,22 @@ std::vector<Finding> merge_unreachable_findings(std::vector<Finding> findings);
 
 using Executors = std::map<std::string, std::unique_ptr<exec::Executor>>;
 
-// The accepted config change that accepting_reloaded_credentials() adds; no plan file has it.
-inline constexpr const char* kReloadedCredentials = "reloaded credentials";
+// What the playbook does to the servers.
+struct Rollout {
+  playbook::ReleaseChange release = playbook::ReleaseChange::any;  // the change that it requires
+  // It is run to load the config, with new users and passwords too; see unverified_logins.h.
+  bool reloads_config = false;
+};
 
-// Steps that reload the config are run to load it, with new users and passwords too; they fail if
-// that locks out a connected client. Returns the plan for their checks, which accepts this change
-// for the logins that can be verified (unverified_logins.h).
-plan::Plan accepting_reloaded_credentials(plan::Plan plan, const playbook::Steps& steps);
+bool reloads_config(const playbook::Steps& steps);
 
-// Runs all checks below that need no other input. `release`: the change of release that the
-// playbook requires. `poller`: used to fetch clients and accounts; these checks are skipped if it
-// is nullptr. `options`: for the download of a release that the plan names only by version.
+// Runs all checks below that need no other input. `poller`: used to fetch clients and accounts; these
+// checks are skipped if it is nullptr. `options`: for the download of a release that the plan names
+// only by version.
 std::vector<Finding> preflight(plan::Plan plan,
                                const monitor::Snapshot& now,
                                Executors& executors,
-                               playbook::ReleaseChange release = playbook::ReleaseChange::any,
+                               Rollout rollout = {},
                                const monitor::Poller* poller = nullptr,
                                const exec::DownloadOptions& options = {});
 
@@ -127,7 +128,7 @@ std::vector<Finding> check_interest(const plan::Plan& plan,
 std::vector<Finding> check_clients(const plan::Plan& plan, const monitor::Poller& poller);
 
 // Checks the hosts: the process behind each port, disk space, service configuration. Checks several
-// hosts in parallel.
+// hosts in parallel. `poller`: see check_modified_files().
 std::vector<Finding> check_hosts(const plan::Plan& plan,
                                  const monitor::Snapshot& now,
                                  Executors& executors,
@@ -153,9 +154,9 @@ std::vector<Finding> check_release(const plan::Plan& plan, Executors& executors)
 // file may have been edited since the preflight, for example while the run was paused.
 std::vector<Finding> check_next_config(const plan::Plan& plan,
                                        const std::string& node,
-                                       const monitor::Snapshot& now,
                                        Executors& executors,
-                                       const monitor::Poller* poller);
+                                       const playbook::Steps& steps,
+                                       const monitor::Poller& poller);
 
 // Returns why the release rejects the node's config; empty if it accepts it, or if that cannot be
 // determined yet.
@@ -191,9 +192,11 @@ std::string rollback_blocker(const plan::Plan& plan,
                              const std::string& node,
                              const monitor::NodeBaseline& before);
 
-// Returns a rule about mixed releases that would have refused the run if its streams had been as they
-// are now, at its end; empty if there is none.
+// Returns a rule about mixed releases that would have refused the upgrade from `before` if the streams
+// had been as they are now, with the remedy; empty if there is none. Ignores the streams whose
+// replicas the steps compare.
 std::string find_late_incompatibility(const plan::Plan& plan,
+                                      const playbook::Steps& steps,
                                       const monitor::Snapshot& now,
                                       const monitor::Baseline& before);
 

@@ -38,7 +38,7 @@ class DrainRecorder {
   // Like confirm_stop() of server.h, and records the clients that the stop will disconnect.
   base::Result<void> confirm_stop();
 
-  // Like wait_for_exit() of server.h, with the node's drain limit; follows its clients meanwhile.
+  // Like wait_for_exit() of server.h, with the node's drain limit; records new clients meanwhile.
   base::Result<void> wait_for_exit(const exec::ProcessId& id,
                                    const std::function<bool()>& should_give_up = nullptr);
 

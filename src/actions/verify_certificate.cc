@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
+#include "actions/check_certificates.h"
 #include "actions/manual_commands.h"
 #include "actions/server.h"
 #include "gates/server_config.h"
@@ -17,25 +18,20 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-// Returns the certificate file for clients in the node's config; empty without TLS.
-Result<plan::fs::path> certificate_file(const plan::Node& node) {
-  const auto config = TRY(gates::read_server_config(node));
-  const auto* tls = config.find("tls");
-  const auto* file = tls ? tls->find("cert_file") : nullptr;
-  return plan::fs::path(file ? file->as_text() : "");
-}
-
 Result<void> apply(Context& context) {
   const auto* node = TRY(node_of(context));
   auto* executor = TRY(executor_of(context, node->name));
-  const auto file = TRY(certificate_file(*node));
-  if (file.empty()) {
+  const auto config = TRY(gates::read_server_config(*node));
+  const auto* tls = config.find("tls");
+  const auto* cert_file = tls ? tls->find("cert_file") : nullptr;
+  if (cert_file == nullptr) {
     context.add_note("no TLS certificate configured for clients");
     return {};
   }
+  const plan::fs::path file = cert_file->as_text();
   auto expected = monitor::certificate_in(TRY(executor->read_file(file)));
   if (!expected) return std::move(expected).error().in(file.string());
-  const auto actual = TRY(monitor::served_certificate(node->client));
+  const auto actual = TRY(monitor::served_tls(node->client, client_handshake(*tls))).certificate;
   if (actual == *expected) {
     context.add_note("certificate expires on " + actual.expires_at);
     return {};

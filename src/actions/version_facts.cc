@@ -105,6 +105,14 @@ class Assets {
   std::map<std::string, AssetFacts> by_name_;
 };
 
+// Those of leaf nodes and of excluded servers are unknown.
+bool may_have_clients(const plan::Plan& plan, const monitor::Snapshot& now) {
+  return !plan.excluded_servers.empty() || std::ranges::any_of(now.nodes, [](const auto& node) {
+    const auto& varz = node.second.varz;
+    return monitor::client_count(node.second) > 0 || (varz && varz->leafnodes > 0);
+  });
+}
+
 rules::ServerFacts server_of(const plan::Node& node,
                              const monitor::Sample* sample,
                              const gates::ServerConfigs& configs) {
@@ -158,10 +166,7 @@ rules::Facts version_facts(const plan::Plan& plan,
   rules::Facts facts{.target = plan.release.version,
                      .requires_rollback = plan.policy.on_failure == plan::OnFailure::rollback};
   facts.accepted = {plan.policy.accept_rules.begin(), plan.policy.accept_rules.end()};
-  Assets assets(std::ranges::any_of(now.nodes, [](const auto& node) {
-    const auto& varz = node.second.varz;
-    return monitor::client_count(node.second) > 0 || (varz && varz->leafnodes > 0);
-  }));
+  Assets assets(may_have_clients(plan, now));
   bool all_known = true;
   for (const auto& node : plan.nodes) {
     const auto* sample = now.find(node.name);

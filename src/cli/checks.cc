@@ -88,13 +88,12 @@ std::vector<actions::Finding> run_checks(Session& session, const playbook::Playb
   const auto preview =
       playbook::make_preview(session.plan, playbook, monitor::observe(session.plan, now));
   const auto streams = actions::check_streams(session.plan, preview.steps, now, &poller);
-  auto findings =
-      actions::preflight(actions::accepting_reloaded_credentials(streams.plan, preview.steps),
-                         now,
-                         session.executors,
-                         playbook.release,
-                         &poller,
-                         download_options(session.globals));
+  auto findings = actions::preflight(streams.plan,
+                                     now,
+                                     session.executors,
+                                     {playbook.release, actions::reloads_config(preview.steps)},
+                                     &poller,
+                                     download_options(session.globals));
   for (auto& more : {streams.findings,
                      actions::check_members(session.plan, poller),
                      actions::check_monitoring(session.plan, poller),

@@ -3,6 +3,7 @@
 // The discover command: writes a plan from a running cluster.
 #include "plan/discover.h"
 
+#include "actions/unverified_logins.h"
 #include "base/text.h"
 #include "cli/server_discovery.h"
 #include "cli/session.h"
@@ -121,10 +122,12 @@ int discover_cluster(const Globals& globals, const DiscoverOptions& options) {
   if (!uses_system_account || has_two_logins) result.plan.auth = with_absolute_paths(globals.auth);
   for (const auto& note : result.notes)
     print_error(note);
-  if (!options.snapshot.empty()) {
-    Session session(globals, result.plan);
-    return write_snapshot(session, options.snapshot);
-  }
+  Session session(globals, result.plan);
+  if (!options.snapshot.empty()) return write_snapshot(session, options.snapshot);
+  result.plan.loaded_users =
+      actions::find_loaded_users(session.plan, *session.poller, session.executors);
+  result.comments["loaded_users"] =
+      "Optional: lets `check --playbook config` name the users that an edit removes.";
   const auto text = plan::write_plan(result.plan, result.comments);
   if (options.out.empty()) {
     print(text);

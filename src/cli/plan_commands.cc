@@ -49,13 +49,12 @@ std::string summarize_preflight_errors(Session& session,
                                        const playbook::Playbook& playbook,
                                        const playbook::Steps& steps,
                                        const std::string& plan) {
-  const auto findings =
-      actions::preflight(actions::accepting_reloaded_credentials(session.plan, steps),
-                         session.poller->latest(),
-                         session.executors,
-                         playbook.release,
-                         session.poller.get(),
-                         download_options(session.globals));
+  const auto findings = actions::preflight(session.plan,
+                                           session.poller->latest(),
+                                           session.executors,
+                                           {playbook.release, actions::reloads_config(steps)},
+                                           session.poller.get(),
+                                           download_options(session.globals));
   const auto errors = static_cast<std::size_t>(
       std::count_if(findings.begin(), findings.end(), [](const actions::Finding& finding) {
         return finding.severity == actions::Severity::error;

@@ -82,6 +82,18 @@ int reject_second_run(const run::RunState& previous, const plan::ClusterView& vi
   return run::kLocked;
 }
 
+// The servers run the same release by now, so only the failed run knows that they were mixed.
+bool rejects_unverified_streams(Session& session,
+                                const playbook::Steps& steps,
+                                const run::RunState& previous) {
+  const auto rule = actions::find_late_incompatibility(
+      session.plan, steps, session.poller->latest(), previous.before);
+  if (rule.empty()) return false;
+  print_error(fmt::format(
+      "a known incompatibility may have applied during the failed run {}: {}", previous.run, rule));
+  return true;
+}
+
 // Finishes a run, so that no `resume` or `abort` acts on its outdated state.
 base::Result<void> abandon(const Session& session,
                            const std::string& run,
@@ -124,8 +136,11 @@ int upgrade(const Globals& globals, const UpgradeOptions& options) {
                  .playbook = playbook->name,
                  .command = "upgrade",
                  .verified = success_message(session->plan)};
-  if (previous && repeats_failure(*previous, session->plan) && !options.run_options.take_over)
+  if (previous && repeats_failure(*previous, session->plan) && !options.run_options.take_over) {
+    if (rejects_unverified_streams(*session, preview.steps, *previous))
+      return run::kPreflightFailed;
     new_run.repeats = previous->run;
+  }
   if (is_unfinished && !previous->scaled.empty()) {
     new_run.verified += fmt::format("; run {} left additional replicas; remove them with {}",
                                     previous->run,

@@ -77,14 +77,18 @@ bool lacks_oldest_messages(const JetStreamContext& jetstream,
          (first && expected_first && *first - *expected_first > kClockMargin);
 }
 
-// Returns whether one has a higher sequence than the other for the same last message. Replicas
+// Returns whether the sequences of their last messages are in another order than their times. Replicas
 // share the times of their messages, so one has stored a message that the other has rejected.
 bool has_shifted_sequences(const GroupReplica& replica, const GroupReplica& leader) {
   const auto& one = stream_state(replica);
   const auto& other = stream_state(leader);
   // A stream that has not stored a message since its server's start reports a zero time.
-  const bool has_time = one.last_ts >= "2000";
-  return has_time && one.last_ts == other.last_ts && one.last_seq != other.last_seq;
+  if (one.last_ts < "2000" || other.last_ts < "2000") return false;
+  const auto time = base::parse_time(one.last_ts);
+  const auto other_time = base::parse_time(other.last_ts);
+  return time && other_time &&
+         ((one.last_seq > other.last_seq && *time <= *other_time) ||
+          (one.last_seq < other.last_seq && *time >= *other_time));
 }
 
 // Does not suggest a peer removal: if there are only as many servers as replicas, it removes the
@@ -207,9 +211,9 @@ std::uint64_t count_gaps(const auto& state) {
 
 // For a stream whose limits remove only its oldest messages. Returns which messages it lacks
 // although no limit can have removed them; empty if there are none.
-std::string find_loss(const GroupReplica& leader,
-                      const monitor::StreamBaseline& baseline,
-                      std::uint64_t max_payload) {
+std::string find_loss_in_log(const GroupReplica& leader,
+                             const monitor::StreamBaseline& baseline,
+                             std::uint64_t max_payload) {
   const auto& now = stream_state(leader);
   const bool is_full = may_be_full(leader, baseline, max_payload);
   if (baseline.messages > 0 && !is_full && !may_have_expired(leader, baseline.first_ts)) {
@@ -230,11 +234,84 @@ std::string find_loss(const GroupReplica& leader,
   return {};
 }
 
+// A bucket replaces the value of a key, and marks a deleted one, so it keeps a message of each key.
+std::string find_lost_keys(const GroupReplica& leader, const monitor::StreamBaseline& baseline) {
+  const auto keys = stream_state(leader).num_subjects;
+  if (!leader.stream->name.starts_with("KV_") || keys >= baseline.subjects) return {};
+  return fmt::format("had {} and now has {}", base::count_of(baseline.subjects, "key"), keys);
+}
+
+// Returns the highest sequence that the stream's consumers can have acknowledged when `sample` of the
+// stream was taken; nothing if that is unknown.
+std::optional<std::uint64_t> find_last_delivered(const JetStreamContext& jetstream,
+                                                 const monitor::JetStreamBaseline& before,
+                                                 const std::string& stream,
+                                                 const GroupReplica& sample) {
+  const auto prefix = stream + " > ";
+  std::uint64_t last = 0;
+  for (auto at = before.consumers.lower_bound(prefix);
+       at != before.consumers.end() && at->first.starts_with(prefix);
+       ++at) {
+    if (!jetstream.groups.contains(at->first)) return std::nullopt;
+    last = std::max(last, at->second.delivered);
+  }
+  for (auto at = jetstream.groups.lower_bound(prefix);
+       at != jetstream.groups.end() && at->first.starts_with(prefix);
+       ++at) {
+    const auto* leader = at->second.leader();
+    if (!leader || at->second.is_ephemeral() || leader->sample->requested < sample.sample->taken)
+      return std::nullopt;
+    const auto& consumer = *leader->consumer;
+    last = std::max({last, consumer.delivered.stream_seq, consumer.ack_floor.stream_seq});
+  }
+  return last;
+}
+
+// A work queue or interest stream keeps the messages that it has not delivered. `then`: an earlier
+// sample, so that the consumers were asked after it.
+std::string find_undelivered_loss(const GroupReplica& then,
+                                  const monitor::StreamBaseline& baseline,
+                                  std::uint64_t last_delivered) {
+  const auto& state = stream_state(then);
+  const auto& config = then.stream->config;
+  if (state.last_seq < baseline.last_seq || !config.mirror.fields().empty()) return {};
+  const auto delivered = last_delivered + 1 - std::min(baseline.first_seq, last_delivered + 1);
+  auto expected = baseline.messages - std::min(baseline.messages, delivered);
+  // An interest stream drops a new message that no consumer's filter matches.
+  if (config.retention == "workqueue")
+    expected += state.last_seq - std::clamp(last_delivered, baseline.last_seq, state.last_seq);
+  if (state.messages >= expected) return {};
+  return fmt::format("lacks {} that no consumer has received",
+                     base::count_of(expected - state.messages, "message"));
+}
+
+// Returns which messages a stream lacks although neither its limits nor its consumers can have removed
+// them; empty if none is known.
+std::string find_loss(const JetStreamContext& jetstream,
+                      const monitor::JetStreamBaseline& before,
+                      const std::string& key,
+                      std::uint64_t max_payload) {
+  const auto& leader = *jetstream.groups.at(key).leader();
+  const auto& baseline = before.streams.at(key);
+  const auto& config = leader.stream->config;
+  if (nats::removes_oldest_only(config)) return find_loss_in_log(leader, baseline, max_payload);
+  const auto* then = find_previous_replica(jetstream, key, leader.node);
+  if (!then || (config.discard != "new" && may_be_full(*then, baseline, max_payload)) ||
+      config.allow_msg_ttl || may_have_expired(leader, baseline.first_ts))
+    return {};
+  if (config.retention == "limits") return find_lost_keys(leader, baseline);
+  if (config.max_msgs_per_subject > 0 || config.allow_rollup_hdrs) return {};
+  const auto delivered = find_last_delivered(jetstream, before, key, *then);
+  return delivered ? find_undelivered_loss(*then, baseline, *delivered) : "";
+}
+
 // Returns how the stream differs from its baseline in an unexpected way; empty if it does not.
-std::string find_unexpected_change(const GroupReplica& leader,
-                                   const monitor::StreamBaseline& baseline,
+std::string find_unexpected_change(const JetStreamContext& jetstream,
+                                   const monitor::JetStreamBaseline& before,
+                                   const std::string& key,
                                    std::uint64_t max_payload) {
-  const auto& now = stream_state(leader);
+  const auto& now = stream_state(*jetstream.groups.at(key).leader());
+  const auto& baseline = before.streams.at(key);
   if (now.last_seq < baseline.last_seq)
     return fmt::format("ended at sequence {} and now ends at {}", baseline.last_seq, now.last_seq);
   if (now.messages > 0 && now.first_seq < baseline.first_seq) {
@@ -249,11 +326,11 @@ std::string find_unexpected_change(const GroupReplica& leader,
         now.last_seq - baseline.last_seq,
         now.messages);
   }
-  if (!nats::removes_oldest_only(leader.stream->config)) return {};
-  const auto loss = find_loss(leader, baseline, max_payload);
+  const auto loss = find_loss(jetstream, before, key, max_payload);
   if (loss.empty()) return {};
   return loss +
-         ", which its limits do not explain; if applications delete its messages, the plan must "
+         ", which its limits do not explain; if applications delete its messages or consumers, the "
+         "plan must "
          "name it in policy.jetstream.accept_loss";
 }
 
@@ -338,7 +415,7 @@ std::vector<ConditionResult> no_stream_data_lost(const GateContext& context) {
           if (is_loss_accepted(context, key)) continue;
           const auto* leader = find_leader(jetstream, key);
           const auto change = leader
-                                  ? find_unexpected_change(*leader, baseline, max_payload)
+                                  ? find_unexpected_change(jetstream, before, key, max_payload)
                                   : fmt::format("with {} messages is not available on any server",
                                                 baseline.messages);
           if (!change.empty())

@@ -174,13 +174,17 @@ bool is_signed_by(const std::string& pem, const std::optional<std::string>& auth
   return is_signed;
 }
 
-Result<Certificate> served_certificate(const plan::Address& client, base::nanoseconds timeout) {
+Result<ServedTls> served_tls(const plan::Address& listener,
+                             Handshake handshake,
+                             base::nanoseconds timeout) {
   Socket socket(timeout);
-  TRY(socket.connect(client));
-  const auto info = socket.read_line();
-  if (info.find("\"tls_required\":true") == std::string::npos &&
-      info.find("\"tls_available\":true") == std::string::npos)
-    return Error(ErrorCode::refused, client.text() + ": TLS is not enabled for clients");
+  TRY(socket.connect(listener));
+  if (handshake == Handshake::after_info) {
+    const auto info = socket.read_line();
+    if (info.find("\"tls_required\":true") == std::string::npos &&
+        info.find("\"tls_available\":true") == std::string::npos)
+      return Error(ErrorCode::refused, listener.text() + ": TLS is not enabled");
+  }
   const ContextOwner context(SSL_CTX_new(TLS_client_method()));
   SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, keep_certificate);
   const SessionOwner session(SSL_new(context.get()));
@@ -188,8 +192,9 @@ Result<Certificate> served_certificate(const plan::Address& client, base::nanose
   SSL_set_app_data(session.get(), &certificate);
   socket.handshake(session.get());
   ERR_clear_error();
-  if (!certificate) return Error(ErrorCode::io, client.text() + ": no certificate received");
-  return *certificate;
+  if (!certificate) return Error(ErrorCode::io, listener.text() + ": no certificate received");
+  const auto* authorities = SSL_get0_peer_CA_list(session.get());
+  return ServedTls{*certificate, authorities == nullptr ? 0 : sk_X509_NAME_num(authorities)};
 }
 
 }  // namespace monitor

@@ -29,9 +29,20 @@ base::Result<Certificate> certificate_in(const std::string& pem);
 // through the following ones. Without `authorities`, uses those of this host. Ignores times.
 bool is_signed_by(const std::string& pem, const std::optional<std::string>& authorities);
 
-// Returns the certificate that a server presents on its client port, without verifying it.
-// ErrorCode::refused if the port does not use TLS.
-base::Result<Certificate> served_certificate(const plan::Address& client,
-                                             base::nanoseconds timeout = std::chrono::seconds(3));
+// What a listener reveals in a TLS handshake.
+struct ServedTls {
+  Certificate certificate;
+  int authorities = 0;  // that it trusts for the certificates of its peers; 0: it asks for none
+};
+
+// Listeners for clients and leaf nodes send an INFO line before the handshake, unless they have
+// `handshake_first`. The others do not.
+enum class Handshake { after_info, first };
+
+// Starts a handshake, without verifying the certificate. ErrorCode::refused if the INFO line does not
+// offer TLS.
+base::Result<ServedTls> served_tls(const plan::Address& listener,
+                                   Handshake handshake = Handshake::after_info,
+                                   base::nanoseconds timeout = std::chrono::seconds(3));
 
 }  // namespace monitor

@@ -12,8 +12,8 @@
 #include <vector>
 
 // Interest: the subjects to which a server's own clients, streams and services subscribe, and the
-// subscriptions that it knows of other servers and clusters. A message reaches a subscriber
-// on another server only if the server where it is published knows the subscription.
+// subscriptions that it knows of other servers and clusters. A message reaches a subscriber on another
+// server only if the server where it is published knows the subscription.
 //
 // Interest can be lost permanently: a server drops a subscription in an account that it does not
 // have yet, and no server resends it when a reload adds the account. Source: nats-server

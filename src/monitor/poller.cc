@@ -18,6 +18,8 @@ namespace monitor {
 
 namespace {
 
+constexpr int kMaxClosedClients = 1024;
+
 using Instant = std::chrono::steady_clock::time_point;
 
 constexpr auto kNormalInterval = std::chrono::seconds(1);

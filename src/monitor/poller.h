@@ -25,6 +25,7 @@ namespace monitor {
 class Poller {
  public:
   enum class Pace { normal, fast };
+  enum class Subjects { omit, list };  // of the subscriptions of clients
 
   // The clock must outlive the poller. `system`: access to the system account, if any.
   explicit Poller(base::Clock& clock, std::optional<SystemSettings> system = {});
@@ -46,12 +47,10 @@ class Poller {
   void renew_jetstream();
 
   // Queries all clients of a polled node. A sample contains the first ones only.
-  enum class Subjects { omit, list };  // of their subscriptions
   base::Result<std::vector<nats::ConnInfo>> clients(const std::string& node,
                                                     Subjects subjects = Subjects::omit) const;
 
-  // Queries the connections that were closed last.
-  static constexpr int kMaxClosedClients = 1024;
+  // Queries the connections that were closed last, up to 1,024.
   base::Result<std::vector<nats::ConnInfo>> closed_clients(
       const std::string& node, Subjects subjects = Subjects::omit) const;
 

@@ -188,7 +188,8 @@ JetStreamBaseline make_jetstream_baseline(const Snapshot& snapshot) {
                              .first_seq = state.first_seq,
                              .last_seq = state.last_seq,
                              .first_ts = state.first_ts,
-                             .last_ts = state.last_ts};
+                             .last_ts = state.last_ts,
+                             .subjects = state.num_subjects};
     }
   }
   for (const auto& [node, sample] : snapshot.nodes) {

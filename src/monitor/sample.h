@@ -103,6 +103,7 @@ struct StreamBaseline {
   std::uint64_t last_seq = 0;
   std::string first_ts = {};
   std::string last_ts = {};
+  std::uint64_t subjects = 0;
 
   bool operator==(const StreamBaseline&) const = default;
 };

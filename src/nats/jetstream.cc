@@ -105,6 +105,7 @@ void describe_fields(V& v, T& x) {
   v.always("bytes", x.bytes);
   v.always("first_seq", x.first_seq);
   v.always("last_seq", x.last_seq);
+  v.omit_empty("num_subjects", x.num_subjects);
   v.always("consumer_count", x.consumer_count);
   v.omit_empty("first_ts", x.first_ts);
   v.omit_empty("last_ts", x.last_ts);

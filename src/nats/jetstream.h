@@ -126,6 +126,7 @@ struct StreamState {
   std::uint64_t bytes = 0;
   std::uint64_t first_seq = 0;
   std::uint64_t last_seq = 0;
+  std::uint64_t num_subjects = 0;
   std::uint64_t consumer_count = 0;
   std::string first_ts = {};  // time of the first message, as formatted by the server
   std::string last_ts = {};

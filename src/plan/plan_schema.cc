@@ -85,6 +85,51 @@ Codec<std::vector<Node>> nodes_value() {
           }};
 }
 
+Codec<base::WallTime> time_value() {
+  return {
+      text_value().schema,
+      [](base::WallTime& value, const base::Yaml& yaml, Source&) {
+        if (const auto time = base::parse_time(yaml.text())) {
+          value = *time;
+        } else {
+          yaml.add_problem("expected a time like 2026-01-31T12:00:00Z");
+        }
+      },
+      [](base::WallTime value, const fs::path&) { return base::Json(base::format_time(value)); }};
+}
+
+Codec<std::map<std::string, std::string>> text_map_value() {
+  using Map = std::map<std::string, std::string>;
+  return {base::Json::object({{"type", "object"}, {"additionalProperties", text_value().schema}}),
+          [](Map& value, const base::Yaml& yaml, Source&) {
+            for (const auto& [name, field] : yaml.fields())
+              value[name] = field.text();
+          },
+          [](const Map& value, const fs::path&) {
+            auto map = base::Json::object();
+            for (const auto& [name, text] : value)
+              map.set(name, text);
+            return map;
+          }};
+}
+
+const MapSchema<LoadedUsers>& loaded_users_map() {
+  static const MapSchema<LoadedUsers> shape{
+      key<LoadedUsers>("as_of",
+                       &LoadedUsers::as_of,
+                       time_value(),
+                       "When the last server loaded its config; a later load outdates the list",
+                       Need::required),
+      key<LoadedUsers>(
+          "accounts", &LoadedUsers::accounts, text_map_value(), "Account of each user or NKey"),
+      key<LoadedUsers>("anonymous",
+                       &LoadedUsers::anonymous,
+                       text_value(),
+                       "Account of clients without credentials; default: they are rejected"),
+  };
+  return shape;
+}
+
 }  // namespace
 
 const MapSchema<Release>& release_map() {
@@ -163,6 +208,11 @@ const MapSchema<Plan>& plan_map() {
                 "Login of natsctl in the system account, with the same keys as `auth`; default: "
                 "access through temp_node, if possible"),
       key<Plan>("hooks", &Plan::hooks, map_value(hooks_map()), "Custom commands, run on this host"),
+      key<Plan>("loaded_users",
+                &Plan::loaded_users,
+                optional_value(map_value(loaded_users_map())),
+                "Users of the running servers, written by `natsctl discover`; with them, `check` "
+                "finds the users that a reload of edited configs would remove"),
   };
   return shape;
 }

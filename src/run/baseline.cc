@@ -12,10 +12,13 @@ using base::Json;
 Json to_json(const monitor::JetStreamBaseline& jetstream) {
   auto streams = Json::object();
   for (const auto& [name, stream] : jetstream.streams)
-    streams.set(
-        name,
-        Json::Array{
-            stream.messages, stream.first_seq, stream.last_seq, stream.first_ts, stream.last_ts});
+    streams.set(name,
+                Json::Array{stream.messages,
+                            stream.first_seq,
+                            stream.last_seq,
+                            stream.first_ts,
+                            stream.last_ts,
+                            stream.subjects});
   auto consumers = Json::object();
   for (const auto& [name, consumer] : jetstream.consumers)
     consumers.set(
@@ -54,7 +57,8 @@ monitor::JetStreamBaseline jetstream_from_json(const Json& json) {
                                .first_seq = number(list, 1),
                                .last_seq = number(list, 2),
                                .first_ts = text(list, 3),
-                               .last_ts = text(list, 4)};
+                               .last_ts = text(list, 4),
+                               .subjects = number(list, 5)};
   }
   for (const auto& [name, list] : json["consumers"].fields()) {
     jetstream.consumers[name] = {.delivered = number(list, 0),

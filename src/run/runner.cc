@@ -170,10 +170,9 @@ Result<void> Runner::check_config(const std::string& node) const {
   const auto& context = run_.context;
   const auto& steps = state().steps.list;
   if (std::ranges::find(steps, playbook::kPreflight, &Step::action) == steps.end()) return {};
-  const auto plan = actions::accepting_reloaded_credentials(context.plan, state().steps);
   std::vector<std::string> errors;
   for (const auto& finding : actions::check_next_config(
-           plan, node, context.poller.latest(), context.executors, &context.poller)) {
+           context.plan, node, context.executors, state().steps, context.poller)) {
     if (finding.severity == actions::Severity::error) errors.push_back(finding.sentence());
   }
   if (errors.empty()) return {};
@@ -238,13 +237,12 @@ Result<Outcome> Runner::final_outcome() {
     if (auto servers = options.find_outdated_servers(); !servers.empty())
       return Outcome{.exit_code = kHalted, .text = std::move(servers)};
     const auto rule = actions::find_late_incompatibility(
-        run_.context.plan, run_.context.poller.poll_now(), state().before);
+        run_.context.plan, state().steps, run_.context.poller.poll_now(), state().before);
     if (!rule.empty()) {
       return Outcome{EventKind::run_finished,
                      kHalted,
                      fmt::format("{}, but a known incompatibility began to apply during the run: "
-                                 "{}; compare the replicas: add the streams to "
-                                 "policy.jetstream.verify_content and repeat the upgrade{}",
+                                 "{}{}",
                                  state().verified,
                                  rule,
                                  run_.remove_temp_node_files())};

@@ -78,12 +78,12 @@ TEST_SUITE("monitor: hostile servers") {
   TEST_CASE("an endless INFO or a missing handshake does not block") {
     const auto started = std::chrono::steady_clock::now();
     const HostileServer endless("INFO {", std::string(kMiB, ' '), 0ms);
-    CHECK_FALSE(monitor::served_certificate(endless.address(), 5s));
+    CHECK_FALSE(monitor::served_tls(endless.address(), monitor::Handshake::after_info, 5s));
     CHECK(endless.sent() < 64 * kMiB);
     const HostileServer slow("INFO {", " ", 20ms);
-    CHECK_FALSE(monitor::served_certificate(slow.address(), 300ms));
+    CHECK_FALSE(monitor::served_tls(slow.address(), monitor::Handshake::after_info, 300ms));
     const HostileServer mute("INFO {\"tls_required\":true}\r\n", "", 20ms);
-    CHECK_FALSE(monitor::served_certificate(mute.address(), 300ms));
+    CHECK_FALSE(monitor::served_tls(mute.address(), monitor::Handshake::after_info, 300ms));
     CHECK(std::chrono::steady_clock::now() - started < 10s);
   }
 }

@@ -137,8 +137,12 @@ TEST_SUITE("gates: jetstream data and quorum") {
   }
 
   TEST_CASE("acknowledged messages that reappear are detected") {
-    JetStreamFixture fixture(FakeStream{
-        .name = "WORK", .retention = "workqueue", .first = 1, .last = 500, .messages = 300});
+    JetStreamFixture fixture(FakeStream{.name = "WORK",
+                                        .retention = "workqueue",
+                                        .first = 1,
+                                        .last = 500,
+                                        .messages = 300,
+                                        .consumers = {{.delivered = 220}}});
     fixture.stream().last = 510;
     fixture.stream().messages = 310;
     fixture.show_twice();
@@ -263,6 +267,49 @@ TEST_SUITE("gates: jetstream data and quorum") {
     };
     CHECK(is_met_with("2026-01-01T00:00:00.2Z"));  // it was asked later
     CHECK_FALSE(is_met_with("2026-01-01T00:00:00.1Z"));
+    CHECK_FALSE(is_met_with("2026-01-01T00:00:00.09Z"));  // it was asked earlier
+  }
+
+  TEST_CASE("a work queue or interest stream keeps the messages that no consumer has received") {
+    for (const std::string retention : {"workqueue", "interest"}) {
+      CAPTURE(retention);
+      JetStreamFixture fixture(FakeStream{.retention = retention, .consumers = {{}}});
+      const auto unmet_with = [&](std::uint64_t delivered, std::uint64_t messages) {
+        fixture.stream().consumers[0].delivered = delivered;
+        fixture.stream().first = fixture.stream().last + 1 - messages;
+        fixture.stream().messages = messages;
+        fixture.show_twice();
+        return fixture.unmet("no-stream-data-lost");
+      };
+      CHECK(unmet_with(40, 60) == "");
+      CHECK(has(unmet_with(40, 59), "lacks 1 message that no consumer has received"));
+      fixture.stream().last = 150;
+      CHECK(unmet_with(150, 0) == "");
+      // The new messages may have matched no consumer.
+      CHECK((unmet_with(100, 0) == "") == (retention == "interest"));
+      fixture.stream().consumers.clear();  // it may have received them before it was deleted
+      fixture.show_twice();
+      CHECK(fixture.is_met({"no-stream-data-lost"}));
+    }
+  }
+
+  TEST_CASE("a bucket keeps its keys unless they expire") {
+    JetStreamFixture fixture(FakeStream{.name = "KV_CONFIG"});
+    for (auto& [node, before] : fixture.before) {
+      if (before.jetstream) before.jetstream->streams["APP > KV_CONFIG"].subjects = 20;
+    }
+    const auto unmet_with = [&](std::uint64_t keys, base::nanoseconds max_age) {
+      fixture.show_twice([&](const std::string&, nats::Jsz& jsz) {
+        auto& stream = jsz.account_details[0].stream_detail[0];
+        stream.config.max_msgs_per_subject = 5;
+        stream.config.max_age = max_age;
+        stream.state.num_subjects = keys;
+      });
+      return fixture.unmet("no-stream-data-lost");
+    };
+    CHECK(unmet_with(20, {}) == "");
+    CHECK(has(unmet_with(19, {}), "had 20 keys and now has 19"));
+    CHECK(unmet_with(19, std::chrono::seconds(1)) == "");
   }
 
   TEST_CASE("small limits do not explain the loss of a few recent messages") {

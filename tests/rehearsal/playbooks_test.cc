@@ -188,17 +188,17 @@ TEST_CASE("tls-rotate: every server shows the new certificate, and none is resta
   testbed.up();
   const auto first = testbed.server_ids();
   const plan::Address a{"127.0.0.1", testbed.client_port("A")};
-  const auto old = monitor::served_certificate(a);
+  const auto old = monitor::served_tls(a);
   REQUIRE(old);
   const auto now = authority.issue("server", "second");  // replaces the first certificate
   const auto expected = monitor::certificate_in(*base::read_file(now.cert));
   REQUIRE(expected);
-  CHECK(*old != *expected);
+  CHECK(old->certificate != *expected);
   const auto result = play(testbed, "tls-rotate", testbed.before());
   CAPTURE(result.text);
   CHECK(result.exit_code == 0);
   CHECK(result.has("certificate expires on " + expected->expires_at));
-  CHECK(*monitor::served_certificate(a) == *expected);
+  CHECK(monitor::served_tls(a)->certificate == *expected);
   CHECK(testbed.server_ids() == first);
 }
 

@@ -179,14 +179,24 @@ TEST_CASE("a password that is edited just after a reload is found") {
 TEST_CASE("a reload does not change the logins of absent clients unless the plan accepts it") {
   const RunningPair pair(
       "accounts { APP { users: [ { user: app, password: app }, { user: job, password: old } ] } }");
-  pair.testbed.file("app.password", "app");
-  pair.testbed.file("before.yaml",
-                    *base::read_file(pair.testbed.before()) +
-                        "auth: { user: app, password_file: app.password }\n");
   const auto& testbed = pair.testbed;
   testbed.up();
+  const auto discover = [&] {
+    const auto plan = testbed.natsctl(
+        {"discover", fmt::format("http://127.0.0.1:{}", testbed.monitor_port("A"))});
+    REQUIRE_MESSAGE(plan.exit_code == 0, plan.text);
+    testbed.file("app.password", "app");
+    testbed.file("found.yaml",
+                 plan.text.substr(plan.text.find("apiVersion")) +
+                     "auth: { user: app, password_file: app.password }\n");
+  };
+  discover();
   const auto check = [&] {
-    return testbed.natsctl({"check", "--playbook", "config", testbed.before()});
+    return testbed.natsctl({"check", "--playbook", "config", testbed.path("found.yaml")});
+  };
+  const auto passes = [&] {
+    const auto result = check();
+    CHECK_MESSAGE(result.exit_code == 0, result.text);
   };
   const auto refuses = [&](const std::string& part) {
     const auto result = check();
@@ -209,8 +219,7 @@ TEST_CASE("a reload does not change the logins of absent clients unless the plan
     edit_both("password: old", "password: new");
     refuses("no connected client uses the password of job");
     const auto job = connect();  // the run would notice if the reload locked it out
-    const auto result = check();
-    CHECK_MESSAGE(result.exit_code == 0, result.text);
+    passes();
   }
   SUBCASE("a password that is removed") {
     edit_both(", password: old", "");
@@ -220,10 +229,21 @@ TEST_CASE("a reload does not change the logins of absent clients unless the plan
     edit_both("password: app", "password: app, allowed_connection_types: [WEBSOCKET]");
     refuses("add permissions");
   }
-  SUBCASE("a user") {
-    connect()->close();
-    edit_both(", { user: job, password: old }", "");
-    refuses("clients that were connected: nightly (127.0.0.1)");
+  SUBCASE("a user who has never connected") {
+    edit_both(", { user: job, password: old } ] }", " ] }, NEW { users: [ { user: job } ] }");
+    refuses("it removes job from APP");
+    discover();  // too late
+    refuses("no current loaded_users");
+  }
+  SUBCASE("a user who was added after the plan was written") {
+    const auto job = connect();
+    edit_both("users: [", "users: [ { user: late, password: late },");
+    passes();
+    const auto applied =
+        testbed.natsctl({"upgrade", "--yes", "--playbook", "config", testbed.path("found.yaml")});
+    REQUIRE_MESSAGE(applied.exit_code == 0, applied.text);
+    edit_both(" { user: late, password: late },", "");
+    refuses("no current loaded_users");
   }
 }
 
@@ -259,6 +279,66 @@ TEST_CASE("a certificate that clients or other servers would reject is not loade
                    fmt::format("auth: {{ ca: {} }}\n", authority.file().string()));
   refused("clients.pem is not signed by an authority in");
   refused("routes.pem is not signed by an authority in");
+}
+
+TEST_CASE("certificates of the other listeners are compared with those in use") {
+  const support::Authority authority;
+  const support::Authority stranger;
+  const auto block = [&](const std::string& key, const std::string& more = {}) {
+    return fmt::format("{} {{ listen: 127.0.0.1:{}\n{}{}}}\n",
+                       key,
+                       support::free_port(),
+                       more,
+                       authority.tls_block(authority.issue(key, "server")));
+  };
+  auto options = RunningPair::options("", "2.10");
+  options.cluster = authority.tls_block(authority.issue("cluster", "server"));
+  const rehearsal::Testbed testbed(options);
+  testbed.file("A.conf", testbed.config_of("A") + block("leafnodes") + block("websocket"));
+  testbed.up();
+  const auto check = [&] {
+    return testbed.natsctl({"check", "--playbook", "tls-rotate", testbed.before()});
+  };
+  for (const std::string key : {"cluster", "leafnodes", "websocket"}) {
+    authority.issue(key, "server", {}, "elsewhere");
+    auto result = check();
+    CHECK_MESSAGE((result.exit_code == 3 && result.has(key + ".pem lacks DNS:localhost")),
+                  result.text);
+    authority.issue(key, "renewed");
+    result = check();
+    CHECK_MESSAGE(result.exit_code == 0, result.text);
+  }
+  const auto own = authority.issue("leafnodes", "server");
+  const auto other = stranger.issue("other", "server");
+  fs::copy_file(other.cert, own.cert, fs::copy_options::overwrite_existing);
+  fs::copy_file(other.key, own.key, fs::copy_options::overwrite_existing);
+  CHECK(check().has("leafnodes.pem is signed by another authority than the present one"));
+  fs::copy_file(stranger.file(), authority.file(), fs::copy_options::overwrite_existing);
+  CHECK(check().has("those of the peers are unknown"));
+}
+
+TEST_CASE("an authority can be added for clients, but not removed without acceptance") {
+  const support::Authority authority;
+  const support::Authority second;
+  const auto client = authority.issue("client", "client");
+  auto options = RunningPair::options(
+      authority.tls_block(authority.issue("server", "server"), "verify: true"), "2.10");
+  options.plan = fmt::format("auth: {{ ca: {}, cert: {}, key: {} }}\n",
+                             authority.file().string(),
+                             client.cert.string(),
+                             client.key.string());
+  const rehearsal::Testbed testbed(options);
+  testbed.up();
+  const auto rotate_to = [&](const std::string& authorities) {
+    REQUIRE(base::write_file(authority.file(), authorities));
+    return testbed.natsctl({"upgrade", "--yes", "--playbook", "tls-rotate", testbed.before()});
+  };
+  const auto first = *base::read_file(authority.file());
+  auto result = rotate_to(first + *base::read_file(second.file()));
+  CHECK_MESSAGE(result.exit_code == 0, result.text);
+  result = rotate_to(first);
+  CHECK_MESSAGE((result.exit_code == 3 && result.has("may lack one of the present authorities")),
+                result.text);
 }
 
 TEST_CASE("authorities that no longer include that of the clients are not loaded") {

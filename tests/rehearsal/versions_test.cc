@@ -115,6 +115,18 @@ TEST_CASE("publishers that may repeat messages must be accepted from 2.9 to 2.10
   CHECK(check(testbed, "accept_rules: [duplicate-messages]").exit_code == 3);
 }
 
+TEST_CASE("such publishers may be connected to an excluded cluster") {
+  Testbed testbed(options("2.9", "2.10"));
+  with_jetstream(testbed);
+  testbed.up();
+  call_api(
+      testbed, "STREAM.CREATE.ORDERS", R"({"name":"ORDERS","subjects":["o.>"],"num_replicas":3})");
+  REQUIRE(rehearsal::JetStreamClient(base::split(testbed.urls(), ',')).publish("o.1"));
+  check(testbed, "preflight passed");
+  testbed.change_plan("policy: {", "excluded_servers: ['WEST/*']\npolicy: {");
+  CHECK(check(testbed, "accept_rules: [duplicate-messages]").exit_code == 3);
+}
+
 TEST_CASE("such publishers fail the run if they appear after the preflight") {
   Testbed testbed(options("2.9", "2.10"));
   with_jetstream(testbed);
@@ -134,6 +146,8 @@ TEST_CASE("such publishers fail the run if they appear after the preflight") {
   CAPTURE(result.text);
   CHECK(result.exit_code == 5);
   CHECK(result.has("began to apply during the run"));
+  const auto unverified = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CHECK_MESSAGE((unverified.exit_code == 3 && unverified.has("verify_content")), unverified.text);
   // Follows the hint.
   testbed.change_plan("policy: {", "policy: { jetstream: { verify_content: [ORDERS] },");
   const auto repeated = testbed.natsctl({"upgrade", "--yes", testbed.plan()});

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actions/preflight.h"
+#include "exec/executor.h"
+#include "monitor/certificate.h"
+
+namespace actions {
+
+// Reports certificates and authorities on disk with which new connections would fail, and changed ones
+// for which that is unknown. No gate notices them after a reload, because open connections stay open.
+// Starts TLS handshakes with the server: on its client port, and on the ports whose files have changed.
+std::vector<Finding> check_certificates(const plan::Plan& plan,
+                                        const plan::Node& node,
+                                        exec::Executor& executor,
+                                        const nats::Varz& varz,
+                                        const nats::ConfigValue& config);
+
+// Returns how a listener for clients or leaf nodes with this tls block starts the handshake.
+monitor::Handshake client_handshake(const nats::ConfigValue& tls);
+
+}  // namespace actions
