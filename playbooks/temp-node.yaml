@@ -22,6 +22,7 @@ steps:
       - activate-release
       - start-node: { gate: node-healthy }
       - wait-for-reconnects                                        # reports missing clients
+      - lead-work-queues: { when: jetstream }                      # only in upgrades across 2.11
       - wait: { gate: jetstream-healthy, when: jetstream }         # on failure the run pauses and the member keeps the release
       - compare-interest                                           # messages reach the subscribers of every server
   - verify-content

@@ -28,6 +28,7 @@ Action wait_for_reconnects_action();
 Action run_command();
 Action soak();
 Action rebalance_leaders();
+Action lead_work_queues();
 Action compare_interest();
 Action rebalance_clients();
 Action test_reconnect();

@@ -4,7 +4,10 @@
 #include "actions/config_digest.h"
 #include "actions/server_settings.h"
 #include "base/files.h"
+#include "base/text.h"
 #include "gates/server_config.h"
+
+#include <algorithm>
 
 #include <fmt/core.h>
 
@@ -27,6 +30,14 @@ struct Listener {
   bool is_for_clients() const { return key.empty(); }
 
   bool is_for_routes() const { return key == "cluster"; }
+
+  bool connects_to_peers() const { return is_for_routes() || key == "gateway"; }
+
+  bool verifies_peers() const {
+    return connects_to_peers() || std::ranges::any_of(tls.fields(), [](const auto& field) {
+             return base::lower(field.key).starts_with("verify") && field.value.as_boolean();
+           });
+  }
 };
 
 class CertificateCheck {
@@ -51,7 +62,9 @@ class CertificateCheck {
   void check_block(const std::string& key, const ConfigValue* block) {
     if (block == nullptr) return;
     if (const auto* tls = block->find("tls")) {
-      check_certificate({key, *tls});
+      const auto files = certificate_files(*tls);
+      for (const auto& file : files)
+        check_certificate({key, *tls}, file, file == files.front());
       check_authorities({key, *tls});
     }
     for (const auto* list_key : {"remotes", "gateways"}) {
@@ -63,22 +76,25 @@ class CertificateCheck {
     }
   }
 
-  void check_certificate(const Listener& listener) {
-    const auto file = text_at(listener.tls, "cert_file");
-    if (file.empty()) return;
+  // A server presents its first certificate to peers that ask for no host name.
+  void check_certificate(const Listener& listener, const std::string& file, bool is_first) {
     const auto pem = executor_.read_file(file);
     if (!pem) return;  // -t reports it
     const auto next = monitor::certificate_in(*pem);
     if (!next) return;
-    if (!next->is_current) report(file, "is not valid now; it ends on " + next->expires_at);
+    if (!next->is_current)
+      report(file, "is not valid now, or its chain is not; it ends on " + next->expires_at);
     // Servers of a cluster verify each other with the same ca_file.
     if (listener.is_for_routes()) report(file, find_server_objection(listener.tls, *pem));
     // A server logs an error for each of these handshakes on its other ports.
     if (!listener.is_for_clients() && !may_be_another_certificate(file)) return;
-    if (const auto served = served_tls(listener)) {
+    if (!is_first) {
+      if (may_be_another_certificate(file))
+        report(file, "may have changed, and only the first of `certs` can be compared");
+    } else if (const auto served = served_tls(listener)) {
       report(file, find_peer_objection(listener, served->certificate, *next, *pem));
     } else if (may_be_another_certificate(file)) {
-      report(file, "may not be the one in use, and cannot be compared: " + served.error().what);
+      report(file, "may have changed, and cannot be compared: " + served.error().what);
     }
   }
 
@@ -91,6 +107,11 @@ class CertificateCheck {
     for (const auto& host : present.hosts) {
       if (!next.hosts.contains(host)) return "lacks " + host + ", which the present one has";
     }
+    for (const auto& purpose : present.purposes) {
+      if ((purpose == "serverAuth" || listener.connects_to_peers()) &&
+          !next.purposes.contains(purpose))
+        return "lacks the key usage " + purpose + ", which the present one has";
+    }
     if (listener.is_for_routes() && listener.tls.find("ca_file")) return {};
     const auto& trusted = plan_.auth.ca;
     if (listener.is_for_clients() && !trusted.empty()) {
@@ -98,7 +119,7 @@ class CertificateCheck {
       return "is not signed by an authority in " + trusted.string();
     }
     if (next.issuer == present.issuer || monitor::is_signed_by(pem, std::nullopt)) return {};
-    return fmt::format("is signed by another authority than the present one{}",
+    return fmt::format("is signed by another authority than the present one, or lacks its chain{}",
                        listener.is_for_clients() ? ", and the plan has no auth.ca" : "");
   }
 
@@ -115,26 +136,25 @@ class CertificateCheck {
   // for clients, the server's own for routes.
   void check_authorities(const Listener& listener) {
     const bool is_for_clients = listener.is_for_clients();
-    if (is_for_clients && settings_in(config_).at("tls.verify") != "on") return;
+    if (!listener.verifies_peers()) return;
     const auto& own = plan_.auth.cert;
     if (is_for_clients && !own.empty())
       report(own, find_server_objection(listener.tls, base::read_or_empty(own)));
     const auto file = text_at(listener.tls, "ca_file");
     if (!may_have_changed(file)) return;
     if (is_for_clients && own.empty())
-      return report(file,
-                    "may be newer than the one in use, and the plan has no auth.cert to test it");
+      return report(file, "may have changed, and the plan has no auth.cert to test it");
     if (!is_for_clients && !listener.is_for_routes())
-      return report(file, "may be newer than the one in use, and those of the peers are unknown");
+      return report(file, "may have changed, and the certificates of the peers are unknown");
     if (const auto served = served_tls(listener); !served || served->authorities != 1)
-      report(file, "may be newer than the one in use, and may lack one of the present authorities");
+      report(file, "may have changed, and may lack one of the present authorities");
   }
 
   // For the connections that the server opens to leaf node hubs and gateways.
   void check_remote(const ConfigValue& tls) {
     for (const auto* key : {"cert_file", "ca_file"}) {
       if (const auto file = text_at(tls, key); may_have_changed(file))
-        report(file, "may be newer than the one in use, and only the remote server can test it");
+        report(file, "may have changed, and only the remote server can test it");
     }
   }
 
@@ -166,13 +186,12 @@ class CertificateCheck {
   void report(const std::string& file, const std::string& objection) {
     if (objection.empty()) return;
     const bool accepted = plan_.policy.accepts_config_change("certificates");
-    findings_.push_back(
-        {node_.name,
-         fmt::format("new connections may fail: the certificate in {} {}", file, objection),
-         accepted ? ""
-                  : "correct or review the files; to accept them: " +
-                        accept_setting(plan_, {"certificates"}),
-         accepted ? Severity::warning : Severity::error});
+    findings_.push_back({node_.name,
+                         fmt::format("new connections may fail: {} {}", file, objection),
+                         accepted ? ""
+                                  : "correct or review the files; to accept them: " +
+                                        accept_setting(plan_, {"certificates"}),
+                         accepted ? Severity::warning : Severity::error});
   }
 
   const plan::Plan& plan_;
@@ -193,11 +212,26 @@ std::vector<Finding> check_certificates(const plan::Plan& plan,
   return CertificateCheck(plan, node, executor, varz, config).run();
 }
 
+std::vector<std::string> certificate_files(const ConfigValue& tls) {
+  std::vector<std::string> files{text_at(tls, "cert_file")};
+  for (const auto* key : {"certs", "certificates"}) {
+    const auto* list = tls.find(key);
+    if (list == nullptr) continue;
+    for (const auto& item : list->items())
+      files.push_back(text_at(item, "cert_file"));
+  }
+  std::erase(files, "");
+  return files;
+}
+
 // With a fallback, such as "auto", the server also accepts a handshake that comes first.
 monitor::Handshake client_handshake(const ConfigValue& tls) {
-  const auto* value = tls.find("handshake_first");
-  const bool is_off = !value || (value->is(ConfigValue::Kind::boolean) && !value->as_boolean());
-  return is_off ? monitor::Handshake::after_info : monitor::Handshake::first;
+  for (const auto* key : {"handshake_first", "first", "immediate"}) {
+    const auto* value = tls.find(key);
+    if (value && (value->as_boolean() || !value->as_text().empty()))
+      return monitor::Handshake::first;
+  }
+  return monitor::Handshake::after_info;
 }
 
 }  // namespace actions

@@ -16,6 +16,9 @@ std::vector<Finding> check_certificates(const plan::Plan& plan,
                                         const nats::Varz& varz,
                                         const nats::ConfigValue& config);
 
+// Returns the files of the certificates in a tls block: `cert_file`, or those of `certs`.
+std::vector<std::string> certificate_files(const nats::ConfigValue& tls);
+
 // Returns how a listener for clients or leaf nodes with this tls block starts the handshake.
 monitor::Handshake client_handshake(const nats::ConfigValue& tls);
 

@@ -7,6 +7,7 @@
 #include "exec/for_each_node_parallel.h"
 #include "monitor/interest.h"
 
+#include <algorithm>
 #include <array>
 #include <set>
 
@@ -211,7 +212,7 @@ std::vector<Change> lost_clients(const std::vector<nats::ConnInfo>& clients,
   return changes;
 }
 
-// Without an import or a mapping, servers, streams and clients are all healthy, and receive nothing.
+// With other imports or mappings, servers, streams and clients are all healthy, and receive nothing.
 base::Result<std::vector<Change>> lost_flows(const monitor::Poller& poller,
                                              const std::string& node,
                                              const std::vector<std::string>& accounts,
@@ -219,18 +220,28 @@ base::Result<std::vector<Change>> lost_flows(const monitor::Poller& poller,
   const auto on_disk = flows_in(config);
   if (!on_disk) return std::vector<Change>();
   std::vector<std::string> lost;
+  std::vector<std::string> added;
   for (const auto& account : accounts) {
     const auto accountz = TRY(poller.request(
         node, monitor::MonitoringEndpoint::accountz, base::Json::object({{"account", account}})));
-    for (const auto& flow : flows_of(accountz["account_detail"])) {
-      if (!on_disk->contains(flow)) lost.push_back(flow);
-    }
+    const auto running = flows_of(accountz["account_detail"]);
+    std::ranges::set_difference(running.imports, on_disk->imports, std::back_inserter(lost));
+    std::ranges::set_difference(running.mappings, on_disk->mappings, std::back_inserter(lost));
+    std::ranges::copy_if(on_disk->mappings, std::back_inserter(added), [&](const auto& mapping) {
+      return mapping.starts_with(account + " maps ") && !running.mappings.contains(mapping);
+    });
   }
-  if (lost.empty()) return std::vector<Change>();
-  return std::vector<Change>{
-      {.key = "imports_and_mappings",
-       .what = "running, but not on disk: " + base::first_few(lost, 5),
-       .harm = "streams and subscribers no longer receive these messages, without any error"}};
+  std::vector<Change> changes;
+  const auto add = [&](const std::vector<std::string>& flows, const std::string& where) {
+    if (flows.empty()) return;
+    changes.push_back(
+        {.key = "imports_and_mappings",
+         .what = where + base::first_few(flows, 5),
+         .harm = "streams and subscribers no longer receive these messages, without any error"});
+  };
+  add(lost, "running, but not on disk: ");
+  add(added, "on disk, but not running: ");
+  return changes;
 }
 
 base::Result<std::vector<Change>> changes_of(const plan::Node& node,

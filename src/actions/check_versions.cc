@@ -49,6 +49,15 @@ bool is_covered_by_specific_rule(const rules::Finding& found,
          });
 }
 
+bool has_grown(const monitor::RaftGroupView& stream, const monitor::NodeBaseline& before) {
+  std::uint64_t last_seq = 0;
+  if (before.jetstream && before.jetstream->streams.contains(stream.stream_key()))
+    last_seq = before.jetstream->streams.at(stream.stream_key()).last_seq;
+  return std::ranges::any_of(stream.replicas, [&](const auto& replica) {
+    return replica.stream->state.last_seq > last_seq;
+  });
+}
+
 }  // namespace
 
 std::string rollback_blocker(const plan::Plan& plan,
@@ -80,12 +89,17 @@ std::string find_late_incompatibility(const plan::Plan& plan,
                                       const monitor::Baseline& before) {
   auto facts = version_facts(plan, now, gates::read_server_configs(plan));
   if (!facts.assets) return {};  // the verification reports that
-  if (playbook::has_effect(steps, playbook::Effect::reads_replicas)) {
-    for (const auto& [key, group] : monitor::raft_groups(now)) {
-      if (!plan::matches_asset(plan.policy.jetstream.verify_content, group.account, group.stream))
-        continue;
-      const auto name = group.account + " > " + group.stream;
-      std::erase_if(*facts.assets, [&](const auto& asset) { return asset.name == name; });
+  const auto baseline = before.find(monitor::kWholeCluster);
+  const bool compares = playbook::has_effect(steps, playbook::Effect::reads_replicas);
+  for (const auto& [key, group] : monitor::raft_groups(now)) {
+    const auto asset = std::ranges::find(
+        *facts.assets, group.account + " > " + group.stream, &rules::AssetFacts::name);
+    if (!group.consumer.empty() || asset == facts.assets->end()) continue;
+    if (compares &&
+        plan::matches_asset(plan.policy.jetstream.verify_content, group.account, group.stream)) {
+      facts.assets->erase(asset);
+    } else if (baseline != before.end() && has_grown(group, baseline->second)) {
+      asset->uses.insert("publishers");  // even if they are gone by now
     }
   }
   for (auto& server : facts.servers) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/config_digest.h"
 
-#include "actions/unverified_logins.h"
+#include "actions/loaded_config.h"
 #include "base/text.h"
 #include "gates/server_args.h"
 #include "gates/server_config.h"
@@ -51,16 +51,6 @@ std::optional<Digests> digests_of(exec::Executor& executor,
   return digests.file.empty() ? std::nullopt : std::optional(digests);
 }
 
-std::set<std::string> files_of(const nats::ConfigValue& config) {
-  std::set<std::string> files;
-  if (config.place().file) files.insert(*config.place().file);
-  for (const auto& item : config.items())
-    files.merge(files_of(item));
-  for (const auto& field : config.fields())
-    files.merge(files_of(field.value));
-  return files;
-}
-
 // Returns whether the running server was started with another config file than the plan names.
 bool runs_other_file(exec::Executor& executor, const plan::Node& node) {
   const auto facts = executor.facts();
@@ -75,7 +65,7 @@ std::optional<std::set<std::string>> find_modified_files(exec::Executor& executo
                                                          const plan::Node& node,
                                                          const nats::Varz& varz,
                                                          const nats::ConfigValue& config) {
-  auto files = files_of(config);
+  const auto& files = config.files();
   if (files.empty()) return files;
   if (const auto digests = digests_of(executor, node, varz))
     return digests->file == digests->server ? std::set<std::string>() : files;
@@ -84,29 +74,11 @@ std::optional<std::set<std::string>> find_modified_files(exec::Executor& executo
   std::optional<std::set<std::string>> modified;
   for (const auto& file : files) {
     const auto time = executor.change_time(file);
-    // Not a file, such as the place of a variable.
-    if (!time && time.error().code == base::ErrorCode::not_found) continue;
     if (!time) return std::nullopt;
     if (!modified) modified.emplace();
     if (*time > varz.config_load_time) modified->insert(file);
   }
   return modified;
-}
-
-// Adds the kinds of settings in the config that monitoring does not show, by the name with which a
-// plan accepts their change.
-void add_hidden_settings(const nats::ConfigValue& config, std::set<std::string>& kinds) {
-  for (const auto& item : config.items())
-    add_hidden_settings(item, kinds);
-  for (const auto& field : config.fields()) {
-    const auto key = base::lower(field.key);
-    if (key.find("permission") != key.npos || key.starts_with("deny_") || key == "limits" ||
-        key.ends_with("connection_types"))
-      kinds.insert("permissions");
-    if (key == "authorization" || key == "users" || key == "operator" || key == "ca_file")
-      kinds.insert("credentials");
-    add_hidden_settings(field.value, kinds);
-  }
 }
 
 }  // namespace
@@ -148,16 +120,9 @@ std::vector<Finding> check_modified_files(const plan::Plan& plan,
   const auto modified = find_modified_files(executor, node, varz, config);
   if (modified && modified->empty()) return findings;
   // Any file can change them, by a variable or an include.
-  std::set<std::string> kinds;
-  add_hidden_settings(config, kinds);
-  std::erase_if(kinds, [&](const auto& kind) { return plan.policy.accepts_config_change(kind); });
-  std::string reason;
-  if (kinds.contains("credentials") && poller) {
-    reason = find_unverified_logins(plan, varz, config, *poller);
-    if (reason.empty()) kinds.erase("credentials");
-  }
+  const auto [kinds, reason] = find_unverified_changes(plan, varz, config, poller);
   const auto review = fmt::format(
-      "natsctl cannot verify that clients, leaf nodes and routes keep their {0}{2}; review them, "
+      "natsctl cannot verify what the edit does to clients, leaf nodes and routes{2}; review it, "
       "and add {0} to {1}",
       base::join({kinds.rbegin(), kinds.rend()}, " and "),
       accept_setting(plan, kinds),

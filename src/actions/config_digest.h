@@ -29,10 +29,8 @@ bool is_config_unmodified(exec::Executor& executor,
                           const nats::ConfigValue& config);
 
 // Reports the files of the config, with includes, that have changed since the server loaded them: by
-// digest, or else by their times. In a config with credentials, permissions or limits of accounts, that
-// is an error unless the plan accepts it, and so is an unknown time: monitoring shows neither these
-// settings nor the clients and messages that they deny, so no gate would notice.
-// `poller` is given for a playbook that reloads: credentials that it verifies need no acceptance.
+// digest, or else by their times. That is an error, and so is an unknown time, if there are unverified
+// changes; see find_unverified_changes(), also for `poller`.
 std::vector<Finding> check_modified_files(const plan::Plan& plan,
                                           const plan::Node& node,
                                           exec::Executor& executor,

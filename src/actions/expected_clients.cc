@@ -61,6 +61,11 @@ struct Finished {
 
 }  // namespace
 
+bool is_expected_back(const nats::ConnInfo& client, const std::vector<std::string>& accepted) {
+  return !monitor::is_natsctl_client(client) && has_logged_in(client) &&
+         !matches_client(accepted, client.name);
+}
+
 std::string MissingClients::text() const {
   std::vector<std::string> parts;
   if (!absent.empty()) parts.push_back(client_names(absent));
@@ -78,9 +83,7 @@ void ExpectedClients::add(const std::vector<nats::ConnInfo>& leaving,
   }
   std::set<GroupKey> affected;
   for (const auto& client : leaving) {
-    if (!monitor::is_natsctl_client(client) && has_logged_in(client) &&
-        !matches_client(accepted, client.name))
-      affected.insert(group_of(client));
+    if (is_expected_back(client, accepted)) affected.insert(group_of(client));
   }
   for (const auto& key : affected) {
     auto& group = groups_[key];

@@ -14,6 +14,10 @@
 
 namespace actions {
 
+// Returns false for natsctl's own clients, connections that have not logged in, and those whose name
+// matches a shell pattern of `accepted`.
+bool is_expected_back(const nats::ConnInfo& client, const std::vector<std::string>& accepted);
+
 struct MissingClients {
   ClientCounts absent;
   std::vector<std::string> incomplete;  // "orders (10.0.0.7) without its subscription to a, b"
@@ -29,9 +33,8 @@ struct MissingClients {
 // next server from another address.
 class ExpectedClients {
  public:
-  // Adds the clients `leaving`, which are among `all` clients of the servers at `time`. Ignores
-  // natsctl's own, connections that have not logged in, and those whose name matches a shell
-  // pattern of `accepted`.
+  // Adds the clients `leaving` that are expected back. They are among `all` clients of the servers at
+  // `time`.
   void add(const std::vector<nats::ConnInfo>& leaving,
            const std::vector<nats::ConnInfo>& all,
            const std::vector<std::string>& accepted,

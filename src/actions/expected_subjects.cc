@@ -15,9 +15,7 @@ namespace {
 // Subjects whose connection is gone, since an earlier reconnect.
 constexpr const char* kNoConnection = "";
 
-// Stands for every inbox, since clients choose new ones at any time. It is no valid subject.
-constexpr const char* kAnyInbox = "an inbox";
-
+// Libraries create the inbox for responses at the first request, so a new connection may have none.
 // The prefix is configurable, but libraries append a NUID of 22 letters and digits, and to that a
 // wildcard or a number.
 bool is_inbox(const std::string& subject) {
@@ -39,12 +37,9 @@ std::string connection_id(const nats::ConnInfo& client) {
 std::vector<std::string> lasting_subjects(const nats::ConnInfo& client) {
   std::vector<std::string> subjects;
   for (const auto& one : client.subscriptions_list_detail) {
-    if (!is_inbox(one.subject)) {
+    if (!is_inbox(one.subject))
       subjects.push_back(
           one.qgroup.empty() ? one.subject : fmt::format("{} (queue {})", one.subject, one.qgroup));
-    } else if (one.max == 0) {  // otherwise it ends with the response to one request
-      subjects.emplace_back(kAnyInbox);
-    }
   }
   return subjects;
 }
@@ -67,7 +62,6 @@ class Replacements {
     for (const auto& [subject, count] : expected)
       known.insert(without_queue(subject));
     for (auto subjects : connections) {
-      std::erase(subjects, kAnyInbox);
       const auto added = std::erase_if(subjects, [&](const auto& subject) {
         if (known.contains(without_queue(subject))) return false;
         new_subjects_.insert(subject);
@@ -132,8 +126,8 @@ void ExpectedSubjects::remove_unsubscribed(const nats::ConnInfo& connection) {
   const auto at = subjects_.find(connection_id(connection));
   if (at == subjects_.end()) return;
   const auto subjects = lasting_subjects(connection);
-  std::multiset kept(subjects.begin(), subjects.end());
-  std::erase_if(at->second, [&](const auto& subject) { return kept.extract(subject).empty(); });
+  const std::set kept(subjects.begin(), subjects.end());
+  std::erase_if(at->second, [&](const auto& subject) { return !kept.contains(subject); });
 }
 
 void ExpectedSubjects::remove(const nats::ConnInfo& connection) {
@@ -158,7 +152,7 @@ std::set<std::string> ExpectedSubjects::update(const std::vector<nats::ConnInfo>
   }
   const Replacements replacements(counts, reconnected);
   const bool are_replaced =
-      !missing.contains(kAnyInbox) && missing.size() <= replacements.total() &&
+      missing.size() <= replacements.total() &&
       std::ranges::all_of(subjects_, [&](const auto& connection) {
         if (connection.first == kNoConnection) return true;
         const auto& subjects = connection.second;

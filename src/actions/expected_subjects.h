@@ -13,7 +13,7 @@ namespace actions {
 
 // The subjects to which a group of clients must subscribe again after a reconnect. Pure.
 //
-// Applications also change their subscriptions by themselves. So inboxes are only counted, a subject
+// Applications also change their subscriptions by themselves. So inboxes are ignored, a subject
 // needs to be seen only once, and each new subject of a client stands in for a missing one.
 class ExpectedSubjects {
  public:

@@ -47,7 +47,7 @@ using Executors = std::map<std::string, std::unique_ptr<exec::Executor>>;
 // What the playbook does to the servers.
 struct Rollout {
   playbook::ReleaseChange release = playbook::ReleaseChange::any;  // the change that it requires
-  // It is run to load the config, with new users and passwords too; see unverified_logins.h.
+  // It is run to load the config, with new users and passwords too; see loaded_config.h.
   bool reloads_config = false;
 };
 

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <utility>
 
 #include <fmt/core.h>
 
@@ -258,10 +259,45 @@ std::string import_text(const std::string& account,
                      without_references(local.empty() ? exported : local));
 }
 
-std::string mapping_text(const std::string& account,
-                         const std::string& from,
-                         const std::string& to) {
-  return fmt::format("{} maps {} to {}", account, from, without_references(to));
+// Servers add imports and mappings of these subjects by themselves.
+bool is_internal(const std::string& subject) {
+  return subject.starts_with("$SYS.") || subject.starts_with("$JS.") ||
+         subject.starts_with("$JSC.");
+}
+
+// One destination of a mapped subject.
+struct Destination {
+  std::string subject;
+  std::string cluster;  // empty: all
+  std::int64_t weight;  // percent
+};
+
+// What the weights leave over goes to the subject itself, unless that is a destination: then it is
+// dropped. Source: nats-server server/accounts.go, AddWeightedMappings
+void add_mapping(Flows& flows,
+                 const std::string& account,
+                 const std::string& from,
+                 const std::vector<Destination>& destinations) {
+  if (is_internal(from)) return;
+  const auto add = [&](const std::string& to, const std::string& cluster, std::int64_t weight) {
+    if (weight <= 0) return;
+    flows.mappings.insert(fmt::format("{} maps {} to {}{}{}",
+                                      account,
+                                      from,
+                                      to,
+                                      weight == 100 ? "" : fmt::format(" ({} %)", weight),
+                                      cluster.empty() ? "" : " in cluster " + cluster));
+  };
+  std::map<std::string, std::int64_t> total;  // by cluster
+  bool keeps_some = false;
+  for (const auto& [subject, cluster, weight] : destinations) {
+    total[cluster] += weight;
+    const auto to = without_references(subject);
+    keeps_some = keeps_some || to == from;
+    if (to != from) add(to, cluster, weight);
+  }
+  for (const auto& [cluster, weight] : total)
+    add("nothing", cluster, keeps_some ? 100 - weight : 0);
 }
 
 void add_imports(Flows& flows, const std::string& account, const ConfigValue& block) {
@@ -275,7 +311,7 @@ void add_imports(Flows& flows, const std::string& account, const ConfigValue& bl
     const auto local = prefix.empty()          ? text_in(&import, {"to"})
                        : prefix.ends_with('.') ? prefix + subject
                                                : prefix + "." + subject;
-    flows.insert(import_text(account, type, text_in(source, {"account"}), subject, local));
+    flows.imports.insert(import_text(account, type, text_in(source, {"account"}), subject, local));
   }
 }
 
@@ -284,10 +320,15 @@ void add_mappings(Flows& flows, const std::string& account, const ConfigValue& b
   if (!mappings) return;
   for (const auto& mapping : mappings->fields()) {
     const auto& value = mapping.value;
+    std::vector<Destination> destinations;
     for (const auto& to : value.is(Kind::list) ? value.items() : std::vector{value}) {
-      flows.insert(
-          mapping_text(account, mapping.key, text_in(&to, {"dest", "destination"}, to.as_text())));
+      const auto percent = text_in(&to, {"weight"});
+      const auto weight = base::parse_int(percent.substr(0, percent.find('%')));
+      destinations.push_back({text_in(&to, {"dest", "destination"}, to.as_text()),
+                              text_in(&to, {"cluster"}),
+                              weight ? *weight : 100});
     }
+    add_mapping(flows, account, mapping.key, destinations);
   }
 }
 
@@ -318,10 +359,6 @@ std::optional<Flows> flows_in(const ConfigValue& config) {
 }
 
 Flows flows_of(const base::Json& account) {
-  const auto is_internal = [](const std::string& subject) {
-    return subject.starts_with("$SYS.") || subject.starts_with("$JS.") ||
-           subject.starts_with("$JSC.");
-  };
   Flows flows;
   const auto name = account["account_name"].text();
   for (const auto& import : account["imports"].items()) {
@@ -331,15 +368,18 @@ Flows flows_of(const base::Json& account) {
     const auto exported = import[is_reversed ? "to" : "subject"].text();
     const auto local = import[is_reversed ? "subject" : "local_subject"].text();
     if (is_internal(exported) && (local.empty() || is_internal(local))) continue;
-    flows.insert(import_text(name, type, import["account"].text(), exported, local));
+    flows.imports.insert(import_text(name, type, import["account"].text(), exported, local));
   }
-  for (const auto& [from, destinations] : account["mappings"].fields()) {
-    for (const auto& destination : destinations.items()) {
-      // What the weights leave over is mapped to the subject itself.
-      const auto to = destination["subject"].text();
-      if (!is_internal(from) && without_references(to) != from)
-        flows.insert(mapping_text(name, from, to));
+  for (const auto& [from, reported] : account["mappings"].fields()) {
+    std::vector<Destination> destinations;
+    std::map<std::string, std::int64_t> total;  // the reported weights add up, by cluster
+    for (const auto& one : reported.items()) {
+      const auto cluster = one["cluster"].text();
+      const auto weight = one["weight"].integer();
+      destinations.push_back(
+          {one["subject"].text(), cluster, weight - std::exchange(total[cluster], weight)});
     }
+    add_mapping(flows, name, from, destinations);
   }
   return flows;
 }

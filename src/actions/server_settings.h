@@ -37,9 +37,11 @@ std::string accounts_text(std::vector<std::string> names, const std::string& sys
 // one, if there is one, because /varz reports only that.
 nats::HostPort client_address(const nats::ConfigValue& config);
 
-// The imports and subject mappings of accounts, in words: "APP imports stream edge.> from EDGE as
-// edge.>", "APP maps old.* to new.*".
-using Flows = std::set<std::string>;
+// The imports and subject mappings of accounts, in words.
+struct Flows {
+  std::set<std::string> imports;   // "APP imports stream edge.> from EDGE as edge.>"
+  std::set<std::string> mappings;  // "APP maps old.* to new.* (10 %)"
+};
 
 std::optional<Flows> flows_in(const nats::ConfigValue& config);  // absent with JWTs
 

@@ -23,12 +23,12 @@ Result<void> apply(Context& context) {
   auto* executor = TRY(executor_of(context, node->name));
   const auto config = TRY(gates::read_server_config(*node));
   const auto* tls = config.find("tls");
-  const auto* cert_file = tls ? tls->find("cert_file") : nullptr;
-  if (cert_file == nullptr) {
+  const auto files = tls ? certificate_files(*tls) : std::vector<std::string>();
+  if (tls == nullptr || files.empty()) {
     context.add_note("no TLS certificate configured for clients");
     return {};
   }
-  const plan::fs::path file = cert_file->as_text();
+  const plan::fs::path file = files.front();
   auto expected = monitor::certificate_in(TRY(executor->read_file(file)));
   if (!expected) return std::move(expected).error().in(file.string());
   const auto actual = TRY(monitor::served_tls(node->client, client_handshake(*tls))).certificate;

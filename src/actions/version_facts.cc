@@ -43,6 +43,7 @@ AssetFacts asset_of(const std::string& account, const nats::StreamDetail& stream
       {"near_max_msgs", rejects && is_near_limit(state.messages + 1, config.max_msgs)},
       {"near_max_bytes", rejects && is_near_limit(state.bytes + next_size, config.max_bytes)},
       {"max_msgs_in_memory", config.storage == "memory" && config.max_msgs > 0},
+      {"retention", config.retention != "limits" && config.num_replicas > 1},
       {"first_seq", config.first_seq > 1},
       {"subject_transform", is_set(config.subject_transform)},
       {"consumer_limits", is_set(config.consumer_limits)},

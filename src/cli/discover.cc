@@ -3,7 +3,7 @@
 // The discover command: writes a plan from a running cluster.
 #include "plan/discover.h"
 
-#include "actions/unverified_logins.h"
+#include "actions/loaded_config.h"
 #include "base/text.h"
 #include "cli/server_discovery.h"
 #include "cli/session.h"
@@ -124,10 +124,10 @@ int discover_cluster(const Globals& globals, const DiscoverOptions& options) {
     print_error(note);
   Session session(globals, result.plan);
   if (!options.snapshot.empty()) return write_snapshot(session, options.snapshot);
-  result.plan.loaded_users =
-      actions::find_loaded_users(session.plan, *session.poller, session.executors);
-  result.comments["loaded_users"] =
-      "Optional: lets `check --playbook config` name the users that an edit removes.";
+  result.plan.loaded_config =
+      actions::record_loaded_config(session.plan, *session.poller, session.executors);
+  result.comments["loaded_config"] =
+      "Optional: what the servers do not show. `check` compares edited configs with it.";
   const auto text = plan::write_plan(result.plan, result.comments);
   if (options.out.empty()) {
     print(text);

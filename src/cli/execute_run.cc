@@ -334,7 +334,8 @@ std::optional<plan::Plan> load_plan_of_run(const run::RunStore& store, const run
 void add_take_over_option(CLI::App& app, RunOptions& options) {
   app.add_flag("--take-over",
                options.take_over,
-               "Take over from an earlier run: its node leases, pending work and missing clients");
+               "Take over from an earlier run: its node leases, pending work, missing clients and "
+               "unverified streams");
   // Hidden: for natsctl processes that a rehearsal starts.
   app.add_flag("--await-acknowledgment", options.await_acknowledgment)->group("");
 }

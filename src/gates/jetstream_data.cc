@@ -77,18 +77,40 @@ bool lacks_oldest_messages(const JetStreamContext& jetstream,
          (first && expected_first && *first - *expected_first > kClockMargin);
 }
 
-// Returns whether the sequences of their last messages are in another order than their times. Replicas
+// Returns whether one has a higher sequence than the other for the same last message. Replicas
 // share the times of their messages, so one has stored a message that the other has rejected.
 bool has_shifted_sequences(const GroupReplica& replica, const GroupReplica& leader) {
   const auto& one = stream_state(replica);
   const auto& other = stream_state(leader);
   // A stream that has not stored a message since its server's start reports a zero time.
-  if (one.last_ts < "2000" || other.last_ts < "2000") return false;
-  const auto time = base::parse_time(one.last_ts);
-  const auto other_time = base::parse_time(other.last_ts);
-  return time && other_time &&
-         ((one.last_seq > other.last_seq && *time <= *other_time) ||
-          (one.last_seq < other.last_seq && *time >= *other_time));
+  const bool has_time = one.last_ts >= "2000";
+  return has_time && one.last_ts == other.last_ts && one.last_seq != other.last_seq;
+}
+
+// Returns whether a stream mirrors or sources this one. Servers do not list the consumer that this takes,
+// and only the leader removes what it has received.
+bool is_origin(const JetStreamContext& jetstream, const std::string& stream) {
+  return std::ranges::any_of(jetstream.groups, [&](const auto& entry) {
+    const auto* leader = entry.second.leader();
+    if (!leader) return false;
+    const auto& mirror = leader->stream->mirror;
+    return (mirror && mirror->name == stream) ||
+           std::ranges::count(leader->stream->sources, stream, &nats::SourceInfo::name) > 0;
+  });
+}
+
+// Returns whether the oldest message of a work queue or interest stream stays on the replica, although
+// the leader had removed it before. See actions/lead_work_queues.cc.
+bool keeps_removed_messages(const JetStreamContext& jetstream,
+                            const std::string& key,
+                            const GroupReplica& replica,
+                            const GroupReplica& earlier_leader) {
+  const auto* earlier = find_previous_replica(jetstream, key, replica.node);
+  const auto& state = stream_state(replica);
+  return replica.stream->config.retention != "limits" && earlier && state.messages > 0 &&
+         stream_state(*earlier).first_seq == state.first_seq &&
+         state.first_seq < stream_state(earlier_leader).first_seq &&
+         !is_origin(jetstream, replica.stream->name);
 }
 
 // Does not suggest a peer removal: if there are only as many servers as replicas, it removes the
@@ -137,6 +159,22 @@ void check_replica(LimitedResults& problems,
                              stream_state(*leader).last_seq),
                  "the same messages",
                  damaged_replica_hint(group));
+  } else if (keeps_removed_messages(jetstream, key, replica, *earlier)) {
+    problems.add(
+        replica.node,
+        fmt::format("{} keeps its message {}, which its leader {} has removed",
+                    group.name(),
+                    stream_state(replica).first_seq,
+                    leader->node),
+        "the same messages",
+        fmt::format(
+            "as a user of account {0}, repeat `nats stream cluster step-down {1}` until {2} leads, "
+            "then "
+            "`nats consumer cluster step-down {1} CONSUMER` until it leads each consumer: it then "
+            "removes the acknowledged messages",
+            group.account,
+            group.stream,
+            replica.node));
   } else if (differs_while_idle(jetstream, key, replica, *leader) ||
              lacks_oldest_messages(jetstream, key, replica, *leader)) {
     problems.add(replica.node,
@@ -302,7 +340,8 @@ std::string find_loss(const JetStreamContext& jetstream,
   if (config.retention == "limits") return find_lost_keys(leader, baseline);
   if (config.max_msgs_per_subject > 0 || config.allow_rollup_hdrs) return {};
   const auto delivered = find_last_delivered(jetstream, before, key, *then);
-  return delivered ? find_undelivered_loss(*then, baseline, *delivered) : "";
+  const auto loss = delivered ? find_undelivered_loss(*then, baseline, *delivered) : "";
+  return loss.empty() || is_origin(jetstream, leader.stream->name) ? "" : loss;
 }
 
 // Returns how the stream differs from its baseline in an unexpected way; empty if it does not.
@@ -328,10 +367,13 @@ std::string find_unexpected_change(const JetStreamContext& jetstream,
   }
   const auto loss = find_loss(jetstream, before, key, max_payload);
   if (loss.empty()) return {};
-  return loss +
-         ", which its limits do not explain; if applications delete its messages or consumers, the "
-         "plan must "
-         "name it in policy.jetstream.accept_loss";
+  const auto& group = jetstream.groups.at(key);
+  return fmt::format(
+      "{}, which its limits do not explain; if applications delete its messages or consumers, or "
+      "compact it, add {}/{} to policy.jetstream.accept_loss",
+      loss,
+      group.account,
+      group.stream);
 }
 
 // `key` is a key of monitor::RaftGroups: "APP > ORDERS > DUR", "leaf: APP > ORDERS".

@@ -5,6 +5,7 @@
 #include "exec/container_names.h"
 #include "exec/reachability.h"
 
+#include <algorithm>
 #include <array>
 #include <memory>
 
@@ -53,17 +54,46 @@ std::string extension_text(const X509* certificate, int kind) {
   return printed([&](BIO* to) { X509V3_EXT_print(to, extension, 0, 0); });
 }
 
-Certificate read_certificate(X509* certificate) {
+bool is_current(const X509* certificate) {
+  return X509_cmp_current_time(X509_get0_notBefore(certificate)) < 0 &&
+         X509_cmp_current_time(X509_get0_notAfter(certificate)) > 0;
+}
+
+std::vector<X509*> to_vector(const STACK_OF(X509) * list) {
+  std::vector<X509*> certificates;
+  for (int i = 0; i < sk_X509_num(list); ++i)
+    certificates.push_back(sk_X509_value(list, i));
+  return certificates;
+}
+
+// Returns the certificate and its issuers among `others`, without a root: peers do not trust a root
+// because a server sends it.
+std::vector<X509*> chain_of(X509* certificate, std::vector<X509*> others) {
+  std::erase_if(others, [](X509* other) { return X509_check_issued(other, other) == X509_V_OK; });
+  std::vector<X509*> chain{certificate};
+  for (;;) {
+    const auto issuer = std::ranges::find_if(
+        others, [&](X509* other) { return X509_check_issued(other, chain.back()) == X509_V_OK; });
+    if (issuer == others.end()) return chain;
+    chain.push_back(*issuer);
+    others.erase(issuer);
+  }
+}
+
+Certificate read_certificate(X509* certificate, const std::vector<X509*>& others) {
+  const auto chain = chain_of(certificate, others);
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   unsigned int size = 0;
   X509_digest(certificate, EVP_sha256(), digest.data(), &size);
   Certificate result{
       .sha256 = fmt::format("{:02x}", fmt::join(digest.begin(), digest.begin() + size, "")),
       .expires_at = printed([&](BIO* to) { ASN1_TIME_print(to, X509_get0_notAfter(certificate)); }),
-      .is_current = X509_cmp_current_time(X509_get0_notBefore(certificate)) < 0 &&
-                    X509_cmp_current_time(X509_get0_notAfter(certificate)) > 0,
-      .issuer = std::to_string(X509_issuer_name_hash(certificate)) +
-                extension_text(certificate, NID_authority_key_identifier)};
+      .is_current = std::ranges::all_of(chain, is_current),
+      .issuer = std::to_string(X509_issuer_name_hash(chain.back())) +
+                extension_text(chain.back(), NID_authority_key_identifier)};
+  const auto usage = X509_get_extended_key_usage(certificate);
+  if ((usage & (XKU_SSL_SERVER | XKU_ANYEKU)) != 0) result.purposes.insert("serverAuth");
+  if ((usage & (XKU_SSL_CLIENT | XKU_ANYEKU)) != 0) result.purposes.insert("clientAuth");
   for (const auto& word : base::split(extension_text(certificate, NID_subject_alt_name), ',')) {
     const auto name = base::trim(word);
     if (name.starts_with("DNS:") || name.starts_with("IP")) result.hosts.emplace(name);
@@ -141,7 +171,8 @@ int keep_certificate(int, X509_STORE_CTX* store) {
   auto* session =
       static_cast<SSL*>(X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()));
   auto* stored = static_cast<std::optional<Certificate>*>(SSL_get_app_data(session));
-  if (auto* own = X509_STORE_CTX_get0_cert(store)) *stored = read_certificate(own);
+  if (auto* own = X509_STORE_CTX_get0_cert(store))
+    *stored = read_certificate(own, to_vector(X509_STORE_CTX_get0_untrusted(store)));
   return 1;
 }
 
@@ -150,7 +181,10 @@ int keep_certificate(int, X509_STORE_CTX* store) {
 Result<Certificate> certificate_in(const std::string& pem) {
   const auto certificates = certificates_in(pem);
   if (certificates.empty()) return Error(ErrorCode::invalid, "no certificate found");
-  return read_certificate(certificates.front().get());
+  std::vector<X509*> all;
+  for (const auto& certificate : certificates)
+    all.push_back(certificate.get());
+  return read_certificate(all.front(), all);
 }
 
 bool is_signed_by(const std::string& pem, const std::optional<std::string>& authorities) {
@@ -171,7 +205,9 @@ bool is_signed_by(const std::string& pem, const std::optional<std::string>& auth
   X509_STORE_CTX_init(verification.get(), store.get(), chain.front().get(), intermediates.get());
   const bool is_signed = X509_verify_cert(verification.get()) == 1;
   ERR_clear_error();
-  return is_signed;
+  if (!is_signed) return false;
+  const auto verified = to_vector(X509_STORE_CTX_get0_chain(verification.get()));
+  return std::all_of(std::next(verified.begin()), verified.end(), is_current);
 }
 
 Result<ServedTls> served_tls(const plan::Address& listener,

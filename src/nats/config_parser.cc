@@ -257,7 +257,14 @@ base::Result<ConfigValue> parse_config(std::string_view text,
                                        const fs::path& file,
                                        const Environment& environment,
                                        const ReadText& read) {
-  return Parser(text, file, {environment, read}).read();
+  std::set<std::string> files{file.string()};
+  const ReadText read_include = [&](const fs::path& included) {
+    files.insert(included.string());
+    return read(included);
+  };
+  auto config = TRY(Parser(text, file, {environment, read_include}).read());
+  config.set_files(std::move(files));
+  return config;
 }
 
 base::Result<ConfigValue> read_config(const fs::path& file, const Environment& environment) {

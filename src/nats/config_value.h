@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -76,6 +77,11 @@ class ConfigValue {
 
   void set_place(ConfigPlace place) { place_ = std::move(place); }
 
+  // Of the top map of a parsed config: its file and all included ones, even if they are empty.
+  const std::set<std::string>& files() const { return files_; }
+
+  void set_files(std::set<std::string> files) { files_ = std::move(files); }
+
   // Compares contents and ignores positions.
   bool operator==(const ConfigValue& other) const;
 
@@ -87,6 +93,7 @@ class ConfigValue {
   std::vector<ConfigValue> items_;
   std::vector<ConfigField> fields_;
   ConfigPlace place_;
+  std::set<std::string> files_;
 };
 
 struct ConfigField {

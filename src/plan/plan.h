@@ -261,13 +261,14 @@ struct Hooks {
   bool operator==(const Hooks&) const = default;
 };
 
-// The users of the running servers, which do not list them. Recorded by `discover`.
-struct LoadedUsers {
-  base::WallTime as_of;  // they are outdated for a server that has loaded its config since
-  std::map<std::string, std::string> accounts;  // by user name or public key
-  std::string anonymous;                        // the account of clients without credentials
+// What the running servers do not show of their configs. Recorded by `discover`.
+struct LoadedConfig {
+  base::WallTime as_of;  // it is outdated for a server that has loaded its config since
+  std::map<std::string, std::string> users;    // accounts, by user name or public key
+  std::string anonymous;                       // the account of clients without credentials
+  std::map<std::string, std::string> digests;  // of other settings, by name
 
-  bool operator==(const LoadedUsers&) const = default;
+  bool operator==(const LoadedConfig&) const = default;
 };
 
 struct Plan {
@@ -286,7 +287,7 @@ struct Plan {
   Auth auth;                        // login with the permissions of an ordinary client
   std::optional<Auth> system_auth;  // login in the system account; absent: none
   Hooks hooks;
-  std::optional<LoadedUsers> loaded_users;
+  std::optional<LoadedConfig> loaded_config;
 
   // Finds a member, an excluded node or the temporary node by name.
   const Node* find(const std::string& name) const;

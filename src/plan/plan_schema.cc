@@ -113,19 +113,23 @@ Codec<std::map<std::string, std::string>> text_map_value() {
           }};
 }
 
-const MapSchema<LoadedUsers>& loaded_users_map() {
-  static const MapSchema<LoadedUsers> shape{
-      key<LoadedUsers>("as_of",
-                       &LoadedUsers::as_of,
-                       time_value(),
-                       "When the last server loaded its config; a later load outdates the list",
-                       Need::required),
-      key<LoadedUsers>(
-          "accounts", &LoadedUsers::accounts, text_map_value(), "Account of each user or NKey"),
-      key<LoadedUsers>("anonymous",
-                       &LoadedUsers::anonymous,
-                       text_value(),
-                       "Account of clients without credentials; default: they are rejected"),
+const MapSchema<LoadedConfig>& loaded_config_map() {
+  static const MapSchema<LoadedConfig> shape{
+      key<LoadedConfig>("as_of",
+                        &LoadedConfig::as_of,
+                        time_value(),
+                        "When the last server loaded its config; a later load outdates the record",
+                        Need::required),
+      key<LoadedConfig>(
+          "users", &LoadedConfig::users, text_map_value(), "Account of each user or NKey"),
+      key<LoadedConfig>("anonymous",
+                        &LoadedConfig::anonymous,
+                        text_value(),
+                        "Account of clients without credentials; default: they are rejected"),
+      key<LoadedConfig>("digests",
+                        &LoadedConfig::digests,
+                        text_map_value(),
+                        "Digest of each other setting; none is derived from a secret"),
   };
   return shape;
 }
@@ -208,11 +212,11 @@ const MapSchema<Plan>& plan_map() {
                 "Login of natsctl in the system account, with the same keys as `auth`; default: "
                 "access through temp_node, if possible"),
       key<Plan>("hooks", &Plan::hooks, map_value(hooks_map()), "Custom commands, run on this host"),
-      key<Plan>("loaded_users",
-                &Plan::loaded_users,
-                optional_value(map_value(loaded_users_map())),
-                "Users of the running servers, written by `natsctl discover`; with them, `check` "
-                "finds the users that a reload of edited configs would remove"),
+      key<Plan>("loaded_config",
+                &Plan::loaded_config,
+                optional_value(map_value(loaded_config_map())),
+                "What the running servers do not show of their configs, written by `natsctl "
+                "discover`; `check` compares edited configs with it"),
   };
   return shape;
 }

@@ -113,6 +113,11 @@ const std::vector<ActionType>& action_types() {
                   "accounts that "
                   "natsctl has access to",
        .effect = moves_leaders},
+      {.name = "lead-work-queues",
+       .meaning =
+           "from before 2.11 to 2.11 or later: makes the member the leader of work queues and "
+           "interest streams, since it keeps their acknowledged messages under an older leader",
+       .scope = each_node},
       {.name = "compare-interest",
        .meaning = "verifies that each server knows the subscriptions of the others in its cluster, "
                   "so that messages reach them; moves stream leaders in natsctl's account if that "

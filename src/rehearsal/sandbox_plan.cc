@@ -147,7 +147,7 @@ Result<Sandbox> make_sandbox(const SandboxSource& source, const fs::path& direct
   if (auto& backup = plan.policy.jetstream.backup; !backup.empty()) backup = directory / "backup";
   plan.excluded_servers.clear();
   plan.excluded_nodes.clear();
-  plan.loaded_users.reset();
+  plan.loaded_config.reset();
   shorten(plan.policy);
   // It was checked for the real publishers. Those of the sandbox repeat no messages.
   plan.policy.accept_rules.emplace_back("duplicate-messages");

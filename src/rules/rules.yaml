@@ -169,6 +169,18 @@ rules:
       policy.jetstream.verify_content compares the replicas afterwards
     source: nats-server server/stream.go, processJetStreamMsg, of 2.10.12 and 2.10.14; seen with 2.9.10 and 2.10.27
 
+  - id: acknowledged-messages
+    kind: mixed-mesh
+    from: "<2.11"
+    to: ">=2.11"
+    when: { jetstream: clustered, asset_uses: retention }
+    severity: warning
+    message: >-
+      since 2.11 a replica of a work queue or interest stream keeps the acknowledged messages while its leader
+      is older, so natsctl makes the first upgraded server the leader: {matches}
+    hint: in accounts without a user for natsctl the run pauses instead, and prints the commands
+    source: nats-server server/stream.go, ackMsg, of 2.10.29 and 2.11.0; seen with 2.10.27 and 2.15.1
+
   - id: memory-stream-catch-up
     kind: mixed-mesh
     from: "<2.10"

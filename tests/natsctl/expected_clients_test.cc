@@ -141,22 +141,10 @@ TEST_SUITE("actions: expected clients") {
     CHECK(missing_from(expected, {returned, staying, more}) != "");
   }
 
-  TEST_CASE("a client needs as many inboxes as before, except those of single requests") {
-    auto before = subscriber({"orders", "_INBOX.a.*", "reply.Xk3vR8uQmZ1pLw0aB7cD9e"});
-    before.subscriptions_list_detail.push_back({.subject = "_INBOX.once", .max = 1});
-    auto expected = expecting({before}, {before});
-    const auto one_inbox = subscriber({"orders", "_INBOX.a.*", "news"}, 2000);
-    CHECK(missing_from(expected, {subscriber({"orders", "_INBOX.b.*", "_INBOX.c"}, 2000)}) == "");
-    CHECK(missing_from(expected, {one_inbox}) ==
-          "shop (10.0.0.1) without its subscription to an inbox");
-    expected.remove_finished(
-        {closed_at(subscriber({"orders", "_INBOX.a.*"}), kListed + 1s, "Kicked")});
-    CHECK(missing_from(expected, {one_inbox}) == "");
-  }
-
-  TEST_CASE("subscriptions that a client has ended are not expected, and no inbox replaces one") {
-    const auto before = subscriber({"orders", "job.7"});
-    const auto after = subscriber({"orders", "_INBOX.a.*"}, 2000);
+  TEST_CASE("inboxes, and subscriptions that a client has ended, are not expected") {
+    const auto before =
+        subscriber({"orders", "_INBOX.a.*", "reply.Xk3vR8uQmZ1pLw0aB7cD9e", "job.7"});
+    const auto after = subscriber({"orders"}, 2000);
     auto expected = expecting({before}, {before});
     CHECK(missing_from(expected, {after}) == "shop (10.0.0.1) without its subscription to job.7");
     expected.remove_finished({closed_at(subscriber({"orders"}), kListed + 1s, "Kicked")});

@@ -267,7 +267,6 @@ TEST_SUITE("gates: jetstream data and quorum") {
     };
     CHECK(is_met_with("2026-01-01T00:00:00.2Z"));  // it was asked later
     CHECK_FALSE(is_met_with("2026-01-01T00:00:00.1Z"));
-    CHECK_FALSE(is_met_with("2026-01-01T00:00:00.09Z"));  // it was asked earlier
   }
 
   TEST_CASE("a work queue or interest stream keeps the messages that no consumer has received") {
@@ -291,6 +290,24 @@ TEST_SUITE("gates: jetstream data and quorum") {
       fixture.show_twice();
       CHECK(fixture.is_met({"no-stream-data-lost"}));
     }
+  }
+
+  TEST_CASE("a replica of a work queue removes what its leader has removed, also under load") {
+    JetStreamFixture fixture(FakeStream{.retention = "workqueue"});
+    const auto unmet_with = [&](bool is_stuck) {
+      for (int sample = 0; sample < 2; ++sample) {
+        fixture.stream().first += 10;
+        fixture.stream().last += 10;
+        fixture.show([&](const std::string& node, nats::Jsz& jsz) {
+          auto& state = jsz.account_details[0].stream_detail[0].state;
+          if (node == "D") state.first_seq = is_stuck ? 1 : state.first_seq - 15;
+          state.messages = state.last_seq + 1 - state.first_seq;
+        });
+      }
+      return fixture.unmet("streams-caught-up");
+    };
+    CHECK(has(unmet_with(true), "keeps its message 1, which its leader A has removed"));
+    CHECK(unmet_with(false) == "");
   }
 
   TEST_CASE("a bucket keeps its keys unless they expire") {

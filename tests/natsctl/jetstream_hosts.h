@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actions/action.h"
+#include "actions/preflight.h"
 #include "tests/support/fake_clock.h"
 #include "tests/support/fake_cluster.h"
 #include "tests/support/fake_executor.h"

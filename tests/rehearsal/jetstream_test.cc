@@ -90,6 +90,40 @@ void fill(JetStreamClient& client) {
 }  // namespace
 
 TEST_SUITE("rehearsal: jetstream") {
+  TEST_CASE("no replica of a busy work queue keeps acknowledged messages across 2.11") {
+    Cluster cluster("2.10", "newest");
+    JetStreamClient client(cluster.urls);
+    client.make_stream("WORK", 3, R"({"retention":"workqueue"})");
+    client.make_consumer("WORK", "WORKER", R"({"ack_wait":1000000000})");
+    cluster.testbed->change_plan(
+        "policy: {", "policy: { accept_rules: [raft-delete-range-possible, expected-sequence],");
+    const auto opened = monitor::NatsConnection::open({.servers = cluster.urls});
+    REQUIRE(opened);
+    auto& connection = **opened;
+    REQUIRE(connection.subscribe("jobs", "", [&](const monitor::Message& job) {
+      if (!job.reply.empty()) static_cast<void>(connection.publish(job.reply, "+ACK"));
+    }));
+    std::jthread worker([&](const std::stop_token& stop) {
+      while (!stop.stop_requested()) {
+        static_cast<void>(connection.publish("WORK.1", "x"));
+        static_cast<void>(connection.publish(
+            "$JS.API.CONSUMER.MSG.NEXT.WORK.WORKER", R"({"batch":9,"no_wait":true})", "jobs"));
+        std::this_thread::sleep_for(std::chrono::milliseconds(20));  // its rate
+      }
+    });
+    const auto result = cluster.upgrade();
+    worker = {};
+    REQUIRE_MESSAGE(result.exit_code == 0, result.text);
+    const auto state = client.state("WORK");
+    REQUIRE(state["first_seq"].integer() > 20);
+    for (const auto& node : cluster.options.members) {
+      support::eventually(node + " has the messages of the leader", [&] {
+        return cluster.testbed->varz(node)["jetstream"]["stats"]["storage"].integer() ==
+               client.state("WORK")["bytes"].integer();
+      });
+    }
+  }
+
   TEST_CASE("2.9 to 2.10 to 2.15 under traffic: no JetStream message is lost or reappears") {
     Cluster cluster("2.9", "2.10");
     JetStreamClient client(cluster.urls);

@@ -100,6 +100,8 @@ TEST_CASE("imports and mappings that the config on disk lacks are refused, and n
                   "APP imports service q.1 from EDGE as ask",
                   "APP maps old.* to new.*",
                   "accept_config_changes: [imports_and_mappings]"});
+    pair.edit("40% } ]", "10% } ], orders: v2.orders");
+    pair.refuses({"APP maps w.* to x.* (40 %)", "APP maps orders to v2.orders"});
   }
 }
 
@@ -229,11 +231,21 @@ TEST_CASE("a reload does not change the logins of absent clients unless the plan
     edit_both("password: app", "password: app, allowed_connection_types: [WEBSOCKET]");
     refuses("add permissions");
   }
+  SUBCASE("the access without credentials") {
+    edit_both("accounts {", "no_auth_user: app\naccounts {");
+    refuses("clients without credentials");
+  }
+  SUBCASE("the password of a client that need not return") {
+    const auto job = connect();
+    edit_both("password: old", "password: new");
+    pair.edit("\npolicy:", "\npolicy:\n  accept_missing_clients: [nightly]", "found.yaml");
+    refuses("no connected client uses the password of job");
+  }
   SUBCASE("a user who has never connected") {
     edit_both(", { user: job, password: old } ] }", " ] }, NEW { users: [ { user: job } ] }");
     refuses("it removes job from APP");
     discover();  // too late
-    refuses("no current loaded_users");
+    refuses("no current loaded_config");
   }
   SUBCASE("a user who was added after the plan was written") {
     const auto job = connect();
@@ -243,8 +255,71 @@ TEST_CASE("a reload does not change the logins of absent clients unless the plan
         testbed.natsctl({"upgrade", "--yes", "--playbook", "config", testbed.path("found.yaml")});
     REQUIRE_MESSAGE(applied.exit_code == 0, applied.text);
     edit_both(" { user: late, password: late },", "");
-    refuses("no current loaded_users");
+    refuses("no current loaded_config");
   }
+}
+
+TEST_CASE("an emptied include is an edit") {
+  const RunningPair pair("accounts { APP { users: [ { user: app } ] }, include tenants.conf }");
+  pair.testbed.file("tenants.conf", "JOBS { users: [ { user: job } ] }");
+  pair.testbed.up();
+  pair.testbed.file("tenants.conf", "");
+  pair.refuses({"tenants.conf was modified"});
+}
+
+TEST_CASE("a setting that monitoring does not show is accepted by name, unless it is unchanged") {
+  const RunningPair pair("max_sub_tokens: 20\n");
+  const auto& testbed = pair.testbed;
+  testbed.up();
+  const auto plan = testbed.path("found.yaml");
+  const auto url = fmt::format("http://127.0.0.1:{}", testbed.monitor_port("A"));
+  REQUIRE(testbed.natsctl({"discover", url, "-o", plan}).exit_code == 0);
+  const auto check = [&] { return testbed.natsctl({"check", "--playbook", "restart", plan}); };
+  pair.edit("max_sub_tokens", "debug: true\nmax_sub_tokens");
+  pair.refuses({"accept_config_changes: [max_sub_tokens]"});  // a plan without the record
+  auto result = check();
+  CHECK_MESSAGE(result.exit_code == 0, result.text);
+  pair.edit("max_sub_tokens: 20", "no_header_support: true");
+  result = check();
+  CHECK_MESSAGE(result.has("[max_sub_tokens, no_header_support]"), result.text);
+}
+
+TEST_CASE("a renewed certificate keeps its key usages and a valid chain") {
+  const support::Authority root;
+  const support::Authority intermediate(&root);
+  const auto clients = root.issue("clients", "server");
+  const auto routes = root.issue("routes", "server");
+  const auto install =
+      [](const support::Certificate& at, const support::Authority& issuer, bool with_chain = true) {
+        const auto issued = issuer.issue("next", "server");
+        REQUIRE(base::write_file(
+            at.cert,
+            *base::read_file(issued.cert) + (with_chain ? *base::read_file(issuer.file()) : "")));
+        fs::copy_file(issued.key, at.key, fs::copy_options::overwrite_existing);
+      };
+  install(clients, intermediate);
+  auto options =
+      RunningPair::options(fmt::format("tls {{ certs: [ {{ cert_file: {}, key_file: {} }} ] }}\n",
+                                       clients.cert.string(),
+                                       clients.key.string()),
+                           "2.10");
+  options.cluster = root.tls_block(routes);
+  const rehearsal::Testbed testbed(options);
+  testbed.up();
+  const auto check = [&](int exit_code, const std::string& part) {
+    const auto result = testbed.natsctl({"check", "--playbook", "tls-rotate", testbed.before()});
+    CHECK_MESSAGE((result.exit_code == exit_code && result.has(part)), result.text);
+  };
+  const support::Authority successor(&root, "serverAuth");
+  install(clients, successor);
+  check(0, "preflight passed");
+  install(clients, successor, false);
+  check(3, "or lacks its chain");
+  install(routes, successor);
+  check(3, "routes.pem lacks the key usage clientAuth");
+  root.shorten({successor.file(), successor.key_file()}, std::chrono::seconds(-1));
+  install(clients, successor);
+  check(3, "clients.pem is not valid now");
 }
 
 TEST_CASE("a certificate that clients or other servers would reject is not loaded") {
@@ -314,7 +389,7 @@ TEST_CASE("certificates of the other listeners are compared with those in use") 
   fs::copy_file(other.key, own.key, fs::copy_options::overwrite_existing);
   CHECK(check().has("leafnodes.pem is signed by another authority than the present one"));
   fs::copy_file(stranger.file(), authority.file(), fs::copy_options::overwrite_existing);
-  CHECK(check().has("those of the peers are unknown"));
+  CHECK_FALSE(check().has("the certificates of the peers are unknown"));  // they need none
 }
 
 TEST_CASE("an authority can be added for clients, but not removed without acceptance") {

@@ -79,16 +79,29 @@ T* read(const std::filesystem::path& path, Read&& reader) {
   return reader(file.get());
 }
 
+X509Ptr read_certificate(const std::filesystem::path& path) {
+  return X509Ptr(
+      read<X509>(path, [](std::FILE* in) { return PEM_read_X509(in, nullptr, nullptr, nullptr); }));
+}
+
+Key read_key(const std::filesystem::path& path) {
+  return Key(read<EVP_PKEY>(
+      path, [](std::FILE* in) { return PEM_read_PrivateKey(in, nullptr, nullptr, nullptr); }));
+}
+
 }  // namespace
 
-Authority::Authority() {
+Authority::Authority(const Authority* parent, std::string usage) : usage_(std::move(usage)) {
   const Key key(EVP_EC_gen("P-256"));
-  const X509Ptr x509 = blank(key.get(), "test authority");
-  X509_set_issuer_name(x509.get(), X509_get_subject_name(x509.get()));
+  const X509Ptr x509 = blank(key.get(), parent ? "intermediate" : "test authority");
+  const auto parent_certificate = parent ? read_certificate(parent->file()) : nullptr;
+  const auto parent_key = parent ? read_key(parent->key_file()) : nullptr;
+  X509_set_issuer_name(x509.get(),
+                       X509_get_subject_name(parent ? parent_certificate.get() : x509.get()));
   extend(x509.get(), x509.get(), NID_basic_constraints, "critical,CA:TRUE");
   extend(x509.get(), x509.get(), NID_key_usage, "critical,keyCertSign,cRLSign");
   extend(x509.get(), x509.get(), NID_subject_key_identifier, "hash");
-  must(X509_sign(x509.get(), key.get(), EVP_sha256()) > 0, "sign");
+  must(X509_sign(x509.get(), parent ? parent_key.get() : key.get(), EVP_sha256()) > 0, "sign");
   save(dir_ / "ca", x509.get(), key.get());
 }
 
@@ -97,11 +110,8 @@ Certificate Authority::issue(const std::string& file_name,
                              const std::vector<std::string>& emails,
                              const std::string& host,
                              const std::string& responder) const {
-  const X509Ptr issuer(read<X509>(
-      file(), [](std::FILE* in) { return PEM_read_X509(in, nullptr, nullptr, nullptr); }));
-  const Key issuer_key(read<EVP_PKEY>(dir_ / "ca.key", [](std::FILE* in) {
-    return PEM_read_PrivateKey(in, nullptr, nullptr, nullptr);
-  }));
+  const auto issuer = read_certificate(file());
+  const auto issuer_key = read_key(key_file());
   const Key key(EVP_EC_gen("P-256"));
   const X509Ptr x509 = blank(key.get(), common_name);
   X509_set_issuer_name(x509.get(), X509_get_subject_name(issuer.get()));
@@ -109,7 +119,7 @@ Certificate Authority::issue(const std::string& file_name,
   for (const std::string& email : emails)
     names += ",email:" + email;
   extend(x509.get(), issuer.get(), NID_subject_alt_name, names);
-  extend(x509.get(), issuer.get(), NID_ext_key_usage, "serverAuth,clientAuth");
+  extend(x509.get(), issuer.get(), NID_ext_key_usage, usage_);
   extend(x509.get(), issuer.get(), NID_authority_key_identifier, "keyid");
   if (!responder.empty())
     extend(x509.get(), issuer.get(), NID_info_access, "OCSP;URI:" + responder);
@@ -129,18 +139,12 @@ void Authority::shorten(const Certificate& certificate, std::chrono::seconds val
 void Authority::sign_again(const Certificate& certificate,
                            long validity,
                            const char* digest) const {
-  const auto key_in = [](const std::filesystem::path& path) {
-    return Key(read<EVP_PKEY>(
-        path, [](std::FILE* in) { return PEM_read_PrivateKey(in, nullptr, nullptr, nullptr); }));
-  };
-  const X509Ptr x509(read<X509>(certificate.cert, [](std::FILE* in) {
-    return PEM_read_X509(in, nullptr, nullptr, nullptr);
-  }));
+  const auto x509 = read_certificate(certificate.cert);
   X509_gmtime_adj(X509_getm_notAfter(x509.get()), validity);
   const EVP_MD* how = EVP_get_digestbyname(digest);
-  must(X509_sign(x509.get(), key_in(key_file()).get(), how) > 0, "sign");
+  must(X509_sign(x509.get(), read_key(key_file()).get(), how) > 0, "sign");
   std::filesystem::path path = certificate.cert;
-  save(path.replace_extension(), x509.get(), key_in(certificate.key).get());
+  save(path.replace_extension(), x509.get(), read_key(certificate.key).get());
 }
 
 std::string Authority::tls_block(const Certificate& certificate, const std::string& more) const {

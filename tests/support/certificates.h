@@ -19,7 +19,9 @@ struct Certificate {
 // A certificate authority that exists for the duration of the test.
 class Authority {
  public:
-  Authority();
+  // A root, or an intermediate authority below `parent`. `usage`: of the certificates that it issues.
+  explicit Authority(const Authority* parent = nullptr,
+                     std::string usage = "serverAuth,clientAuth");
 
   std::filesystem::path file() const { return dir_ / "ca.pem"; }
 
@@ -47,6 +49,7 @@ class Authority {
   void sign_again(const Certificate& certificate, long validity, const char* digest) const;
 
   TempDir dir_;
+  std::string usage_;
 };
 
 }  // namespace support

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "actions/loaded_config.h"
+
+#include "actions/config_digest.h"
+#include "actions/expected_clients.h"
+#include "actions/hidden_settings.h"
+#include "actions/server_settings.h"
+#include "base/first_few.h"
+#include "monitor/secret.h"
+
+#include <set>
+
+namespace actions {
+
+namespace {
+
+constexpr std::size_t kMaxNamedUsers = 5;
+
+std::vector<std::string> find_removed_users(const plan::LoadedConfig& loaded,
+                                            const Logins& logins) {
+  std::vector<std::string> removed;
+  for (const auto& [user, account] : loaded.users) {
+    const auto next = logins.accounts.find(user);
+    if (next == logins.accounts.end() || next->second != account)
+      removed.push_back(user + " from " + account);
+  }
+  return removed;
+}
+
+void remove_users_of_plan(std::set<std::string>& users,
+                          const Logins& logins,
+                          const plan::Plan& plan) {
+  for (const auto& auth : {plan.auth, plan.system_auth.value_or(plan::Auth())}) {
+    if (!users.contains(auth.user)) continue;
+    const auto password = monitor::read_secret(auth.password);
+    if (password && *password == logins.passwords.at(auth.user)) users.erase(auth.user);
+  }
+}
+
+void remove_connected_users(std::set<std::string>& users,
+                            const nats::ConfigValue& config,
+                            const plan::Plan& plan,
+                            const monitor::Poller& poller) {
+  // Its clients may have sent no password.
+  const auto* no_auth_user = config.find("no_auth_user");
+  for (const auto& member : plan.nodes) {
+    if (users.empty()) return;
+    const auto clients = poller.clients(member.name);
+    if (!clients) continue;
+    for (const auto& client : *clients) {
+      if (is_expected_back(client, plan.policy.accept_missing_clients) &&
+          (!no_auth_user || no_auth_user->as_text() != client.authorized_user))
+        users.erase(client.authorized_user);
+    }
+  }
+}
+
+// Returns which logins the config may change unnoticed; empty if there are none.
+std::string find_unverified_logins(const plan::Plan& plan,
+                                   const nats::ConfigValue& config,
+                                   const Logins& logins,
+                                   const monitor::Poller* poller) {
+  const auto& loaded = *plan.loaded_config;
+  if (const auto removed = find_removed_users(loaded, logins); !removed.empty())
+    return "it removes " + base::first_few(removed, kMaxNamedUsers);
+  if (logins.anonymous.value_or("") != loaded.anonymous)
+    return "it changes the access of clients without credentials";
+  std::set<std::string> users;
+  for (const auto& [user, account] : loaded.users) {
+    if (logins.passwords.contains(user)) users.insert(user);
+  }
+  if (users.empty()) return {};
+  if (poller == nullptr) return "it may change passwords";
+  remove_users_of_plan(users, logins, plan);
+  remove_connected_users(users, config, plan, *poller);
+  if (users.empty()) return {};
+  return "no connected client uses the password of " +
+         base::first_few({users.begin(), users.end()}, kMaxNamedUsers);
+}
+
+plan::LoadedConfig record_of(const nats::ConfigValue& config, const nats::Varz& varz) {
+  const auto logins = logins_in(config).value_or(Logins());
+  return {.as_of = varz.config_load_time,
+          .users = logins.accounts,
+          .anonymous = logins.anonymous.value_or(""),
+          .digests = hidden_settings_in(config)};
+}
+
+// What differs between servers becomes unknown.
+void merge_records(plan::LoadedConfig& into, const plan::LoadedConfig& other) {
+  into.as_of = std::max(into.as_of, other.as_of);
+  for (const auto& name : find_differences(into.digests, other.digests))
+    into.digests[name] = kUnknownDigest;
+  if (into.users != other.users || into.anonymous != other.anonymous)
+    into.digests[kCredentials] = kUnknownDigest;
+}
+
+}  // namespace
+
+std::optional<plan::LoadedConfig> record_loaded_config(const plan::Plan& plan,
+                                                       monitor::Poller& poller,
+                                                       Executors& executors) {
+  const auto configs = gates::read_server_configs(plan);
+  const auto now = poller.poll_now();
+  std::optional<plan::LoadedConfig> record;
+  for (const auto& node : plan.nodes) {
+    const auto& config = configs.at(node.name);
+    const auto* sample = now.find(node.name);
+    if (!config || !sample || !sample->varz ||
+        !is_config_unmodified(*executors.at(node.name), node, *sample->varz, *config))
+      return std::nullopt;
+    const auto own = record_of(*config, *sample->varz);
+    if (!record) record = own;
+    merge_records(*record, own);
+  }
+  if (record && record->users.empty() && record->digests.empty()) return std::nullopt;
+  return record;
+}
+
+UnverifiedChanges find_unverified_changes(const plan::Plan& plan,
+                                          const nats::Varz& varz,
+                                          const nats::ConfigValue& config,
+                                          const monitor::Poller* poller) {
+  const auto& loaded = plan.loaded_config;
+  const bool is_current = loaded && varz.config_load_time <= loaded->as_of;
+  const auto logins = logins_in(config).value_or(Logins());
+  UnverifiedChanges changes;
+  // An outdated record still knows settings that the edit may have removed.
+  auto before = loaded ? loaded->digests : HiddenSettings();
+  for (auto& [name, digest] : before)
+    digest = is_current ? digest : kUnknownDigest;
+  changes.names = find_differences(before, hidden_settings_in(config));
+  if (!is_current) {
+    if (logins.needed) changes.names.insert(kCredentials);
+    changes.reason =
+        "the plan has no current loaded_config, which `natsctl discover` writes before an edit";
+  } else if (!changes.names.contains(kCredentials) &&
+             !plan.policy.accepts_config_change(kCredentials)) {
+    changes.reason = find_unverified_logins(plan, config, logins, poller);
+    if (!changes.reason.empty()) changes.names.insert(kCredentials);
+  }
+  std::erase_if(changes.names,
+                [&](const auto& name) { return plan.policy.accepts_config_change(name); });
+  return changes;
+}
+
+}  // namespace actions
