@@ -53,6 +53,18 @@ bool when_lower(const std::string& running, const std::string& on_disk) {
   return lower && !unlimited;
 }
 
+// Operators often lower deadlines and buffers a little, which affects only clients that are stuck.
+bool when_under_a_second(const std::string& running, const std::string& on_disk) {
+  const auto now = base::parse_duration(running);
+  const auto next = base::parse_duration(on_disk);
+  return now && next && *next < *now && *next < std::chrono::seconds(1);
+}
+
+bool when_under_8_mib(const std::string& running, const std::string& on_disk) {
+  const auto next = base::parse_int(on_disk);
+  return when_lower(running, on_disk) && next && *next < (8 << 20);
+}
+
 std::string port_of(const std::string& address) {
   return address.substr(address.rfind(':') + 1);
 }
@@ -117,6 +129,9 @@ constexpr auto kRules = std::to_array<Rule>({
     {"max_subscriptions", when_lower, "clients with more subscriptions are disconnected"},
     {"max_payload", when_lower, "clients that send larger messages are disconnected"},
     {"max_control_line", when_lower, "clients that send longer lines are disconnected"},
+    {"max_pending", when_under_8_mib, "subscribers are disconnected by bursts of messages"},
+    {"write_deadline", when_under_a_second, "subscribers that pause briefly are disconnected"},
+    {"ping_interval", when_under_a_second, "clients that pause briefly are disconnected"},
     {"jetstream", when_off, "the cluster loses its stream replicas"},
     {"jetstream.store_dir", always, "it starts without its stored messages"},
     {"jetstream.domain", always, "clients, mirrors and leaf nodes use the previous domain"},

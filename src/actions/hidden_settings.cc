@@ -32,15 +32,20 @@ constexpr std::string_view kSecretKeys =
     "resolver account_resolver accounts_resolver resolver_preload resolver_tls key ek "
     "encryption_key prev_key prev_ek prev_encryption_key tpm ";
 
-// Other checks compare them with the running server, or a gate fails if they do harm.
+// Other checks compare these with the running server, or a gate fails if they do harm: keys in any
+// block, and dotted names.
 constexpr std::string_view kShownKeys =
-    " server_name name listen port host net addr client_advertise cluster_advertise advertise "
-    "no_advertise http http_port monitor_port https https_port http_base_path routes url urls "
-    "pool_size accounts max_connections max_conn max_subscriptions max_subs max_payload "
-    "max_pending max_control_line ping_interval ping_max write_deadline system_account system "
-    "no_auth_user imports exports mappings maps cert_file key_file certs certificates jetstream "
-    "enable enabled domain store store_dir storedir max_file_store max_file max_memory_store "
-    "max_mem_store max_mem feature_flags ";
+    " listen port host net cert_file key_file certs certificates ";
+constexpr std::string_view kShownNames =
+    " server_name addr client_advertise http http_port monitor_port https https_port "
+    "http_base_path "
+    "max_connections max_conn max_subscriptions max_subs max_payload max_pending max_control_line "
+    "ping_interval ping_max write_deadline system_account system no_auth_user feature_flags "
+    "store_dir storedir tls.verify cluster.name cluster.routes cluster.no_advertise "
+    "cluster.pool_size cluster.accounts gateway.name gateway.gateways.name gateway.gateways.url "
+    "gateway.gateways.urls jetstream.enable jetstream.enabled jetstream.domain jetstream.store "
+    "jetstream.store_dir jetstream.storedir jetstream.max_file_store jetstream.max_file "
+    "jetstream.max_memory_store jetstream.max_mem_store jetstream.max_mem ";
 
 constexpr std::string_view kHarmlessKeys =
     " debug trace trace_verbose trace_headers max_traced_msg_len logtime logtime_utc log_file "
@@ -79,6 +84,22 @@ bool is_secret(const SettingPlace& place, const std::string& key, const ConfigVa
   return is_one_of(kSecretKeys, key) || (key == "no_auth_user" && !place.block.empty());
 }
 
+std::string text_of(const ConfigValue& value) {
+  auto setting = ConfigValue::map();
+  setting.set("value", value);
+  return nats::write_config(setting);
+}
+
+// Monitoring shows the subjects of an import, but neither its options nor the order of its wildcards,
+// and mixes those that begin with $ with the server's own. An export without options only allows imports.
+bool has_hidden_parts(const ConfigValue& share) {
+  const auto text = text_of(share);
+  return text.find('$') != std::string::npos || text.find("{{") != std::string::npos ||
+         std::ranges::any_of(share.fields(), [](const auto& field) {
+           return !is_one_of(" stream service prefix to accounts ", base::lower(field.key));
+         });
+}
+
 class HiddenSettingsReader {
  public:
   void read(const ConfigValue& block, SettingPlace place) {
@@ -106,7 +127,6 @@ class HiddenSettingsReader {
  private:
   void read_field(const std::string& key, const ConfigValue& value, const SettingPlace& place) {
     const auto name = place.block.empty() ? key : place.block + "." + key;
-    const bool is_block = !value.fields().empty() || !value.items().empty();
     if (name == "accounts") {
       for (const auto& account : value.fields()) {
         if (!account.used_as_variable) read(account.value, {name, account.key});
@@ -115,20 +135,26 @@ class HiddenSettingsReader {
       add("permissions", fmt::format("{} of {}", name, place.owner), value);
     } else if (is_secret(place, key, value)) {
       has_secrets_ = true;
+    } else if (key == "imports" || key == "exports") {
+      for (const auto& share : value.items()) {
+        if (has_hidden_parts(share)) add(name, place.owner, share);
+      }
+    } else if (key == "mappings" || key == "maps") {
+      for (const auto& mapping : value.fields()) {
+        if (mapping.key.starts_with('$')) add(name, place.owner + " " + mapping.key, mapping.value);
+      }
     } else if (is_one_of(kBlockKeys, key)) {
       // Monitoring shows whether clients and routes use TLS.
       if (key == "tls" && name != "tls" && name != "cluster.tls") add(name, name, ConfigValue());
-      if (is_block) read(value, {name, place.owner});
+      read(value, {name, place.owner});
     } else if (!is_one_of(kShownKeys, key) && !is_one_of(kHarmlessKeys, key) &&
-               !is_one_of(kUserKeys, key) && name != "tls.verify") {
+               !is_one_of(kUserKeys, key) && !is_one_of(kShownNames, name)) {
       add(name, place.owner, value);
     }
   }
 
   void add(const std::string& name, const std::string& place, const ConfigValue& value) {
-    auto setting = ConfigValue::map();
-    setting.set("value", value);
-    values_[name].insert(place + " " + nats::write_config(setting));
+    values_[name].insert(place + " " + text_of(value));
   }
 
   std::map<std::string, std::multiset<std::string>> values_;

@@ -55,6 +55,11 @@ void remove_connected_users(std::set<std::string>& users,
   }
 }
 
+std::string anonymous_login(const nats::ConfigValue& config, const Logins& logins) {
+  const auto* user = config.find("no_auth_user");
+  return user ? user->as_text() : logins.anonymous.value_or("");
+}
+
 // Returns which logins the config may change unnoticed; empty if there are none.
 std::string find_unverified_logins(const plan::Plan& plan,
                                    const nats::ConfigValue& config,
@@ -63,7 +68,7 @@ std::string find_unverified_logins(const plan::Plan& plan,
   const auto& loaded = *plan.loaded_config;
   if (const auto removed = find_removed_users(loaded, logins); !removed.empty())
     return "it removes " + base::first_few(removed, kMaxNamedUsers);
-  if (logins.anonymous.value_or("") != loaded.anonymous)
+  if (anonymous_login(config, logins) != loaded.anonymous)
     return "it changes the access of clients without credentials";
   std::set<std::string> users;
   for (const auto& [user, account] : loaded.users) {
@@ -82,7 +87,7 @@ plan::LoadedConfig record_of(const nats::ConfigValue& config, const nats::Varz& 
   const auto logins = logins_in(config).value_or(Logins());
   return {.as_of = varz.config_load_time,
           .users = logins.accounts,
-          .anonymous = logins.anonymous.value_or(""),
+          .anonymous = anonymous_login(config, logins),
           .digests = hidden_settings_in(config)};
 }
 

@@ -265,6 +265,16 @@ bool is_internal(const std::string& subject) {
          subject.starts_with("$JSC.");
 }
 
+// "a.*.*" -> "a.$1.$2"
+std::string with_references(const std::string& subject) {
+  auto tokens = base::split(subject, '.');
+  int count = 0;
+  for (auto& token : tokens) {
+    if (token == "*") token = fmt::format("${}", ++count);
+  }
+  return base::join(tokens, ".");
+}
+
 // One destination of a mapped subject.
 struct Destination {
   std::string subject;
@@ -292,9 +302,8 @@ void add_mapping(Flows& flows,
   bool keeps_some = false;
   for (const auto& [subject, cluster, weight] : destinations) {
     total[cluster] += weight;
-    const auto to = without_references(subject);
-    keeps_some = keeps_some || to == from;
-    if (to != from) add(to, cluster, weight);
+    keeps_some = keeps_some || subject == from;
+    if (subject != from && subject != with_references(from)) add(subject, cluster, weight);
   }
   for (const auto& [cluster, weight] : total)
     add("nothing", cluster, keeps_some ? 100 - weight : 0);

@@ -40,7 +40,7 @@ nats::HostPort client_address(const nats::ConfigValue& config);
 // The imports and subject mappings of accounts, in words.
 struct Flows {
   std::set<std::string> imports;   // "APP imports stream edge.> from EDGE as edge.>"
-  std::set<std::string> mappings;  // "APP maps old.* to new.* (10 %)"
+  std::set<std::string> mappings;  // "APP maps old.* to new.$1 (10 %)"
 };
 
 std::optional<Flows> flows_in(const nats::ConfigValue& config);  // absent with JWTs

@@ -99,6 +99,21 @@ bool is_origin(const JetStreamContext& jetstream, const std::string& stream) {
   });
 }
 
+// Replicas of a work queue or interest stream disagree on the messages that have reached max_deliver
+// (observed on 2.9.10 and 2.10.27, without an upgrade). Returns whether the stream can have such
+// messages, and the replica has all that were not delivered yet.
+bool may_differ_in_dead_messages(const GroupReplica& replica) {
+  bool has_limit = false;
+  std::uint64_t delivered = 0;
+  for (const auto& consumer : replica.stream->consumer_detail) {
+    has_limit = has_limit || consumer.config.max_deliver > 0;
+    delivered = std::max(delivered, consumer.delivered.stream_seq);
+  }
+  const auto& state = stream_state(replica);
+  return has_limit && replica.stream->config.retention != "limits" &&
+         state.messages + delivered >= state.last_seq;
+}
+
 // Returns whether the oldest message of a work queue or interest stream stays on the replica, although
 // the leader had removed it before. See actions/lead_work_queues.cc.
 bool keeps_removed_messages(const JetStreamContext& jetstream,
@@ -159,6 +174,8 @@ void check_replica(LimitedResults& problems,
                              stream_state(*leader).last_seq),
                  "the same messages",
                  damaged_replica_hint(group));
+  } else if (may_differ_in_dead_messages(replica) && may_differ_in_dead_messages(*leader)) {
+    return;
   } else if (keeps_removed_messages(jetstream, key, replica, *earlier)) {
     problems.add(
         replica.node,
@@ -349,16 +366,18 @@ std::string find_unexpected_change(const JetStreamContext& jetstream,
                                    const monitor::JetStreamBaseline& before,
                                    const std::string& key,
                                    std::uint64_t max_payload) {
-  const auto& now = stream_state(*jetstream.groups.at(key).leader());
+  const auto& leader = *jetstream.groups.at(key).leader();
+  const auto& now = stream_state(leader);
+  const bool is_comparable = !may_differ_in_dead_messages(leader);
   const auto& baseline = before.streams.at(key);
   if (now.last_seq < baseline.last_seq)
     return fmt::format("ended at sequence {} and now ends at {}", baseline.last_seq, now.last_seq);
-  if (now.messages > 0 && now.first_seq < baseline.first_seq) {
+  if (is_comparable && now.messages > 0 && now.first_seq < baseline.first_seq) {
     return fmt::format("started at sequence {} and now starts at {}: deleted messages reappeared",
                        baseline.first_seq,
                        now.first_seq);
   }
-  if (now.messages > baseline.messages + (now.last_seq - baseline.last_seq)) {
+  if (is_comparable && now.messages > baseline.messages + (now.last_seq - baseline.last_seq)) {
     return fmt::format(
         "had {} messages, received {} since, and now has {}: deleted messages reappeared",
         baseline.messages,

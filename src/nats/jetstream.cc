@@ -47,6 +47,7 @@ void describe_fields(V& v, T& x) {
   v.omit_empty("durable_name", x.durable_name);
   v.omit_empty("ack_policy", x.ack_policy);
   v.always("num_replicas", x.num_replicas);
+  v.omit_empty("max_deliver", x.max_deliver);
   v.omit_empty("mem_storage", x.mem_storage);
   v.omit_empty("filter_subjects", x.filter_subjects);
   v.omit_empty("metadata", x.metadata);

@@ -68,6 +68,7 @@ struct ConsumerSettings {
   std::string durable_name = {};  // empty: deleted when it has no client for a while
   std::string ack_policy = {};    // "none", "all", "explicit"
   int num_replicas = 0;           // 0: same as the stream
+  std::int64_t max_deliver = 0;   // -1: no limit
   bool mem_storage = false;       // keeps the delivery and acknowledgment state in memory only
   std::vector<std::string> filter_subjects = {};  // 2.10+
   base::Json metadata = {};                       // 2.10+; _nats.req.level from 2.11 on

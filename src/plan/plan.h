@@ -264,8 +264,8 @@ struct Hooks {
 // What the running servers do not show of their configs. Recorded by `discover`.
 struct LoadedConfig {
   base::WallTime as_of;  // it is outdated for a server that has loaded its config since
-  std::map<std::string, std::string> users;    // accounts, by user name or public key
-  std::string anonymous;                       // the account of clients without credentials
+  std::map<std::string, std::string> users;  // accounts, by user name or public key
+  std::string anonymous;  // the no_auth_user; "$G" if clients need no credentials
   std::map<std::string, std::string> digests;  // of other settings, by name
 
   bool operator==(const LoadedConfig&) const = default;

@@ -125,7 +125,8 @@ const MapSchema<LoadedConfig>& loaded_config_map() {
       key<LoadedConfig>("anonymous",
                         &LoadedConfig::anonymous,
                         text_value(),
-                        "Account of clients without credentials; default: they are rejected"),
+                        "User of clients without credentials, or $G if none is needed; default: "
+                        "they are rejected"),
       key<LoadedConfig>("digests",
                         &LoadedConfig::digests,
                         text_map_value(),

@@ -30,6 +30,17 @@ TEST_SUITE("actions: hidden settings") {
     CHECK(changed_by("max_sub_tokens: 9, debug: true", "max_payload: 1, max_sub_tokens: 9") == "");
   }
 
+  TEST_CASE("so are addresses and options that nothing else compares") {
+    const auto account = [](const std::string& text) { return "accounts { A { " + text + " } }"; };
+    CHECK(changed_by("", account("exports: [ { service: q } ]")) == "");
+    CHECK(changed_by(account("exports: [ { service: q, response_type: stream } ]"),
+                     account("exports: [ { service: q } ]")) == "accounts.exports");
+    CHECK(changed_by(account("imports: [ { stream: {}, to: 'a.$1.$2' } ]"),
+                     account("imports: [ { stream: {}, to: 'a.$2.$1' } ]")) == "accounts.imports");
+    CHECK(changed_by("", "leafnodes { advertise: a, remotes: [ { url: 'nats://b' } ] }") ==
+          "leafnodes.advertise leafnodes.remotes.url");
+  }
+
   TEST_CASE("permissions and limits count with their owner") {
     const auto users = [](const std::string& list) {
       return "P: { publish: a }, default_permissions: $P, accounts { A { users: [" + list + "] } }";

@@ -310,6 +310,22 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK(unmet_with(false) == "");
   }
 
+  TEST_CASE("replicas may differ in messages that have reached max_deliver, but not in new ones") {
+    JetStreamFixture fixture(FakeStream{.retention = "workqueue", .consumers = {{}}});
+    const auto is_met_with = [&](std::int64_t max_deliver, std::uint64_t first_on_d) {
+      fixture.show_twice([&](const std::string& node, nats::Jsz& jsz) {
+        auto& stream = jsz.account_details[0].stream_detail[0];
+        stream.consumer_detail[0].config.max_deliver = max_deliver;
+        if (node == "D") stream.state.first_seq = first_on_d;
+        stream.state.messages = 101 - stream.state.first_seq;
+      });
+      return fixture.is_met({"streams-caught-up"});
+    };
+    CHECK(is_met_with(2, 11));  // ten were delivered
+    CHECK_FALSE(is_met_with(2, 12));
+    CHECK_FALSE(is_met_with(-1, 11));
+  }
+
   TEST_CASE("a bucket keeps its keys unless they expire") {
     JetStreamFixture fixture(FakeStream{.name = "KV_CONFIG"});
     for (auto& [node, before] : fixture.before) {

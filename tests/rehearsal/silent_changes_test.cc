@@ -70,13 +70,15 @@ TEST_CASE("a lowered limit is refused, also by a playbook that keeps the release
   pair.testbed.up();
   pair.edit("4096", "1024");
   pair.refuses({"max_payload", "clients that send larger messages are disconnected"});
+  pair.edit("1024", "4096\nwrite_deadline: '1ms'\nmax_pending: 4096");
+  pair.refuses({"accept_config_changes: [max_pending, write_deadline]"});
 }
 
 TEST_CASE("imports and mappings that the config on disk lacks are refused, and no others") {
   for (const auto* release : {"2.9", "2.10"}) {
     CAPTURE(release);
     const RunningPair pair(R"(no_auth_user: app
-        mappings { g: h }
+        mappings { g: h, 'r.*': [ { dest: 'r.{{wildcard(1)}}', weight: 70% } ] }
         accounts {
           EDGE { exports: [ { stream: 'edge.>' }, { service: 'q.>' } ] }
           APP {
@@ -98,10 +100,10 @@ TEST_CASE("imports and mappings that the config on disk lacks are refused, and n
     pair.edit("'new.", "'newer.");
     pair.refuses({"APP imports stream edge.c from EDGE",
                   "APP imports service q.1 from EDGE as ask",
-                  "APP maps old.* to new.*",
+                  "APP maps old.* to new.{{wildcard(1)}}",
                   "accept_config_changes: [imports_and_mappings]"});
     pair.edit("40% } ]", "10% } ], orders: v2.orders");
-    pair.refuses({"APP maps w.* to x.* (40 %)", "APP maps orders to v2.orders"});
+    pair.refuses({"APP maps w.* to x.$1 (40 %)", "APP maps orders to v2.orders"});
   }
 }
 
