@@ -83,7 +83,7 @@ target_link_libraries(standard_library PUBLIC project_settings)
 set(STANDARD_HEADERS
   <algorithm> <array> <atomic> <charconv> <chrono> <condition_variable> <cstdint> <deque> <filesystem>
   <fstream> <functional> <map> <memory> <mutex> <optional> <set> <span> <sstream> <string>
-  <string_view> <thread> <unordered_map> <utility> <variant> <vector>)
+  <string_view> <thread> <unordered_map> <utility> <variant> <vector> <fmt/format.h>)
 
 # precompiled(<library> <releases> headers...): a precompiled header for REUSE_FROM. The compiler cache hashes only the .sum file,
 # which therefore contains the releases of the compiler and the libraries.
@@ -92,7 +92,7 @@ function(precompiled library releases)
   file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${library}.dir/cmake_pch.hxx.gch.sum
        CONTENT "${COMPILER_RELEASE}${releases} ${ARGN}" @ONLY)
 endfunction()
-precompiled(standard_library "" ${STANDARD_HEADERS})
+precompiled(standard_library "fmt ${fmt_VERSION}" ${STANDARD_HEADERS})
 
 # unity_sources(<variable> <number> files...): with UNITY, combines `number` files into one translation unit. CMake's own unity builds
 # use absolute paths, which prevents cache hits in other clones.
@@ -116,11 +116,11 @@ function(unity_sources variable number)
   set(${variable} ${parts} PARENT_SCOPE)
 endfunction()
 
-# module(<name> DEPENDS a b): builds this directory as one library, or as an interface library if it has only headers.
+# module(<name> DEPENDS a b): builds this directory and those below it as one library, or as an interface library if it has only headers.
 # NO_UNITY lists files that are compiled separately.
 function(module name)
   cmake_parse_arguments(M "" "" "DEPENDS;NO_UNITY" ${ARGN})
-  file(GLOB sources CONFIGURE_DEPENDS *.cc)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc)
   if(sources)
     list(TRANSFORM M_NO_UNITY PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
     list(REMOVE_ITEM sources ${M_NO_UNITY} "")
@@ -146,7 +146,7 @@ foreach(directory net ocsp websocket s2 protocol subjects claims accounts dispat
 endforeach()
 
 # natsctl, in dependency order.
-foreach(directory rules plan playbook exec monitor gates actions run report rehearsal verify faults cli)
+foreach(directory findings rules plan playbook net platform cluster probe release config clients gates discover checks actions run output rehearsal verify faults cli)
   add_subdirectory(src/${directory})
 endforeach()
 

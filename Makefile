@@ -66,20 +66,20 @@ SIZES = $(foreach nodes,3 9 27 81,$(nodes)x100 $(nodes)x1000 $(nodes)x10000) 100
 DEADLINE = 45s
 bench-rehearsal: build/build.ninja
 	@cmake --build --preset release --target rehearsal_scale
-	@SIZES='$(SIZES)' DEADLINE='$(DEADLINE)' build/tests/rehearsal/rehearsal_scale
+	@SIZES='$(SIZES)' DEADLINE='$(DEADLINE)' build/tests/e2e/rehearsal_scale
 
 # Streams stay online through upgrades from 2.9 to the newest release, rollbacks and aborts. It takes six minutes.
 test-streams: all
 	@.ci/install-packages test
 	@tests/support/get-nats-servers
-	@build/tests/rehearsal/rehearsal_tests --no-skip -ts='rehearsal: streams*'
+	@build/tests/e2e/e2e_tests --no-skip -ts='rehearsal: streams*'
 
 # Kills natsctl at every journal event, each in a separate upgrade. It takes half an hour.
 sweep: all
 	@.ci/install-packages test
 	@tests/support/get-nats-servers
 	@cmake --build --preset release --target kill_sweep
-	@build/tests/rehearsal/kill_sweep
+	@build/tests/e2e/kill_sweep
 
 # Compares nats-broker with nats-server, measures natsctl, and writes the tables of tests/bench/README.md.
 bench: build/build.ninja
@@ -89,11 +89,11 @@ bench: build/build.ninja
 	@build/tests/bench/bench --write
 	@build/tests/bench/natsctl/natsctl_bench --write
 
-# What clients notice of manual upgrades and of natsctl; writes the tables of tests/rehearsal/bench/README.md. Takes 45 minutes.
+# What clients notice of manual upgrades and of natsctl; writes the tables of tests/e2e/bench/README.md. Takes 45 minutes.
 bench-disruption: build/build.ninja
 	@tests/support/get-nats-servers
 	@cmake --build --preset release --target disruption_bench
-	@build/tests/rehearsal/disruption_bench $(if $(ONLY),-tc='$(ONLY)')
+	@build/tests/e2e/disruption_bench $(if $(ONLY),-tc='$(ONLY)')
 
 # The tests with the address, undefined behavior and thread sanitizers.
 sanitize:

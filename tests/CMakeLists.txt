@@ -7,7 +7,7 @@ add_library(test_headers STATIC ${CMAKE_BINARY_DIR}/generated/test_headers.cc)
 target_link_libraries(test_headers PUBLIC project_settings doctest::doctest)
 target_compile_options(test_headers PRIVATE ${TEST_OPTIONS})
 precompiled(test_headers "doctest ${doctest_VERSION}, fmt ${fmt_VERSION}"
-            ${STANDARD_HEADERS} <doctest/doctest.h> <fmt/format.h>)
+            ${STANDARD_HEADERS} <doctest/doctest.h>)
 
 # tests(<name> DEPENDS a b): builds the files of this directory as one program and registers each case with ctest. LABELS,
 # RUN_SERIAL and TIMEOUT (in seconds) are ctest properties. NO_UNITY is as in module().
@@ -49,18 +49,14 @@ target_link_libraries(project_paths PUBLIC project_settings)
 target_compile_definitions(project_paths PRIVATE PROJECT_ROOT="${CMAKE_SOURCE_DIR}" BUILD_ROOT="${CMAKE_BINARY_DIR}")
 
 add_subdirectory(support)
-add_subdirectory(base)
-add_subdirectory(nats)
-add_subdirectory(broker)
-add_subdirectory(natsctl)
-add_subdirectory(monitor)
-add_subdirectory(run)
-add_subdirectory(fuzz)
-add_subdirectory(golden)
-add_subdirectory(protocol)
-add_subdirectory(faults)
-add_subdirectory(rehearsal)
-add_subdirectory(bench)
-add_subdirectory(lab)
-add_subdirectory(containers)
-add_subdirectory(kubernetes)
+add_subdirectory(fake_kubectl)
+
+# Unit tests: one directory for each of src/, and one for the broker.
+foreach(directory base nats findings rules plan playbook net platform cluster probe release config clients gates discover checks actions run rehearsal broker)
+  add_subdirectory(${directory})
+endforeach()
+
+# Tests of whole programs.
+foreach(directory fuzz protocol faults e2e bench lab containers kubernetes)
+  add_subdirectory(${directory})
+endforeach()

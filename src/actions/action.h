@@ -4,9 +4,9 @@
 #include "actions/scaled_group.h"
 #include "base/clock.h"
 #include "base/result.h"
-#include "exec/executor.h"
-#include "monitor/poller.h"
+#include "cluster/poller.h"
 #include "plan/plan.h"
+#include "platform/executor.h"
 #include "playbook/step.h"
 
 #include <functional>
@@ -28,10 +28,10 @@ enum class ActionStatus { no, partly, yes };
 struct Context {
   const plan::Plan& plan;
   const playbook::Step& step;
-  const monitor::Baseline& before;
-  std::map<std::string, std::unique_ptr<exec::Executor>>&
+  const cluster::Baseline& before;
+  std::map<std::string, std::unique_ptr<platform::Executor>>&
       executors;  // by node name, including the temporary node
-  monitor::Poller& poller;
+  cluster::Poller& poller;
   base::Clock& clock;
   std::stop_token stop;  // stop requested: return as soon as no change is incomplete
   std::string run_id;
@@ -40,7 +40,7 @@ struct Context {
   // Adds a note to the result of the step, in the journal and in the report.
   std::function<void(const std::string& sentence)> add_note = [](const std::string&) {};
   // State of the host of the step's node at the start of the step; see facts_of() in server.h.
-  std::optional<exec::Facts> facts = {};
+  std::optional<platform::Facts> facts = {};
   // Waits until the cluster can do without the step's server, by current data. See confirm_stop()
   // in server.h.
   std::function<base::Result<void>()> wait_until_dispensable = [] { return base::Result<void>(); };

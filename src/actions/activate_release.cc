@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/complete_releases.h"
 #include "actions/manual_commands.h"
 #include "actions/server.h"
+#include "release/complete_releases.h"
 
 #include <fmt/core.h>
 
@@ -22,7 +22,7 @@ base::Result<void> install(Context& context) {
   const auto* node = TRY(node_of(context));
   auto* executor = TRY(executor_of(context, node->name));
   TRY(adopt(context, *node));  // for playbooks that install before they stop the server
-  TRY(stage(*executor, context.plan.release_of(*node), *node));
+  TRY(release::stage(*executor, context.plan.release_of(*node), *node));
   return executor->activate(context.plan.release.version);
 }
 

@@ -98,7 +98,7 @@ Result<void> verify_message_entries(ArchiveReader& archive) {
 }
 
 Result<void> back_up_stream(Context& context,
-                            const monitor::RaftGroupView& stream,
+                            const cluster::RaftGroupView& stream,
                             base::fs::path directory) {
   for (const auto& name : {stream.domain, stream.account, stream.stream}) {
     if (name == ".." || name.find('/') != std::string::npos)
@@ -131,7 +131,7 @@ Result<void> back_up_all_streams(Context& context) {
   const auto now = TRY(poll_all_streams(context));
   std::size_t streams = 0;
   std::vector<std::string> omitted;
-  for (const auto& [key, group] : monitor::raft_groups(now)) {
+  for (const auto& [key, group] : cluster::raft_groups(now)) {
     if (!group.consumer.empty()) continue;
     if (!supports_backup(group, now) ||
         plan::matches_asset(
@@ -155,7 +155,7 @@ Result<void> back_up_all_streams(Context& context) {
 
 }  // namespace
 
-bool supports_backup(const monitor::RaftGroupView& stream, const monitor::Snapshot& now) {
+bool supports_backup(const cluster::RaftGroupView& stream, const cluster::Snapshot& now) {
   return std::all_of(stream.replicas.begin(), stream.replicas.end(), [&](const auto& replica) {
     const auto& varz = now.nodes.at(replica.node).varz;
     const auto version = nats::Version::parse(varz ? varz->version : "");

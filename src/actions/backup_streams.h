@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "monitor/raft_groups.h"
+#include "cluster/raft_groups.h"
 
 #include <filesystem>
 
@@ -10,7 +10,7 @@ namespace actions {
 
 // Returns whether the servers can take a snapshot of the stream. Before 2.15 they cannot if it is in
 // memory.
-bool supports_backup(const monitor::RaftGroupView& stream, const monitor::Snapshot& now);
+bool supports_backup(const cluster::RaftGroupView& stream, const cluster::Snapshot& now);
 
 // Reads a stream.tar.s2 in constant memory. Returns an error if a checksum is wrong, if the archive
 // is incomplete, or if the server has written an error into it.

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/client_drain.h"
 
-#include "actions/client_balance.h"
-#include "actions/pacing.h"
 #include "actions/reconnects.h"
-#include "actions/traffic_pause.h"
 #include "base/text.h"
-#include "monitor/client_library.h"
-#include "monitor/nats_connection.h"
-#include "monitor/temp_node_access.h"
+#include "clients/client_balance.h"
+#include "clients/pacing.h"
+#include "clients/traffic_pause.h"
+#include "cluster/client_library.h"
+#include "cluster/temp_node_access.h"
+#include "net/nats_connection.h"
 
 #include <algorithm>
 
@@ -39,7 +39,7 @@ constexpr int kMaxStalledBatches = 3;
 
 // `operation` is LDM or KICK. A client that has already disconnected is not an error; the server's
 // response says so.
-Result<void> request_for_client(monitor::SystemAccount& system,
+Result<void> request_for_client(cluster::SystemAccount& system,
                                 const std::string& id,
                                 const char* operation,
                                 std::uint64_t cid) {
@@ -50,27 +50,27 @@ Result<void> request_for_client(monitor::SystemAccount& system,
                "its release cannot notify or disconnect single clients; requires 2.10 or later");
 }
 
-Result<std::string> id_of(const monitor::Snapshot& snapshot, const std::string& node) {
+Result<std::string> id_of(const cluster::Snapshot& snapshot, const std::string& node) {
   const auto* sample = snapshot.find(node);
   if (!sample || !sample->varz) return Error(ErrorCode::io, node + ": monitoring does not respond");
   return sample->varz->server_id;
 }
 
-bool another_is_healthy(const monitor::Snapshot& snapshot, const std::string& node) {
+bool another_is_healthy(const cluster::Snapshot& snapshot, const std::string& node) {
   return std::any_of(snapshot.nodes.begin(), snapshot.nodes.end(), [&](const auto& at) {
     return at.first != node && at.second.varz && at.second.healthz && at.second.healthz->ok() &&
-           !monitor::is_access_only(at.second);
+           !cluster::is_access_only(at.second);
   });
 }
 
 bool moves_by_itself(const nats::ConnInfo& client) {
-  return monitor::is_handover_client(client) || client.kind == "Leafnode";
+  return cluster::is_handover_client(client) || client.kind == "Leafnode";
 }
 
 // Returns when a request that is sent at once reaches the server at the start of a pause in the
 // client's traffic. The server's clock is only compared with itself.
 void wait_for_pause(const Context& context, const std::string& id, const nats::ConnInfo& client) {
-  const auto interval = message_interval(client);
+  const auto interval = clients::message_interval(client);
   for (int attempt = 1; interval; ++attempt) {
     const auto requested = context.clock.now();
     const auto response = context.poller.system()->request_server(
@@ -84,7 +84,7 @@ void wait_for_pause(const Context& context, const std::string& id, const nats::C
     const bool is_irregular = round_trip > *interval / 4 || idle > *interval;
     if (is_irregular && attempt < kMaxTimingAttempts) continue;
     if (idle < 2 * *interval)  // else it is in a long pause already
-      context.clock.wait(delay_until_pause(*interval, idle + round_trip), context.stop);
+      context.clock.wait(clients::delay_until_pause(*interval, idle + round_trip), context.stop);
     return;
   }
 }
@@ -93,17 +93,17 @@ void wait_for_pause(const Context& context, const std::string& id, const nats::C
 // that move clients poll fast otherwise.
 class SlowPolling {
  public:
-  explicit SlowPolling(monitor::Poller& poller) : poller_(poller) {
-    poller_.set_pace(monitor::Poller::Pace::normal);
+  explicit SlowPolling(cluster::Poller& poller) : poller_(poller) {
+    poller_.set_pace(cluster::Poller::Pace::normal);
   }
 
-  ~SlowPolling() { poller_.set_pace(monitor::Poller::Pace::fast); }
+  ~SlowPolling() { poller_.set_pace(cluster::Poller::Pace::fast); }
 
   SlowPolling(const SlowPolling&) = delete;
   SlowPolling& operator=(const SlowPolling&) = delete;
 
  private:
-  monitor::Poller& poller_;
+  cluster::Poller& poller_;
 };
 
 // Runs the batches of one drain.
@@ -127,10 +127,10 @@ class ClientDrain {
     int batch = 0;
     while (context_.clock.now() < end_) {
       // Closes the clients that receive the most messages first, while batches are small.
-      auto clients = quietest_first(TRY(clients_to_move(context_.poller, node_)));
+      auto clients = clients::quietest_first(TRY(clients_to_move(context_.poller, node_)));
       std::reverse(clients.begin(), clients.end());
       if (clients.empty()) return {};
-      if (batch == 0) batch = first_batch(static_cast<int>(clients.size()));
+      if (batch == 0) batch = clients::first_batch(static_cast<int>(clients.size()));
       if (stalled_batches_ == kMaxStalledBatches) return no_progress_error(clients);
       batch = TRY(close_next_batch(clients, batch));
     }
@@ -139,7 +139,7 @@ class ClientDrain {
   }
 
   Error no_progress_error(const std::vector<nats::ConnInfo>& clients) {
-    const auto names = client_names(count_clients(clients));
+    const auto names = clients::client_names(clients::count_clients(clients));
     result_.know_only_this_server = static_cast<int>(clients.size()) >= initial_clients_;
     if (!result_.know_only_this_server)
       return {ErrorCode::refused, "no other server accepted any of them; remaining: " + names};
@@ -182,7 +182,7 @@ class ClientDrain {
   // Most applications ignore the notification, so the grace period lasts only while some react.
   Result<void> wait_while_clients_leave(std::vector<nats::ConnInfo> notified) {
     std::erase_if(notified, moves_by_itself);
-    Departures departures(notified);
+    clients::Departures departures(notified);
     auto last_reaction = context_.clock.now();
     const auto end = std::min(end_, last_reaction + drain_.grace);
     for (;;) {
@@ -213,7 +213,7 @@ std::string DrainResult::text() const {
                      batches == 1 ? "1 batch" : fmt::format("{} batches", batches));
 }
 
-Result<std::vector<nats::ConnInfo>> clients_to_move(const monitor::Poller& poller,
+Result<std::vector<nats::ConnInfo>> clients_to_move(const cluster::Poller& poller,
                                                     const std::string& node) {
   auto clients = TRY(poller.clients(node));
   std::erase_if(clients, moves_by_itself);
@@ -235,7 +235,8 @@ Result<void> disconnect(const Context& context,
     TRY(request_for_client(*system, id, "KICK", client.cid));
     // A reconnect takes several times as long if many happen at once.
     const auto interval = std::min(kKickInterval, kMaxKickSpread / std::ssize(clients));
-    TRY(context.wait(has_time && is_busy_tls_subscriber(client) ? kTlsKickInterval : interval));
+    TRY(context.wait(has_time && clients::is_busy_tls_subscriber(client) ? kTlsKickInterval
+                                                                         : interval));
   }
   return {};
 }
@@ -249,26 +250,26 @@ Result<Batch> close_batch(const Context& context,
   const std::vector<nats::ConnInfo> closed(
       clients.begin(), clients.begin() + std::min<std::ptrdiff_t>(count, std::ssize(clients)));
   TRY(disconnect(context, node, closed));
-  const auto closed_counts = count_clients(closed);
-  if (expected) merge(*expected, closed_counts);
+  const auto closed_counts = clients::count_clients(closed);
+  if (expected) clients::merge(*expected, closed_counts);
   const bool has_unmonitored_servers = context.plan.has_unmonitored_servers();
-  Backpressure backpressure;
+  clients::Backpressure backpressure;
   int polls_with_slow_logins = 0;
   const auto end = context.clock.now() + context.plan.policy.drain.duration;
   auto last_activity = context.clock.now();
   for (;;) {
     const auto current = expected ? count_clients_elsewhere(context.poller, node) : std::nullopt;
     const auto missing_clients =
-        current ? missing(closed_counts, *expected, *current) : closed_counts;
+        current ? clients::missing(closed_counts, *expected, *current) : closed_counts;
     const auto accepted = has_unmonitored_servers
-                              ? size_of(closed_counts)
-                              : size_of(closed_counts) - size_of(missing_clients);
-    const bool is_logging_in = current && count_pending_logins(*expected, *current) > 0;
+                              ? clients::size_of(closed_counts)
+                              : clients::size_of(closed_counts) - clients::size_of(missing_clients);
+    const bool is_logging_in = current && clients::count_pending_logins(*expected, *current) > 0;
     const auto time = context.clock.now();
     if (is_logging_in || accepted > backpressure.accepted) last_activity = time;
-    if (is_logging_in || (current && count_unnamed_logins(*expected, *current) > 0))
+    if (is_logging_in || (current && clients::count_unnamed_logins(*expected, *current) > 0))
       ++polls_with_slow_logins;
-    backpressure = measure_backpressure(node, before, context.poller.latest());
+    backpressure = clients::measure_backpressure(node, before, context.poller.latest());
     backpressure.sent = static_cast<int>(closed.size());
     backpressure.accepted = accepted;
     if (!backpressure.is_high() || time - last_activity >= kAcceptTimeout || time >= end) break;
@@ -278,7 +279,7 @@ Result<Batch> close_batch(const Context& context,
   return Batch{.closed = backpressure.sent,
                .accepted = backpressure.accepted,
                .has_backpressure = backpressure.is_high(),
-               .next = next_batch(backpressure.sent, backpressure)};
+               .next = clients::next_batch(backpressure.sent, backpressure)};
 }
 
 DrainResult drain_server(const Context& context, const plan::Node& node) {
@@ -287,7 +288,7 @@ DrainResult drain_server(const Context& context, const plan::Node& node) {
   if (!another_is_healthy(context.poller.latest(), node.name) &&
       !another_is_healthy(context.poller.poll_now(), node.name))
     return {.incomplete_reason = "no other healthy server found"};
-  system->avoid(monitor::client_url(node.client));
+  system->avoid(net::client_url(node.client));
   auto result = ClientDrain(context, node).run();
   system->avoid("");
   return result;
@@ -309,7 +310,7 @@ DrainResult drain_before_lame_duck(const Context& context, const plan::Node& nod
   }
   // A server without clients exits immediately, so natsctl's own connection must not be the last
   // one.
-  system->avoid(monitor::client_url(node.client));
+  system->avoid(net::client_url(node.client));
   static_cast<void>(system->verify());  // reconnects by a request through another server
   return drained;
 }

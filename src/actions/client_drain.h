@@ -14,7 +14,7 @@ namespace actions {
 
 // Fetches the clients of a node that may be closed. Excludes natsctl's handover clients, which move
 // by themselves, and leaf nodes, which are servers and not subject to this drain.
-base::Result<std::vector<nats::ConnInfo>> clients_to_move(const monitor::Poller& poller,
+base::Result<std::vector<nats::ConnInfo>> clients_to_move(const cluster::Poller& poller,
                                                           const std::string& node);
 
 // Disconnects the clients of a node one after the other, each in a pause of its traffic if possible

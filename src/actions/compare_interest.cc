@@ -2,10 +2,10 @@
 #include "actions/action_factories.h"
 #include "actions/leaders.h"
 #include "actions/manual_commands.h"
-#include "actions/preflight.h"
 #include "base/first_few.h"
 #include "base/text.h"
-#include "exec/for_each_node_parallel.h"
+#include "checks/preflight.h"
+#include "platform/for_each_node_parallel.h"
 
 #include <algorithm>
 #include <mutex>
@@ -13,7 +13,7 @@
 #include <fmt/core.h>
 
 // compare-interest: checks that each server knows the subscriptions of the other servers, in its
-// cluster and behind gateways (monitor/interest.h). Otherwise messages published there are lost,
+// cluster and behind gateways (cluster/interest.h). Otherwise messages published there are lost,
 // while streams have a leader, replicas are current and /healthz returns ok.
 //
 // A stream subscribes again when its leader changes, so natsctl requests a step-down, repeatedly
@@ -28,7 +28,7 @@ namespace {
 using base::Error;
 using base::ErrorCode;
 using base::Result;
-using monitor::MissingInterest;
+using cluster::MissingInterest;
 
 using Missing = std::set<MissingInterest>;
 
@@ -51,16 +51,16 @@ std::vector<const plan::Node*> servers_of(const plan::Plan& plan) {
 }
 
 struct Subscriptions {
-  std::map<std::string, monitor::Interest> servers;
+  std::map<std::string, cluster::Interest> servers;
   std::map<std::string, std::string> unchecked;  // by node: what was not checked, and why
   std::set<std::string> failed;                  // those of them whose requests failed
 };
 
-Subscriptions fetch_subscriptions(const monitor::Poller& poller,
+Subscriptions fetch_subscriptions(const cluster::Poller& poller,
                                   const std::vector<const plan::Node*>& members) {
   Subscriptions subscriptions;
   std::mutex mutex;
-  exec::for_each_node_parallel(members, [&](const plan::Node& node) {
+  platform::for_each_node_parallel(members, [&](const plan::Node& node) {
     auto interest = poller.interest(node.name);
     const std::lock_guard guard(mutex);
     if (!interest) {
@@ -72,7 +72,7 @@ Subscriptions fetch_subscriptions(const monitor::Poller& poller,
     if (interest->is_too_large) {
       subscriptions.unchecked[node.name] =
           fmt::format("subscriptions known to it were not checked: it has more than {}",
-                      monitor::kMaxSubscriptions);
+                      cluster::kMaxSubscriptions);
       return;
     }
     if (interest->hides_gateways)
@@ -87,7 +87,7 @@ Subscriptions fetch_subscriptions(const monitor::Poller& poller,
 // Returns the subscriptions that are missing at every poll for kMissingDuration, and the last poll.
 // `node`: only those between it and other servers; empty: all.
 std::pair<Missing, Subscriptions> find_missing_subscriptions(
-    const monitor::Poller& poller,
+    const cluster::Poller& poller,
     base::Clock& clock,
     const std::stop_token& stop,
     const std::vector<const plan::Node*>& members,
@@ -96,7 +96,7 @@ std::pair<Missing, Subscriptions> find_missing_subscriptions(
   std::optional<Missing> missing;
   for (;;) {
     auto subscriptions = fetch_subscriptions(poller, members);
-    auto now = monitor::missing_interest(subscriptions.servers);
+    auto now = cluster::missing_interest(subscriptions.servers);
     std::erase_if(now, [&](const MissingInterest& one) {
       const bool is_relevant = node.empty() || one.at == node || one.unknown_to == node;
       return !is_relevant || (missing && !missing->contains(one));
@@ -110,7 +110,7 @@ std::pair<Missing, Subscriptions> find_missing_subscriptions(
 
 // Returns the stream that owns the subscription; nullptr if it is not a stream's. A stream
 // subscribes to its subjects and, as a mirror or with sources, to their delivery subjects.
-const monitor::RaftGroupView* stream_of(const MissingInterest& missing,
+const cluster::RaftGroupView* stream_of(const MissingInterest& missing,
                                         const Subscriptions& subscriptions,
                                         const LeaderOverview& leaders) {
   const auto& own = subscriptions.servers.at(missing.at).own;
@@ -126,7 +126,7 @@ const monitor::RaftGroupView* stream_of(const MissingInterest& missing,
   return nullptr;
 }
 
-std::string describe_subscriber(const monitor::Poller& poller, const MissingInterest& missing) {
+std::string describe_subscriber(const cluster::Poller& poller, const MissingInterest& missing) {
   if (!missing.subscriber.leaf.empty()) return "leaf node " + missing.subscriber.leaf;
   const auto clients = poller.clients(missing.at);
   if (!clients) return fmt::format("subscriber cid:{}", missing.subscriber.cid);
@@ -137,9 +137,9 @@ std::string describe_subscriber(const monitor::Poller& poller, const MissingInte
   return "a stream or consumer";
 }
 
-Finding finding_of(const monitor::Poller& poller,
-                   const MissingInterest& missing,
-                   const monitor::RaftGroupView* stream) {
+checks::Finding finding_of(const cluster::Poller& poller,
+                           const MissingInterest& missing,
+                           const cluster::RaftGroupView* stream) {
   const auto& [account, subject] = missing.subscription;
   return {
       missing.unknown_to,
@@ -154,16 +154,16 @@ Finding finding_of(const monitor::Poller& poller,
                            stream->stream)
              : fmt::format("reconnect the subscriber if it is a client or leaf node, or restart {}",
                            missing.unknown_to),
-      Severity::warning};
+      checks::Severity::warning};
 }
 
 // The first findings, with hints, and the streams that own missing subscriptions.
 struct Causes {
-  std::vector<Finding> findings;
-  std::set<const monitor::RaftGroupView*> streams;
+  std::vector<checks::Finding> findings;
+  std::set<const cluster::RaftGroupView*> streams;
 };
 
-Causes find_causes(const monitor::Poller& poller,
+Causes find_causes(const cluster::Poller& poller,
                    const Missing& missing,
                    const Subscriptions& subscriptions,
                    const LeaderOverview& leaders) {
@@ -181,7 +181,7 @@ Causes find_causes(const monitor::Poller& poller,
 // user in the stream's account.
 bool change_leader(const Context& context,
                    const LeaderOverview& leaders,
-                   const monitor::RaftGroupView& stream) {
+                   const cluster::RaftGroupView& stream) {
   auto api = open_api(context.plan, context.poller, leaders.snapshot, stream.domain);
   if (!api) return false;
   const auto is_accessible = api->has(stream);
@@ -284,20 +284,21 @@ std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook:
 
 }  // namespace
 
-std::vector<Finding> check_interest(const plan::Plan& plan,
-                                    monitor::Poller& poller,
-                                    base::Clock& clock) {
-  const auto members = servers_of(plan);
-  if (members.size() < 2) return {};
-  const auto [missing, subscriptions] = find_missing_subscriptions(poller, clock, {}, members, "");
-  auto findings = find_causes(poller, missing, subscriptions, find_leaders(poller)).findings;
-  for (const auto& [node, what] : subscriptions.unchecked)
-    findings.push_back({node, what, {}, Severity::note});
-  return findings;
-}
-
 Action compare_interest() {
   return {.name = "compare-interest", .apply = apply, .manual_commands = manual_commands};
 }
 
 }  // namespace actions
+
+std::vector<checks::Finding> checks::check_interest(const plan::Plan& plan,
+                                                    cluster::Poller& poller,
+                                                    base::Clock& clock) {
+  using namespace actions;
+  const auto members = servers_of(plan);
+  if (members.size() < 2) return {};
+  const auto [missing, subscriptions] = find_missing_subscriptions(poller, clock, {}, members, "");
+  auto findings = find_causes(poller, missing, subscriptions, find_leaders(poller)).findings;
+  for (const auto& [node, what] : subscriptions.unchecked)
+    findings.push_back({node, what, {}, checks::Severity::note});
+  return findings;
+}

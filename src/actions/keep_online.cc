@@ -3,7 +3,7 @@
 #include "actions/manual_commands.h"
 #include "actions/stream_access.h"
 #include "base/first_few.h"
-#include "monitor/replication.h"
+#include "cluster/replication.h"
 #include "playbook/forecast.h"
 
 #include <array>
@@ -11,7 +11,7 @@
 #include <fmt/core.h>
 
 // add-replicas and restore-replicas: streams and consumers with one or two replicas have three
-// while the servers restart. monitor/replication.h selects them. Only the replica count is changed,
+// while the servers restart. cluster/replication.h selects them. Only the replica count is changed,
 // in a config that is read directly before, so that the changes of others remain.
 namespace actions {
 
@@ -21,7 +21,7 @@ using base::Error;
 using base::ErrorCode;
 using base::Json;
 using base::Result;
-using monitor::kOnlineReplicas;
+using cluster::kOnlineReplicas;
 using GroupKeys = std::set<std::string>;
 
 // A server rejects or ignores requests during an election, which takes up to nine seconds.
@@ -43,7 +43,7 @@ GroupKeys keys_of(const ScaledGroups& scaled) {
 }
 
 // The creation time of a consumer changes when it is scaled (observed on 2.9.10 and 2.10.27).
-Result<std::string> creation_of_stream(StreamAccess& access, monitor::RaftGroupView group) {
+Result<std::string> creation_of_stream(StreamAccess& access, cluster::RaftGroupView group) {
   group.consumer.clear();
   return TRY(access.info(group))["created"].text();
 }
@@ -57,7 +57,7 @@ Result<Json> current_config(Context& context, StreamAccess& access, const std::s
     return (*info)["config"];
   // The response is the same if natsctl has lost its access, and asks in another account.
   const auto now = TRY(poll_all_streams(context));
-  const auto groups = monitor::raft_groups(now);
+  const auto groups = cluster::raft_groups(now);
   if (!groups.contains(key)) return Json();
   for (const auto& replica : groups.at(key).replicas) {
     if (replica.stream->created == original.created)
@@ -94,7 +94,7 @@ Result<void> scale_groups(Context& context,
 // An account with tiers has limits for each replica count, which monitoring does not report. Beyond
 // them it would reject messages. `added`: bytes of the earlier candidates.
 Result<void> check_tier(StreamAccess& access,
-                        const monitor::ReplicationCandidate& candidate,
+                        const cluster::ReplicationCandidate& candidate,
                         std::map<std::string, std::uint64_t>& added) {
   const auto& group = candidate.group;
   if (!group.consumer.empty()) return {};
@@ -107,7 +107,7 @@ Result<void> check_tier(StreamAccess& access,
   bytes += group.replicas.front().stream->state.bytes * kOnlineReplicas;
   const auto& limit = tier["limits"]["max_" + kind];
   if (limit.integer() < 0 ||
-      monitor::fits_limit(tier[kind].unsigned_integer() + bytes, limit.unsigned_integer()))
+      cluster::fits_limit(tier[kind].unsigned_integer() + bytes, limit.unsigned_integer()))
     return {};
   return Error(ErrorCode::refused,
                group.name() +
@@ -119,7 +119,7 @@ Result<void> check_tier(StreamAccess& access,
 // gate safe-to-stop, which requires that the plan accepts their outage.
 Result<void> record_candidates(Context& context,
                                StreamAccess& access,
-                               const std::vector<monitor::ReplicationCandidate>& candidates) {
+                               const std::vector<cluster::ReplicationCandidate>& candidates) {
   std::map<std::string, std::uint64_t> added;
   for (const auto& candidate : candidates) {
     const auto& group = candidate.group;
@@ -145,11 +145,11 @@ Result<void> record_candidates(Context& context,
 
 Result<void> scale_up(Context& context) {
   const auto now = TRY(poll_all_streams(context));
-  if (auto obstacle = monitor::scaling_obstacle(now); !obstacle.empty()) {
+  if (auto obstacle = cluster::scaling_obstacle(now); !obstacle.empty()) {
     context.add_note("no replicas were added: " + obstacle);
     return {};
   }
-  const auto candidates = monitor::replication_candidates(context.plan, now, context.before);
+  const auto candidates = cluster::replication_candidates(context.plan, now, context.before);
   StreamAccess access(context.plan, context.poller);
   TRY(record_candidates(context, access, candidates));
   if (context.scaled.empty()) return {};
@@ -158,7 +158,7 @@ Result<void> scale_up(Context& context) {
   for (const auto& [key, original] : context.scaled)
     (original.group.consumer.empty() ? streams : consumers).insert(key);
   const auto timeout = context.plan.policy.gates.timeout +
-                       kCopyTimeMargin * playbook::copy_time(monitor::total_of(candidates));
+                       kCopyTimeMargin * playbook::copy_time(cluster::total_of(candidates));
   for (const auto& keys : {streams, consumers})
     TRY(scale_groups(context, access, keys, true, timeout));
   context.add_note("three replicas: " + name_groups(keys_of(context.scaled)));
@@ -180,9 +180,9 @@ Result<void> forget_changed_groups(Context& context, StreamAccess& access) {
 
 // A group that is scaled down keeps the replica of its leader. Without this, most would end on the
 // server that was restarted first. Consumers go with their stream.
-Result<void> return_leaders(Context& context, StreamAccess& access, const monitor::Snapshot& now) {
+Result<void> return_leaders(Context& context, StreamAccess& access, const cluster::Snapshot& now) {
   std::map<std::string, std::string> node_by_key;
-  for (const auto& [key, group] : monitor::raft_groups(now)) {
+  for (const auto& [key, group] : cluster::raft_groups(now)) {
     auto original = context.scaled.find(group.stream_key());
     if (original == context.scaled.end()) original = context.scaled.find(key);
     if (original != context.scaled.end()) node_by_key[key] = original->second.leader;
@@ -196,11 +196,11 @@ Result<void> return_leaders(Context& context, StreamAccess& access, const monito
 // Consumers come before their stream, except those of work queue and interest streams, whose
 // replica count may not differ from it.
 std::array<GroupKeys, 3> in_restore_order(const ScaledGroups& scaled,
-                                          const monitor::Snapshot& now) {
+                                          const cluster::Snapshot& now) {
   GroupKeys first;
   GroupKeys streams;
   GroupKeys last;
-  for (const auto& [key, group] : monitor::raft_groups(now)) {
+  for (const auto& [key, group] : cluster::raft_groups(now)) {
     if (!scaled.contains(key)) continue;
     auto& consumers = group.replicas.front().stream->config.retention == "limits" ? first : last;
     (group.consumer.empty() ? streams : consumers).insert(key);
@@ -211,7 +211,7 @@ std::array<GroupKeys, 3> in_restore_order(const ScaledGroups& scaled,
 Result<void> scale_down(Context& context) {
   if (context.scaled.empty()) return {};
   const auto now = TRY(poll_all_streams(context));
-  if (auto obstacle = monitor::scaling_obstacle(now); !obstacle.empty())
+  if (auto obstacle = cluster::scaling_obstacle(now); !obstacle.empty())
     return Error(ErrorCode::refused, std::move(obstacle));
   StreamAccess access(context.plan, context.poller);
   const auto timeout = context.plan.policy.gates.timeout;

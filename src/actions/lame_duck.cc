@@ -4,9 +4,9 @@
 #include "actions/manual_commands.h"
 #include "actions/reconnects.h"
 #include "actions/server.h"
+#include "cluster/snapshot_summary.h"
 #include "gates/evaluation.h"
-#include "monitor/probe_connection.h"
-#include "monitor/snapshot_summary.h"
+#include "probe/probe_connection.h"
 
 #include <atomic>
 
@@ -38,7 +38,7 @@ int clients_of_cluster(const Context& context, const std::string& node) {
   const auto snapshot = context.poller.latest();
   for (const auto& [name, sample] : snapshot.nodes) {
     if (context.plan.cluster_of(name) == context.plan.cluster_of(node))
-      clients += monitor::client_count(sample);
+      clients += cluster::client_count(sample);
   }
   return clients;
 }
@@ -49,7 +49,7 @@ std::function<bool()> make_stranded_check(const Context& context, const std::str
   if (context.plan.has_unmonitored_servers()) return nullptr;
   const auto snapshot = context.poller.latest();
   const auto* own = snapshot.find(node);
-  const int clients = own ? monitor::client_count(*own) : 0;
+  const int clients = own ? cluster::client_count(*own) : 0;
   const int allowed = std::max(1, clients - gates::min_expected_clients(clients));
   return [&context,
           node,
@@ -65,16 +65,16 @@ std::function<bool()> make_stranded_check(const Context& context, const std::str
 // For a server whose clients cannot move: notifies them, then stops the server immediately.
 base::Result<void> notify_and_stop(Context& context,
                                    const plan::Node& node,
-                                   exec::Executor& executor,
-                                   const exec::ProcessId& id) {
+                                   platform::Executor& executor,
+                                   const base::ProcessId& id) {
   std::atomic<bool> notified = false;
-  const auto observer = monitor::NatsConnection::open(
-      {.servers = {monitor::client_url(node.client)},
-       .name = std::string(monitor::kProbeName),
+  const auto observer = net::NatsConnection::open(
+      {.servers = {net::client_url(node.client)},
+       .name = std::string(probe::kProbeName),
        .auth = context.plan.auth,
-       .reconnect = monitor::ConnectSettings::Reconnect::none,
+       .reconnect = net::ConnectSettings::Reconnect::none,
        .events = {.lame_duck = [&] { notified = true; }, .closed = [&] { notified = true; }}});
-  TRY(executor.signal(exec::Signal::lame_duck, id));
+  TRY(executor.signal(platform::Signal::lame_duck, id));
   const auto end = context.clock.now() + (observer ? kNoticeTimeout : kUnobservedNoticeDelay);
   while (!notified && context.clock.now() < end) {
     if (!context.clock.wait(kNoticePollInterval, context.stop)) break;
@@ -88,12 +88,12 @@ base::Result<void> notify_and_stop(Context& context,
 bool is_alone(const Context& context, const std::string& node) {
   const auto snapshot = context.poller.latest();
   const auto* sample = snapshot.find(node);
-  return sample && sample->routez && monitor::route_peers(*sample).empty();
+  return sample && sample->routez && cluster::route_peers(*sample).empty();
 }
 
 // Detects lame duck mode by the process: it is running, but no longer listens on its client port.
 // Source: nats-server server/server.go, lameDuckMode closes the listener first.
-bool is_in_lame_duck_mode(const exec::RunningServer& server, const plan::Node& node) {
+bool is_in_lame_duck_mode(const platform::RunningServer& server, const plan::Node& node) {
   const auto& ports = server.listens;
   return std::find(ports.begin(), ports.end(), node.client.port) == ports.end();
 }
@@ -118,7 +118,7 @@ base::Result<ActionStatus> probe(Context& context) {
 
 base::Result<void> drain_and_stop(Context& context,
                                   const plan::Node& node,
-                                  const exec::RunningServer& server,
+                                  const platform::RunningServer& server,
                                   DrainRecorder& recorder) {
   auto* executor = TRY(executor_of(context, node.name));
   if (!is_in_lame_duck_mode(server, node)) {
@@ -127,7 +127,7 @@ base::Result<void> drain_and_stop(Context& context,
     TRY(recorder.confirm_stop());
     if (has_no_routes) return notify_and_stop(context, node, *executor, server.id);
     if (drained.know_only_this_server) return stop_with_escalation(context, node, server.id);
-    if (auto sent = executor->signal(exec::Signal::lame_duck, server.id); !sent) {
+    if (auto sent = executor->signal(platform::Signal::lame_duck, server.id); !sent) {
       if (sent.error().code == ErrorCode::not_found) return {};
       return sent;
     }

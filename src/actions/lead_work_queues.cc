@@ -16,7 +16,7 @@ namespace actions {
 
 namespace {
 
-bool orders_removals(const monitor::Snapshot& now, const std::string& node) {
+bool orders_removals(const cluster::Snapshot& now, const std::string& node) {
   const auto& varz = now.find(node)->varz;
   const auto version = nats::Version::parse(varz ? varz->version : "");
   return version && *version >= nats::Version{.major = 2, .minor = 11, .patch = 0};

@@ -11,19 +11,19 @@
 namespace actions {
 
 bool is_domain_of_temp_node(const plan::Plan& plan,
-                            const monitor::Snapshot& snapshot,
+                            const cluster::Snapshot& snapshot,
                             const std::string& domain) {
   if (!plan.temp_node) return false;
   const auto members = plan.nodes_of_cluster(plan.cluster_of(plan.temp_node->node.name));
   return std::any_of(members.begin(), members.end(), [&](const plan::Node* node) {
     const auto* sample = snapshot.find(node->name);
-    return sample && monitor::has_jetstream(*sample) && monitor::domain_of(*sample) == domain;
+    return sample && cluster::has_jetstream(*sample) && cluster::domain_of(*sample) == domain;
   });
 }
 
-LeaderOverview find_leaders(monitor::Poller& poller) {
+LeaderOverview find_leaders(cluster::Poller& poller) {
   LeaderOverview result{.snapshot = poller.poll_now(), .groups = {}};
-  for (auto& [key, group] : monitor::raft_groups(result.snapshot)) {
+  for (auto& [key, group] : cluster::raft_groups(result.snapshot)) {
     const auto* leader = group.leader();
     if (leader && !leader->replicas().empty()) result.groups[key] = group;
   }
@@ -38,25 +38,25 @@ std::vector<std::string> LeaderOverview::led_by(const std::string& node) const {
   return keys;
 }
 
-base::Result<monitor::JetStreamApi> open_api(const plan::Plan& plan,
-                                             const monitor::Poller& poller,
-                                             const monitor::Snapshot& snapshot,
+base::Result<cluster::JetStreamApi> open_api(const plan::Plan& plan,
+                                             const cluster::Poller& poller,
+                                             const cluster::Snapshot& snapshot,
                                              const std::string& domain,
                                              const std::string& but) {
   const auto* system = poller.system();
   if (system && is_domain_of_temp_node(plan, snapshot, domain) && system->settings().password)
-    return monitor::JetStreamApi::of_every_account(system->settings());
+    return cluster::JetStreamApi::of_every_account(system->settings());
   std::vector<std::string> servers;
   for (const auto& node : plan.nodes) {
     const auto* sample = snapshot.find(node.name);
-    if (node.name != but && sample && sample->varz && monitor::domain_of(*sample) == domain)
-      servers.push_back(monitor::client_url(node.client));
+    if (node.name != but && sample && sample->varz && cluster::domain_of(*sample) == domain)
+      servers.push_back(net::client_url(node.client));
   }
   if (servers.empty()) return base::Error(base::ErrorCode::not_found, "no other node responds");
-  return monitor::JetStreamApi::open(servers, plan.auth);
+  return cluster::JetStreamApi::open(servers, plan.auth);
 }
 
-bool supports_placement(const monitor::Snapshot& snapshot, const std::string& node) {
+bool supports_placement(const cluster::Snapshot& snapshot, const std::string& node) {
   const auto version = nats::Version::parse(snapshot.find(node)->varz->version);
   return version && *version >= nats::Version{.major = 2, .minor = 11, .patch = 0};
 }

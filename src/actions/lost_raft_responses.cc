@@ -23,11 +23,11 @@ struct RaftContact {
   bool has_all_samples = false;       // false: an unresponsive server may know the leader
 };
 
-RaftContact find_raft_contact(const monitor::Snapshot& now, const std::string& node) {
+RaftContact find_raft_contact(const cluster::Snapshot& now, const std::string& node) {
   RaftContact contact;
   const auto* own = now.find(node);
   if (!own || !own->varz) return contact;
-  contact.has_all_samples = !monitor::has_jetstream(*own) ||
+  contact.has_all_samples = !cluster::has_jetstream(*own) ||
                             std::all_of(now.nodes.begin(), now.nodes.end(), [](const auto& each) {
                               return each.second.error.empty();
                             });
@@ -53,7 +53,7 @@ RaftContact find_raft_contact(const monitor::Snapshot& now, const std::string& n
 
 base::Result<void> restart_if_raft_responses_lost(Context& context, const plan::Node& node) {
   const auto first = context.poller.latest();
-  if (const auto* own = first.find(node.name); own && own->varz && !monitor::has_jetstream(*own))
+  if (const auto* own = first.find(node.name); own && own->varz && !cluster::has_jetstream(*own))
     return {};
   const auto started = context.clock.now();
   for (;;) {

@@ -2,10 +2,10 @@
 #include "actions/manual_commands.h"
 
 #include "actions/server.h"
-#include "exec/kubectl.h"
-#include "exec/pod.h"
-#include "exec/shell.h"
+#include "base/shell.h"
 #include "plan/secret_arguments.h"
+#include "platform/kubernetes/kubectl.h"
+#include "platform/kubernetes/pod.h"
 
 #include <fmt/core.h>
 
@@ -16,7 +16,7 @@ const plan::Node* manual_node(const plan::Plan& plan, const playbook::Step& step
 }
 
 std::string quoted(const std::string& text) {
-  return exec::shell_word(text);
+  return base::shell_word(text);
 }
 
 namespace {
@@ -33,7 +33,7 @@ std::string systemctl(const plan::Node& node) {
 }
 
 std::string kubectl(const plan::Node& node, const std::string& arguments) {
-  return exec::Kubectl::command_prefix(node.executor) + " " + arguments;
+  return platform::Kubectl::command_prefix(node.executor) + " " + arguments;
 }
 
 // Finds the process that listens on this address; other processes may use the same port on other
@@ -104,7 +104,7 @@ std::string engine_command(const plan::ExecutorSpec& spec) {
 }
 
 std::string manual_template_change(const plan::Node& node, const std::string& image) {
-  const auto set = quoted("statefulset/" + exec::stateful_set_of(node.executor.pod));
+  const auto set = quoted("statefulset/" + platform::stateful_set_of(node.executor.pod));
   return kubectl(node,
                  fmt::format("patch {} -p '{{\"spec\":{{\"updateStrategy\":{{\"type\":\"OnDelete\","
                              "\"rollingUpdate\":null}}}}}}' && ",

@@ -20,7 +20,7 @@ constexpr base::nanoseconds kMetaElectionTimeout =
 // old.
 Result<std::string> meta_leader_now(const Context& context) {
   const auto snapshot = context.poller.latest();
-  std::vector<monitor::ServerResponse> responses;
+  std::vector<cluster::ServerResponse> responses;
   Error no_response(ErrorCode::not_found, "no node responds");
   for (const auto& node : context.plan.nodes) {
     const auto* sample = snapshot.find(node.name);
@@ -64,7 +64,7 @@ bool was_leader_in_last_sample(const Context& context, const std::string& node) 
 
 }  // namespace
 
-std::string meta_leader_of(const std::vector<monitor::ServerResponse>& responses) {
+std::string meta_leader_of(const std::vector<cluster::ServerResponse>& responses) {
   std::string leader;
   for (const auto& response : responses) {
     const auto reported = response.data["meta_cluster"]["leader"].text();

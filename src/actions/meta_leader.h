@@ -13,7 +13,7 @@ namespace actions {
 
 // Returns the server that reports itself as the meta leader in its JSZ response; empty if there is
 // none or more than one. Pure.
-std::string meta_leader_of(const std::vector<monitor::ServerResponse>& responses);
+std::string meta_leader_of(const std::vector<cluster::ServerResponse>& responses);
 
 // If the node is the meta leader, requests a step-down repeatedly until another member is the
 // leader. Without a user of the system account, or if that account does not respond, reports this

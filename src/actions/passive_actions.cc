@@ -2,9 +2,9 @@
 #include "actions/action_factories.h"
 #include "actions/manual_commands.h"
 #include "actions/reconnects.h"
+#include "base/process.h"
 #include "base/text.h"
 #include "base/units.h"
-#include "exec/process.h"
 #include "gates/conditions.h"
 
 #include <fmt/core.h>
@@ -121,9 +121,9 @@ std::string read_command_line(const playbook::Step& step) {
 Result<void> run_hook(Context& context) {
   const auto text = read_command_line(context.step);
   if (text.empty()) return Error(ErrorCode::invalid, "run-command has no `command`");
-  exec::Command command{{"/bin/sh", "-c", text}, kHookTimeout};
+  base::Command command{{"/bin/sh", "-c", text}, kHookTimeout};
   command.environment = {{"NATSCTL_NODE", context.step.node}, {"NATSCTL_RUN", context.run_id}};
-  const auto outcome = TRY(exec::run_command(command));
+  const auto outcome = TRY(base::run_command(command));
   if (outcome.ok()) return {};
   return Error(
       ErrorCode::io,

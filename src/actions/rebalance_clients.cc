@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/client_balance.h"
 #include "actions/client_drain.h"
 #include "actions/reconnects.h"
 #include "actions/server.h"
 #include "base/text.h"
+#include "clients/client_balance.h"
 #include "playbook/forecast.h"
 
 #include <algorithm>
@@ -43,9 +43,9 @@ Result<void> close_excess(const Context& context,
                           bool has_arrivals) {
   int batch = std::max(1, count / 2);
   while (count > 0) {
-    auto clients = TRY(movable_clients(context.poller, node));  // the oldest first
+    auto clients = TRY(clients::movable_clients(context.poller, node));  // the oldest first
     if (has_arrivals) std::reverse(clients.begin(), clients.end());
-    clients = quietest_first(std::move(clients));
+    clients = clients::quietest_first(std::move(clients));
     if (clients.empty()) return {};
     const auto closed = TRY(close_batch(context, node, clients, std::min(batch, count)));
     count -= std::max(closed.closed, 1);
@@ -55,43 +55,45 @@ Result<void> close_excess(const Context& context,
 }
 
 // Waits until the number of clients is as before, or for kSettleTimeout. Returns the load.
-Result<Load> wait_for_reconnected_clients(const Context& context,
-                                          const std::string& cluster,
-                                          int total) {
+Result<clients::Load> wait_for_reconnected_clients(const Context& context,
+                                                   const std::string& cluster,
+                                                   int total) {
   const auto end = context.clock.now() + kSettleTimeout;
   for (;;) {
-    auto load = clients_by_node(context.poller, context.plan, cluster);
-    if (load && summarize_load(*load).total >= total) return load;
+    auto load = clients::clients_by_node(context.poller, context.plan, cluster);
+    if (load && clients::summarize_load(*load).total >= total) return load;
     if (context.clock.now() >= end) return load;
     TRY(context.wait(kPollInterval));
   }
 }
 
 // Runs one round and returns the new load.
-Result<Load> run_round(const Context& context,
-                       const std::string& cluster,
-                       const Load& load,
-                       const Load& previous) {
-  for (const auto& [node, count] : excess(load, max_over_mean_of(context.step))) {
+Result<clients::Load> run_round(const Context& context,
+                                const std::string& cluster,
+                                const clients::Load& load,
+                                const clients::Load& previous) {
+  for (const auto& [node, count] : clients::excess(load, max_over_mean_of(context.step))) {
     if (auto drained = close_excess(context, node, count, load.at(node) > previous.at(node));
         !drained)
       return base::Error(drained.error()).in(node);
   }
-  return wait_for_reconnected_clients(context, cluster, summarize_load(load).total);
+  return wait_for_reconnected_clients(context, cluster, clients::summarize_load(load).total);
 }
 
 // Repeats rounds while they improve the balance. Sets `reason` to the reason for stopping; empty if
 // the clients are balanced.
-Result<Load> run_rounds(const Context& context, const std::string& cluster, std::string& reason) {
+Result<clients::Load> run_rounds(const Context& context,
+                                 const std::string& cluster,
+                                 std::string& reason) {
   const double max_ratio = max_over_mean_of(context.step);
-  auto load = TRY(clients_by_node(context.poller, context.plan, cluster));
+  auto load = TRY(clients::clients_by_node(context.poller, context.plan, cluster));
   auto previous = load;
   const auto max_stalled = std::clamp(load.size(), kMinStalledRounds, kMaxStalledRounds);
   std::size_t stalled = 0;
-  int least_excess = summarize_load(excess(load, max_ratio)).total;
+  int least_excess = clients::summarize_load(clients::excess(load, max_ratio)).total;
   for (int round = 1;; ++round) {
-    reason = imbalance_reason(load, max_ratio);
-    if (summarize_load(load).max_over_mean() <= max_ratio || !reason.empty()) return load;
+    reason = clients::imbalance_reason(load, max_ratio);
+    if (clients::summarize_load(load).max_over_mean() <= max_ratio || !reason.empty()) return load;
     reason = stalled == max_stalled
                  ? fmt::format(
                        "no improvement in {} rounds: disconnected clients may reconnect to the "
@@ -99,10 +101,10 @@ Result<Load> run_rounds(const Context& context, const std::string& cluster, std:
                        stalled)
                  : fmt::format("not balanced after {} rounds", kMaxRounds);
     if (stalled == max_stalled || round > kMaxRounds) return load;
-    context.report_progress(fmt::format("round {}: {}", round, describe_load(load)));
+    context.report_progress(fmt::format("round {}: {}", round, clients::describe_load(load)));
     auto next = TRY(run_round(context, cluster, load, previous));
     previous = std::exchange(load, std::move(next));
-    const int left = summarize_load(excess(load, max_ratio)).total;
+    const int left = clients::summarize_load(clients::excess(load, max_ratio)).total;
     stalled = left < least_excess ? 0 : stalled + 1;
     least_excess = std::min(least_excess, left);
   }
@@ -110,8 +112,8 @@ Result<Load> run_rounds(const Context& context, const std::string& cluster, std:
 
 Result<ActionStatus> probe_balanced(Context& context) {
   for (const auto& cluster : context.plan.clusters()) {
-    const auto load = clients_by_node(context.poller, context.plan, cluster);
-    if (!load || summarize_load(*load).max_over_mean() > max_over_mean_of(context.step))
+    const auto load = clients::clients_by_node(context.poller, context.plan, cluster);
+    if (!load || clients::summarize_load(*load).max_over_mean() > max_over_mean_of(context.step))
       return ActionStatus::no;
   }
   return ActionStatus::yes;
@@ -122,17 +124,17 @@ Result<void> rebalance_cluster(Context& context, const std::string& cluster) {
   std::string reason;
   const auto load = context.poller.system()
                         ? run_rounds(context, cluster, reason)
-                        : Result<Load>(Error(ErrorCode::not_found,
-                                             "natsctl has no access to the system account"));
+                        : Result<clients::Load>(Error(
+                              ErrorCode::not_found, "natsctl has no access to the system account"));
   if (!load && load.error().code == ErrorCode::canceled) return load.error();
   const auto of = context.plan.clusters().size() > 1 ? " of " + cluster : std::string();
   if (!load) {
     context.add_note(fmt::format("clients{} not balanced: {}", of, load.error().what));
   } else if (reason.empty()) {
-    context.add_note(fmt::format("clients{}: {}", of, describe_load(*load)));
+    context.add_note(fmt::format("clients{}: {}", of, clients::describe_load(*load)));
   } else {
     context.add_note(
-        fmt::format("clients{} not balanced, {}: {}", of, describe_load(*load), reason));
+        fmt::format("clients{} not balanced, {}: {}", of, clients::describe_load(*load), reason));
   }
   return {};
 }

@@ -28,7 +28,7 @@ std::map<std::string, std::vector<std::string>> by_leader(const Context& context
   std::map<std::string, std::vector<std::string>> led;
   for (const auto& node : context.plan.nodes) {
     const auto* sample = leaders.snapshot.find(node.name);
-    if (sample && monitor::has_jetstream(*sample) && monitor::domain_of(*sample) == domain)
+    if (sample && cluster::has_jetstream(*sample) && cluster::domain_of(*sample) == domain)
       led[node.name] = leaders.led_by(node.name);
   }
   return led;
@@ -43,7 +43,7 @@ std::string describe_leaders(const std::map<std::string, std::vector<std::string
 
 // Runs one round, in which each server with too many leaders transfers the surplus. Returns the
 // number of leaders moved.
-int move_surplus_leaders(monitor::JetStreamApi& api,
+int move_surplus_leaders(cluster::JetStreamApi& api,
                          const Context& context,
                          const LeaderOverview& leaders,
                          const std::string& domain) {

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/reconnects.h"
 
-#include "actions/expected_clients.h"
 #include "actions/server.h"
 #include "base/contains.h"
 #include "base/files.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "monitor/client_library.h"
+#include "clients/expected_clients.h"
+#include "cluster/client_library.h"
 
 #include <algorithm>
 #include <utility>
@@ -26,9 +26,9 @@ constexpr base::nanoseconds kReconnectTimeout = std::chrono::seconds(30);
 constexpr base::nanoseconds kPollInterval = std::chrono::seconds(1);
 constexpr const char* kRecordFile = "expected-clients.json";
 constexpr int kListAttempts = 3;
-constexpr auto kWithSubjects = monitor::Poller::Subjects::list;
+constexpr auto kWithSubjects = cluster::Poller::Subjects::list;
 
-std::vector<std::string> find_responsive_servers(const monitor::Poller& poller) {
+std::vector<std::string> find_responsive_servers(const cluster::Poller& poller) {
   std::vector<std::string> names;
   const auto snapshot = poller.latest();
   for (const auto& [name, sample] : snapshot.nodes) {
@@ -41,16 +41,17 @@ void append_connections(Connections& to, const Connections& more) {
   to.insert(to.end(), more.begin(), more.end());
 }
 
-Result<ExpectedClients> load_record(const base::fs::path& run_directory) {
+Result<clients::ExpectedClients> load_record(const base::fs::path& run_directory) {
   const auto file = run_directory / kRecordFile;
   if (std::error_code failure; !base::fs::exists(file, failure) && !failure)
-    return ExpectedClients();
+    return clients::ExpectedClients();
   auto json = base::Json::parse(TRY(base::read_file(file)));
   if (!json) return std::move(json).error().in(file.string());
-  return ExpectedClients::from_json(*json);
+  return clients::ExpectedClients::from_json(*json);
 }
 
-Result<void> save_record(const base::fs::path& run_directory, const ExpectedClients& expected) {
+Result<void> save_record(const base::fs::path& run_directory,
+                         const clients::ExpectedClients& expected) {
   return base::write_file(run_directory / kRecordFile, expected.to_json().dump() + "\n");
 }
 
@@ -59,7 +60,7 @@ Result<void> save_record(const base::fs::path& run_directory, const ExpectedClie
 Result<void> add_clients_of(const Context& context,
                             const std::string& node,
                             std::uint64_t newer_than,
-                            ExpectedClients& expected) {
+                            clients::ExpectedClients& expected) {
   const auto time = context.clock.wall();
   auto servers = find_responsive_servers(context.poller);
   if (!node.empty() && !base::contains(servers, node)) servers.push_back(node);
@@ -96,7 +97,7 @@ Result<void> record_clients_of(const Context& context,
 }
 
 // For a record that expects fewer clients, so that the previous one is safe.
-void try_to_save(const Context& context, const ExpectedClients& expected) {
+void try_to_save(const Context& context, const clients::ExpectedClients& expected) {
   if (const auto saved = save_record(context.run_directory, expected); !saved)
     base::log::warn("{}", saved.error().what);
 }
@@ -109,9 +110,9 @@ std::uint64_t newest_of(const Connections& clients, std::uint64_t newest) {
 
 // A client on a server that does not respond counts as missing. The closed connections are read
 // first, so that none is counted both as open and as closed.
-MissingClients find_missing(const monitor::Poller& poller,
-                            ExpectedClients& expected,
-                            const std::string& stopped_node = {}) {
+clients::MissingClients find_missing(const cluster::Poller& poller,
+                                     clients::ExpectedClients& expected,
+                                     const std::string& stopped_node = {}) {
   Connections connections;
   for (const auto& server : find_responsive_servers(poller)) {
     if (server == stopped_node) continue;
@@ -122,15 +123,16 @@ MissingClients find_missing(const monitor::Poller& poller,
   return expected.update(connections);
 }
 
-bool was_refused_before_run(const monitor::Baseline& before, const std::string& refusal) {
+bool was_refused_before_run(const cluster::Baseline& before, const std::string& refusal) {
   return std::all_of(before.begin(), before.end(), [&](const auto& node) {
-    return node.first == monitor::kWholeCluster || node.second.refused_clients.contains(refusal);
+    return node.first == cluster::kWholeCluster || node.second.refused_clients.contains(refusal);
   });
 }
 
 // Returns the missing clients whose login the servers reject now.
-ClientCounts find_rejected(const Context& context, const ClientCounts& missing_clients) {
-  ClientCounts rejected;
+clients::ClientCounts find_rejected(const Context& context,
+                                    const clients::ClientCounts& missing_clients) {
+  clients::ClientCounts rejected;
   const auto snapshot = context.poller.poll_now();
   for (const auto& [node, sample] : snapshot.nodes) {
     for (const auto& refusal : sample.refused_clients.value_or(std::set<std::string>())) {
@@ -146,7 +148,8 @@ ClientCounts find_rejected(const Context& context, const ClientCounts& missing_c
 }
 
 // Returns the clients that are still missing.
-Result<MissingClients> wait_for_clients(const Context& context, ExpectedClients& expected) {
+Result<clients::MissingClients> wait_for_clients(const Context& context,
+                                                 clients::ExpectedClients& expected) {
   const auto end = context.clock.now() + kReconnectTimeout;
   for (;;) {
     auto missing_clients = find_missing(context.poller, expected);
@@ -158,14 +161,14 @@ Result<MissingClients> wait_for_clients(const Context& context, ExpectedClients&
 
 }  // namespace
 
-std::optional<ClientCounts> count_clients_elsewhere(const monitor::Poller& poller,
-                                                    const std::string& node) {
-  ClientCounts counts;
+std::optional<clients::ClientCounts> count_clients_elsewhere(const cluster::Poller& poller,
+                                                             const std::string& node) {
+  clients::ClientCounts counts;
   for (const auto& server : find_responsive_servers(poller)) {
     if (server == node) continue;
     const auto clients = poller.clients(server);
     if (!clients) return std::nullopt;
-    merge(counts, count_clients(*clients));
+    clients::merge(counts, clients::count_clients(*clients));
   }
   return counts;
 }
@@ -192,7 +195,7 @@ Result<void> DrainRecorder::confirm_stop() {
   return {};
 }
 
-Result<void> DrainRecorder::wait_for_exit(const exec::ProcessId& id,
+Result<void> DrainRecorder::wait_for_exit(const base::ProcessId& id,
                                           const std::function<bool()>& should_give_up) {
   return actions::wait_for_exit(context_, node_, id, drain_limit(context_.plan, node_), [&] {
     poll();
@@ -204,7 +207,7 @@ void DrainRecorder::poll() {
   if (!has_clients_) return;
   const auto open = context_.poller.clients(node_.name);
   if (!open) return;
-  has_clients_ = !std::ranges::all_of(*open, monitor::is_natsctl_client);
+  has_clients_ = !std::ranges::all_of(*open, cluster::is_natsctl_client);
   const auto previous = std::exchange(newest_client_, newest_of(*open, newest_client_));
   if (newest_client_ > previous)
     static_cast<void>(record_clients_of(context_, node_.name, previous, IfUnlisted::ignore));
@@ -224,7 +227,7 @@ Result<void> wait_for_reconnects(const Context& context) {
   auto expected = TRY(load_record(context.run_directory));
   if (!expected.is_waiting()) return {};
   const auto missing_clients = TRY(wait_for_clients(context, expected));
-  ClientCounts rejected;
+  clients::ClientCounts rejected;
   if (expected.is_waiting()) {
     context.add_note(fmt::format("clients not reconnected within {}: {}",
                                  base::format_duration(kReconnectTimeout),
@@ -240,7 +243,7 @@ Result<void> wait_for_reconnects(const Context& context) {
       base::ErrorCode::refused,
       fmt::format("the servers reject the login of clients that were connected: {}; restore their "
                   "credentials in the config and reload the servers, or update the clients",
-                  client_names(rejected)));
+                  clients::client_names(rejected)));
 }
 
 Result<void> inherit_expected_clients(const std::filesystem::path& previous_run,
@@ -252,13 +255,13 @@ Result<void> inherit_expected_clients(const std::filesystem::path& previous_run,
 }
 
 std::string describe_missing_clients(const plan::Plan& plan,
-                                     const monitor::Poller& poller,
+                                     const cluster::Poller& poller,
                                      const std::filesystem::path& run_directory) {
   auto expected = load_record(run_directory);
   if (!expected) return "it is unknown whether all clients reconnected: " + expected.error().what;
   expected->remove_accepted(plan.policy.accept_missing_clients);
   const auto missing_clients =
-      expected->empty() ? MissingClients() : find_missing(poller, *expected);
+      expected->empty() ? clients::MissingClients() : find_missing(poller, *expected);
   if (!missing_clients.empty()) {
     return fmt::format(
         "disconnected clients have not returned{}: {}; check their logs and restart them; for "

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actions/action.h"
-#include "actions/client_counts.h"
+#include "clients/client_counts.h"
 
 #include <filesystem>
 #include <functional>
@@ -16,8 +16,8 @@ namespace actions {
 
 // Fetches the clients of all responding servers except `node`. Returns nothing if one of them
 // cannot list its clients.
-std::optional<ClientCounts> count_clients_elsewhere(const monitor::Poller& poller,
-                                                    const std::string& node);
+std::optional<clients::ClientCounts> count_clients_elsewhere(const cluster::Poller& poller,
+                                                             const std::string& node);
 
 // Records the clients of a node, or of all nodes if it is empty, before they are disconnected. If
 // the record cannot be written, fails and sets Context::changed_nothing.
@@ -39,7 +39,7 @@ class DrainRecorder {
   base::Result<void> confirm_stop();
 
   // Like wait_for_exit() of server.h, with the node's drain limit; records new clients meanwhile.
-  base::Result<void> wait_for_exit(const exec::ProcessId& id,
+  base::Result<void> wait_for_exit(const base::ProcessId& id,
                                    const std::function<bool()>& should_give_up = nullptr);
 
   // After its exit, removes the clients that have finished or reconnected.
@@ -67,7 +67,7 @@ base::Result<void> inherit_expected_clients(const std::filesystem::path& previou
 
 // Returns which recorded clients are still missing or unknown, with the remedy; empty if none is.
 std::string describe_missing_clients(const plan::Plan& plan,
-                                     const monitor::Poller& poller,
+                                     const cluster::Poller& poller,
                                      const std::filesystem::path& run_directory);
 
 }  // namespace actions

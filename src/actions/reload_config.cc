@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/config_digest.h"
 #include "actions/manual_commands.h"
-#include "actions/preflight.h"
 #include "actions/reconnects.h"
 #include "actions/server.h"
 #include "base/text.h"
+#include "checks/config_digest.h"
+#include "checks/preflight.h"
 
 #include <fmt/core.h>
 
@@ -37,16 +37,17 @@ std::optional<nats::Varz> fetch_varz(Context& context, const plan::Node& node) {
 Result<ActionStatus> probe(Context& context) {
   const auto* node = TRY(node_of(context));
   if (!has_argument(context, "force"))
-    return has_loaded_config(context, *node) ? ActionStatus::yes : ActionStatus::no;
+    return checks::has_loaded_config(context, *node) ? ActionStatus::yes : ActionStatus::no;
   const auto before = context.before.find(node->name);
   const auto now = fetch_varz(context, *node);
-  const bool done = before != context.before.end() && now && has_loaded_since(before->second, *now);
+  const bool done =
+      before != context.before.end() && now && checks::has_loaded_since(before->second, *now);
   return done ? ActionStatus::yes : ActionStatus::no;
 }
 
 // Returns the reason for a rejected reload from the server's last output: "config reload not
 // supported for Port: old=4222, new=4333".
-std::string find_rejection(exec::Executor& executor) {
+std::string find_rejection(platform::Executor& executor) {
   std::string found;
   for (const auto& line : base::split(executor.last_output(kLastLines), '\n')) {
     const auto at = line.find("reload");
@@ -59,11 +60,13 @@ std::string find_rejection(exec::Executor& executor) {
 
 // Handles a rejected reload. The server must not be restarted with a config that its binary
 // rejects.
-Result<void> handle_rejection(Context& context, const plan::Node& node, exec::Executor& executor) {
+Result<void> handle_rejection(Context& context,
+                              const plan::Node& node,
+                              platform::Executor& executor) {
   const auto facts = TRY(executor.facts());
   const auto binary = executor.program(facts.active_release);
   const auto config_problem =
-      binary ? config_error(&executor, node, *binary, facts.active_release) : std::string();
+      binary ? checks::config_error(&executor, node, *binary, facts.active_release) : std::string();
   const auto reason = config_problem.empty() ? find_rejection(executor) : config_problem;
   if (!config_problem.empty() || !has_argument(context, "fallback")) {
     return Error(
@@ -84,7 +87,7 @@ Result<void> apply(Context& context) {
   const auto before = fetch_varz(context, *node);
   // A reload disconnects the clients whose login is no longer valid.
   TRY(expect_reconnects(context, node->name));
-  TRY(executor->signal(exec::Signal::reload, server.id));
+  TRY(executor->signal(platform::Signal::reload, server.id));
   context.report_progress(
       fmt::format("{}: process {} reloads its configuration", node->name, server.id.pid));
   const auto started = context.clock.now();

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/json.h"
-#include "monitor/raft_groups.h"
+#include "cluster/raft_groups.h"
 
 #include <map>
 #include <string>
@@ -12,13 +12,13 @@ namespace actions {
 // The original state of a stream or consumer whose replica count a run changes. Journaled before
 // the change (I16).
 struct ScaledGroup {
-  monitor::RaftGroupView group;  // only its names
+  cluster::RaftGroupView group;  // only its names
   std::string created;           // of the stream; differs if that was deleted and created again
   int replicas = 1;
   std::string leader;
 };
 
-using ScaledGroups = std::map<std::string, ScaledGroup>;  // by the key of monitor::RaftGroups
+using ScaledGroups = std::map<std::string, ScaledGroup>;  // by the key of cluster::RaftGroups
 
 base::Json scaled_groups_to_json(const ScaledGroups& scaled);
 ScaledGroups scaled_groups_from_json(const base::Json& json);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/server.h"
 
-#include "actions/config_digest.h"
-#include "exec/last_output.h"
-#include "gates/server_config.h"
-#include "monitor/snapshot_summary.h"
+#include "checks/config_digest.h"
+#include "cluster/snapshot_summary.h"
+#include "config/server_config.h"
 #include "plan/lame_duck_settings.h"
+#include "platform/last_output.h"
 
 #include <fmt/core.h>
 
@@ -34,7 +34,7 @@ Result<const plan::Node*> node_of(const Context& context) {
   return node;
 }
 
-Result<exec::Executor*> executor_of(const Context& context, const std::string& node) {
+Result<platform::Executor*> executor_of(const Context& context, const std::string& node) {
   const auto at = context.executors.find(node);
   if (at == context.executors.end()) {
     return Error(ErrorCode::not_found, node + ": no executor for its host");
@@ -42,14 +42,14 @@ Result<exec::Executor*> executor_of(const Context& context, const std::string& n
   return at->second.get();
 }
 
-Result<exec::Facts> facts_of(Context& context, const plan::Node& node) {
+Result<platform::Facts> facts_of(Context& context, const plan::Node& node) {
   auto* executor = TRY(executor_of(context, node.name));
   if (node.name != context.step.node) return executor->facts();
   if (!context.facts) context.facts = TRY(executor->facts());
   return *context.facts;
 }
 
-Result<exec::RunningServer> verified_server(Context& context, const plan::Node& node) {
+Result<platform::RunningServer> verified_server(Context& context, const plan::Node& node) {
   const auto facts = TRY(facts_of(context, node));
   if (!facts.running) return Error(ErrorCode::not_found, node.name + ": no server is running");
   const auto& running = *facts.running;
@@ -69,7 +69,7 @@ Result<exec::RunningServer> verified_server(Context& context, const plan::Node& 
   // During a recovery, a mismatch is ignored: a release that started with a wrong identity must be
   // stopped too.
   if (is_managed && context.step.id.starts_with("recover/")) return running;
-  const auto difference = monitor::mismatch(context.plan, node, *sample->varz);
+  const auto difference = cluster::mismatch(context.plan, node, *sample->varz);
   if (!difference.empty()) return Error(ErrorCode::refused, node.name + ": " + difference);
   const auto& ports = running.listens;
   const bool listens = std::find(ports.begin(), ports.end(), node.client.port) != ports.end();
@@ -91,7 +91,7 @@ Result<exec::RunningServer> verified_server(Context& context, const plan::Node& 
 
 Result<void> wait_for_exit(Context& context,
                            const plan::Node& node,
-                           const exec::ProcessId& id,
+                           const base::ProcessId& id,
                            base::nanoseconds timeout,
                            const std::function<bool()>& should_give_up) {
   auto* executor = TRY(executor_of(context, node.name));
@@ -101,7 +101,7 @@ Result<void> wait_for_exit(Context& context,
     if (!TRY(executor->runs(id))) return {};
     const auto snapshot = context.poller.latest();
     const auto* sample = snapshot.find(node.name);
-    auto connected = sample && sample->varz ? monitor::describe_clients(*sample)
+    auto connected = sample && sample->varz ? cluster::describe_clients(*sample)
                                             : std::string("monitoring does not respond");
     const auto waited = context.clock.now() - started;
     if (waited >= timeout || (should_give_up && should_give_up())) {
@@ -125,7 +125,7 @@ Result<void> wait_for_exit(Context& context,
   }
 }
 
-bool refuses_clients(const plan::Node& node, const nats::Varz& varz, const exec::Facts& facts) {
+bool refuses_clients(const plan::Node& node, const nats::Varz& varz, const platform::Facts& facts) {
   const bool is_image = node.executor.runs_image();
   if (is_image && !facts.running) return false;
   // A server that natsctl has not adopted is found by its client port only.
@@ -153,10 +153,10 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
       return Error(ErrorCode::io,
                    fmt::format("{}: the server exited after its start{}",
                                node.name,
-                               exec::last_output_of(*executor, id)));
+                               platform::last_output_of(*executor, id)));
     }
     if (sample && sample->varz) {
-      const auto difference = config_mismatch(*executor, node, *sample->varz);
+      const auto difference = checks::config_mismatch(*executor, node, *sample->varz);
       return difference.empty()
                  ? Result<void>()
                  : Error(ErrorCode::refused, fmt::format("{}: {}", node.name, difference));
@@ -172,9 +172,10 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
 
 Result<void> stop_with_escalation(Context& context,
                                   const plan::Node& node,
-                                  const exec::ProcessId& id) {
+                                  const base::ProcessId& id) {
   auto* executor = TRY(executor_of(context, node.name));
-  for (const auto signal : {exec::Signal::interrupt, exec::Signal::terminate, exec::Signal::kill}) {
+  for (const auto signal :
+       {platform::Signal::interrupt, platform::Signal::terminate, platform::Signal::kill}) {
     if (!TRY(executor->runs(id))) return {};
     if (auto sent = executor->signal(signal, id); !sent) {
       if (sent.error().code == ErrorCode::not_found) return {};
@@ -216,7 +217,7 @@ std::vector<std::string> server_args(const plan::Node& node) {
 }
 
 base::nanoseconds drain_limit(const plan::Plan& plan, const plan::Node& node) {
-  const auto config = gates::read_server_config(node);
+  const auto config = config::read_server_config(node);
   const auto own = config ? plan::lame_duck_settings(*config) : plan::Policy::Drain();
   // In addition to its duration, lame duck mode shuts down JetStream and closes the remaining
   // connections, which takes less than 15 s.

@@ -12,22 +12,22 @@ namespace actions {
 // Returns the node of the step; an error if the step has none or the plan does not contain it.
 base::Result<const plan::Node*> node_of(const Context& context);
 
-base::Result<exec::Executor*> executor_of(const Context& context, const std::string& node);
+base::Result<platform::Executor*> executor_of(const Context& context, const std::string& node);
 
 // Returns the state of the node's host. For the node of the step it is cached until adopt() changes
 // it; this is safe because a process is identified by PID and start time, which every operation
 // verifies.
-base::Result<exec::Facts> facts_of(Context& context, const plan::Node& node);
+base::Result<platform::Facts> facts_of(Context& context, const plan::Node& node);
 
 // Returns the node's running server after verifying that name, cluster, server ID, client port and
 // process match (I2). Unresponsive monitoring is tolerated for a process that natsctl manages,
 // since its PID and start time are known. ErrorCode::not_found: no server is running;
 // ErrorCode::refused: a mismatch, which the message describes.
-base::Result<exec::RunningServer> verified_server(Context& context, const plan::Node& node);
+base::Result<platform::RunningServer> verified_server(Context& context, const plan::Node& node);
 
 // Returns whether the server that reported `varz` does not accept clients: it is in lame duck mode
 // or starting.
-bool refuses_clients(const plan::Node& node, const nats::Varz& varz, const exec::Facts& facts);
+bool refuses_clients(const plan::Node& node, const nats::Varz& varz, const platform::Facts& facts);
 
 // Checks again that the cluster can do without the node's server. Must be called directly before
 // the first signal that stops it: since the gate before the step, another server may have failed,
@@ -39,7 +39,7 @@ base::Result<void> confirm_stop(Context& context);
 // returns true; ErrorCode::canceled if a stop is requested.
 base::Result<void> wait_for_exit(Context& context,
                                  const plan::Node& node,
-                                 const exec::ProcessId& id,
+                                 const base::ProcessId& id,
                                  base::nanoseconds timeout,
                                  const std::function<bool()>& should_give_up = nullptr);
 
@@ -52,7 +52,7 @@ base::Result<void> start_and_wait(Context& context, const plan::Node& node);
 // Sends SIGINT, SIGTERM and SIGKILL in this order, and waits for the process to exit after each.
 base::Result<void> stop_with_escalation(Context& context,
                                         const plan::Node& node,
-                                        const exec::ProcessId& id);
+                                        const base::ProcessId& id);
 
 // Stops the server, which must be managed by natsctl, and starts the active release again.
 base::Result<void> restart(Context& context, const plan::Node& node);

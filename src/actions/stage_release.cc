@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/complete_releases.h"
 #include "actions/manual_commands.h"
-#include "actions/preflight.h"
 #include "actions/server.h"
 #include "base/text.h"
-#include "exec/for_each_node_parallel.h"
+#include "checks/preflight.h"
+#include "platform/for_each_node_parallel.h"
+#include "release/complete_releases.h"
 
 #include <mutex>
 
@@ -38,7 +38,7 @@ base::Result<ActionStatus> probe(Context& context) {
   std::mutex mutex;
   std::size_t done = 0;
   base::Result<void> status;
-  exec::for_each_node_parallel(nodes, [&](const plan::Node& node) {
+  platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
     const auto is = is_staged(context, node);
     const std::lock_guard guard(mutex);
     if (is && *is) ++done;
@@ -54,11 +54,11 @@ base::Result<void> stage_and_test(Context& context, const plan::Node& node) {
   TRY(adopt(context, node));
   auto* executor = TRY(executor_of(context, node.name));
   const auto& release = context.plan.release_of(node);
-  if (auto staged = stage(*executor, release, node); !staged)
+  if (auto staged = release::stage(*executor, release, node); !staged)
     return std::move(staged).error().in(node.name);
   if (!node.executor.has_own_files()) return {};  // tested by preflight
   const auto binary = TRY(executor->program(release.version));
-  const auto config_problem = config_error(executor, node, binary, release.version);
+  const auto config_problem = checks::config_error(executor, node, binary, release.version);
   if (config_problem.empty()) return {};
   return base::Error(base::ErrorCode::refused, node.name + ": " + config_problem);
 }
@@ -67,7 +67,7 @@ base::Result<void> apply(Context& context) {
   const auto nodes = nodes_of(context.plan, context.step);
   std::mutex mutex;
   std::vector<std::string> errors;
-  exec::for_each_node_parallel(nodes, [&](const plan::Node& node) {
+  platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
     const auto staged = context.stop.stop_requested()
                             ? base::Result<void>(base::Error(base::ErrorCode::canceled,
                                                              "stopped before " + node.name))

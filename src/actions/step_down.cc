@@ -32,7 +32,7 @@ constexpr base::nanoseconds kElectionTimeout =
 // Requests a step-down for each group. Returns the keys of the groups that belong to this account
 // and are led by the node. Returns an error if there is no response, because the login has no
 // permission for the JetStream API.
-Result<std::vector<std::string>> request_step_downs(monitor::JetStreamApi& api,
+Result<std::vector<std::string>> request_step_downs(cluster::JetStreamApi& api,
                                                     const LeaderOverview& leaders,
                                                     const std::string& node) {
   std::vector<std::string> requested;
@@ -81,7 +81,7 @@ Result<void> move_leaders(Context& context, const std::string& node, LeaderOverv
   auto api = open_api(context.plan,
                       context.poller,
                       leaders.snapshot,
-                      sample ? monitor::domain_of(*sample) : "",
+                      sample ? cluster::domain_of(*sample) : "",
                       node);
   auto requested =
       api ? request_step_downs(*api, leaders, node) : Result<std::vector<std::string>>(api.error());
@@ -128,7 +128,7 @@ Result<void> move_old_leaders_to_last_node(Context& context, const std::string& 
   const auto now = context.poller.latest();
   StreamAccess access(context.plan, context.poller);
   std::map<std::string, std::string> node_by_key;
-  for (const auto& [key, group] : monitor::raft_groups(now)) {
+  for (const auto& [key, group] : cluster::raft_groups(now)) {
     const bool is_old =
         std::all_of(group.replicas.begin(), group.replicas.end(), [&](const auto& replica) {
           const auto& varz = now.nodes.at(replica.node).varz;

@@ -46,7 +46,7 @@ Result<void> check_replicas_current(const gates::JetStreamContext& jetstream,
   // A leader reports a new replica as current before that has received the messages.
   for (const auto& replica : group.replicas) {
     const auto earlier = gates::leader_state_before(jetstream, key, replica);
-    if (&replica != leader && !(earlier && monitor::has_reached(replica, *earlier)))
+    if (&replica != leader && !(earlier && cluster::has_reached(replica, *earlier)))
       return not_yet(fmt::format("{} is at sequence {} of {}",
                                  replica.node,
                                  replica.stream->state.last_seq,
@@ -57,7 +57,7 @@ Result<void> check_replicas_current(const gates::JetStreamContext& jetstream,
 
 }  // namespace
 
-Result<monitor::JetStreamApi*> StreamAccess::api(const monitor::RaftGroupView& group) {
+Result<cluster::JetStreamApi*> StreamAccess::api(const cluster::RaftGroupView& group) {
   if (!apis_.contains(group.domain)) {
     auto opened = TRY(open_api(plan_, poller_, poller_.latest(), group.domain));
     apis_.emplace(group.domain, std::move(opened));
@@ -65,11 +65,11 @@ Result<monitor::JetStreamApi*> StreamAccess::api(const monitor::RaftGroupView& g
   return &apis_.at(group.domain);
 }
 
-Result<base::Json> StreamAccess::info(const monitor::RaftGroupView& group) {
+Result<base::Json> StreamAccess::info(const cluster::RaftGroupView& group) {
   return TRY(api(group))->request(group, "INFO");
 }
 
-Result<void> StreamAccess::check(const monitor::RaftGroupView& group) {
+Result<void> StreamAccess::check(const cluster::RaftGroupView& group) {
   const std::pair account(group.domain, group.account);
   if (!has_user_.contains(account)) {
     auto stream = group;
@@ -86,8 +86,8 @@ Result<void> StreamAccess::check(const monitor::RaftGroupView& group) {
                            group.account));
 }
 
-Result<monitor::Snapshot> poll_all_streams(Context& context) {
-  monitor::Snapshot now;
+Result<cluster::Snapshot> poll_all_streams(Context& context) {
+  cluster::Snapshot now;
   const auto attempt = [&]() -> Result<void> {
     now = TRY(complete_jetstream_state(context)).samples;
     return {};

@@ -2,39 +2,39 @@
 #pragma once
 
 #include "actions/action.h"
-#include "monitor/jetstream_api.h"
+#include "cluster/jetstream_api.h"
 
 #include <map>
 #include <string>
 
 // Helpers shared by the actions that work on single streams and consumers. Groups are identified by
-// their keys in monitor::RaftGroups. Not thread-safe.
+// their keys in cluster::RaftGroups. Not thread-safe.
 namespace actions {
 
 // The JetStream API of each domain, opened at its first use; see open_api().
 class StreamAccess {
  public:
-  StreamAccess(const plan::Plan& plan, const monitor::Poller& poller)
+  StreamAccess(const plan::Plan& plan, const cluster::Poller& poller)
       : plan_(plan), poller_(poller) {}
 
-  base::Result<monitor::JetStreamApi*> api(const monitor::RaftGroupView& group);
+  base::Result<cluster::JetStreamApi*> api(const cluster::RaftGroupView& group);
 
   // Returns the response to an INFO request.
-  base::Result<base::Json> info(const monitor::RaftGroupView& group);
+  base::Result<base::Json> info(const cluster::RaftGroupView& group);
 
   // Returns an error with the remedy unless natsctl has a user in the account of the group, which
   // is one of a snapshot. Sends one request per account.
-  base::Result<void> check(const monitor::RaftGroupView& group);
+  base::Result<void> check(const cluster::RaftGroupView& group);
 
  private:
   const plan::Plan& plan_;
-  const monitor::Poller& poller_;
-  std::map<std::string, monitor::JetStreamApi> apis_;             // by domain
+  const cluster::Poller& poller_;
+  std::map<std::string, cluster::JetStreamApi> apis_;             // by domain
   std::map<std::pair<std::string, std::string>, bool> has_user_;  // by domain and account
 };
 
 // Polls until every JetStream server has reported its state, so that no stream is missing.
-base::Result<monitor::Snapshot> poll_all_streams(Context& context);
+base::Result<cluster::Snapshot> poll_all_streams(Context& context);
 
 // Repeats `attempt` until it succeeds, and reports its errors as progress. Returns the last error
 // after `timeout`; ErrorCode::canceled if the run is stopped.

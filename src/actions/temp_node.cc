@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/binary_version.h"
 #include "actions/client_drain.h"
-#include "actions/complete_releases.h"
 #include "actions/manual_commands.h"
-#include "actions/preflight.h"
 #include "actions/reconnects.h"
 #include "actions/server.h"
-#include "actions/temp_node_config.h"
 #include "base/text.h"
-#include "gates/server_config.h"
-#include "monitor/temp_node_access.h"
+#include "checks/binary_version.h"
+#include "checks/preflight.h"
+#include "cluster/temp_node_access.h"
+#include "config/server_config.h"
+#include "config/temp_node_config.h"
 #include "playbook/playbook.h"
+#include "release/complete_releases.h"
 
 #include <fmt/core.h>
 
@@ -54,23 +54,23 @@ Result<ActionStatus> probe_added(Context& context) {
 
 // Stages the release; if a previous temporary node left another binary of the same version, removes
 // its files first.
-Result<void> stage_replacing_other(exec::Executor& executor,
+Result<void> stage_replacing_other(platform::Executor& executor,
                                    const plan::Release& release,
                                    const plan::Node& node) {
-  auto staged = stage(executor, release, node);
+  auto staged = release::stage(executor, release, node);
   if (staged || staged.error().code != ErrorCode::refused) return staged;
   TRY(executor.forget());
-  return stage(executor, release, node);
+  return release::stage(executor, release, node);
 }
 
-Result<void> run_on_host(exec::Executor& executor, const std::vector<std::string>& command) {
+Result<void> run_on_host(platform::Executor& executor, const std::vector<std::string>& command) {
   const auto outcome = TRY(executor.run({command}));
   if (outcome.ok()) return {};
   return Error(ErrorCode::io, fmt::format("{}: {}", base::join(command, " "), outcome.output));
 }
 
 // The config contains every user's password.
-Result<void> write_config(exec::Executor& executor,
+Result<void> write_config(platform::Executor& executor,
                           const plan::Node& node,
                           const std::string& config) {
   if (!node.executor.is_pod())
@@ -94,15 +94,15 @@ Result<void> add(Context& context) {
     return {};
   }
   auto* executor = TRY(executor_of(context, node.name));
-  const auto configs = gates::read_server_configs(context.plan);
-  const auto config =
-      TRY(playbook::is_access_only(context.step) ? write_access_config(context.plan, configs)
-                                                 : write_temp_config(context.plan, configs));
-  const auto release = TRY(release_of_temp(context.plan));
+  const auto configs = config::read_server_configs(context.plan);
+  const auto config = TRY(playbook::is_access_only(context.step)
+                              ? config::write_access_config(context.plan, configs)
+                              : config::write_temp_config(context.plan, configs));
+  const auto release = TRY(checks::release_of_temp(context.plan));
   TRY(stage_replacing_other(*executor, release, node));
   TRY(executor->activate(release.version));
   // Removes leftovers. The Secret of a Pod also has its active release, and is only overwritten.
-  if (!node.executor.is_pod()) TRY(remove_temp_config(*executor, *temp));
+  if (!node.executor.is_pod()) TRY(config::remove_temp_config(*executor, *temp));
   TRY(write_config(*executor, node, config));
   TRY(start_and_wait(context, node));
   if (playbook::is_access_only(context.step)) note_missing_access(context);
@@ -125,12 +125,12 @@ Result<void> drain(Context& context, const plan::Node& node) {
   const auto snapshot = context.poller.latest();
   const auto* sample = snapshot.find(node.name);
   // Its only client is natsctl, for which lame duck mode would wait.
-  if (sample && monitor::is_access_only(*sample))
+  if (sample && cluster::is_access_only(*sample))
     return stop_with_escalation(context, node, server->id);
   drain_before_lame_duck(context, node);
   DrainRecorder recorder(context, node);
   TRY(recorder.confirm_stop());
-  if (auto sent = executor->signal(exec::Signal::lame_duck, server->id); !sent) {
+  if (auto sent = executor->signal(platform::Signal::lame_duck, server->id); !sent) {
     return sent.error().code == ErrorCode::not_found ? Result<void>() : sent;
   }
   auto exited = recorder.wait_for_exit(server->id);
@@ -148,7 +148,7 @@ Result<void> remove(Context& context) {
   const auto node = as_started(*temp);
   TRY(drain(context, node));
   auto* executor = TRY(executor_of(context, node.name));
-  return remove_temp_config(*executor, *temp);
+  return config::remove_temp_config(*executor, *temp);
 }
 
 // Returns the manual commands that copy the member's config, with the required changes.
@@ -191,7 +191,7 @@ std::vector<std::string> add_commands(const plan::Plan& plan, const playbook::St
   if (!plan.temp_node) return {};
   const auto node = as_started(*plan.temp_node);
   const bool in_pod = node.executor.is_pod();
-  const auto release = release_of_temp(plan);
+  const auto release = checks::release_of_temp(plan);
   Lines lines;
   const auto append = [&](const Lines& more) {
     lines.insert(lines.end(), more.begin(), more.end());
@@ -218,12 +218,6 @@ std::vector<std::string> remove_commands(const plan::Plan& plan, const playbook:
 }
 
 }  // namespace
-
-Result<void> remove_temp_config(exec::Executor& executor, const plan::TempNode& temp) {
-  if (!temp.node.executor.is_pod())
-    TRY(run_on_host(executor, {"rm", "-rf", accounts_directory(temp.node).string()}));
-  return executor.remove_file(temp.config_file());
-}
 
 Action add_temp_node() {
   return {

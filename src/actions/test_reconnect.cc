@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/applications.h"
 #include "actions/client_drain.h"
+#include "clients/applications.h"
 
 #include <algorithm>
 
@@ -31,7 +31,7 @@ struct Verdict {
 };
 
 struct Reconnect {
-  Connection connection;
+  clients::Connection connection;
   base::nanoseconds absent_for;  // at least
 };
 
@@ -43,7 +43,7 @@ class ReconnectTest {
   Result<Verdict> run() const {
     auto connection = TRY(choose_connection());
     const auto from = connection.node;
-    const auto client = ClientKey{connection.client.name, connection.client.ip, {}}.text();
+    const auto client = clients::ClientKey{connection.client.name, connection.client.ip, {}}.text();
     for (int test = 0; test < kMaxReconnectTests; ++test) {
       TRY(context_.wait(duration_argument("interval", kDefaultTestInterval)));
       const auto reconnect = TRY(disconnect_and_follow(connection));
@@ -82,10 +82,10 @@ class ReconnectTest {
   }
 
   // Returns the oldest connection on a member: a young one may be about to close anyway.
-  Result<Connection> choose_connection() const {
-    std::optional<Connection> oldest;
+  Result<clients::Connection> choose_connection() const {
+    std::optional<clients::Connection> oldest;
     const auto library = argument("library");
-    const auto applications = TRY(list_applications(context_.poller, context_.plan));
+    const auto applications = TRY(clients::list_applications(context_.poller, context_.plan));
     for (const auto& [application, connections] : applications) {
       if (application.name != argument("application")) continue;
       if (!library.empty() && application.library != library) continue;
@@ -99,24 +99,27 @@ class ReconnectTest {
   }
 
   // Fetches the connections that cannot be distinguished from this client after a reconnect.
-  Result<std::vector<Connection>> connections_like(const nats::ConnInfo& client) const {
-    auto applications = TRY(list_applications(context_.poller, context_.plan));
-    auto connections = std::move(applications[application_of(client)]);
-    std::erase_if(connections, [&](const Connection& other) {
+  Result<std::vector<clients::Connection>> connections_like(const nats::ConnInfo& client) const {
+    auto applications = TRY(clients::list_applications(context_.poller, context_.plan));
+    auto connections = std::move(applications[clients::application_of(client)]);
+    std::erase_if(connections, [&](const clients::Connection& other) {
       return other.client.name != client.name ||
              (client.subscriptions > 0 && other.client.subscriptions == 0);
     });
     return connections;
   }
 
-  static bool contains(const std::vector<Connection>& connections, const Connection& connection) {
-    return std::any_of(connections.begin(), connections.end(), [&](const Connection& other) {
-      return other.node == connection.node && other.client.cid == connection.client.cid;
-    });
+  static bool contains(const std::vector<clients::Connection>& connections,
+                       const clients::Connection& connection) {
+    return std::any_of(
+        connections.begin(), connections.end(), [&](const clients::Connection& other) {
+          return other.node == connection.node && other.client.cid == connection.client.cid;
+        });
   }
 
   // Returns nothing if the client does not reconnect in time.
-  Result<std::optional<Reconnect>> disconnect_and_follow(const Connection& connection) const {
+  Result<std::optional<Reconnect>> disconnect_and_follow(
+      const clients::Connection& connection) const {
     const auto before = TRY(connections_like(connection.client));
     if (!contains(before, connection))
       return Error(ErrorCode::not_found, "the connection closed by itself");

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/check_certificates.h"
 #include "actions/manual_commands.h"
 #include "actions/server.h"
-#include "gates/server_config.h"
-#include "monitor/certificate.h"
+#include "checks/check_certificates.h"
+#include "config/server_config.h"
+#include "net/certificate.h"
 
 #include <fmt/core.h>
 
@@ -21,17 +21,18 @@ using base::Result;
 Result<void> apply(Context& context) {
   const auto* node = TRY(node_of(context));
   auto* executor = TRY(executor_of(context, node->name));
-  const auto config = TRY(gates::read_server_config(*node));
+  const auto config = TRY(config::read_server_config(*node));
   const auto* tls = config.find("tls");
-  const auto files = tls ? certificate_files(*tls) : std::vector<std::string>();
+  const auto files = tls ? checks::certificate_files(*tls) : std::vector<std::string>();
   if (tls == nullptr || files.empty()) {
     context.add_note("no TLS certificate configured for clients");
     return {};
   }
   const plan::fs::path file = files.front();
-  auto expected = monitor::certificate_in(TRY(executor->read_file(file)));
+  auto expected = net::certificate_in(TRY(executor->read_file(file)));
   if (!expected) return std::move(expected).error().in(file.string());
-  const auto actual = TRY(monitor::served_tls(node->client, client_handshake(*tls))).certificate;
+  const auto actual =
+      TRY(net::served_tls(node->client, checks::client_handshake(*tls))).certificate;
   if (actual == *expected) {
     context.add_note("certificate expires on " + actual.expires_at);
     return {};

@@ -60,7 +60,7 @@ class ContentVerifier {
   explicit ContentVerifier(Context& context)
       : context_(context), access_(context.plan, context.poller) {}
 
-  Result<void> verify(const monitor::RaftGroupView& stream) {
+  Result<void> verify(const cluster::RaftGroupView& stream) {
     TRY(access_.check(stream));
     TRY(wait_for_replicas(context_, {stream.stream_key()}, context_.plan.policy.gates.timeout));
     const auto info = TRY(access_.info(stream));
@@ -99,7 +99,7 @@ class ContentVerifier {
 
  private:
   // The first step of a run records the content.
-  Result<void> compare_with_record(const monitor::RaftGroupView& stream,
+  Result<void> compare_with_record(const cluster::RaftGroupView& stream,
                                    const ReplicaContent& content) {
     if (plan::matches_asset(
             context_.plan.policy.jetstream.accept_loss, stream.account, stream.stream))
@@ -127,14 +127,14 @@ class ContentVerifier {
     return {};
   }
 
-  Result<void> check_leader(const monitor::RaftGroupView& stream, const std::string& node) {
+  Result<void> check_leader(const cluster::RaftGroupView& stream, const std::string& node) {
     if (stream.expected_replicas() == 1 ||
         TRY(access_.info(stream))["cluster"]["leader"].text() == node)
       return {};
     return Error(ErrorCode::timeout, node + " lost the leadership while its replica was read");
   }
 
-  Result<ReplicaContent> read(const monitor::RaftGroupView& stream,
+  Result<ReplicaContent> read(const cluster::RaftGroupView& stream,
                               const std::string& node,
                               std::uint64_t last) {
     const auto timeout = context_.plan.policy.gates.timeout;
@@ -150,7 +150,7 @@ class ContentVerifier {
     return content;
   }
 
-  Result<void> read_from_leader(const monitor::RaftGroupView& stream, ReplicaContent& content) {
+  Result<void> read_from_leader(const cluster::RaftGroupView& stream, ReplicaContent& content) {
     auto* api = TRY(access_.api(stream));
     for (std::uint64_t sequence = 1; sequence <= content.last_sequence; ++sequence) {
       const auto requested = context_.clock.now();
@@ -194,7 +194,7 @@ class ContentVerifier {
 Result<void> verify_selected_streams(Context& context) {
   const auto now = TRY(poll_all_streams(context));
   ContentVerifier verifier(context);
-  for (const auto& [key, group] : monitor::raft_groups(now)) {
+  for (const auto& [key, group] : cluster::raft_groups(now)) {
     if (!group.consumer.empty() ||
         !plan::matches_asset(
             context.plan.policy.jetstream.verify_content, group.account, group.stream))

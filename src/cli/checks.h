@@ -2,17 +2,14 @@
 #pragma once
 
 #include "cli/session.h"
+#include "findings/acceptances.h"
 
-#include <vector>
-
-// The preflight checks of `natsctl check`.
 namespace cli {
 
-// Runs all checks. Read-only; takes a few seconds.
-std::vector<actions::Finding> run_checks(Session& session, const playbook::Playbook& playbook);
+findings::Findings run_checks(Session& session, const playbook::Playbook& playbook);
 
-// Prints the findings, errors first, and returns the exit code: kPreflightFailed if there are
-// errors.
-int report_checks(const Globals& globals, const std::vector<actions::Finding>& findings);
+int report_checks(const Globals& globals,
+                  const findings::Findings& found,
+                  const findings::Acceptances& accepted);
 
 }  // namespace cli

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // The drain and rebalance commands: move clients without stopping a server.
-#include "actions/client_balance.h"
 #include "base/text.h"
 #include "cli/execute_run.h"
+#include "clients/client_balance.h"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
@@ -70,12 +70,12 @@ int rebalance(const Globals& globals, const MoveOptions& options) {
   session->poller->poll_now();
   bool all_balanced = true;
   for (const auto& cluster : session->plan.clusters()) {
-    const auto load = actions::clients_by_node(*session->poller, session->plan, cluster);
+    const auto load = clients::clients_by_node(*session->poller, session->plan, cluster);
     if (!load) return fail(load.error(), run::kHalted);
-    print_line(actions::describe_load(*load));
+    print_line(clients::describe_load(*load));
     const bool is_balanced =
-        actions::summarize_load(*load).max_over_mean() <= options.max_over_mean ||
-        !actions::imbalance_reason(*load, options.max_over_mean).empty();
+        clients::summarize_load(*load).max_over_mean() <= options.max_over_mean ||
+        !clients::imbalance_reason(*load, options.max_over_mean).empty();
     all_balanced = all_balanced && is_balanced;
   }
   return all_balanced ? run::kSuccess : run::kHalted;

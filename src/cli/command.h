@@ -2,9 +2,9 @@
 #pragma once
 
 #include "base/interrupt.h"
+#include "output/terminal.h"
+#include "output/views.h"
 #include "plan/plan.h"
-#include "report/terminal.h"
-#include "report/views.h"
 #include "run/exit_code.h"
 #include "run/run_store.h"
 #include "run/runner_context.h"
@@ -27,8 +27,8 @@ using AdjustRun = std::function<void(std::vector<actions::Action>&, run::WaitAtG
 
 // Input of every command: the global options and the signal state.
 struct Globals {
-  report::Output output = report::Output::text;
-  report::UseColor color = report::UseColor::automatic;
+  output::Output output = output::Output::text;
+  output::UseColor color = output::UseColor::automatic;
   std::string log_level = "info";
   run::fs::path state_dir;  // never empty
   // Path of the running natsctl binary, to find files installed next to it.
@@ -40,7 +40,7 @@ struct Globals {
 
   run::RunStore store() const { return run::RunStore(state_dir); }
 
-  report::Terminal terminal() const { return report::Terminal::of_stdout(color); }
+  output::Terminal terminal() const { return output::Terminal::of_stdout(color); }
 
   std::stop_token graceful() const { return interrupt->graceful(); }
 };

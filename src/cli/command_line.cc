@@ -32,12 +32,12 @@ CLI::Validator enum_value(const std::map<std::string, Value>& values) {
 }
 
 void add_globals(CLI::App& app, Globals& globals) {
-  const std::map<std::string, report::Output> outputs = {{"text", report::Output::text},
-                                                         {"jsonl", report::Output::jsonl},
-                                                         {"json", report::Output::json}};
-  const std::map<std::string, report::UseColor> colors = {{"auto", report::UseColor::automatic},
-                                                          {"always", report::UseColor::always},
-                                                          {"never", report::UseColor::never}};
+  const std::map<std::string, output::Output> outputs = {{"text", output::Output::text},
+                                                         {"jsonl", output::Output::jsonl},
+                                                         {"json", output::Output::json}};
+  const std::map<std::string, output::UseColor> colors = {{"auto", output::UseColor::automatic},
+                                                          {"always", output::UseColor::always},
+                                                          {"never", output::UseColor::never}};
   const std::string group = "Global options";
   app.add_option(
          "--output", globals.output, "Output format: text, jsonl (one event per line) or json")

@@ -49,13 +49,13 @@ void print_line(const std::string& line) {
 }
 
 void print(const std::string& text) {
-  const auto shown = report::for_terminal(text);
+  const auto shown = output::for_terminal(text);
   std::fwrite(shown.data(), 1, shown.size(), stdout);
   std::fflush(stdout);
 }
 
 void print_error(const std::string& line) {
-  const auto text = "natsctl: " + report::for_terminal(line) + "\n";
+  const auto text = "natsctl: " + output::for_terminal(line) + "\n";
   std::fflush(stdout);  // keeps the order of stdout and stderr when both go to one file
   std::fwrite(text.data(), 1, text.size(), stderr);
 }

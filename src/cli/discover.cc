@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // The discover command: writes a plan from a running cluster.
-#include "plan/discover.h"
+#include "discover/discover.h"
 
-#include "actions/loaded_config.h"
 #include "base/text.h"
-#include "cli/server_discovery.h"
+#include "checks/loaded_config.h"
 #include "cli/session.h"
-#include "exec/listeners.h"
-#include "monitor/nats_connection.h"
+#include "discover/server_discovery.h"
+#include "net/listeners.h"
+#include "net/nats_connection.h"
 #include "plan/plan_writer.h"
 #include "rehearsal/cluster_snapshot.h"
 
@@ -26,8 +26,8 @@ namespace cli {
 namespace {
 
 bool is_free(int port) {
-  const auto listeners = exec::all_listeners();
-  return std::none_of(listeners.begin(), listeners.end(), [&](const exec::Listener& used) {
+  const auto listeners = net::all_listeners();
+  return std::none_of(listeners.begin(), listeners.end(), [&](const net::Listener& used) {
     return used.port == port;
   });
 }
@@ -55,12 +55,12 @@ plan::Auth with_tls_from(plan::Auth auth, const plan::Auth& other) {
 }
 
 bool accepts_login(const plan::Address& client, const plan::Auth& auth) {
-  monitor::ConnectSettings settings;
-  settings.servers = {monitor::client_url(client)};
+  net::ConnectSettings settings;
+  settings.servers = {net::client_url(client)};
   settings.name = "natsctl discover";
   settings.auth = auth;
-  settings.reconnect = monitor::ConnectSettings::Reconnect::none;
-  return static_cast<bool>(monitor::NatsConnection::open(settings));
+  settings.reconnect = net::ConnectSettings::Reconnect::none;
+  return static_cast<bool>(net::NatsConnection::open(settings));
 }
 
 int write_snapshot(Session& session, const run::fs::path& file) {
@@ -78,7 +78,7 @@ int write_snapshot(Session& session, const run::fs::path& file) {
   return run::kSuccess;
 }
 
-int discover_cluster(const Globals& globals, const DiscoverOptions& options) {
+int discover_cluster(const Globals& globals, const discover::DiscoverOptions& options) {
   if (!options.binary.empty() && ::access(options.binary.c_str(), R_OK | X_OK) != 0) {
     print_error(
         fmt::format("--binary {}: {}; specify the nats-server binary of the target release, "
@@ -96,7 +96,7 @@ int discover_cluster(const Globals& globals, const DiscoverOptions& options) {
   // With only a system account login, that login is used for everything.
   const bool has_two_logins = !globals.system.empty();
   const auto system = has_two_logins ? with_tls_from(globals.system, globals.auth) : globals.auth;
-  const auto discovered = find_running_servers(options, system);
+  const auto discovered = discover::find_running_servers(options, system);
   if (!discovered) {
     return fail(discovered.error(),
                 discovered.error().code == base::ErrorCode::invalid ? run::kUsageError
@@ -104,17 +104,17 @@ int discover_cluster(const Globals& globals, const DiscoverOptions& options) {
   }
   const auto& servers = *discovered;
   const auto file = run::fs::absolute(options.out.empty() ? "plan.yaml" : options.out);
-  auto result = plan::discover(servers,
-                               {.file = file,
-                                .version = options.version,
-                                .binary = options.binary,
-                                .image = options.image,
-                                .is_free = is_free,
-                                .accepts_login = [&](const plan::Address& client) {
-                                  return accepts_login(client, globals.auth);
-                                }});
+  auto result = discover::discover(servers,
+                                   {.file = file,
+                                    .version = options.version,
+                                    .binary = options.binary,
+                                    .image = options.image,
+                                    .is_free = is_free,
+                                    .accepts_login = [&](const plan::Address& client) {
+                                      return accepts_login(client, globals.auth);
+                                    }});
   const bool uses_system_account =
-      std::any_of(options.urls.begin(), options.urls.end(), is_client_url) ||
+      std::any_of(options.urls.begin(), options.urls.end(), discover::is_client_url) ||
       std::any_of(
           servers.begin(), servers.end(), [](const auto& server) { return !server.monitor; });
   if ((uses_system_account || has_two_logins) && !system.empty())
@@ -125,7 +125,7 @@ int discover_cluster(const Globals& globals, const DiscoverOptions& options) {
   Session session(globals, result.plan);
   if (!options.snapshot.empty()) return write_snapshot(session, options.snapshot);
   result.plan.loaded_config =
-      actions::record_loaded_config(session.plan, *session.poller, session.executors);
+      checks::record_loaded_config(session.plan, *session.poller, session.executors);
   result.comments["loaded_config"] =
       "Optional: what the servers do not show. `check` compares edited configs with it.";
   const auto text = plan::write_plan(result.plan, result.comments);
@@ -156,7 +156,7 @@ Command discover_command() {
       "Write a plan for a running cluster, found by URLs, over ssh, or in containers or a "
       "StatefulSet",
       [](CLI::App& app) -> Run {
-        auto options = std::make_shared<DiscoverOptions>();
+        auto options = std::make_shared<discover::DiscoverOptions>();
         app.add_option("URL",
                        options->urls,
                        "Monitoring URL of a server (http://127.0.0.1:8222), or its client URL "

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // The drill command: finds the applications that would not survive the restart of their server.
-#include "actions/applications.h"
 #include "base/text.h"
 #include "cli/execute_run.h"
 #include "cli/temp_node.h"
+#include "clients/applications.h"
+#include "output/table.h"
 #include "playbook/temp_node_choice.h"
-#include "report/table.h"
 
 #include <algorithm>
 #include <set>
@@ -63,7 +63,7 @@ std::vector<std::string> find_drill_obstacles(Session& session, const plan::Clus
 
 // Removes the excluded applications. A pattern without a match is an error: the application that
 // was meant would be disconnected.
-base::Result<void> exclude_applications(actions::Applications& applications,
+base::Result<void> exclude_applications(clients::Applications& applications,
                                         const std::vector<std::string>& patterns) {
   const auto all = applications;
   for (const auto& pattern : patterns) {
@@ -83,7 +83,7 @@ base::Result<void> exclude_applications(actions::Applications& applications,
 
 // Returns one step per application, between those of a temporary node if that has to give access.
 playbook::Steps drill_steps(const Session& session,
-                            const actions::Applications& applications,
+                            const clients::Applications& applications,
                             const DrillOptions& options) {
   playbook::Steps steps;
   for (const auto& [application, connections] : applications) {
@@ -99,14 +99,14 @@ playbook::Steps drill_steps(const Session& session,
   return with_access_node(session.plan, steps.list);
 }
 
-void print_drill_table(const report::Table& table, const Globals& globals) {
-  if (globals.output != report::Output::text) return;
-  for (const auto& line : report::format_table(table, globals.terminal()))
+void print_drill_table(const output::Table& table, const Globals& globals) {
+  if (globals.output != output::Output::text) return;
+  for (const auto& line : output::format_table(table, globals.terminal()))
     print_line(line);
 }
 
 // Adds the verdicts to the table of applications and prints it. Returns the exit code.
-int report_verdicts(report::Table table, const RunSummary& summary, const Globals& globals) {
+int report_verdicts(output::Table table, const RunSummary& summary, const Globals& globals) {
   table.heads.insert(table.heads.end(), {"RESULT", "DETAIL"});
   auto row = table.rows.begin();
   std::multiset<std::string> results;
@@ -117,7 +117,7 @@ int report_verdicts(report::Table table, const RunSummary& summary, const Global
     ++row;
   }
   table.rows.erase(row, table.rows.end());
-  if (globals.output == report::Output::text && !results.empty()) {
+  if (globals.output == output::Output::text && !results.empty()) {
     print_line("");
     print_drill_table(table, globals);
     print_line(fmt::format(
@@ -140,7 +140,7 @@ int drill(const Globals& globals, const DrillOptions& options) {
   for (const auto& obstacle : obstacles)
     print_error(obstacle);
   if (!obstacles.empty()) return run::kPreflightFailed;
-  auto applications = actions::list_applications(*session->poller, session->plan);
+  auto applications = clients::list_applications(*session->poller, session->plan);
   if (!applications) return fail(applications.error(), run::kPreflightFailed);
   if (const auto excluded = exclude_applications(*applications, options.exclude); !excluded)
     return fail(excluded.error(), run::kUsageError);
@@ -148,7 +148,7 @@ int drill(const Globals& globals, const DrillOptions& options) {
     print_error("nothing to test: no application is connected, or all are excluded");
     return run::kPreflightFailed;
   }
-  report::Table table{.heads = {"APPLICATION", "LIBRARY", "CONNECTIONS"}, .rows = {}};
+  output::Table table{.heads = {"APPLICATION", "LIBRARY", "CONNECTIONS"}, .rows = {}};
   for (const auto& [application, connections] : *applications)
     table.rows.push_back(
         {application.name, application.library, std::to_string(connections.size())});
@@ -159,7 +159,7 @@ int drill(const Globals& globals, const DrillOptions& options) {
                        .verified = "drill completed; each step has the result of one application"};
   if (options.dry_run || !options.yes) print_drill_table(table, globals);
   if (options.dry_run) {
-    if (globals.output != report::Output::text) print_line(to_json(new_run.steps).dump());
+    if (globals.output != output::Output::text) print_line(to_json(new_run.steps).dump());
     return run::kSuccess;
   }
   const auto* question =

@@ -2,20 +2,20 @@
 #include "cli/execute_run.h"
 
 #include "actions/action_table.h"
-#include "actions/preflight.h"
 #include "actions/reconnects.h"
 #include "base/build_info.h"
 #include "base/digest.h"
 #include "base/host_name.h"
 #include "base/log.h"
+#include "base/proc.h"
 #include "base/text.h"
+#include "checks/preflight.h"
 #include "cli/live_view.h"
 #include "cli/traffic.h"
-#include "exec/proc.h"
 #include "gates/gate_waiter.h"
+#include "output/reports.h"
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
-#include "report/reports.h"
 #include "run/control_request.h"
 #include "run/runner.h"
 
@@ -83,18 +83,18 @@ void configure_run_log(const ActiveRun& active_run, const Globals& globals) {
 }
 
 // Formats a process ID with its start time, "4711.123456", because PIDs are reused.
-std::string to_text(const exec::ProcessId& id) {
+std::string to_text(const base::ProcessId& id) {
   return fmt::format("{}.{}", id.pid, id.start_ticks);
 }
 
 std::string this_process() {
-  const auto id = exec::identify(::getpid());
+  const auto id = base::identify(::getpid());
   return id ? to_text(*id) : "";
 }
 
 bool is_alive(const std::string& process) {
   const auto pid = base::parse_int(base::split(process, '.').front());
-  const auto id = pid ? exec::identify(static_cast<int>(*pid)) : std::nullopt;
+  const auto id = pid ? base::identify(static_cast<int>(*pid)) : std::nullopt;
   return id && to_text(*id) == process;
 }
 
@@ -129,14 +129,14 @@ run::RunnerOptions runner_options(Session& session,
   result.loss = [&traffic](run::Count count) { return traffic.loss(count); };
   result.count_lost_messages = [&traffic] { return traffic.current_result().handover.lost; };
   result.find_outdated_servers = [&session] {
-    return actions::other_releases(session.plan, *session.poller, *session.clock);
+    return checks::other_releases(session.plan, *session.poller, *session.clock);
   };
   if (traffic.flows()) result.traffic = [&traffic] { return traffic.ledger(); };
   return result;
 }
 
 void print_next_steps(const Session& session, const ActiveRun& active_run, run::Phase phase) {
-  if (session.globals.output != report::Output::text) return;
+  if (session.globals.output != output::Output::text) return;
   if (phase != run::Phase::finished)
     print_line(fmt::format("resume the run with: natsctl resume {}", active_run.run));
   print_line(fmt::format("report: {}", active_run.store.report_of(active_run.run).string()));
@@ -178,7 +178,7 @@ int report_outcome(Session& session,
 void write_report(const ActiveRun& active_run,
                   const std::vector<run::Event>& events,
                   const std::string& additional_file) {
-  const auto page = report::html_report(events);
+  const auto page = output::html_report(events);
   const auto file = active_run.store.report_of(active_run.run);
   if (auto written = base::write_file(file, page, base::FileMode::secret); !written) {
     print_error(written.error().what);
@@ -200,7 +200,7 @@ class Observers final : public run::Observer {
     if (options_.await_acknowledgment) std::getchar();
   }
 
-  void on_snapshot(const monitor::Snapshot& snapshot) override { view_.on_snapshot(snapshot); }
+  void on_snapshot(const cluster::Snapshot& snapshot) override { view_.on_snapshot(snapshot); }
 
  private:
   run::Observer& view_;
@@ -221,7 +221,7 @@ void skip_commands(std::vector<actions::Action>& actions) {
 // The probe tries all servers and reports only the last one, so logins are checked separately.
 void report_probe_failure(Session& session, const Error& error) {
   std::vector<std::string> login_errors;
-  for (const auto& finding : actions::check_logins(session.plan, session.poller->poll_now()))
+  for (const auto& finding : checks::check_logins(session.plan, session.poller->poll_now()))
     login_errors.push_back(finding.sentence());
   print_error(login_errors.empty() ? error.what : base::join(login_errors, "\n"));
 }

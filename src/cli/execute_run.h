@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/session.h"
-#include "monitor/step_ledger.h"
+#include "probe/step_ledger.h"
 
 #include <functional>
 #include <optional>
@@ -34,7 +34,7 @@ struct RunOptions {
   // Whether to wait for a byte on stdin after each event, so that a rehearsal can inject faults at
   // exactly that event. Continues without waiting at the end of stdin.
   bool await_acknowledgment = false;
-  monitor::StepLedger* step_ledger = nullptr;  // if set, records the steps and the probe's traffic
+  probe::StepLedger* step_ledger = nullptr;  // if set, records the steps and the probe's traffic
 
   bool is_rehearsal() const { return !keeps_run || await_acknowledgment; }
 };

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/fault_injection.h"
 
+#include "base/process.h"
 #include "base/text.h"
-#include "exec/process.h"
+#include "cluster/raft_groups.h"
 #include "faults/fault_kinds.h"
-#include "monitor/raft_groups.h"
 
 #include <algorithm>
 #include <atomic>
@@ -48,9 +48,9 @@ void adapt(plan::Plan& plan) {
   plan.probe->max_lost = kAnyLoss;
 }
 
-std::vector<verify::ReplicatedStream> replicated_streams(const monitor::Snapshot& now) {
+std::vector<verify::ReplicatedStream> replicated_streams(const cluster::Snapshot& now) {
   std::vector<verify::ReplicatedStream> streams;
-  for (const auto& [key, group] : monitor::raft_groups(now)) {
+  for (const auto& [key, group] : cluster::raft_groups(now)) {
     if (!group.consumer.empty() || group.replicas.size() < 3) continue;
     streams.push_back({.name = group.account + " > " + group.stream, .nodes = {}});
     for (const auto& replica : group.replicas)
@@ -59,9 +59,9 @@ std::vector<verify::ReplicatedStream> replicated_streams(const monitor::Snapshot
   return streams;
 }
 
-std::map<std::string, std::string> data_only_in_memory(const monitor::Snapshot& now) {
+std::map<std::string, std::string> data_only_in_memory(const cluster::Snapshot& now) {
   std::map<std::string, std::string> by_node;
-  for (const auto& [key, group] : monitor::raft_groups(now)) {
+  for (const auto& [key, group] : cluster::raft_groups(now)) {
     if (group.replicas.size() == 1 && group.is_in_memory())
       by_node[group.replicas.front().node] = group.name();
   }
@@ -95,7 +95,7 @@ class Rehearsals {
             rehearse(options_.seed + static_cast<std::uint64_t>(at), numbers);
         });
     }
-    std::vector<report::ExtraCheck> seeds;
+    std::vector<output::ExtraCheck> seeds;
     for (const auto& [seed, check] : finished_)
       seeds.push_back(check);
     if (globals_.graceful().stop_requested()) return {run::kInterrupted, seeds};
@@ -123,7 +123,7 @@ class Rehearsals {
   std::optional<FaultRunResult> run_once(std::uint64_t seed,
                                          const Numbers& numbers,
                                          std::vector<Fault>& list) {
-    exec::reap_detached();  // the servers of earlier sandboxes
+    base::reap_detached();  // the servers of earlier sandboxes
     auto started = stopped() ? std::nullopt : start_();
     if (!started) {
       not_started_ = !globals_.graceful().stop_requested();
@@ -218,7 +218,7 @@ class Rehearsals {
   const playbook::Playbook& playbook_;
   const StartSandbox& start_;
   std::mutex mutex_;  // of the output and of finished_
-  std::map<std::uint64_t, report::ExtraCheck> finished_;
+  std::map<std::uint64_t, output::ExtraCheck> finished_;
   std::atomic<int> next_ = 0;
   std::atomic<bool> not_started_ = false;
 };

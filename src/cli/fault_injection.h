@@ -3,7 +3,7 @@
 
 #include "cli/session.h"
 #include "faults/fault_run.h"
-#include "report/reports.h"
+#include "output/reports.h"
 
 #include <cstdint>
 #include <functional>
@@ -24,7 +24,7 @@ struct FaultOptions {
 
 struct FaultResults {
   int exit_code = run::kInternalError;
-  std::vector<report::ExtraCheck> seeds = {};  // one for each finished run, by seed
+  std::vector<output::ExtraCheck> seeds = {};  // one for each finished run, by seed
 };
 
 // A sandbox cluster that runs the old release.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/live_view.h"
 
-#include "report/views.h"
+#include "output/views.h"
 
 namespace cli {
 
@@ -11,14 +11,14 @@ constexpr auto kRefreshInterval = std::chrono::milliseconds(250);  // redraw int
 
 std::unique_ptr<run::Observer> view_for(Session& session) {
   switch (session.globals.output) {
-    case report::Output::jsonl:
-      return std::make_unique<report::EventPrinter>(stdout);
-    case report::Output::json:
-      return std::make_unique<report::DocumentPrinter>(stdout);
-    case report::Output::text:
+    case output::Output::jsonl:
+      return std::make_unique<output::EventPrinter>(stdout);
+    case output::Output::json:
+      return std::make_unique<output::DocumentPrinter>(stdout);
+    case output::Output::text:
       break;
   }
-  return std::make_unique<report::ProgressView>(stdout, session.globals.terminal(), *session.clock);
+  return std::make_unique<output::ProgressView>(stdout, session.globals.terminal(), *session.clock);
 }
 
 }  // namespace
@@ -33,7 +33,7 @@ class LiveView::SerializedObserver final : public run::Observer {
     view_.on_event(event);
   }
 
-  void on_snapshot(const monitor::Snapshot& snapshot) override {
+  void on_snapshot(const cluster::Snapshot& snapshot) override {
     const std::lock_guard lock(mutex_);
     view_.on_snapshot(snapshot);
   }

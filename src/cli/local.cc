@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // The up and down commands: run the plan's servers as processes on this host.
-#include "actions/local_cluster.h"
 #include "cli/session.h"
+#include "rehearsal/local_cluster.h"
 
 #include <CLI/CLI.hpp>
 
@@ -10,15 +10,15 @@ namespace cli {
 
 namespace {
 
-using Operation = base::Result<void> (*)(actions::LocalCluster&);
+using Operation = base::Result<void> (*)(rehearsal::LocalCluster&);
 
 int local(const Globals& globals, const std::string& plan, Operation operation) {
   const auto session = Session::open(globals, plan);
   if (!session) return run::kUsageError;
-  if (operation == actions::up && !session->complete_releases()) return run::kPreflightFailed;
+  if (operation == rehearsal::up && !session->complete_releases()) return run::kPreflightFailed;
   const auto lock = globals.store().lock({.description = "natsctl up or down", .run = ""});
   if (!lock) return fail(lock.error(), run::kLocked);
-  actions::LocalCluster cluster{
+  rehearsal::LocalCluster cluster{
       .plan = session->plan,
       .executors = session->executors,
       .poller = *session->poller,
@@ -45,12 +45,12 @@ Command command(const std::string& name, const std::string& summary, Operation o
 }  // namespace
 
 Command up_command() {
-  return command("up", "Start the plan's servers on this host", actions::up);
+  return command("up", "Start the plan's servers on this host", rehearsal::up);
 }
 
 Command down_command() {
   return command(
-      "down", "Stop the plan's servers on this host and delete their directories", actions::down);
+      "down", "Stop the plan's servers on this host and delete their directories", rehearsal::down);
 }
 
 }  // namespace cli

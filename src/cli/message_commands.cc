@@ -3,9 +3,9 @@
 // The sub, pub and request commands: minimal clients, so that the tutorial needs no other tool.
 #include "base/clock.h"
 #include "cli/session.h"
-#include "monitor/simple_client.h"
+#include "net/simple_client.h"
+#include "output/event_format.h"
 #include "plan/nats_context.h"
-#include "report/event_format.h"
 
 #include <algorithm>
 
@@ -41,8 +41,8 @@ std::shared_ptr<TrafficOptions> add_client_options(CLI::App& app) {
   return options;
 }
 
-monitor::ClientOptions connect_options(const Globals& globals, const TrafficOptions& options) {
-  monitor::ClientOptions settings;
+net::ClientOptions connect_options(const Globals& globals, const TrafficOptions& options) {
+  net::ClientOptions settings;
   auto servers = options.servers;
   if (servers.empty() && !globals.auth.context.empty()) {
     // An unreadable context is reported when connecting.
@@ -68,12 +68,12 @@ std::string numbered(const std::string& text, int number) {
 
 int sub(const Globals& globals, const TrafficOptions& options) {
   const auto clock = base::system_clock();
-  monitor::SubscribeOptions subscription;
+  net::SubscribeOptions subscription;
   subscription.max_messages = options.count;
-  subscription.on_message = [&](const monitor::Message& message) {
-    if (globals.output == report::Output::text) {
+  subscription.on_message = [&](const net::Message& message) {
+    if (globals.output == output::Output::text) {
       print_line(fmt::format(
-          "{}  {}  {}", report::time_of_day(clock->wall()), message.subject, message.data));
+          "{}  {}  {}", output::time_of_day(clock->wall()), message.subject, message.data));
     } else {
       print_line(
           base::Json::object(
@@ -82,11 +82,11 @@ int sub(const Globals& globals, const TrafficOptions& options) {
     }
   };
   subscription.on_status = [](const std::string& text) { print_error(text); };
-  const auto result = monitor::subscribe(connect_options(globals, options),
-                                         options.subject,
-                                         options.queue,
-                                         subscription,
-                                         globals.graceful());
+  const auto result = net::subscribe(connect_options(globals, options),
+                                     options.subject,
+                                     options.queue,
+                                     subscription,
+                                     globals.graceful());
   return result ? run::kSuccess : fail(result.error(), run::kInternalError);
 }
 
@@ -102,7 +102,7 @@ int pub(const Globals& globals, const TrafficOptions& options) {
     if (number > 0 && !clock->wait(*interval, globals.graceful())) return {};
     return numbered(options.data, ++number);
   };
-  if (auto sent = monitor::publish(settings, options.subject, next, globals.graceful()); !sent) {
+  if (auto sent = net::publish(settings, options.subject, next, globals.graceful()); !sent) {
     return fail(sent.error(), run::kInternalError);
   }
   return number == count ? run::kSuccess : run::kInterrupted;
@@ -113,7 +113,7 @@ int request(const Globals& globals, const TrafficOptions& options) {
     return fail(base::Error(timeout.error()).in("--timeout"), run::kUsageError);
   }
   const auto response =
-      monitor::request(connect_options(globals, options), options.subject, options.data);
+      net::request(connect_options(globals, options), options.subject, options.data);
   if (!response) return fail(response.error(), run::kInternalError);
   // Raw bytes when the output is piped.
   if (::isatty(STDOUT_FILENO) == 1) {

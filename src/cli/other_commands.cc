@@ -104,7 +104,7 @@ Command completion_command() {
 Command version_command() {
   return {"version", "Print the version", [](CLI::App&) -> Run {
             return [](const Globals& globals) {
-              if (globals.output == report::Output::text) {
+              if (globals.output == output::Output::text) {
                 print_line(fmt::format("natsctl {}", base::kNatsctlVersion));
               } else {
                 print_line(base::Json::object({{"natsctl", base::kNatsctlVersion}}).dump());

@@ -40,29 +40,7 @@ int check(const Globals& globals, const PlanOptions& options) {
   const auto session = Session::open(globals, options.plan);
   const auto playbook = session ? load_playbook(session->plan, options.playbook) : std::nullopt;
   if (!playbook) return run::kUsageError;
-  return report_checks(globals, run_checks(*session, *playbook));
-}
-
-// Summarizes the preflight errors for commands that show steps but no findings; empty if there are
-// none.
-std::string summarize_preflight_errors(Session& session,
-                                       const playbook::Playbook& playbook,
-                                       const playbook::Steps& steps,
-                                       const std::string& plan) {
-  const auto findings = actions::preflight(session.plan,
-                                           session.poller->latest(),
-                                           session.executors,
-                                           {playbook.release, actions::reloads_config(steps)},
-                                           session.poller.get(),
-                                           download_options(session.globals));
-  const auto errors = static_cast<std::size_t>(
-      std::count_if(findings.begin(), findings.end(), [](const actions::Finding& finding) {
-        return finding.severity == actions::Severity::error;
-      }));
-  if (errors == 0) return {};
-  return fmt::format("{} must be resolved before the upgrade; list them with: natsctl check {}",
-                     base::count_of(errors, "finding"),
-                     plan);
+  return report_checks(globals, run_checks(*session, *playbook), session->plan.policy.accept);
 }
 
 int show_plan(const Globals& globals, const PlanOptions& options) {
@@ -71,7 +49,7 @@ int show_plan(const Globals& globals, const PlanOptions& options) {
   if (!playbook) return run::kUsageError;
   const auto preview = playbook::make_preview(session->plan, *playbook, session->view());
   const bool json = options.format == "json" ||
-                    (options.format == "text" && globals.output != report::Output::text);
+                    (options.format == "text" && globals.output != output::Output::text);
   std::string text;
   if (json) {
     text = playbook::to_json(session->plan, preview).dump_pretty() + "\n";
@@ -81,9 +59,6 @@ int show_plan(const Globals& globals, const PlanOptions& options) {
     text = playbook::to_dot(session->plan, preview);
   } else {
     text = playbook::to_text(session->plan, preview);
-    const auto error_summary =
-        summarize_preflight_errors(*session, *playbook, preview.steps, options.plan);
-    if (!error_summary.empty()) text += "\n" + error_summary + "\n";
   }
   print(text);
   return run::kSuccess;
@@ -107,7 +82,7 @@ int show_runbook(const Globals& globals, const PlanOptions& options) {
     if (!context) continue;  // reported by the cluster check
     const auto remote_user = spec.sudo ? "" : context->attribute("user");
     const auto user = spec.is_remote() ? remote_user : std::to_string(::geteuid());
-    spec.launcher = exec::manual_launch_command(*context, spec.dir / "environ", user);
+    spec.launcher = platform::manual_launch_command(*context, spec.dir / "environ", user);
     if (const auto file = context->output_file(1)) spec.log = file->path;
   }
   print(playbook::to_runbook(plan, *playbook, preview, gates::condition_words(), manual_commands));

@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // The rehearse command: runs the compiled steps on a local sandbox cluster under traffic.
-#include "actions/local_cluster.h"
 #include "base/text.h"
 #include "cli/checks.h"
 #include "cli/execute_run.h"
 #include "cli/fault_injection.h"
-#include "monitor/snapshot_summary.h"
+#include "cluster/snapshot_summary.h"
 #include "nats/version.h"
+#include "output/reports.h"
 #include "plan/plan_reader.h"
 #include "playbook/render.h"
 #include "rehearsal/client_load.h"
 #include "rehearsal/host_capacity.h"
 #include "rehearsal/jetstream_load.h"
+#include "rehearsal/local_cluster.h"
 #include "rehearsal/result_tables.h"
 #include "rehearsal/sandbox_plan.h"
 #include "rehearsal/snapshot_checks.h"
-#include "report/reports.h"
 
 #include <cerrno>
 #include <csignal>
@@ -105,8 +105,8 @@ struct Model {
 // The result of a rehearsal.
 struct Verdict {
   RunSummary run;
-  std::vector<report::ExtraCheck> checks = {};
-  std::vector<report::Table> tables = {};
+  std::vector<output::ExtraCheck> checks = {};
+  std::vector<output::Table> tables = {};
 };
 
 // Writes the reports that a CI system shows, and returns the exit code.
@@ -121,10 +121,10 @@ int write_reports(const RehearseOptions& options,
     if (!written) print_error(written.error().what);
     return static_cast<bool>(written);
   };
-  auto summary = report::markdown_summary(run.events, title, run.exit_code, checks);
+  auto summary = output::markdown_summary(run.events, title, run.exit_code, checks);
   for (const auto& table : tables)
-    summary += "\n" + report::markdown_table(table);
-  const bool done = write(options.junit, report::junit_report(run.events, title, checks)) &&
+    summary += "\n" + output::markdown_table(table);
+  const bool done = write(options.junit, output::junit_report(run.events, title, checks)) &&
                     write(options.summary, summary);
   return done ? run.exit_code : run::kInternalError;
 }
@@ -171,18 +171,18 @@ void print_verdict(const Globals& globals, const Verdict& verdict) {
   auto terminal = globals.terminal();
   terminal.width = std::numeric_limits<int>::max();  // figures must not be clipped
   for (const auto& table : verdict.tables)
-    print("\n" + base::join(report::format_table(table, terminal), "\n") + "\n");
-  auto result = report::make_run_result(verdict.run.events);
+    print("\n" + base::join(output::format_table(table, terminal), "\n") + "\n");
+  auto result = output::make_run_result(verdict.run.events);
   result.state.exit_code = verdict.run.exit_code;
   if (result.traffic)
-    print(fmt::format("\ntraffic: {}\n", report::traffic_sentence(result.traffic)));
+    print(fmt::format("\ntraffic: {}\n", output::traffic_sentence(result.traffic)));
   print_line(fmt::format("rehearsal: {} (exit code {})",
-                         report::describe_result(result.state),
+                         output::describe_result(result.state),
                          verdict.run.exit_code));
 }
 
 playbook::Preview production_preview(const Model& model) {
-  const auto view = monitor::observe(model.plan, rehearsal::monitoring_of(model.cluster));
+  const auto view = cluster::observe(model.plan, rehearsal::monitoring_of(model.cluster));
   return playbook::make_preview(model.plan, model.playbook, view);
 }
 
@@ -220,16 +220,16 @@ struct Started {
 base::Result<void> start_servers(const Globals& globals, const rehearsal::Sandbox& sandbox) {
   Session session(globals, sandbox.plan);
   const auto print_progress = [&](const std::string& sentence) {
-    if (globals.output == report::Output::text) print_line(sentence);
+    if (globals.output == output::Output::text) print_line(sentence);
   };
-  actions::LocalCluster cluster{.plan = session.plan,
-                                .executors = session.executors,
-                                .poller = *session.poller,
-                                .clock = *session.clock,
-                                .stop = globals.graceful(),
-                                .report_progress = print_progress,
-                                .releases = sandbox.before};
-  return actions::up(cluster);
+  rehearsal::LocalCluster cluster{.plan = session.plan,
+                                  .executors = session.executors,
+                                  .poller = *session.poller,
+                                  .clock = *session.clock,
+                                  .stop = globals.graceful(),
+                                  .report_progress = print_progress,
+                                  .releases = sandbox.before};
+  return rehearsal::up(cluster);
 }
 
 base::Result<Started> start_sandbox(const Globals& globals,
@@ -305,7 +305,7 @@ int rehearse_with_faults(const Globals& globals,
                          const Model& model,
                          std::uint64_t max_sandboxes) {
   auto quiet = globals;
-  quiet.output = report::Output::jsonl;  // without the progress of each sandbox
+  quiet.output = output::Output::jsonl;  // without the progress of each sandbox
   std::once_flag first_sandbox;
   std::vector<std::string> left_out;
   const auto start = [&]() -> std::optional<StartedSandbox> {
@@ -340,14 +340,14 @@ int rehearse_once(const Globals& globals, const RehearseOptions& options, const 
   if (!sandbox) return fail_to_begin(options, model.plan, sandbox.error());
   const auto& started = *sandbox;
   const auto& plan = started.sandbox->plan;
-  monitor::StepLedger ledger;
+  probe::StepLedger ledger;
   const auto clients = rehearsal::ClientLoad::start(
       plan, model.cluster, options.max_clients, ledger, globals.graceful());
   if (!clients) return fail_to_begin(options, plan, clients.error());
   Session session(started.globals, plan);
   const auto at_start = session.view();
   const auto preview = playbook::make_preview(session.plan, model.playbook, at_start);
-  if (globals.output == report::Output::text) print(playbook::to_text(session.plan, preview));
+  if (globals.output == output::Output::text) print(playbook::to_text(session.plan, preview));
   auto run_options = options.run_options;
   run_options.step_ledger = &ledger;
   Verdict verdict{.run =
@@ -361,7 +361,7 @@ int rehearse_once(const Globals& globals, const RehearseOptions& options, const 
   }
   if (exit_code == run::kSuccess) {
     // The run may have changed the order of the nodes.
-    const auto result = report::make_run_result(verdict.run.events);
+    const auto result = output::make_run_result(verdict.run.events);
     verdict.tables.push_back(
         rehearsal::forecast_table(playbook::forecast(session.plan, result.state.steps, at_start),
                                   result,
@@ -370,7 +370,7 @@ int rehearse_once(const Globals& globals, const RehearseOptions& options, const 
   }
   if (options.bundled_broker) note_bundled_broker(verdict);
   note_omissions(model, started.sandbox->left_out, verdict);
-  if (globals.output == report::Output::text) print_verdict(globals, verdict);
+  if (globals.output == output::Output::text) print_verdict(globals, verdict);
   return write_reports(options, plan.cluster, verdict);
 }
 
@@ -403,14 +403,14 @@ struct Input {
 int report_findings(const Globals& globals,
                     const RehearseOptions& options,
                     const plan::Plan& plan,
-                    const std::vector<actions::Finding>& findings) {
-  if (!actions::any_error(findings)) return run::kSuccess;
-  std::vector<report::ExtraCheck> checks;
-  for (const auto& finding : findings) {
-    if (finding.severity == actions::Severity::error)
-      checks.push_back({.name = "preflight", .passed = false, .details = finding.sentence()});
-  }
-  const RunSummary rejected{.exit_code = report_checks(globals, findings), .run = {}, .events = {}};
+                    const findings::Findings& found) {
+  const auto blocking = findings::blocking(found, plan.policy.accept);
+  if (blocking.empty()) return run::kSuccess;
+  std::vector<output::ExtraCheck> checks;
+  for (const auto& finding : blocking)
+    checks.push_back({.name = "preflight", .passed = false, .details = to_line(finding)});
+  const RunSummary rejected{
+      .exit_code = report_checks(globals, found, plan.policy.accept), .run = {}, .events = {}};
   return write_reports(options, plan.cluster, {.run = rejected, .checks = checks});
 }
 
@@ -456,8 +456,8 @@ Input read_recorded_cluster(const Globals& globals, const RehearseOptions& optio
   input.cluster = *std::move(cluster);
   const auto findings = rehearsal::check_snapshot(input.plan, input.cluster, input.playbook);
   input.failed = report_findings(globals, options, input.plan, findings);
-  if (input.failed == run::kSuccess && globals.output == report::Output::text)
-    print_line(findings.back().sentence());
+  if (input.failed == run::kSuccess && globals.output == output::Output::text)
+    print_line(to_line(findings.back()));
   return input;
 }
 
@@ -472,7 +472,7 @@ int rehearse(const Globals& globals, const RehearseOptions& options) {
   if (input.failed != run::kSuccess) return input.failed;
   const auto binaries = SandboxDirectory::create();
   if (!binaries) return fail_to_begin(options, input.plan, binaries.error());
-  const actions::Executors none = {};
+  const checks::Executors none = {};
   const auto releases =
       options.bundled_broker
           ? rehearsal::find_bundled_brokers(

@@ -2,9 +2,9 @@
 
 // The runs, report and journal commands: show past runs.
 #include "cli/command.h"
-#include "report/event_format.h"
-#include "report/reports.h"
-#include "report/table.h"
+#include "output/event_format.h"
+#include "output/reports.h"
+#include "output/table.h"
 #include "run/journal.h"
 #include "run/run_state.h"
 
@@ -48,18 +48,18 @@ std::vector<std::string> make_row(const run::RunStore& store, const std::string&
           state.command,
           done,
           state.exit_code ? std::to_string(*state.exit_code) : "-",
-          state.exit_code ? report::describe_result(state)
+          state.exit_code ? output::describe_result(state)
           : is_running    ? "running: " + holder->description
                           : "natsctl was killed; resume the run with: natsctl resume " + run};
 }
 
 int list_runs(const Globals& globals) {
   const auto store = globals.store();
-  report::Table table;
+  output::Table table;
   table.heads = {"RUN", "COMMAND", "STEPS", "EXIT", "RESULT"};
   for (const auto& run : store.runs())
     table.rows.push_back(make_row(store, run));
-  if (globals.output == report::Output::text) {
+  if (globals.output == output::Output::text) {
     const auto terminal = globals.terminal();
     for (const auto& line : format_table(table, terminal))
       print_line(line);
@@ -87,16 +87,16 @@ int show_report(const Globals& globals, const ReportOptions& options) {
   if (const auto* code = std::get_if<int>(&found)) return *code;
   const auto& events = std::get<Events>(found);
   int written = run::kSuccess;
-  if (!options.html.empty()) written = write_to(options.html, report::html_report(events));
+  if (!options.html.empty()) written = write_to(options.html, output::html_report(events));
   if (!options.junit.empty()) {
     const auto title = "upgrade of " + run::fold(events).cluster;
-    written = std::max(written, write_to(options.junit, report::junit_report(events, title)));
+    written = std::max(written, write_to(options.junit, output::junit_report(events, title)));
   }
   if (!options.html.empty() || !options.junit.empty()) return written;
-  if (globals.output == report::Output::text) {
-    print(report::text_report(events));
+  if (globals.output == output::Output::text) {
+    print(output::text_report(events));
   } else {
-    print_line(report::events_to_json(events).dump_pretty());
+    print_line(output::events_to_json(events).dump_pretty());
   }
   return run::kSuccess;
 }
@@ -106,9 +106,9 @@ int show_journal(const Globals& globals, const ReportOptions& options) {
   if (const auto* code = std::get_if<int>(&found)) return *code;
   const auto terminal = globals.terminal();
   for (const auto& event : std::get<Events>(found)) {
-    if (globals.output != report::Output::text) {
+    if (globals.output != output::Output::text) {
       print_line(to_json(event).dump());
-    } else if (const auto line = report::format_event(event, terminal)) {
+    } else if (const auto line = output::format_event(event, terminal)) {
       print_line(*line);
     }
   }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/session.h"
 
-#include "actions/complete_releases.h"
-#include "exec/make_executor.h"
+#include "cluster/snapshot_summary.h"
 #include "gates/conditions.h"
-#include "monitor/snapshot_summary.h"
 #include "plan/plan_reader.h"
+#include "platform/make_executor.h"
 #include "playbook/playbook_reader.h"
+#include "release/complete_releases.h"
 
 namespace cli {
 
@@ -14,7 +14,7 @@ namespace {
 
 void print_problems(const base::Problems& problems) {
   for (const auto& problem : problems)
-    std::fprintf(stderr, "%s\n", report::for_terminal(problem.text()).c_str());
+    std::fprintf(stderr, "%s\n", output::for_terminal(problem.text()).c_str());
 }
 
 // Command line options override the plan. A login method replaces the plan's method; the two are
@@ -43,32 +43,32 @@ Session::Session(const Globals& options, plan::Plan initial_plan)
     if (!plan.system_auth) plan.system_auth.emplace();
     override_auth(*plan.system_auth, globals.system);
   }
-  poller = std::make_unique<monitor::Poller>(*clock, monitor::system_settings(plan));
+  poller = std::make_unique<cluster::Poller>(*clock, cluster::system_settings(plan));
   for (const auto& node : plan.nodes) {
-    executors[node.name] = exec::make_executor(node);
+    executors[node.name] = platform::make_executor(node);
     poller->add(node);
   }
   for (const auto& node : plan.excluded_nodes)
     poller->add(node);
   if (!plan.temp_node) return;
   const auto& temp = plan.temp_node->node;
-  executors[temp.name] = exec::make_executor(temp);
+  executors[temp.name] = platform::make_executor(temp);
   poller->add(temp);
 }
 
 plan::ClusterView Session::view() {
-  return monitor::observe(plan, poller->poll_now());
+  return cluster::observe(plan, poller->poll_now());
 }
 
 bool Session::complete_releases() {
   const auto findings =
-      actions::complete_releases(plan, poller->latest(), executors, download_options(globals));
+      release::complete_releases(plan, poller->latest(), executors, download_options(globals));
   for (const auto& finding : findings)
     print_error(finding.sentence());
   return findings.empty();
 }
 
-exec::DownloadOptions download_options(const Globals& globals) {
+release::DownloadOptions download_options(const Globals& globals) {
   return {.on_progress = [](const std::string& text) { print_error(text); },
           .stop = globals.graceful()};
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actions/preflight.h"
 #include "base/clock.h"
+#include "checks/preflight.h"
 #include "cli/command.h"
-#include "exec/executor.h"
-#include "monitor/poller.h"
+#include "cluster/poller.h"
+#include "platform/executor.h"
 #include "playbook/playbook.h"
 #include "playbook/preview.h"
 #include "run/runner_context.h"
@@ -19,16 +19,16 @@
 namespace cli {
 
 // Progress is printed to stderr, and the first SIGINT cancels a download.
-exec::DownloadOptions download_options(const Globals& globals);
+release::DownloadOptions download_options(const Globals& globals);
 
 // A plan with executors and a monitoring poller: the context of every command for a cluster.
 struct Session {
   const Globals& globals;
   std::unique_ptr<base::Clock> clock;
   plan::Plan plan;
-  std::map<std::string, std::unique_ptr<exec::Executor>>
+  std::map<std::string, std::unique_ptr<platform::Executor>>
       executors;                            // members and the temporary node
-  std::unique_ptr<monitor::Poller> poller;  // polls all of them
+  std::unique_ptr<cluster::Poller> poller;  // polls all of them
 
   Session(const Globals& options, plan::Plan initial_plan);
 
@@ -36,7 +36,7 @@ struct Session {
   plan::ClusterView view();
 
   // Determines what the plan leaves open about the release, and downloads it if necessary; see
-  // actions/complete_releases.h. Prints the errors and returns whether there were none.
+  // release/complete_releases.h. Prints the errors and returns whether there were none.
   bool complete_releases();
 
   // Returns the names of the members in plan order, then the temporary node.

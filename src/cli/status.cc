@@ -2,11 +2,11 @@
 
 // The status command: prints the cluster table, once or continuously.
 #include "cli/session.h"
-#include "monitor/snapshot_summary.h"
+#include "cluster/snapshot_summary.h"
+#include "output/cluster_table.h"
+#include "output/jetstream_line.h"
 #include "playbook/forecast.h"
 #include "playbook/table.h"
-#include "report/cluster_table.h"
-#include "report/jetstream_line.h"
 
 #include <algorithm>
 
@@ -24,7 +24,7 @@ struct StatusOptions {
 
 // Returns the members, the excluded servers that the plan describes, and the temporary node if it
 // is running.
-std::vector<std::string> shown_servers(const Session& session, const monitor::Snapshot& snapshot) {
+std::vector<std::string> shown_servers(const Session& session, const cluster::Snapshot& snapshot) {
   auto servers = session.servers();
   for (const auto& node : session.plan.excluded_nodes)
     servers.push_back(node.name);
@@ -35,32 +35,32 @@ std::vector<std::string> shown_servers(const Session& session, const monitor::Sn
   return servers;
 }
 
-report::Notes notes_of(const Session& session) {
-  report::Notes notes;
+output::Notes notes_of(const Session& session) {
+  output::Notes notes;
   for (const auto& node : session.plan.excluded_nodes)
     notes[node.name] = "excluded";
   return notes;
 }
 
-report::Drains drains_of(const Session& session, const monitor::Snapshot& snapshot) {
-  report::Drains drains;
+output::Drains drains_of(const Session& session, const cluster::Snapshot& snapshot) {
+  output::Drains drains;
   const auto& drain = session.plan.policy.drain;
   const bool has_access = session.poller->system() != nullptr;
   for (const auto& [node, sample] : snapshot.nodes) {
     if (!sample.varz) continue;
     const auto& version = sample.varz->version;
     const auto duration =
-        playbook::drain_time(drain, has_access, version, monitor::client_count(sample));
+        playbook::drain_time(drain, has_access, version, cluster::client_count(sample));
     const bool in_batches = playbook::can_drain_in_batches(drain, has_access, version);
     drains[node] = playbook::about(duration) + (in_batches ? " in batches" : "");
   }
   return drains;
 }
 
-bool all_healthy(const Session& session, const monitor::Snapshot& snapshot) {
+bool all_healthy(const Session& session, const cluster::Snapshot& snapshot) {
   return std::all_of(
       session.plan.nodes.begin(), session.plan.nodes.end(), [&](const plan::Node& node) {
-        return report::state_of(snapshot.find(node.name)) == "healthy";
+        return output::state_of(snapshot.find(node.name)) == "healthy";
       });
 }
 
@@ -68,32 +68,32 @@ int print_status(Session& session) {
   const auto snapshot = session.poller->poll_now();
   const auto servers = shown_servers(session, snapshot);
   const auto drains = drains_of(session, snapshot);
-  if (session.globals.output == report::Output::json) {
-    print_line(report::cluster_json(servers, snapshot, drains).dump_pretty());
-  } else if (session.globals.output == report::Output::jsonl) {
-    print_line(report::cluster_json(servers, snapshot, drains).dump());
+  if (session.globals.output == output::Output::json) {
+    print_line(output::cluster_json(servers, snapshot, drains).dump_pretty());
+  } else if (session.globals.output == output::Output::jsonl) {
+    print_line(output::cluster_json(servers, snapshot, drains).dump());
   } else {
     const auto terminal = session.globals.terminal();
     for (const auto& line :
-         format_table(report::cluster_table(servers, snapshot, notes_of(session), terminal, drains),
+         format_table(output::cluster_table(servers, snapshot, notes_of(session), terminal, drains),
                       terminal))
       print_line(line);
-    if (const auto line = report::jetstream_line(snapshot); !line.empty()) print_line(line);
+    if (const auto line = output::jetstream_line(snapshot); !line.empty()) print_line(line);
   }
   return all_healthy(session, snapshot) ? run::kSuccess : run::kPreflightFailed;
 }
 
 int watch_status(Session& session, base::nanoseconds interval) {
-  if (session.globals.output != report::Output::text) {
+  if (session.globals.output != output::Output::text) {
     int code = run::kSuccess;
     do {
       code = print_status(session);
     } while (session.clock->wait(interval, session.globals.graceful()));
     return code;
   }
-  report::LinePrinter printer(stdout, session.globals.terminal());
+  output::LinePrinter printer(stdout, session.globals.terminal());
   // The poller has its own interval; explicit polls would double the requests.
-  if (interval < std::chrono::seconds(1)) session.poller->set_pace(monitor::Poller::Pace::fast);
+  if (interval < std::chrono::seconds(1)) session.poller->set_pace(cluster::Poller::Pace::fast);
   auto snapshot = session.poller->poll_now();
   bool first = true;
   do {
@@ -101,13 +101,13 @@ int watch_status(Session& session, base::nanoseconds interval) {
       snapshot = {};  // avoids holding two snapshots in memory
       snapshot = session.poller->latest();
     }
-    const auto table = report::cluster_table(shown_servers(session, snapshot),
+    const auto table = output::cluster_table(shown_servers(session, snapshot),
                                              snapshot,
                                              notes_of(session),
                                              printer.terminal(),
                                              drains_of(session, snapshot));
     auto lines = format_table(table, printer.terminal());
-    if (auto line = report::jetstream_line(snapshot); !line.empty())
+    if (auto line = output::jetstream_line(snapshot); !line.empty())
       lines.push_back(std::move(line));
     if (printer.terminal().smart) {
       printer.show(lines);

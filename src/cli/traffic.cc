@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/traffic.h"
 
-#include "monitor/probe_limits.h"
+#include "probe/probe_limits.h"
 
 #include <algorithm>
 
@@ -20,14 +20,14 @@ bool has_temp_node_for_clients(const plan::Plan& plan, const playbook::Steps& st
 
 base::Result<std::unique_ptr<Traffic>> Traffic::start(Session& session,
                                                       const playbook::Steps& steps,
-                                                      monitor::StepLedger* step_ledger) {
+                                                      probe::StepLedger* step_ledger) {
   auto traffic = std::make_unique<Traffic>();
   if (!session.plan.probe) return traffic;
   auto plan = session.plan;
   if (!has_temp_node_for_clients(plan, steps)) plan.temp_node.reset();
-  for (auto& settings : monitor::probe_settings(plan)) {
+  for (auto& settings : probe::probe_settings(plan)) {
     settings.steps = step_ledger;
-    auto probe = monitor::TrafficProbe::start(settings, *session.clock);
+    auto probe = probe::TrafficProbe::start(settings, *session.clock);
     if (!probe) return std::move(probe).error().in("traffic probe");
     traffic->probes_.push_back(*std::move(probe));
   }
@@ -35,14 +35,14 @@ base::Result<std::unique_ptr<Traffic>> Traffic::start(Session& session,
   return traffic;
 }
 
-monitor::ProbeResult Traffic::current_result() const {
-  monitor::ProbeResult sum;
+probe::ProbeResult Traffic::current_result() const {
+  probe::ProbeResult sum;
   for (const auto& probe : probes_)
     sum += probe->result();
   return sum;
 }
 
-monitor::ProbeResult Traffic::finish() {
+probe::ProbeResult Traffic::finish() {
   if (final_) return *final_;
   final_.emplace();
   for (const auto& probe : probes_)
@@ -53,7 +53,7 @@ monitor::ProbeResult Traffic::finish() {
 std::optional<std::string> Traffic::loss(run::Count count) {
   if (!flows()) return std::nullopt;
   const auto result = final_ ? *final_ : count == run::Count::final ? finish() : current_result();
-  return monitor::find_probe_violation(result, settings_, final_.has_value());
+  return probe::find_probe_violation(result, settings_, final_.has_value());
 }
 
 base::Json Traffic::ledger() {

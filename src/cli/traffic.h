@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/session.h"
-#include "monitor/traffic_probe.h"
+#include "probe/traffic_probe.h"
 
 #include <memory>
 #include <optional>
@@ -18,11 +18,11 @@ class Traffic {
   // no traffic. The clients use the temporary node if the steps have one that takes clients.
   static base::Result<std::unique_ptr<Traffic>> start(Session& session,
                                                       const playbook::Steps& steps,
-                                                      monitor::StepLedger* step_ledger);
+                                                      probe::StepLedger* step_ledger);
 
   bool flows() const { return !probes_.empty(); }
 
-  monitor::ProbeResult current_result() const;
+  probe::ProbeResult current_result() const;
 
   // Returns why the traffic fails the run: loss above the plan's limit, gaps that are too long,
   // and, in the final result, unconfirmed messages.
@@ -32,10 +32,10 @@ class Traffic {
   base::Json ledger();
 
  private:
-  monitor::ProbeResult finish();
+  probe::ProbeResult finish();
 
-  std::vector<std::unique_ptr<monitor::TrafficProbe>> probes_;  // one for each cluster
-  std::optional<monitor::ProbeResult> final_;
+  std::vector<std::unique_ptr<probe::TrafficProbe>> probes_;  // one for each cluster
+  std::optional<probe::ProbeResult> final_;
   plan::Probe settings_;
 };
 

@@ -2,6 +2,7 @@
 
 // The upgrade command: shows the steps, requests confirmation and executes them.
 #include "base/text.h"
+#include "cli/checks.h"
 #include "cli/execute_run.h"
 #include "playbook/compiler.h"
 #include "playbook/render.h"
@@ -86,7 +87,7 @@ int reject_second_run(const run::RunState& previous, const plan::ClusterView& vi
 bool rejects_unverified_streams(Session& session,
                                 const playbook::Steps& steps,
                                 const run::RunState& previous) {
-  const auto rule = actions::find_late_incompatibility(
+  const auto rule = checks::find_late_incompatibility(
       session.plan, steps, session.poller->latest(), previous.before);
   if (rule.empty()) return false;
   print_error(fmt::format(
@@ -119,9 +120,14 @@ int upgrade(const Globals& globals, const UpgradeOptions& options) {
   const bool is_unfinished = previous && !run::pending_work(*previous).empty();
   if (is_unfinished && !options.run_options.take_over)
     return reject_second_run(*previous, session->view());
+  if (!options.dry_run) {
+    const auto found = run_checks(*session, *playbook);
+    if (const int refused = report_checks(globals, found, session->plan.policy.accept))
+      return refused;
+  }
   const auto preview = playbook::make_preview(session->plan, *playbook, session->view());
-  if (globals.output == report::Output::text || options.dry_run) {
-    const auto text = globals.output == report::Output::text
+  if (globals.output == output::Output::text || options.dry_run) {
+    const auto text = globals.output == output::Output::text
                           ? playbook::to_text(session->plan, preview)
                           : playbook::to_json(session->plan, preview).dump_pretty() + "\n";
     print(text);

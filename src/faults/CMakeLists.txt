@@ -1,1 +1,1 @@
-module(faults DEPENDS base plan playbook exec actions run verify)
+module(faults DEPENDS base plan playbook net platform actions run verify)

@@ -4,9 +4,10 @@
 #include "actions/server.h"
 #include "base/files.h"
 #include "base/log.h"
-#include "exec/make_executor.h"
-#include "exec/proc.h"
+#include "base/proc.h"
 #include "faults/route_cut.h"
+#include "net/listeners.h"
+#include "platform/make_executor.h"
 
 #include <algorithm>
 #include <csignal>
@@ -26,8 +27,8 @@ using BeginResult = Result<std::unique_ptr<ActiveFault>>;
 constexpr auto kDuration = 6s;
 constexpr auto kStartTimeout = 20s;
 
-void send_signal(const std::optional<exec::ProcessRecord>& server, int signal) {
-  if (server && exec::is_alive(server->id)) ::kill(server->id.pid, signal);
+void send_signal(const std::optional<platform::ProcessRecord>& server, int signal) {
+  if (server && base::is_alive(server->id)) ::kill(server->id.pid, signal);
 }
 
 // A fault of one node's server.
@@ -37,7 +38,7 @@ class NodeFault : public ActiveFault {
       : sandbox_(sandbox), node_(*sandbox.plan.find(fault.node)) {}
 
  protected:
-  std::optional<exec::ProcessRecord> server() const { return sandbox_.server(node_.name); }
+  std::optional<platform::ProcessRecord> server() const { return sandbox_.server(node_.name); }
 
   Sandbox& sandbox_;
   const plan::Node& node_;
@@ -50,13 +51,13 @@ class Killed final : public NodeFault {
   }
 
   ~Killed() override {
-    const auto executor = exec::make_executor(node_);
+    const auto executor = platform::make_executor(node_);
     const auto facts = executor->facts();
     if (!facts || facts->running) return;
     if (const auto started = executor->start({actions::server_args(node_)}); !started)
       base::log::warn("{}", started.error().what);
     const auto until = Clock::now() + kStartTimeout;
-    while (!exec::listener_on(node_.client) && Clock::now() < until)
+    while (!net::listener_on(node_.client) && Clock::now() < until)
       std::this_thread::sleep_for(20ms);
   }
 };
@@ -78,7 +79,7 @@ class Frozen final : public NodeFault {
   ~Frozen() override { send_signal(frozen_, SIGCONT); }
 
  private:
-  std::optional<exec::ProcessRecord> frozen_;
+  std::optional<platform::ProcessRecord> frozen_;
 };
 
 // The server runs for a tenth of the time.
@@ -95,7 +96,7 @@ class Slow final : public NodeFault {
   }
 
  private:
-  std::optional<exec::ProcessRecord> slowed_;
+  std::optional<platform::ProcessRecord> slowed_;
   Clock::time_point started_at_ = Clock::now();
   bool runs_ = true;
 };
@@ -154,7 +155,7 @@ class DefectiveRelease final : public NodeFault {
  private:
   int signal_;
   base::nanoseconds pause_;
-  std::optional<exec::ProcessRecord> last_;
+  std::optional<platform::ProcessRecord> last_;
   Clock::time_point since_;
 };
 
@@ -377,9 +378,9 @@ const FaultKind& find_kind(const std::string& name) {
       kinds.begin(), kinds.end(), [&](const FaultKind& kind) { return kind.name == name; });
 }
 
-std::optional<exec::ProcessRecord> Sandbox::server(const std::string& node) const {
-  const auto record = exec::read_record(plan.find(node)->executor.dir);
-  if (!record || !*record || !exec::is_alive((*record)->id)) return std::nullopt;
+std::optional<platform::ProcessRecord> Sandbox::server(const std::string& node) const {
+  const auto record = platform::read_record(plan.find(node)->executor.dir);
+  if (!record || !*record || !base::is_alive((*record)->id)) return std::nullopt;
   return **record;
 }
 

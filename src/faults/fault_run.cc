@@ -3,12 +3,12 @@
 
 #include "base/descriptor.h"
 #include "base/files.h"
+#include "base/proc.h"
 #include "base/text.h"
-#include "exec/node_lease.h"
-#include "exec/proc.h"
 #include "faults/fault_kinds.h"
 #include "faults/natsctl_process.h"
 #include "plan/plan_writer.h"
+#include "platform/node_lease.h"
 #include "run/exit_code.h"
 #include "run/journal.h"
 #include "run/run_store.h"
@@ -82,7 +82,7 @@ class ServerRecorder {
       // Not of the shell that starts the server, which has no environment.
       const bool runs =
           server &&
-          exec::read_binary_path(server->id.pid).string().starts_with(node->executor.dir.string());
+          base::read_binary_path(server->id.pid).string().starts_with(node->executor.dir.string());
       const auto environment =
           runs ? base::read_or_empty(fmt::format("/proc/{}/environ", server->id.pid))
                : std::string();
@@ -365,7 +365,7 @@ class FaultRun {
     for (auto& journal : journals_in(sandbox_.second_state_directory()))
       evidence.runs.push_back(std::move(journal));
     for (const auto& node : sandbox_.plan.nodes) {
-      const auto file = exec::lease_file(node);
+      const auto file = platform::lease_file(node);
       std::error_code failed;
       if (fs::exists(file, failed))
         evidence.left_behind.push_back(fmt::format("{}: the lease {}", node.name, file.string()));

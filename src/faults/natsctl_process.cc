@@ -25,11 +25,11 @@ base::Result<NatsctlProcess> NatsctlProcess::start(const std::filesystem::path& 
     const char* inherited = std::getenv("PATH");  // NOLINT(concurrency-mt-unsafe)
     environment.emplace_back("PATH", search_path + ":" + (inherited ? inherited : "/usr/bin:/bin"));
   }
-  return NatsctlProcess(TRY(exec::start_piped(argv, errors.get(), environment)));
+  return NatsctlProcess(TRY(base::start_piped(argv, errors.get(), environment)));
 }
 
 NatsctlProcess::NatsctlProcess(NatsctlProcess&& other) noexcept
-    : process_(std::exchange(other.process_, exec::PipedProcess())),
+    : process_(std::exchange(other.process_, base::PipedProcess())),
       output_(std::move(other.output_)),
       exit_code_(other.exit_code_) {}
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "exec/piped_process.h"
+#include "base/piped_process.h"
 #include "run/event.h"
 
 #include <filesystem>
@@ -36,11 +36,11 @@ class NatsctlProcess {
   void kill();
 
  private:
-  explicit NatsctlProcess(exec::PipedProcess process) : process_(std::move(process)) {}
+  explicit NatsctlProcess(base::PipedProcess process) : process_(std::move(process)) {}
 
   std::optional<run::Event> take_event();
 
-  exec::PipedProcess process_;
+  base::PipedProcess process_;
   std::string output_;  // not parsed yet
   std::optional<int> exit_code_;
 };

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "exec/process_record.h"
 #include "faults/monitoring_proxy.h"
 #include "faults/small_disk.h"
 #include "plan/plan.h"
+#include "platform/host/process_record.h"
 #include "verify/evidence.h"
 
 #include <filesystem>
@@ -41,7 +41,7 @@ struct Sandbox {
   fs::path second_state_directory() const { return directory / "second-natsctl"; }
 
   // Returns the node's running server, which natsctl has started.
-  std::optional<exec::ProcessRecord> server(const std::string& node) const;
+  std::optional<platform::ProcessRecord> server(const std::string& node) const;
 };
 
 }  // namespace faults

@@ -1,1 +1,1 @@
-module(gates DEPENDS base nats plan playbook exec monitor)
+module(gates DEPENDS base nats plan playbook cluster config)

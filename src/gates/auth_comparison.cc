@@ -3,9 +3,9 @@
 
 #include "base/contains.h"
 #include "base/text.h"
+#include "cluster/temp_node_access.h"
+#include "config/server_config.h"
 #include "gates/evaluation.h"
-#include "gates/server_config.h"
-#include "monitor/temp_node_access.h"
 #include "nats/config_writer.h"
 
 #include <array>
@@ -233,17 +233,17 @@ std::vector<ConditionResult> same_auth_config(const GateContext& context) {
   }
   const auto& temp = *context.plan.temp_node;
   const auto* sample = context.now.find(temp.node.name);
-  if (sample && monitor::is_access_only(*sample)) {
+  if (sample && cluster::is_access_only(*sample)) {
     results.met(temp.node.name, "accepts no clients");
     return results.take();
   }
   auto started_node = temp.node;
   started_node.config = temp.config_file();
-  const auto temp_config = read_server_config(started_node);
+  const auto temp_config = config::read_server_config(started_node);
   const auto temp_sample = fresh_sample(context, temp.node.name);
   const auto expected = "the same users as " + temp.node.name;
   const auto members = context.plan.nodes_of_cluster(context.plan.cluster_of(temp.node.name));
-  const auto configs = read_server_configs(members);
+  const auto configs = config::read_server_configs(members);
   for (const auto* node : members) {
     const auto& member = *node;
     const auto now = fresh_sample(context, member.name);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "cluster/snapshot_summary.h"
+#include "cluster/temp_node_access.h"
 #include "gates/evaluation.h"
-#include "monitor/snapshot_summary.h"
-#include "monitor/temp_node_access.h"
 
 #include <fmt/core.h>
 
@@ -14,7 +14,7 @@ namespace {
 // Returns the node's current number of clients, or that of the baseline if it does not respond.
 int clients_to_move(const GateContext& context) {
   const auto now = fresh_sample(context, context.step.node);
-  if (now) return monitor::client_count(*now.sample);
+  if (now) return cluster::client_count(*now.sample);
   const auto before = context.before.find(context.step.node);
   return before == context.before.end() ? 0 : before->second.clients;
 }
@@ -45,11 +45,11 @@ std::vector<ConditionResult> capacity_for_clients(const GateContext& context) {
       results.unknown(node->name, now.missing, expected);
       continue;
     }
-    if (monitor::is_access_only(*now.sample)) continue;
+    if (cluster::is_access_only(*now.sample)) continue;
     const auto max_connections = now.sample->varz->max_connections;
     if (max_connections <= 0) is_limited = false;  // no limit
     const auto available =
-        std::max<std::int64_t>(0, max_connections - monitor::client_count(*now.sample));
+        std::max<std::int64_t>(0, max_connections - cluster::client_count(*now.sample));
     capacity += available;
     capacities.push_back(fmt::format(
         "{} ({})", node->name, max_connections > 0 ? std::to_string(available) : "unlimited"));

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/contains.h"
 #include "base/text.h"
+#include "cluster/snapshot_summary.h"
+#include "cluster/temp_node_access.h"
 #include "gates/evaluation.h"
-#include "monitor/snapshot_summary.h"
-#include "monitor/temp_node_access.h"
 
 #include <fmt/core.h>
 
@@ -25,8 +25,8 @@ void check_drained(ConditionResults& results, const GateContext& context) {
     results.unknown(name, now.missing, "no clients, or the server has exited");
   } else {
     results.add(name,
-                monitor::client_count(*now.sample) == 0,
-                monitor::describe_clients(*now.sample),
+                cluster::client_count(*now.sample) == 0,
+                cluster::describe_clients(*now.sample),
                 "no clients");
   }
 }
@@ -53,7 +53,7 @@ void check_other_servers(ConditionResults& results, const GateContext& context) 
   for (const auto* node : others) {
     const auto now = fresh_sample(context, node->name);
     if (!now) unavailable.push_back(node->name + ": " + now.missing);
-    if (now) connected += monitor::client_count(*now.sample);
+    if (now) connected += cluster::client_count(*now.sample);
   }
   const auto text = fmt::format("the other servers have {}",
                                 base::count_of(static_cast<std::size_t>(connected), "client"));
@@ -80,7 +80,7 @@ std::vector<ConditionResult> clients_drained(const GateContext& context) {
 // every address of its host; then the port decides, provided that the server lists the URL itself.
 bool is_temp_node_url(const std::string& url,
                       const plan::Node& temp,
-                      const monitor::Sample* sample) {
+                      const cluster::Sample* sample) {
   if (url == temp.client.text()) return true;
   if (!sample || !sample->varz || !url.ends_with(":" + std::to_string(temp.client.port)))
     return false;
@@ -96,7 +96,7 @@ std::vector<ConditionResult> temp_node_advertised(const GateContext& context) {
   }
   const auto& temp = context.plan.temp_node->node;
   const auto* temp_sample = context.now.find(temp.name);
-  if (temp_sample && monitor::is_access_only(*temp_sample)) {
+  if (temp_sample && cluster::is_access_only(*temp_sample)) {
     results.met(temp.name, "accepts no clients");
     return results.take();
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "monitor/sample.h"
+#include "cluster/sample.h"
 #include "plan/plan.h"
 #include "playbook/step.h"
 
@@ -33,8 +33,8 @@ struct GateContext {
   const plan::Plan& plan;
   // The step that the gate belongs to; its node is the one being changed.
   const playbook::Step& step;
-  const monitor::Snapshot& now;
-  const monitor::Baseline& before;
+  const cluster::Snapshot& now;
+  const cluster::Baseline& before;
   base::Time time;
   bool temp_node_expected = false;  // the temporary node was added and is part of the mesh
 };

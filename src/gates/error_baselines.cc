@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text.h"
+#include "cluster/snapshot_summary.h"
 #include "gates/evaluation.h"
-#include "monitor/snapshot_summary.h"
 
 #include <cmath>
 
@@ -22,7 +22,7 @@ void check_connections(ConditionResults& results,
   for (const auto& [node, baseline] : context.before) {
     const bool is_relevant =
         context.step.node.empty()
-            ? node != monitor::kWholeCluster && context.plan.cluster_of(node) == cluster
+            ? node != cluster::kWholeCluster && context.plan.cluster_of(node) == cluster
             : node == context.step.node;
     if (!is_relevant) continue;
     before = std::max(before, baseline.cluster_clients);
@@ -40,7 +40,7 @@ void check_connections(ConditionResults& results,
     }
     const auto now = fresh_sample(context, node->name);
     if (!now) results.unknown(node->name, now.missing, expected_text);
-    if (now) clients += monitor::client_count(*now.sample);
+    if (now) clients += cluster::client_count(*now.sample);
   }
   const auto subject = context.plan.clusters().size() > 1 ? cluster : std::string();
   if (!is_complete) {
@@ -73,8 +73,8 @@ std::vector<ConditionResult> clients_reconnected(const GateContext& context) {
 struct ErrorCounter {
   std::string condition;
   std::string name;  // "slow consumer"
-  std::function<double(const monitor::EarlierSample&)> earlier;
-  std::function<double(const monitor::NodeBaseline&)> before;
+  std::function<double(const cluster::EarlierSample&)> earlier;
+  std::function<double(const cluster::NodeBaseline&)> before;
 };
 
 // Returns the number of errors of all servers expected in `seconds` at the baseline rate.
@@ -106,7 +106,7 @@ std::vector<ConditionResult> check_counter(const ErrorCounter& counter,
     }
     if (!now.sample->oldest_poll) continue;  // the server has just started
     const auto& varz = *now.sample->varz;
-    monitor::EarlierSample current;
+    cluster::EarlierSample current;
     current.slow_consumers = varz.slow_consumers.value_or(0);
     current.api_errors = varz.jetstream["stats"]["api"]["errors"].unsigned_integer();
     new_errors += counter.earlier(current) - counter.earlier(*now.sample->oldest_poll);

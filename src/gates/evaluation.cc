@@ -2,7 +2,7 @@
 #include "gates/evaluation.h"
 
 #include "base/text.h"
-#include "monitor/snapshot_summary.h"
+#include "cluster/snapshot_summary.h"
 
 #include <fmt/core.h>
 
@@ -106,9 +106,9 @@ std::string join_names(const std::vector<std::string>& names) {
 }
 
 std::vector<std::string> missing_routes(const GateContext& context,
-                                        const monitor::Sample& from,
+                                        const cluster::Sample& from,
                                         const std::vector<const plan::Node*>& expected) {
-  const auto peer_ids = monitor::route_peers(from);
+  const auto peer_ids = cluster::route_peers(from);
   std::vector<std::string> missing;
   for (const auto* peer : expected) {
     if (peer->name == from.node) continue;

@@ -12,7 +12,7 @@ namespace gates {
 // A sample that is fresh enough to evaluate, or the reason why there is none: "no sample yet",
 // "no response: connection refused", "last seen 4s ago". If `sample` is set, it has a varz.
 struct FreshSample {
-  const monitor::Sample* sample = nullptr;
+  const cluster::Sample* sample = nullptr;
   std::string missing;
 
   explicit operator bool() const { return sample != nullptr; }
@@ -95,7 +95,7 @@ void check_gateways(ConditionResults& results, const GateContext& context, const
 // Returns the names in `expected` to which the node has no route. Routes to a former process of a
 // member do not count. Used by mesh.cc and temp_node.cc.
 std::vector<std::string> missing_routes(const GateContext& context,
-                                        const monitor::Sample& from,
+                                        const cluster::Sample& from,
                                         const std::vector<const plan::Node*>& expected);
 
 }  // namespace gates

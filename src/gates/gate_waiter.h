@@ -18,7 +18,7 @@ namespace gates {
 struct GateRequest {
   const plan::Plan& plan;
   const playbook::Step& step;  // provides the gate
-  const monitor::Baseline& before;
+  const cluster::Baseline& before;
   bool temp_node_expected = false;
   std::stop_token stop = {};
   // Called after every poll.
@@ -54,8 +54,8 @@ struct GateResult {
 // Not thread-safe.
 class GateWaiter {
  public:
-  // Polls every node (monitor::Poller::poll_now); tests replace it.
-  using Poll = std::function<monitor::Snapshot()>;
+  // Polls every node (cluster::Poller::poll_now); tests replace it.
+  using Poll = std::function<cluster::Snapshot()>;
 
   GateWaiter(base::Clock& clock, Poll poll) : clock_(clock), poll_(std::move(poll)) {}
 

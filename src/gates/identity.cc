@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "cluster/snapshot_summary.h"
 #include "gates/evaluation.h"
-#include "monitor/snapshot_summary.h"
 
 #include <fmt/core.h>
 
@@ -78,7 +78,7 @@ std::vector<ConditionResult> identity_matches_plan(const GateContext& context) {
       continue;
     }
     const auto& varz = *now.sample->varz;
-    auto difference = monitor::mismatch(context.plan, *node, varz);
+    auto difference = cluster::mismatch(context.plan, *node, varz);
     const auto before = context.before.find(node->name);
     if (difference.empty() && before != context.before.end() &&
         !before->second.system_account.empty() &&

@@ -11,7 +11,7 @@ namespace {
 constexpr std::size_t kMaxReportedGroups = 5;
 
 // The max age of JetStream data is extended by its poll interval.
-std::string find_data_problem(const GateContext& context, const monitor::Sample& sample) {
+std::string find_data_problem(const GateContext& context, const cluster::Sample& sample) {
   if (!sample.jetstream)
     return "no /jsz" + (sample.error.empty() ? std::string() : ": " + sample.error);
   const auto age = context.time - sample.jetstream->taken;
@@ -27,12 +27,12 @@ void add_node(JetStreamContext& jetstream, const GateContext& context, const std
   }
   const auto before = context.before.find(node);
   const bool had_jetstream = before != context.before.end() && before->second.has_jetstream;
-  const bool has_jetstream = monitor::has_jetstream(*now.sample);
+  const bool has_jetstream = cluster::has_jetstream(*now.sample);
   if (!had_jetstream && !has_jetstream) return;
   jetstream.members.push_back(node);
   const auto& data = now.sample->jetstream;
-  if (monitor::is_clustered(*now.sample) || (data && data->jsz.meta_cluster))
-    jetstream.domains[monitor::domain_of(*now.sample)].push_back(node);
+  if (cluster::is_clustered(*now.sample) || (data && data->jsz.meta_cluster))
+    jetstream.domains[cluster::domain_of(*now.sample)].push_back(node);
   if (!has_jetstream) {
     jetstream.disabled[node] = "JetStream was enabled before and is missing now";
     return;
@@ -56,8 +56,8 @@ JetStreamContext make_jetstream_context(const GateContext& context, const std::s
   for (const auto& node : jetstream.members) {
     if (!jetstream.is_unavailable(node)) jetstream.samples.nodes[node] = context.now.nodes.at(node);
   }
-  jetstream.groups = monitor::raft_groups(jetstream.samples);
-  jetstream.before = monitor::raft_groups(jetstream.samples, monitor::SampleSelection::previous);
+  jetstream.groups = cluster::raft_groups(jetstream.samples);
+  jetstream.before = cluster::raft_groups(jetstream.samples, cluster::SampleSelection::previous);
   return jetstream;
 }
 
@@ -116,18 +116,18 @@ std::string peer_problem(const nats::RaftPeer& peer, const std::string& leader) 
 
 std::string replica_problem(const JetStreamContext& jetstream,
                             const std::string& key,
-                            const monitor::RaftGroupView& group,
+                            const cluster::RaftGroupView& group,
                             const nats::RaftPeer& peer) {
   auto problem = peer_problem(peer, group.leader()->node);
   if (problem.empty() || peer.offline || peer.active >= kMaxPeerSilence) return problem;
   const auto* replica = group.replica_on(peer.name);
   const auto earlier = replica ? leader_state_before(jetstream, key, *replica) : std::nullopt;
-  return earlier && monitor::has_reached(*replica, *earlier) ? "" : problem;
+  return earlier && cluster::has_reached(*replica, *earlier) ? "" : problem;
 }
 
-std::optional<monitor::GroupReplica> leader_state_before(const JetStreamContext& jetstream,
+std::optional<cluster::GroupReplica> leader_state_before(const JetStreamContext& jetstream,
                                                          const std::string& key,
-                                                         const monitor::GroupReplica& replica) {
+                                                         const cluster::GroupReplica& replica) {
   const auto at = jetstream.groups.find(key);
   const auto* leader = at == jetstream.groups.end() ? nullptr : at->second.leader();
   if (!leader) return std::nullopt;
@@ -140,12 +140,12 @@ std::optional<monitor::GroupReplica> leader_state_before(const JetStreamContext&
   earlier.insert(earlier.begin(), sample.jetstream_before);
   const auto match = std::find_if(earlier.begin(), earlier.end(), was_complete);
   if (match == earlier.end()) return std::nullopt;
-  auto then = monitor::replica_in(at->second, leader->node, **match);
+  auto then = cluster::replica_in(at->second, leader->node, **match);
   return then && then->reported_leader() == leader->node ? then : std::nullopt;
 }
 
-const monitor::JetStreamBaseline* find_jetstream_baseline(const GateContext& context) {
-  for (const auto& name : {context.step.node, std::string(monitor::kWholeCluster)}) {
+const cluster::JetStreamBaseline* find_jetstream_baseline(const GateContext& context) {
+  for (const auto& name : {context.step.node, std::string(cluster::kWholeCluster)}) {
     const auto at = context.before.find(name);
     if (at != context.before.end() && at->second.jetstream) return &*at->second.jetstream;
   }
@@ -164,7 +164,7 @@ LimitedResults::~LimitedResults() {
     results_.not_met("", fmt::format("and {} more", count_ - kMaxReportedGroups), "none");
 }
 
-bool is_accepted_unhealthy(const GateContext& context, const monitor::RaftGroupView& group) {
+bool is_accepted_unhealthy(const GateContext& context, const cluster::RaftGroupView& group) {
   const auto& known = context.plan.policy.jetstream.accept_unhealthy;
   return plan::matches_asset(known, group.account, group.stream, group.consumer);
 }

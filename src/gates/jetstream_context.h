@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "cluster/raft_groups.h"
 #include "gates/evaluation.h"
-#include "monitor/raft_groups.h"
 
 #include <functional>
 #include <map>
@@ -32,9 +32,9 @@ struct JetStreamContext {
   std::map<std::string, std::string> unavailable;
   // Nodes whose JetStream is disabled, with the reason.
   std::map<std::string, std::string> disabled;
-  monitor::RaftGroups groups;
-  monitor::RaftGroups before;  // at the previous poll
-  monitor::Snapshot samples;   // samples of the servers that respond
+  cluster::RaftGroups groups;
+  cluster::RaftGroups before;  // at the previous poll
+  cluster::Snapshot samples;   // samples of the servers that respond
 
   bool is_unavailable(const std::string& node) const { return unavailable.contains(node); }
 };
@@ -73,18 +73,18 @@ std::string peer_problem(const nats::RaftPeer& peer, const std::string& leader);
 // Like peer_problem(), for a peer of a stream or consumer; also checks the peer's own data.
 std::string replica_problem(const JetStreamContext& jetstream,
                             const std::string& key,
-                            const monitor::RaftGroupView& group,
+                            const cluster::RaftGroupView& group,
                             const nats::RaftPeer& peer);
 
 // Returns the leader's state at the latest poll that completed before `replica` was requested;
 // nothing if it was not the leader then.
-std::optional<monitor::GroupReplica> leader_state_before(const JetStreamContext& jetstream,
+std::optional<cluster::GroupReplica> leader_state_before(const JetStreamContext& jetstream,
                                                          const std::string& key,
-                                                         const monitor::GroupReplica& replica);
+                                                         const cluster::GroupReplica& replica);
 
 // Returns the JetStream baseline of the step's node, or else of the cluster; nullptr if there is
 // none.
-const monitor::JetStreamBaseline* find_jetstream_baseline(const GateContext& context);
+const cluster::JetStreamBaseline* find_jetstream_baseline(const GateContext& context);
 
 // Adds the first unmet results and the number of the remaining ones.
 class LimitedResults {
@@ -109,6 +109,6 @@ class LimitedResults {
 
 // Returns whether the plan lists the stream or consumer as known to be unhealthy; gates do not
 // wait for it.
-bool is_accepted_unhealthy(const GateContext& context, const monitor::RaftGroupView& group);
+bool is_accepted_unhealthy(const GateContext& context, const cluster::RaftGroupView& group);
 
 }  // namespace gates

@@ -14,8 +14,8 @@ namespace gates {
 
 namespace {
 
-using monitor::GroupReplica;
-using monitor::RaftGroupView;
+using cluster::GroupReplica;
+using cluster::RaftGroupView;
 
 constexpr auto kClockMargin = std::chrono::minutes(5);  // between servers
 
@@ -156,7 +156,7 @@ void check_replica(LimitedResults& problems,
   if (!earlier) {
     problems.add(
         replica.node, group.name() + ": no earlier sample of its leader", "two samples to compare");
-  } else if (!monitor::has_reached(replica, *earlier)) {
+  } else if (!cluster::has_reached(replica, *earlier)) {
     problems.add(replica.node,
                  fmt::format("{} ends at sequence {}, but its leader {} was at {} before",
                              group.name(),
@@ -245,7 +245,7 @@ std::vector<ConditionResult> streams_caught_up(const GateContext& context) {
 
 // Returns whether max_msgs or max_bytes may have removed messages since the baseline.
 bool may_be_full(const GroupReplica& replica,
-                 const monitor::StreamBaseline& baseline,
+                 const cluster::StreamBaseline& baseline,
                  std::uint64_t max_payload) {
   const auto& config = replica.stream->config;
   const auto& state = stream_state(replica);
@@ -267,7 +267,7 @@ std::uint64_t count_gaps(const auto& state) {
 // For a stream whose limits remove only its oldest messages. Returns which messages it lacks
 // although no limit can have removed them; empty if there are none.
 std::string find_loss_in_log(const GroupReplica& leader,
-                             const monitor::StreamBaseline& baseline,
+                             const cluster::StreamBaseline& baseline,
                              std::uint64_t max_payload) {
   const auto& now = stream_state(leader);
   const bool is_full = may_be_full(leader, baseline, max_payload);
@@ -290,7 +290,7 @@ std::string find_loss_in_log(const GroupReplica& leader,
 }
 
 // A bucket replaces the value of a key, and marks a deleted one, so it keeps a message of each key.
-std::string find_lost_keys(const GroupReplica& leader, const monitor::StreamBaseline& baseline) {
+std::string find_lost_keys(const GroupReplica& leader, const cluster::StreamBaseline& baseline) {
   const auto keys = stream_state(leader).num_subjects;
   if (!leader.stream->name.starts_with("KV_") || keys >= baseline.subjects) return {};
   return fmt::format("had {} and now has {}", base::count_of(baseline.subjects, "key"), keys);
@@ -299,7 +299,7 @@ std::string find_lost_keys(const GroupReplica& leader, const monitor::StreamBase
 // Returns the highest sequence that the stream's consumers can have acknowledged when `sample` of the
 // stream was taken; nothing if that is unknown.
 std::optional<std::uint64_t> find_last_delivered(const JetStreamContext& jetstream,
-                                                 const monitor::JetStreamBaseline& before,
+                                                 const cluster::JetStreamBaseline& before,
                                                  const std::string& stream,
                                                  const GroupReplica& sample) {
   const auto prefix = stream + " > ";
@@ -325,7 +325,7 @@ std::optional<std::uint64_t> find_last_delivered(const JetStreamContext& jetstre
 // A work queue or interest stream keeps the messages that it has not delivered. `then`: an earlier
 // sample, so that the consumers were asked after it.
 std::string find_undelivered_loss(const GroupReplica& then,
-                                  const monitor::StreamBaseline& baseline,
+                                  const cluster::StreamBaseline& baseline,
                                   std::uint64_t last_delivered) {
   const auto& state = stream_state(then);
   const auto& config = then.stream->config;
@@ -343,7 +343,7 @@ std::string find_undelivered_loss(const GroupReplica& then,
 // Returns which messages a stream lacks although neither its limits nor its consumers can have removed
 // them; empty if none is known.
 std::string find_loss(const JetStreamContext& jetstream,
-                      const monitor::JetStreamBaseline& before,
+                      const cluster::JetStreamBaseline& before,
                       const std::string& key,
                       std::uint64_t max_payload) {
   const auto& leader = *jetstream.groups.at(key).leader();
@@ -363,7 +363,7 @@ std::string find_loss(const JetStreamContext& jetstream,
 
 // Returns how the stream differs from its baseline in an unexpected way; empty if it does not.
 std::string find_unexpected_change(const JetStreamContext& jetstream,
-                                   const monitor::JetStreamBaseline& before,
+                                   const cluster::JetStreamBaseline& before,
                                    const std::string& key,
                                    std::uint64_t max_payload) {
   const auto& leader = *jetstream.groups.at(key).leader();
@@ -395,7 +395,7 @@ std::string find_unexpected_change(const JetStreamContext& jetstream,
       group.stream);
 }
 
-// `key` is a key of monitor::RaftGroups: "APP > ORDERS > DUR", "leaf: APP > ORDERS".
+// `key` is a key of cluster::RaftGroups: "APP > ORDERS > DUR", "leaf: APP > ORDERS".
 bool is_loss_accepted(const GateContext& context, const std::string& key) {
   std::vector<std::string> words;
   for (const auto& word : base::split(key, '>'))
@@ -408,7 +408,7 @@ bool is_loss_accepted(const GateContext& context, const std::string& key) {
 }
 
 using BaselineEvaluator = std::function<void(
-    LimitedResults&, const JetStreamContext&, const monitor::JetStreamBaseline&)>;
+    LimitedResults&, const JetStreamContext&, const cluster::JetStreamBaseline&)>;
 
 std::vector<ConditionResult> compare_with_baseline(const std::string& condition,
                                                    const GateContext& context,
@@ -436,7 +436,7 @@ const GroupReplica* find_leader(const JetStreamContext& jetstream, const std::st
 // See the rule discard-new in rules/rules.yaml.
 void check_limit(LimitedResults& problems,
                  const RaftGroupView& group,
-                 const monitor::StreamBaseline& baseline) {
+                 const cluster::StreamBaseline& baseline) {
   const auto exceeds = [](std::uint64_t used, std::int64_t limit) {
     return limit > 0 && used > static_cast<std::uint64_t>(limit);
   };
@@ -457,7 +457,7 @@ void check_limit(LimitedResults& problems,
   }
 }
 
-std::uint64_t largest_max_payload(const monitor::Snapshot& samples) {
+std::uint64_t largest_max_payload(const cluster::Snapshot& samples) {
   std::int64_t largest = 1024 * 1024;  // the default
   for (const auto& [node, sample] : samples.nodes) {
     if (sample.varz) largest = std::max<std::int64_t>(largest, sample.varz->max_payload);

@@ -13,7 +13,7 @@ namespace gates {
 
 namespace {
 
-using monitor::RaftGroupView;
+using cluster::RaftGroupView;
 
 struct SourceLink {
   const JetStreamContext& jetstream;
@@ -48,18 +48,18 @@ const std::string* find_origin(const SourceLink& link) {
   return found;
 }
 
-std::uint64_t last_seq(const monitor::GroupReplica& replica) {
+std::uint64_t last_seq(const cluster::GroupReplica& replica) {
   return replica.stream->state.last_seq;
 }
 
-const monitor::StreamBaseline* find_stream_baseline(const monitor::JetStreamBaseline* before,
+const cluster::StreamBaseline* find_stream_baseline(const cluster::JetStreamBaseline* before,
                                                     const std::string& key) {
   if (!before) return nullptr;
   const auto at = before->streams.find(key);
   return at == before->streams.end() ? nullptr : &at->second;
 }
 
-bool is_filtered(const monitor::GroupReplica& mirror) {
+bool is_filtered(const cluster::GroupReplica& mirror) {
   const auto& config = mirror.stream->config.mirror;
   return !config["filter_subject"].text().empty() || !config["subject_transforms"].items().empty();
 }
@@ -67,7 +67,7 @@ bool is_filtered(const monitor::GroupReplica& mirror) {
 // Returns why a mirror receives nothing although its origin has newer messages; empty if it does,
 // or if there are none. Sequences of a stream with sources are its own and cannot be compared.
 std::string find_missing_messages(const SourceLink& link,
-                                  const monitor::JetStreamBaseline* before) {
+                                  const cluster::JetStreamBaseline* before) {
   const auto& leader = *link.group.leader();
   const auto* origin = link.is_mirror && !is_filtered(leader) ? find_origin(link) : nullptr;
   if (!origin) return {};
@@ -89,13 +89,13 @@ std::string find_missing_messages(const SourceLink& link,
 
 void check_source(LimitedResults& problems,
                   const SourceLink& link,
-                  const monitor::JetStreamBaseline* before) {
+                  const cluster::JetStreamBaseline* before) {
   const auto missing = find_missing_messages(link, before);
   const bool was_silent_before =
-      before && before->silent.contains(monitor::source_name(link.key, link.source));
+      before && before->silent.contains(cluster::source_name(link.key, link.source));
   if (!missing.empty()) {
     problems.add(link.group.leader()->node, link.name() + ": " + missing, "all of its messages");
-  } else if (monitor::is_silent(link.source) && !was_silent_before) {
+  } else if (cluster::is_silent(link.source) && !was_silent_before) {
     problems.add(
         link.group.leader()->node, link.name() + ": no contact", "a heartbeat every second");
   }
@@ -139,7 +139,7 @@ std::vector<ConditionResult> consumers_served(const GateContext& context) {
         for (const auto& [key, baseline] : before->consumers) {
           const auto at = jetstream.groups.find(key);
           const auto* leader = at == jetstream.groups.end() ? nullptr : at->second.leader();
-          if (!baseline.served || !leader || monitor::is_served(*leader->consumer)) continue;
+          if (!baseline.served || !leader || cluster::is_served(*leader->consumer)) continue;
           const auto earlier = jetstream.before.find(key);
           const auto* previous = earlier == jetstream.before.end()
                                      ? nullptr

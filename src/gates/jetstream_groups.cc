@@ -11,7 +11,7 @@ namespace gates {
 
 namespace {
 
-using monitor::RaftGroupView;
+using cluster::RaftGroupView;
 
 // "B reports none, D reports A"
 std::string describe_reported_leaders(const RaftGroupView& group) {

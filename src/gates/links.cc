@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text.h"
+#include "cluster/snapshot_summary.h"
 #include "gates/evaluation.h"
-#include "monitor/snapshot_summary.h"
 
 #include <fmt/core.h>
 
@@ -21,16 +21,16 @@ std::string gateways_to(const std::set<std::string>& clusters) {
 // Returns the gateways of the baseline and the other clusters of the plan that have gateways.
 std::set<std::string> expected_gateways(const GateContext& context,
                                         const plan::Node& node,
-                                        const monitor::Sample* sample) {
+                                        const cluster::Sample* sample) {
   const auto before = context.before.find(node.name);
   auto expected =
       before == context.before.end() ? std::set<std::string>() : before->second.gateways;
-  if (sample && !monitor::has_gateways(*sample)) return expected;
+  if (sample && !cluster::has_gateways(*sample)) return expected;
   const auto& own = context.plan.cluster_of(node.name);
   for (const auto& other : context.plan.nodes) {
     const auto& cluster = context.plan.cluster_of(other.name);
     const auto* other_sample = context.now.find(other.name);
-    if (cluster != own && other_sample && monitor::has_gateways(*other_sample))
+    if (cluster != own && other_sample && cluster::has_gateways(*other_sample))
       expected.insert(cluster);
   }
   return expected;
@@ -88,12 +88,12 @@ std::vector<ConditionResult> leafnodes_connected(const GateContext& context) {
       nodes.size() == expected_nodes(context).size() && !context.plan.has_unmonitored_servers();
   for (const auto* node : nodes) {
     const auto now = fresh_sample(context, node->name);
-    if (now && (now.sample->leafz || !monitor::has_leafs(*now.sample))) continue;
+    if (now && (now.sample->leafz || !cluster::has_leafs(*now.sample))) continue;
     results.unknown(node->name,
                     now ? "no /leafz: " + now.sample->error : now.missing,
                     "its leaf node connections");
   }
-  auto connections = monitor::leaf_connections_by_account(context.now);
+  auto connections = cluster::leaf_connections_by_account(context.now);
   const auto expected = expected_leafnodes(context);
   if (expected.empty() && results.size() == 0) results.met("", "no leaf nodes");
   for (const auto& [account, count] : expected) {

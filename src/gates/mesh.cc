@@ -2,8 +2,8 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "base/yaml_writer.h"
+#include "cluster/snapshot_summary.h"
 #include "gates/jetstream_context.h"
-#include "monitor/snapshot_summary.h"
 #include "nats/version.h"
 
 #include <fmt/core.h>
@@ -56,7 +56,7 @@ void check_routes(ConditionResults& results,
 
 // Until 2.9.16, a healthy server under load briefly reports streams as "not current", many times a
 // second. Only two consecutive reports count.
-bool is_transient_error(const monitor::Sample& sample) {
+bool is_transient_error(const cluster::Sample& sample) {
   const auto version = nats::Version::parse(sample.varz->version);
   return !sample.healthz->ok() && version &&
          *version < nats::Version{.major = 2, .minor = 9, .patch = 17} &&

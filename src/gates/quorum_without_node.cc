@@ -11,7 +11,7 @@ namespace gates {
 
 namespace {
 
-using monitor::RaftGroupView;
+using cluster::RaftGroupView;
 
 std::size_t quorum_size(std::size_t replicas) {
   return replicas / 2 + 1;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "cluster/snapshot_summary.h"
 #include "gates/evaluation.h"
-#include "monitor/snapshot_summary.h"
 
 #include <fmt/core.h>
 
@@ -37,7 +37,7 @@ int count_connections(const nats::RoutePeers& routez) {
 
 // Missing routes are reported by full-mesh.
 void check_pool(ConditionResults& results,
-                const monitor::Sample& from,
+                const cluster::Sample& from,
                 const std::string& peer,
                 const nats::Varz& to) {
   const int expected = expected_pool_size(*from.varz, to);
@@ -80,7 +80,7 @@ std::vector<ConditionResult> routes_stable(const GateContext& context) {
     } else if (!now.sample->previous_poll) {
       results.unknown(node->name, "only one sample so far", expected);
     } else {
-      const auto newest = monitor::newest_route(*now.sample);
+      const auto newest = cluster::newest_route(*now.sample);
       const auto previous = now.sample->previous_poll->newest_route;
       results.add(node->name,
                   newest <= previous,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/contains.h"
+#include "cluster/snapshot_summary.h"
 #include "gates/evaluation.h"
-#include "monitor/snapshot_summary.h"
 
 // Checks that the temporary node has joined the cluster, and that it has been removed completely.
 namespace gates {
@@ -60,7 +60,7 @@ bool is_temp_node_route(const nats::RoutePeer& peer, const GateContext& context)
 
 // Returns whether a server of another cluster still has a gateway connection to the temporary node,
 // which is a server of its cluster that is not a member.
-bool has_gateway_to_temp_node(const monitor::Sample& sample, const GateContext& context) {
+bool has_gateway_to_temp_node(const cluster::Sample& sample, const GateContext& context) {
   const auto& cluster = context.plan.cluster_of(context.plan.temp_node->node.name);
   const auto& outbound = sample.gatewayz->outbound;
   const auto gateway = outbound.find(cluster);
@@ -101,7 +101,7 @@ void check_other_cluster(ConditionResults& results,
                          const std::string& node) {
   const auto expected = "no connection to " + context.plan.temp_node->node.name;
   const auto now = fresh_sample(context, node);
-  if (now && !monitor::has_gateways(*now.sample)) return;
+  if (now && !cluster::has_gateways(*now.sample)) return;
   if (!now || !now.sample->gatewayz) {
     results.unknown(node, now ? "no /gatewayz: " + now.sample->error : now.missing, expected);
     return;

@@ -3,6 +3,7 @@
 
 #include "base/result.h"
 #include "base/units.h"
+#include "findings/acceptances.h"
 
 #include <filesystem>
 #include <map>
@@ -98,8 +99,8 @@ struct ExecutorSpec {
   bool has_own_files() const { return is_remote() || runs_image(); }
 
   // Returns whether the server is a plain process on this host. Otherwise it is a service or on a
-  // remote host (exec/host_executor.h), a container (exec/container_executor.h) or a Pod
-  // (exec/kubernetes_executor.h).
+  // remote host (platform/host/host_executor.h), a container (platform/container/container_executor.h) or a Pod
+  // (platform/kubernetes/kubernetes_executor.h).
   bool is_plain_process() const {
     return !is_remote() && !runs_image() && service.empty() && start.empty();
   }
@@ -151,7 +152,7 @@ struct Node {
   ExecutorSpec executor = {};
   int line = 0;  // line in the plan file, for findings about this node
   // Not in the plan file: the plan's release with the binary or image for this node, set by
-  // actions/complete_releases.h.
+  // release/complete_releases.h.
   std::optional<Release> release = {};
 
   bool operator==(const Node&) const = default;
@@ -220,6 +221,7 @@ struct Policy {
 
   bool rebalance = true;  // run the rebalance step of the playbook
   OnFailure on_failure = OnFailure::pause;
+  findings::Acceptances accept;
   // Accepts that clients and streams which no other server can take over are offline during a
   // restart.
   bool accept_interruption = false;

@@ -219,6 +219,11 @@ const MapSchema<Policy>& policy_map() {
           &Policy::on_failure,
           choice_value<OnFailure>({{"pause", OnFailure::pause}, {"rollback", OnFailure::rollback}}),
           "Reaction to a failed step; default pause"),
+      key<Policy>(
+          "accept",
+          [](auto& policy) -> auto& { return policy.accept.entries; },
+          texts_value(),
+          "Risks that are accepted, each as ID or ID:SUBJECT; natsctl check lists them"),
       key<Policy>("accept_interruption",
                   &Policy::accept_interruption,
                   flag_value(),

@@ -20,7 +20,7 @@ using base::nanoseconds;
 
 // Mean jitter factor: a pause is a uniformly random part of the maximum, but at least half of it.
 constexpr double kJitter = 0.625;
-constexpr double kFirstBatch = 0.1;  // fraction of the clients; see actions/pacing.h
+constexpr double kFirstBatch = 0.1;  // fraction of the clients; see clients/pacing.h
 // See actions/client_drain.cc.
 constexpr nanoseconds kUnusedGrace = 1s;  // if no client reacts to the notification
 constexpr nanoseconds kPerClient = 10ms;
@@ -39,7 +39,7 @@ nanoseconds soak_time(const Step& step) {
 }
 
 // Returns the number of probe clients on each server: a handover subscriber, a plain client, a
-// publisher and, with requests, a requester and a responder. See monitor/traffic_probe.h.
+// publisher and, with requests, a requester and a responder. See probe/traffic_probe.h.
 double clients_of_probe(const plan::Plan& plan) {
   if (!plan.probe) return 0;
   return plan.probe->requests > 0 ? 5 : 3;

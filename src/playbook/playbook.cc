@@ -36,9 +36,11 @@ bool has_effect(const Steps& steps, Effect effect) {
   });
 }
 
-ReleaseChange release_of(const Step& preflight) {
-  const auto given = preflight.args.find("release");
-  if (given == preflight.args.end()) return ReleaseChange::any;
+ReleaseChange release_change_of(const Steps& steps) {
+  const auto preflight = std::ranges::find(steps.list, kPreflight, &Step::action);
+  if (preflight == steps.list.end()) return ReleaseChange::any;
+  const auto given = preflight->args.find("release");
+  if (given == preflight->args.end()) return ReleaseChange::any;
   const auto word = release_change_names().find(given->second);
   return word == release_change_names().end() ? ReleaseChange::any : word->second;
 }

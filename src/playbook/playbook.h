@@ -46,7 +46,7 @@ enum class ReleaseChange { any, downgrade, none };
 
 const std::map<std::string, ReleaseChange>& release_change_names();
 std::string release_change_name(ReleaseChange release);  // "any"
-ReleaseChange release_of(const Step& preflight);         // as recorded by the compiler
+ReleaseChange release_change_of(const Steps& steps);     // as recorded by the compiler
 
 // Returns whether one of the steps has this effect; the steps of a recovery do not count.
 bool has_effect(const Steps& steps, Effect effect);

@@ -116,10 +116,7 @@ std::string about(base::nanoseconds duration) {
 
 std::string headline(const plan::Plan& plan, const Preview& preview) {
   const auto cluster = plan.cluster.empty() ? std::string("the cluster") : plan.cluster;
-  const auto& list = preview.steps.list;
-  const bool keeps_release = std::any_of(list.begin(), list.end(), [](const Step& step) {
-    return release_of(step) == ReleaseChange::none;
-  });
+  const bool keeps_release = release_change_of(preview.steps) == ReleaseChange::none;
   return fmt::format("{} {} {}: {}, about {}",
                      cluster,
                      keeps_release ? "stays at" : "to",

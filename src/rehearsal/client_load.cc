@@ -2,8 +2,8 @@
 #include "rehearsal/client_load.h"
 
 #include "base/text.h"
-#include "monitor/nats_connection.h"
-#include "monitor/traffic_probe.h"
+#include "net/nats_connection.h"
+#include "probe/traffic_probe.h"
 
 #include <algorithm>
 #include <charconv>
@@ -17,7 +17,7 @@ namespace rehearsal {
 namespace {
 
 using base::Result;
-using monitor::NatsConnection;
+using net::NatsConnection;
 using std::chrono::steady_clock;
 using Connections = std::vector<NatsConnection*>;
 
@@ -56,7 +56,7 @@ bool advertises_cluster(const nats::ConfigValue& config) {
 }  // namespace
 
 struct ClientLoad::State {
-  monitor::StepLedger& ledger;
+  probe::StepLedger& ledger;
   ClientCounts original;
   double client_share = 1;
   double rate_share = 1;
@@ -68,7 +68,7 @@ struct ClientLoad::State {
   base::Time started_at = {};
   std::jthread sender = {};  // destroyed before what it uses
 
-  Result<void> connect(const monitor::ConnectSettings& settings,
+  Result<void> connect(const net::ConnectSettings& settings,
                        const ClientModel& model,
                        std::map<ClientType, Connections>& clients,
                        const std::stop_token& stop) {
@@ -95,7 +95,7 @@ struct ClientLoad::State {
       auto* client = clients[i];
       if (i < count) targets.push_back({ledger.add_receiver(client_type), client});
       const auto receiver = targets[i % count].receiver;
-      const auto on_message = [this, client, receiver](const monitor::Message& message) {
+      const auto on_message = [this, client, receiver](const net::Message& message) {
         const auto& data = message.data;
         if (!message.reply.empty()) return static_cast<void>(client->publish(message.reply, data));
         std::int64_t number = -1;  // stays so for "no responders"
@@ -144,9 +144,9 @@ struct ClientLoad::State {
                            const ClusterSnapshot& snapshot,
                            const std::string& cluster,
                            const std::stop_token& stop) {
-    monitor::ConnectSettings settings;
+    net::ConnectSettings settings;
     settings.name = "rehearsal client";
-    settings.auth = monitor::probe_settings(sandbox, cluster).auth;
+    settings.auth = probe::probe_settings(sandbox, cluster).auth;
     settings.shares_threads = true;
     std::map<ClientType, Connections> clients;
     ClientModel sum{.queue_groups = 1};
@@ -156,7 +156,7 @@ struct ClientLoad::State {
       settings.servers.clear();
       for (const auto* known : nodes) {
         if (known == node || !advertises_cluster(recorded.config))
-          settings.servers.push_back(monitor::client_url(known->client));
+          settings.servers.push_back(net::client_url(known->client));
       }
       TRY(connect(settings, recorded.clients, clients, stop));
       for (const auto type : kClientTypes)
@@ -208,7 +208,7 @@ ClientLoad::~ClientLoad() = default;
 Result<std::unique_ptr<ClientLoad>> ClientLoad::start(const plan::Plan& sandbox,
                                                       const ClusterSnapshot& cluster,
                                                       std::int64_t max_clients,
-                                                      monitor::StepLedger& ledger,
+                                                      probe::StepLedger& ledger,
                                                       const std::stop_token& stop) {
   const auto share = [](std::int64_t limit, std::int64_t count) {
     return count <= limit ? 1.0 : static_cast<double>(limit) / static_cast<double>(count);

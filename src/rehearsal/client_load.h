@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/result.h"
-#include "monitor/step_ledger.h"
 #include "plan/plan.h"
+#include "probe/step_ledger.h"
 #include "rehearsal/cluster_snapshot.h"
 
 #include <memory>
@@ -29,7 +29,7 @@ class ClientLoad {
   static base::Result<std::unique_ptr<ClientLoad>> start(const plan::Plan& sandbox,
                                                          const ClusterSnapshot& cluster,
                                                          std::int64_t max_clients,
-                                                         monitor::StepLedger& ledger,
+                                                         probe::StepLedger& ledger,
                                                          const std::stop_token& stop);
   ~ClientLoad();
   ClientLoad(const ClientLoad&) = delete;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rehearsal/client_model.h"
 
-#include "monitor/client_library.h"
+#include "cluster/client_library.h"
 
 #include <algorithm>
 #include <cmath>
@@ -72,7 +72,7 @@ ClientModel count_clients(const std::vector<nats::ConnInfo>& clients, base::Wall
   std::int64_t messages = 0;
   std::int64_t bytes = 0;
   for (const auto& client : clients) {
-    if (monitor::is_natsctl_client(client)) continue;
+    if (cluster::is_natsctl_client(client)) continue;
     const auto type = type_of(client);
     ++model[type].connections;
     for (const auto& subscription : client.subscriptions_list_detail) {
@@ -91,13 +91,13 @@ ClientModel count_clients(const std::vector<nats::ConnInfo>& clients, base::Wall
   return model;
 }
 
-base::Result<ClientModel> read_clients(const monitor::Poller& poller, const std::string& node) {
+base::Result<ClientModel> read_clients(const cluster::Poller& poller, const std::string& node) {
   constexpr int kPage = 256;  // clients, each with all of its subscriptions
   std::vector<nats::ConnInfo> clients;
   for (;;) {
     const auto options = Json::object(
         {{"subscriptions_detail", true}, {"limit", kPage}, {"offset", std::ssize(clients)}});
-    const auto response = TRY(poller.request(node, monitor::MonitoringEndpoint::connz, options));
+    const auto response = TRY(poller.request(node, cluster::MonitoringEndpoint::connz, options));
     const auto page = TRY(nats::Connz::from_json(response));
     clients.insert(clients.end(), page.connections.begin(), page.connections.end());
     if (std::ssize(page.connections) < kPage) return count_clients(clients, page.now);

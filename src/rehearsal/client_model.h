@@ -3,7 +3,7 @@
 
 #include "base/json.h"
 #include "base/result.h"
-#include "monitor/poller.h"
+#include "cluster/poller.h"
 
 #include <array>
 #include <cstdint>
@@ -58,6 +58,6 @@ struct ClientModel {
 ClientModel count_clients(const std::vector<nats::ConnInfo>& clients, base::WallTime now);
 
 // Queries the clients of a node. Read-only.
-base::Result<ClientModel> read_clients(const monitor::Poller& poller, const std::string& node);
+base::Result<ClientModel> read_clients(const cluster::Poller& poller, const std::string& node);
 
 }  // namespace rehearsal

@@ -4,12 +4,12 @@
 #include "base/build_info.h"
 #include "base/files.h"
 #include "base/text.h"
-#include "exec/make_executor.h"
-#include "gates/server_config.h"
-#include "monitor/take_sample.h"
+#include "cluster/take_sample.h"
+#include "config/server_config.h"
 #include "nats/config_parser.h"
 #include "nats/config_writer.h"
 #include "nats/version.h"
+#include "platform/make_executor.h"
 #include "rehearsal/config_secrets.h"
 
 #include <array>
@@ -25,7 +25,7 @@ using base::Error;
 using base::ErrorCode;
 using base::Json;
 using base::Result;
-using monitor::MonitoringEndpoint;
+using cluster::MonitoringEndpoint;
 
 constexpr const char* kFormat = "natsctl/v1";
 constexpr const char* kKind = "ClusterSnapshot";
@@ -203,7 +203,7 @@ void read_certificates(const nats::ConfigValue& value,
 // Operator mode: adds the JWTs of all accounts to the config, wherever the server has them from.
 Result<void> preload_accounts(nats::ConfigValue& config,
                               const plan::Node& node,
-                              const monitor::Poller& poller) {
+                              const cluster::Poller& poller) {
   auto* found = config.find("resolver_preload");
   auto& preloaded = found ? *found : config.set("resolver_preload", nats::ConfigValue::map()).value;
   for (const auto& account : TRY(poller.accounts(node.name))) {
@@ -216,13 +216,13 @@ Result<void> preload_accounts(nats::ConfigValue& config,
 }
 
 Result<NodeSnapshot> read_node(const plan::Node& node,
-                               const monitor::Poller& poller,
-                               exec::Executor& executor,
+                               const cluster::Poller& poller,
+                               platform::Executor& executor,
                                Result<nats::ConfigValue> config) {
   NodeSnapshot snapshot{.name = node.name};
   snapshot.config = TRY(std::move(config));
   if (snapshot.config.find("operator")) TRY(preload_accounts(snapshot.config, node, poller));
-  read_certificates(snapshot.config, exec::reader_for(node), snapshot.certificates);
+  read_certificates(snapshot.config, platform::reader_for(node), snapshot.certificates);
   for (const auto& [name, endpoint] : kEndpoints) {
     auto answer = poller.request(node.name, endpoint, request_options(endpoint));
     if (answer)
@@ -289,7 +289,7 @@ Result<NodeSnapshot> node_from_json(const Json& json) {
 }
 
 // A server that gives its recorded responses.
-class RecordedServer final : public monitor::MonitoringClient {
+class RecordedServer final : public cluster::MonitoringClient {
  public:
   explicit RecordedServer(const NodeSnapshot& node) : node_(node) {}
 
@@ -298,7 +298,7 @@ class RecordedServer final : public monitor::MonitoringClient {
                        base::nanoseconds) override {
     for (const auto& [name, known] : kEndpoints) {
       const auto answer = node_.monitoring.find(name);
-      const bool closed = options["state"].integer() == monitor::kClosedConnections;
+      const bool closed = options["state"].integer() == cluster::kClosedConnections;
       if (known == endpoint && answer != node_.monitoring.end() && !closed) return answer->second;
     }
     return Error(ErrorCode::protocol, "not recorded");
@@ -362,12 +362,12 @@ ClientCounts ClusterSnapshot::clients() const {
 }
 
 Result<ClusterSnapshot> read_cluster(const plan::Plan& plan,
-                                     const monitor::Poller& poller,
-                                     const monitor::Snapshot& now,
-                                     actions::Executors& executors) {
+                                     const cluster::Poller& poller,
+                                     const cluster::Snapshot& now,
+                                     checks::Executors& executors) {
   ClusterSnapshot snapshot{.natsctl = std::string(base::kNatsctlVersion),
                            .taken = std::chrono::system_clock::now()};
-  auto configs = gates::read_server_configs(plan);
+  auto configs = config::read_server_configs(plan);
   for (const auto& node : plan.nodes) {
     auto read = read_node(node, poller, *executors.at(node.name), std::move(configs.at(node.name)));
     if (!read) return std::move(read).error().in(node.name);
@@ -466,13 +466,13 @@ Json snapshot_schema() {
   return complete;
 }
 
-monitor::Snapshot monitoring_of(const ClusterSnapshot& snapshot) {
+cluster::Snapshot monitoring_of(const ClusterSnapshot& snapshot) {
   const auto clock = base::system_clock();
-  monitor::Snapshot now;
+  cluster::Snapshot now;
   for (const auto& node : snapshot.nodes) {
     RecordedServer server(node);
-    monitor::SampleHistory history;
-    now.nodes[node.name] = monitor::take_sample(server, node.name, history, *clock);
+    cluster::SampleHistory history;
+    now.nodes[node.name] = cluster::take_sample(server, node.name, history, *clock);
   }
   return now;
 }

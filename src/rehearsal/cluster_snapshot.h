@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actions/preflight.h"
 #include "base/json.h"
-#include "monitor/poller.h"
+#include "checks/preflight.h"
+#include "cluster/poller.h"
 #include "nats/config_value.h"
 #include "rehearsal/client_model.h"
 #include "rehearsal/jetstream_contents.h"
@@ -19,7 +19,7 @@ namespace rehearsal {
 
 struct NodeSnapshot {
   std::string name = {};
-  nats::ConfigValue config = {};  // see gates::read_server_config()
+  nats::ConfigValue config = {};  // see config::read_server_config()
   // The certificates that the config names, as PEM, by path.
   std::map<std::string, std::string> certificates = {};
   // Responses of the monitoring endpoints, by endpoint: "varz", "routez", "jsz".
@@ -46,9 +46,9 @@ struct ClusterSnapshot {
 // Reads everything from the running cluster. The result contains the secrets of the configs.
 // Read-only.
 base::Result<ClusterSnapshot> read_cluster(const plan::Plan& plan,
-                                           const monitor::Poller& poller,
-                                           const monitor::Snapshot& now,
-                                           actions::Executors& executors);
+                                           const cluster::Poller& poller,
+                                           const cluster::Snapshot& now,
+                                           checks::Executors& executors);
 
 // The file format: JSON in a stable order, for comparison in version control. Contains no secrets,
 // no messages, and no values that change with every request, such as uptimes.
@@ -60,6 +60,6 @@ base::Result<ClusterSnapshot> read_snapshot(const std::filesystem::path& file);
 base::Json snapshot_schema();
 
 // Returns the monitoring data as if every server had just responded.
-monitor::Snapshot monitoring_of(const ClusterSnapshot& snapshot);
+cluster::Snapshot monitoring_of(const ClusterSnapshot& snapshot);
 
 }  // namespace rehearsal

@@ -3,8 +3,8 @@
 
 #include "base/files.h"
 #include "base/text.h"
-#include "exec/host_response.h"
-#include "exec/resources.h"
+#include "platform/host/host_response.h"
+#include "platform/resources.h"
 
 #include <algorithm>
 #include <fstream>
@@ -76,8 +76,9 @@ Result<HostCapacity> read_host_capacity(const fs::path& directory) {
   HostCapacity host{.directory = directory, .memory_bytes = available_memory()};
   host.free_bytes = TRY(base::free_space(directory));
   // The command searches the directory that it is given; only the control group matters here.
-  const auto own = TRY(exec::run_command(exec::resources_command(::getpid(), "/dev/null", "/")));
-  if (const auto limit = exec::read_resources(own.output).max_memory)
+  const auto own =
+      TRY(base::run_command(platform::resources_command(::getpid(), "/dev/null", "/")));
+  if (const auto limit = platform::read_resources(own.output).max_memory)
     host.memory_bytes = std::min(host.memory_bytes, *limit);
   rlimit files{};
   ::getrlimit(RLIMIT_NOFILE, &files);
@@ -124,7 +125,7 @@ Result<void> check_architecture(const fs::path& binary) {
     return {};  // a script, or unreadable, which its start reports
   utsname host{};
   ::uname(&host);
-  const auto own = exec::go_arch(host.machine);
+  const auto own = platform::go_arch(host.machine);
   const auto built_for = architecture_name(header.e_machine);
   if (built_for.empty() || own.starts_with(built_for)) return {};
   return Error(ErrorCode::invalid,

@@ -15,12 +15,12 @@ constexpr std::int64_t kAccountsAPage = 256;  // a page never splits an account
 
 // Returns the servers that share the JetStream of a server: those of its domain, or only itself if
 // it is not clustered.
-std::vector<std::string> domain_members(const monitor::Sample& of, const monitor::Snapshot& now) {
-  if (!monitor::is_clustered(of)) return {of.node};
+std::vector<std::string> domain_members(const cluster::Sample& of, const cluster::Snapshot& now) {
+  if (!cluster::is_clustered(of)) return {of.node};
   std::vector<std::string> nodes;
   for (const auto& [name, sample] : now.nodes) {
-    if (sample.varz && monitor::has_jetstream(sample) && monitor::is_clustered(sample) &&
-        monitor::domain_of(sample) == monitor::domain_of(of))
+    if (sample.varz && cluster::has_jetstream(sample) && cluster::is_clustered(sample) &&
+        cluster::domain_of(sample) == cluster::domain_of(of))
       nodes.push_back(name);
   }
   return nodes;
@@ -94,11 +94,11 @@ std::vector<StreamModel> merge_streams(const std::vector<JetStreamPage>& pages) 
   return merged;
 }
 
-Result<std::vector<StreamModel>> read_streams(const monitor::Poller& poller,
-                                              const monitor::Snapshot& now) {
+Result<std::vector<StreamModel>> read_streams(const cluster::Poller& poller,
+                                              const cluster::Snapshot& now) {
   std::vector<JetStreamPage> pages;
   for (const auto& [node, sample] : now.nodes) {
-    if (!sample.varz || !monitor::has_jetstream(sample)) continue;
+    if (!sample.varz || !cluster::has_jetstream(sample)) continue;
     for (std::int64_t offset = 0;; offset += kAccountsAPage) {
       const auto options = Json::object({{"accounts", true},
                                          {"streams", true},
@@ -106,7 +106,7 @@ Result<std::vector<StreamModel>> read_streams(const monitor::Poller& poller,
                                          {"config", true},
                                          {"offset", offset},
                                          {"limit", kAccountsAPage}});
-      auto answer = poller.request(node, monitor::MonitoringEndpoint::jsz, options);
+      auto answer = poller.request(node, cluster::MonitoringEndpoint::jsz, options);
       if (!answer) return std::move(answer).error().in(node + ": the streams are unknown");
       const auto accounts = static_cast<std::int64_t>((*answer)["account_details"].items().size());
       pages.push_back({.server_name = sample.varz->server_name,

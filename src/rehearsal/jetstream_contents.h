@@ -3,7 +3,7 @@
 
 #include "base/json.h"
 #include "base/result.h"
-#include "monitor/poller.h"
+#include "cluster/poller.h"
 
 #include <cstdint>
 #include <map>
@@ -35,8 +35,8 @@ struct StreamModel {
 
 // Reads the streams from the monitoring data of all nodes with JetStream. Ordered by domain,
 // account and name. Read-only.
-base::Result<std::vector<StreamModel>> read_streams(const monitor::Poller& poller,
-                                                    const monitor::Snapshot& now);
+base::Result<std::vector<StreamModel>> read_streams(const cluster::Poller& poller,
+                                                    const cluster::Snapshot& now);
 
 // The response of one server to /jsz with accounts, streams, consumers and their configs.
 struct JetStreamPage {

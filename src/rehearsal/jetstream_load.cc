@@ -3,9 +3,9 @@
 
 #include "base/base64.h"
 #include "base/text.h"
+#include "cluster/raft_groups.h"
 #include "gates/gate_waiter.h"
-#include "monitor/nats_connection.h"
-#include "monitor/raft_groups.h"
+#include "net/nats_connection.h"
 #include "rehearsal/load_subjects.h"
 #include "rehearsal/stream_ledger.h"
 
@@ -91,7 +91,7 @@ bool may_lose(const plan::Plan& plan, const StreamModel& stream, const Json& con
 struct Client {
   std::string account;
   std::vector<std::string> nodes;
-  std::unique_ptr<monitor::NatsConnection> connection = {};
+  std::unique_ptr<net::NatsConnection> connection = {};
   std::string inbox = {};                           // prefix of all reply subjects
   std::map<std::string, std::size_t> streams = {};  // index by name
 };
@@ -143,7 +143,7 @@ struct JetStreamLoad::State {
 
   // ---- Answers of the servers, on threads of libnats.
 
-  void on_stored(Stream& stream, std::uint64_t number, const monitor::Message& message) {
+  void on_stored(Stream& stream, std::uint64_t number, const net::Message& message) {
     ++stream.answered;
     const auto answer = Json::parse(message.data);
     if (!message.no_responders && answer && answer->find("seq")) {
@@ -156,7 +156,7 @@ struct JetStreamLoad::State {
   }
 
   // "INBOX.stored.3.17", "INBOX.confirmed.3.17.WORKER", "INBOX.read.3.17"
-  void on_answer(const Client& client, const monitor::Message& message) {
+  void on_answer(const Client& client, const net::Message& message) {
     const auto words = base::split(message.subject.substr(client.inbox.size() + 1), '.');
     if (words.size() < 3) return;  // the end of a pull request
     const auto index = static_cast<std::size_t>(std::stoull(words[1]));
@@ -173,7 +173,7 @@ struct JetStreamLoad::State {
     changed.notify_all();
   }
 
-  void on_message(const Client& client, const monitor::Message& message) {
+  void on_message(const Client& client, const net::Message& message) {
     if (message.reply.starts_with("$JS.FC."))  // flow control of a push consumer
       return static_cast<void>(client.connection->publish(message.reply, ""));
     const auto delivery = delivery_in(message.reply);
@@ -207,14 +207,14 @@ struct JetStreamLoad::State {
     const auto login = settings.logins.find(stream.account);
     if (login == settings.logins.end())
       return Error(ErrorCode::refused, "account " + stream.account + ": no login in the sandbox");
-    monitor::ConnectSettings connect;
+    net::ConnectSettings connect;
     for (const auto& node : stream.nodes)
-      connect.servers.push_back(monitor::client_url(sandbox.find(node)->client));
+      connect.servers.push_back(net::client_url(sandbox.find(node)->client));
     connect.name = "natsctl rehearse";
     connect.auth = login->second;
-    connect.reconnect = monitor::ConnectSettings::Reconnect::forever;
+    connect.reconnect = net::ConnectSettings::Reconnect::forever;
     auto& client = clients.emplace_back(Client{.account = stream.account, .nodes = stream.nodes});
-    auto opened = monitor::NatsConnection::open(connect);
+    auto opened = net::NatsConnection::open(connect);
     if (!opened) return std::move(opened).error().in("account " + stream.account);
     client.connection = *std::move(opened);
     client.inbox = fmt::format("_INBOX.natsctl{}", clients.size());
@@ -225,7 +225,7 @@ struct JetStreamLoad::State {
                          const std::string& subject,
                          const std::string& queue) {
     return client.connection->subscribe(
-        subject, queue, [this, &client](const monitor::Message& message) {
+        subject, queue, [this, &client](const net::Message& message) {
           on_message(client, message);
         });
   }
@@ -512,9 +512,9 @@ bool is_same(const nats::StreamDetail& replica, const nats::StreamDetail& leader
 
 // Returns the differences between the replicas of each stream, and the mirrors that lack messages
 // of their origin.
-std::vector<std::string> replica_differences(const monitor::Snapshot& now) {
+std::vector<std::string> replica_differences(const cluster::Snapshot& now) {
   std::vector<std::string> differences;
-  const auto groups = monitor::raft_groups(now);
+  const auto groups = cluster::raft_groups(now);
   for (const auto& [key, group] : groups) {
     const auto* leader = group.leader();
     if (!group.consumer.empty()) continue;
@@ -542,7 +542,7 @@ std::vector<std::string> replica_differences(const monitor::Snapshot& now) {
 
 // Waits until every stream has a leader and identical replicas. Returns what is missing.
 std::vector<std::string> wait_for_replicas(const plan::Plan& sandbox,
-                                           monitor::Poller& poller,
+                                           cluster::Poller& poller,
                                            const std::stop_token& stop) {
   const playbook::Step step{.id = "sandbox/data",
                             .action = {},
@@ -555,7 +555,7 @@ std::vector<std::string> wait_for_replicas(const plan::Plan& sandbox,
                                                                   "sources-followed"},
                                                    .stable_for = {},
                                                    .timeout = kCatchUpTimeout}};
-  const monitor::Baseline nothing;
+  const cluster::Baseline nothing;
   const auto clock = base::system_clock();
   gates::GateWaiter waiter(*clock, [&] { return poller.poll_now(); });
   const auto result = waiter.wait({.plan = sandbox, .step = step, .before = nothing, .stop = stop});
@@ -598,7 +598,7 @@ Result<std::unique_ptr<JetStreamLoad>> JetStreamLoad::start(const plan::Plan& sa
   return std::unique_ptr<JetStreamLoad>(new JetStreamLoad(std::move(state)));
 }
 
-Result<DataReport> JetStreamLoad::finish(monitor::Poller& poller,
+Result<DataReport> JetStreamLoad::finish(cluster::Poller& poller,
                                          const std::stop_token& stop,
                                          const std::vector<Period>& unreliable) {
   auto& state = *state_;

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "monitor/poller.h"
+#include "cluster/poller.h"
 #include "plan/plan.h"
 #include "rehearsal/jetstream_contents.h"
 
@@ -57,7 +57,7 @@ class JetStreamLoad {
   // Stops the traffic, waits until all replicas are current, and compares everything that the
   // servers confirmed with what they have now. Deliveries that were repeated although their
   // acknowledgment was confirmed in an `unreliable` period are only counted.
-  base::Result<DataReport> finish(monitor::Poller& poller,
+  base::Result<DataReport> finish(cluster::Poller& poller,
                                   const std::stop_token& stop,
                                   const std::vector<Period>& unreliable = {});
 

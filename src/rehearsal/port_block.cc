@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rehearsal/port_block.h"
 
-#include "exec/listeners.h"
-#include "exec/node_lease.h"
+#include "net/listeners.h"
+#include "platform/node_lease.h"
 
 #include <set>
 
@@ -32,14 +32,14 @@ base::Descriptor lock_port(int port) {
 }
 
 std::filesystem::path lease_of_port(int port) {
-  return exec::lease_file({.client = {.host = {}, .port = port}});
+  return platform::lease_file({.client = {.host = {}, .port = port}});
 }
 
 }  // namespace
 
 base::Result<std::vector<PortBlock>> PortBlock::reserve(std::size_t count) {
   std::set<int> used;
-  for (const auto& listener : exec::all_listeners())
+  for (const auto& listener : net::all_listeners())
     used.insert(listener.port);
   std::vector<PortBlock> blocks;
   for (int first = kFirstPort; first + kSize <= kLastPort && blocks.size() < count;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rehearsal/releases.h"
 
-#include "actions/binary_version.h"
 #include "base/files.h"
 #include "base/text.h"
-#include "exec/server_binary.h"
+#include "checks/binary_version.h"
 #include "nats/version.h"
+#include "platform/server_binary.h"
 #include "rehearsal/host_capacity.h"
 
 #include <fmt/format.h>
@@ -20,12 +20,12 @@ using base::ErrorCode;
 using base::Result;
 
 // Copies the binary of a node's server.
-Result<fs::path> copy_binary(exec::Executor& executor,
+Result<fs::path> copy_binary(platform::Executor& executor,
                              const plan::Node& node,
                              const fs::path& directory) {
   const auto file = directory / node.name / "nats-server";
   TRY(base::create_directory(file.parent_path()));
-  TRY(exec::copy_server_binary(executor, node, file));
+  TRY(platform::copy_server_binary(executor, node, file));
   return file;
 }
 
@@ -35,7 +35,7 @@ Result<plan::Release> release_in(const fs::path& file, const std::string& versio
   if (!fs::exists(file, failure))
     return Error(ErrorCode::not_found, file.string() + ": file not found");
   TRY(check_architecture(file));
-  const auto found = TRY(actions::version_of(file));
+  const auto found = TRY(checks::version_of(file));
   if (found == version) return plan::Release{.version = version, .binary = file, .sha256 = {}};
   return Error(ErrorCode::invalid,
                fmt::format("{} has version {}, expected {}", file.string(), found, version));
@@ -43,9 +43,9 @@ Result<plan::Release> release_in(const fs::path& file, const std::string& versio
 
 Result<fs::path> download(const std::string& version,
                           const plan::Plan& plan,
-                          exec::DownloadOptions options) {
+                          release::DownloadOptions options) {
   options.mirror = plan.release.mirror;
-  const auto binary = TRY(exec::fetch_release(version, exec::this_platform(), options));
+  const auto binary = TRY(release::fetch_release(version, release::this_platform(), options));
   return binary.file;
 }
 
@@ -92,7 +92,7 @@ Result<Releases> find_releases(const plan::Plan& plan,
   }
   if (!sources.given.empty()) {
     TRY(check_architecture(sources.given));
-    const auto given = TRY(actions::version_of(fs::absolute(sources.given)));
+    const auto given = TRY(checks::version_of(fs::absolute(sources.given)));
     if (!nodes.contains(given)) {
       return Error(ErrorCode::invalid,
                    fmt::format("{} has version {}, but the nodes run {}",

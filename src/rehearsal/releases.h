@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actions/preflight.h"
-#include "exec/release_download.h"
+#include "checks/preflight.h"
 #include "playbook/playbook.h"
 #include "rehearsal/cluster_snapshot.h"
+#include "release/release_download.h"
 
 #include <filesystem>
 #include <map>
@@ -20,10 +20,10 @@ struct Releases {
 
 // Where the binary of a running release comes from, in this order.
 struct BinarySources {
-  std::filesystem::path given;          // used if it has the version
-  const actions::Executors& executors;  // copies the binary of a node; empty without access
-  exec::DownloadOptions download;       // for the official binary of the version
-  std::filesystem::path directory;      // for copies
+  std::filesystem::path given;         // used if it has the version
+  const checks::Executors& executors;  // copies the binary of a node; empty without access
+  release::DownloadOptions download;   // for the official binary of the version
+  std::filesystem::path directory;     // for copies
 };
 
 // Returns the releases that the nodes run according to `cluster`, and the plan's, which is

@@ -34,10 +34,10 @@ std::string expected_clients(const playbook::Forecast& forecast, const std::stri
 
 }  // namespace
 
-report::Table traffic_table(const std::vector<monitor::StepTraffic>& traffic) {
-  report::Table table{.heads = {"STEP", "CLIENTS", "MESSAGES", "LOST", "UNANSWERED FOR"},
+output::Table traffic_table(const std::vector<probe::StepTraffic>& traffic) {
+  output::Table table{.heads = {"STEP", "CLIENTS", "MESSAGES", "LOST", "UNANSWERED FOR"},
                       .rows = {}};
-  const auto add = [&](const std::string& step, const monitor::StepTraffic& row) {
+  const auto add = [&](const std::string& step, const probe::StepTraffic& row) {
     table.rows.push_back(
         {step,
          row.client_type,
@@ -45,7 +45,7 @@ report::Table traffic_table(const std::vector<monitor::StepTraffic>& traffic) {
          std::to_string(row.lost),
          base::format_duration(std::chrono::ceil<base::milliseconds>(row.unanswered))});
   };
-  std::map<std::string, monitor::StepTraffic> totals;
+  std::map<std::string, probe::StepTraffic> totals;
   for (const auto& row : traffic) {
     if (row.lost > 0 || row.unanswered >= kNoticeableWait) add(row.step, row);
     auto& total = totals[row.client_type];
@@ -59,11 +59,11 @@ report::Table traffic_table(const std::vector<monitor::StepTraffic>& traffic) {
   return table;
 }
 
-report::Table forecast_table(const playbook::Forecast& sandbox,
-                             const report::RunResult& measured,
+output::Table forecast_table(const playbook::Forecast& sandbox,
+                             const output::RunResult& measured,
                              const plan::ClusterView& at_end,
                              const playbook::Forecast& production) {
-  report::Table table{.heads = {"", "SANDBOX FORECAST", "MEASURED", "PRODUCTION FORECAST"},
+  output::Table table{.heads = {"", "SANDBOX FORECAST", "MEASURED", "PRODUCTION FORECAST"},
                       .rows = {}};
   const auto add_duration = [&](const std::string& name, const StepFilter& includes) {
     base::nanoseconds took{};

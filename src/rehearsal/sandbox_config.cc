@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rehearsal/sandbox_config.h"
 
-#include "actions/server_settings.h"
-#include "gates/server_config.h"
+#include "config/server_config.h"
+#include "config/server_settings.h"
 #include "nats/url.h"
 
 #include <map>
@@ -209,7 +209,7 @@ void place_leafnodes(ConfigValue& config,
 }
 
 void place_jetstream(ConfigValue& config, const SandboxServer& own) {
-  const auto options = actions::jetstream_options(config);
+  const auto options = config::jetstream_options(config);
   remove_all(config, {"store_dir", "storedir"});
   if (!options.enabled) return;
   auto* jetstream = config.find("jetstream");
@@ -250,7 +250,7 @@ ConfigValue make_config(const SandboxServer& own,
   if (auto* block = find_any(config, {"websocket", "ws"})) listen_on(*block, own.websocket_port);
   if (auto* block = config.find("mqtt")) listen_on(*block, own.mqtt_port);
   place_jetstream(config, own);
-  if (auto* directory = gates::resolver_directory(config))
+  if (auto* directory = config::resolver_directory(config))
     *directory = ConfigValue::text((own.node.executor.dir / "accounts").string());
   // The accounts of a remote resolver are preloaded.
   if (auto* resolver = config.find("resolver"); resolver && resolver->is(ConfigValue::Kind::text))

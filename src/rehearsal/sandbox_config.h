@@ -29,7 +29,7 @@ struct SandboxServer {
   plan::Node node = {};
   plan::Node original = {};                              // the node that it stands for
   std::string cluster = {};                              // plan::Plan::cluster_of()
-  nats::ConfigValue original_config = {};                // see gates::read_server_config()
+  nats::ConfigValue original_config = {};                // see config::read_server_config()
   std::map<std::string, std::string> certificates = {};  // of the original, as PEM, by path
   // Storage limits of the running server, "max_memory" and "max_storage" of /varz. A config without
   // limits gets these, because the default depends on the host. Null: unknown.

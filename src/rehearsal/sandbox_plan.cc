@@ -2,7 +2,7 @@
 #include "rehearsal/sandbox_plan.h"
 
 #include "base/files.h"
-#include "exec/proc.h"
+#include "base/proc.h"
 #include "nats/config_writer.h"
 #include "rehearsal/sandbox_certificates.h"
 #include "rehearsal/sandbox_config.h"
@@ -124,9 +124,9 @@ std::vector<int> processes_of(const fs::path& directory) {
   for (const auto& entry : fs::directory_iterator("/proc", failure)) {
     const auto pid = std::atoi(entry.path().filename().c_str());
     if (pid <= 0) continue;
-    const auto command = exec::read_command_line(pid);
+    const auto command = base::read_command_line(pid);
     const bool starts = command.size() == 2 && is_below(command[1]);
-    if ((starts || is_below(exec::read_binary_path(pid).string())) && exec::identify(pid))
+    if ((starts || is_below(base::read_binary_path(pid).string())) && base::identify(pid))
       found.push_back(pid);
   }
   return found;

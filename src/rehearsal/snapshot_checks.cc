@@ -1,56 +1,69 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rehearsal/snapshot_checks.h"
 
-#include "actions/check_streams.h"
-#include "monitor/snapshot_summary.h"
+#include "checks/check_table.h"
+#include "cluster/snapshot_summary.h"
 #include "playbook/preview.h"
 
 #include <fmt/format.h>
 
 namespace rehearsal {
 
-using actions::Finding;
+namespace {
 
-std::vector<Finding> check_snapshot(const plan::Plan& plan,
-                                    const ClusterSnapshot& snapshot,
-                                    const playbook::Playbook& playbook) {
-  std::vector<Finding> findings;
+const findings::Kind kNotInSnapshot(
+    {.id = "not-in-snapshot",
+     .severity = findings::Severity::error,
+     .why = "A rehearsal needs the release and the config of every node.",
+     .explanation = "The plan has a node that the snapshot lacks. The snapshot was probably taken "
+                    "with another plan, or before the node was added."});
+
+const findings::Kind kSnapshotOnly(
+    {.id = "snapshot-only",
+     .severity = findings::Severity::note,
+     .why = "Some checks need the running cluster.",
+     .explanation = "A snapshot has monitoring data and configs. It does not show processes, "
+                    "services, disk space, free ports, edited configs, unlisted servers, clients "
+                    "or logins, so the checks of these did not run."});
+
+}  // namespace
+
+findings::Findings check_snapshot(const plan::Plan& plan,
+                                  const ClusterSnapshot& snapshot,
+                                  const playbook::Playbook& playbook) {
+  findings::Findings found;
+  std::vector<const plan::Node*> nodes;
+  config::ServerConfigs configs;
   for (const auto& node : plan.nodes) {
-    if (!snapshot.find(node.name))
-      findings.push_back({node.name, "not in the snapshot", "take it again with this plan"});
+    nodes.push_back(&node);
+    if (const auto* recorded = snapshot.find(node.name)) {
+      configs.emplace(node.name, recorded->config);
+    } else {
+      found.push_back(kNotInSnapshot.at(
+          node.name, "The snapshot does not have this node.", "Take it again with this plan."));
+    }
   }
-  if (!findings.empty()) return findings;
+  if (!found.empty()) return found;
   const auto now = monitoring_of(snapshot);
-  const auto release = playbook.release;
-  const auto preview = playbook::make_preview(plan, playbook, monitor::observe(plan, now));
-  const auto streams = actions::check_streams(plan, preview.steps, now, nullptr);
-  gates::ServerConfigs configs;
-  for (const auto& node : snapshot.nodes)
-    configs.emplace(node.name, node.config);
-  actions::Executors none;
-  for (const auto& more : {actions::check_cluster(plan, now, release),
-                           actions::check_release_change(release, plan, now),
-                           streams.findings,
-                           actions::check_jetstream(streams.plan, now, release),
-                           actions::check_users(plan, configs),
-                           actions::check_configs(plan, configs),
-                           actions::check_versions(plan, now, none, configs)})
-    findings.insert(findings.end(), more.begin(), more.end());
-  for (const auto& node : plan.nodes) {
-    const auto* recorded = snapshot.find(node.name);
-    if (recorded->os.empty()) continue;
-    if (auto finding = actions::check_free_space(plan, node, recorded->free_bytes))
-      findings.push_back(*std::move(finding));
-  }
-  findings.push_back(
-      {.node = {},
-       .what = fmt::format("snapshot taken at {}; not checked without access to the cluster: "
-                           "processes, current disk space, services, free ports, pending "
-                           "config changes, unlisted servers, clients, logins",
-                           base::format_time(snapshot.taken)),
-       .hint = "run natsctl check before the upgrade",
-       .severity = actions::Severity::note});
-  return findings;
+  const auto preview = playbook::make_preview(plan, playbook, cluster::observe(plan, now));
+  platform::Executors none;
+  found = checks::run_checks({.occasion = checks::Occasion::before_run,
+                              .plan = plan,
+                              .steps = preview.steps,
+                              .release_change = playbook.release,
+                              .nodes = nodes,
+                              .now = now,
+                              .before = {},
+                              .configs = configs,
+                              .hosts = {},
+                              .executors = none,
+                              .poller = nullptr,
+                              .clock = *base::system_clock()});
+  found.push_back(kSnapshotOnly.at(
+      "",
+      fmt::format("The checks saw only the snapshot of {}.", base::format_time(snapshot.taken)),
+      "Run natsctl check before the upgrade."));
+  return found;
 }
 
 }  // namespace rehearsal

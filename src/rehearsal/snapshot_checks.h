@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actions/preflight.h"
+#include "findings/finding.h"
+#include "playbook/playbook.h"
 #include "rehearsal/cluster_snapshot.h"
 
 namespace rehearsal {
 
 // Runs the preflight checks that need no access to the cluster on a snapshot. The last finding is a
 // note that names the checks that were not performed.
-std::vector<actions::Finding> check_snapshot(const plan::Plan& plan,
-                                             const ClusterSnapshot& snapshot,
-                                             const playbook::Playbook& playbook);
+findings::Findings check_snapshot(const plan::Plan& plan,
+                                  const ClusterSnapshot& snapshot,
+                                  const playbook::Playbook& playbook);
 
 }  // namespace rehearsal

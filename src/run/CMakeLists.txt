@@ -1,1 +1,1 @@
-module(run DEPENDS base plan playbook exec monitor gates actions)
+module(run DEPENDS base plan playbook platform cluster probe clients gates checks actions)

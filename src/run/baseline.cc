@@ -9,7 +9,7 @@ namespace {
 
 using base::Json;
 
-Json to_json(const monitor::JetStreamBaseline& jetstream) {
+Json to_json(const cluster::JetStreamBaseline& jetstream) {
   auto streams = Json::object();
   for (const auto& [name, stream] : jetstream.streams)
     streams.set(name,
@@ -48,8 +48,8 @@ bool flag(const Json& list, std::size_t index) {
   return index < list.items().size() && list.items()[index].boolean();
 }
 
-monitor::JetStreamBaseline jetstream_from_json(const Json& json) {
-  monitor::JetStreamBaseline jetstream;
+cluster::JetStreamBaseline jetstream_from_json(const Json& json) {
+  cluster::JetStreamBaseline jetstream;
   for (const auto& [id, name] : json["peers"].fields())
     jetstream.peers[id] = name.text();
   for (const auto& [name, list] : json["streams"].fields()) {
@@ -71,7 +71,7 @@ monitor::JetStreamBaseline jetstream_from_json(const Json& json) {
   return jetstream;
 }
 
-Json to_json(const monitor::NodeBaseline& baseline) {
+Json to_json(const cluster::NodeBaseline& baseline) {
   auto json = Json::object({{"server_id", baseline.server_id},
                             {"version", baseline.version},
                             {"system_account", baseline.system_account},
@@ -101,8 +101,8 @@ Json to_json(const monitor::NodeBaseline& baseline) {
   return json;
 }
 
-monitor::NodeBaseline node_baseline_from_json(const Json& json) {
-  monitor::NodeBaseline baseline{
+cluster::NodeBaseline node_baseline_from_json(const Json& json) {
+  cluster::NodeBaseline baseline{
       .server_id = json["server_id"].text(),
       .version = json["version"].text(),
       .system_account = json["system_account"].text(),
@@ -126,22 +126,22 @@ monitor::NodeBaseline node_baseline_from_json(const Json& json) {
 
 }  // namespace
 
-Json to_json(const monitor::Baseline& baseline) {
+Json to_json(const cluster::Baseline& baseline) {
   auto json = Json::object();
   for (const auto& [node, node_baseline] : baseline)
     json.set(node, to_json(node_baseline));
   return json;
 }
 
-monitor::Baseline baseline_from_json(const Json& json) {
-  monitor::Baseline baseline;
+cluster::Baseline baseline_from_json(const Json& json) {
+  cluster::Baseline baseline;
   for (const auto& [node, fields] : json.fields())
     baseline[node] = node_baseline_from_json(fields);
   return baseline;
 }
 
-monitor::NodeBaseline limit_to_current(monitor::NodeBaseline recorded,
-                                       const monitor::NodeBaseline& now) {
+cluster::NodeBaseline limit_to_current(cluster::NodeBaseline recorded,
+                                       const cluster::NodeBaseline& now) {
   recorded.cluster_clients = std::min(recorded.cluster_clients, now.cluster_clients);
   recorded.clients = std::min(recorded.clients, recorded.cluster_clients);
   for (auto& [account, connections] : recorded.leafs) {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/json.h"
-#include "monitor/sample.h"
+#include "cluster/sample.h"
 
 namespace run {
 
@@ -13,12 +13,12 @@ namespace run {
 //    "":  {"jetstream": {"peers": ["A", "B", "D"],
 //                        "streams": {"APP > ORDERS": [messages, first_seq, last_seq]},
 //                        "consumers": {"APP > ORDERS > DUR": [delivered, ack_floor]}}}}
-base::Json to_json(const monitor::Baseline& baseline);
+base::Json to_json(const cluster::Baseline& baseline);
 
 // Returns the recorded baseline, with the numbers of clients and leaf nodes limited to the current
 // ones.
-monitor::NodeBaseline limit_to_current(monitor::NodeBaseline recorded,
-                                       const monitor::NodeBaseline& now);
-monitor::Baseline baseline_from_json(const base::Json& json);
+cluster::NodeBaseline limit_to_current(cluster::NodeBaseline recorded,
+                                       const cluster::NodeBaseline& now);
+cluster::Baseline baseline_from_json(const base::Json& json);
 
 }  // namespace run

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/drift.h"
 
-#include "monitor/snapshot_summary.h"
+#include "cluster/snapshot_summary.h"
 
 #include <fmt/format.h>
 
@@ -13,7 +13,7 @@ std::string find_node_drift(const plan::Plan& plan,
                             const RunState& state,
                             const plan::Node& node,
                             const nats::Varz& varz) {
-  if (auto mismatch = monitor::mismatch(plan, node, varz); !mismatch.empty()) return mismatch;
+  if (auto mismatch = cluster::mismatch(plan, node, varz); !mismatch.empty()) return mismatch;
   const auto at = state.before.find(node.name);
   const auto previous = at == state.before.end() ? std::string() : at->second.version;
   const auto& release = plan.release.version;
@@ -29,7 +29,7 @@ std::string find_node_drift(const plan::Plan& plan,
 
 std::optional<std::string> find_drift(const plan::Plan& plan,
                                       const RunState& state,
-                                      const monitor::Snapshot& now,
+                                      const cluster::Snapshot& now,
                                       const std::set<std::string>& recreated_nodes) {
   for (const auto& node : plan.nodes) {
     const auto* sample = now.find(node.name);

@@ -22,7 +22,7 @@ namespace run {
 //   recreated by its platform          the new one, before its upgrade (recreated_nodes())
 std::optional<std::string> find_drift(const plan::Plan& plan,
                                       const RunState& state,
-                                      const monitor::Snapshot& now,
+                                      const cluster::Snapshot& now,
                                       const std::set<std::string>& recreated_nodes = {});
 
 }  // namespace run

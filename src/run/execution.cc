@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/execution.h"
 
-#include "exec/for_each_node_parallel.h"
+#include "cluster/snapshot_summary.h"
 #include "gates/conditions.h"
-#include "monitor/snapshot_summary.h"
+#include "platform/for_each_node_parallel.h"
 #include "run/baseline.h"
 
 #include <algorithm>
@@ -24,7 +24,7 @@ std::map<std::string, std::uint64_t> find_server_pids(RunnerContext& context,
   }
   std::mutex mutex;
   std::map<std::string, std::uint64_t> pids;
-  exec::for_each_node_parallel(reachable, [&](const plan::Node& node) {
+  platform::for_each_node_parallel(reachable, [&](const plan::Node& node) {
     const auto facts = context.executors.at(node.name)->facts();
     const std::lock_guard guard(mutex);
     if (facts && facts->running)
@@ -50,10 +50,10 @@ Execution::Execution(RunnerContext& runner_context,
       steps(context, recorder, leases) {}
 
 // A stream without a visible leader would be missing from a baseline, and its loss unnoticed.
-base::Result<void> Execution::check_complete(const monitor::Snapshot& snapshot) const {
+base::Result<void> Execution::check_complete(const cluster::Snapshot& snapshot) const {
   const auto& nodes = snapshot.nodes;
   if (std::none_of(nodes.begin(), nodes.end(), [](const auto& node) {
-        return monitor::has_jetstream(node.second);
+        return cluster::has_jetstream(node.second);
       }))
     return {};
   const auto results = gates::evaluate(
@@ -64,7 +64,7 @@ base::Result<void> Execution::check_complete(const monitor::Snapshot& snapshot) 
                      "cannot record the state of JetStream: " + gates::describe_unmet(results));
 }
 
-base::Result<monitor::Snapshot> Execution::wait_for_complete_snapshot(const playbook::Step& step) {
+base::Result<cluster::Snapshot> Execution::wait_for_complete_snapshot(const playbook::Step& step) {
   constexpr auto kSnapshotInterval = std::chrono::milliseconds(250);
   const auto end = context.clock.now() + context.plan.policy.gates.timeout;
   for (;;) {
@@ -78,26 +78,26 @@ base::Result<monitor::Snapshot> Execution::wait_for_complete_snapshot(const play
   }
 }
 
-base::Result<void> Execution::record_baseline(const monitor::Snapshot& snapshot,
+base::Result<void> Execution::record_baseline(const cluster::Snapshot& snapshot,
                                               const std::vector<std::string>& nodes,
                                               const std::string& version) {
   const auto pids = find_server_pids(context, nodes);
-  monitor::Baseline baseline;
+  cluster::Baseline baseline;
   for (const auto& node : nodes) {
     const auto* sample = snapshot.find(node);
     if (sample == nullptr || !sample->varz) continue;
     auto& before = baseline[node];
-    before = monitor::node_baseline(node, snapshot);
+    before = cluster::node_baseline(node, snapshot);
     if (!version.empty()) before.version = version;
     if (const auto pid = pids.find(node); pid != pids.end()) before.server_pid = pid->second;
   }
   // The JetStream state is recorded per node before its change, and once for the cluster, from the
   // first complete snapshot.
   const bool is_first =
-      !state().before.contains(monitor::kWholeCluster) && check_complete(snapshot);
+      !state().before.contains(cluster::kWholeCluster) && check_complete(snapshot);
   for (const auto& node : nodes) {
     if (!baseline.contains(node) || !baseline[node].jetstream) continue;
-    if (is_first) baseline[monitor::kWholeCluster].jetstream = baseline[node].jetstream;
+    if (is_first) baseline[cluster::kWholeCluster].jetstream = baseline[node].jetstream;
     if (state().before.empty()) baseline[node].jetstream.reset();
   }
   return recorder.record({.kind = EventKind::baseline_recorded, .data = to_json(baseline)});

@@ -40,12 +40,12 @@ struct Execution {
   }
 
   // Fails unless the snapshot shows every stream and consumer with its leader.
-  base::Result<void> check_complete(const monitor::Snapshot& snapshot) const;
-  base::Result<monitor::Snapshot> wait_for_complete_snapshot(const playbook::Step& step);
+  base::Result<void> check_complete(const cluster::Snapshot& snapshot) const;
+  base::Result<cluster::Snapshot> wait_for_complete_snapshot(const playbook::Step& step);
 
   // Records the state of the nodes, with which gates compare the state after a change.
   // `version`: recorded instead of the current one, unless empty.
-  base::Result<void> record_baseline(const monitor::Snapshot& snapshot,
+  base::Result<void> record_baseline(const cluster::Snapshot& snapshot,
                                      const std::vector<std::string>& nodes,
                                      const std::string& version = {});
 

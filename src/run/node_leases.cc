@@ -2,7 +2,7 @@
 #include "run/node_leases.h"
 
 #include "base/text.h"
-#include "exec/for_each_node_parallel.h"
+#include "platform/for_each_node_parallel.h"
 
 #include <mutex>
 
@@ -50,12 +50,12 @@ void NodeLeases::for_each_node(const std::vector<std::string>& nodes,
       action(name);
     }
   }
-  exec::for_each_node_parallel(found, [&](const plan::Node& node) { action(node.name); });
+  platform::for_each_node_parallel(found, [&](const plan::Node& node) { action(node.name); });
 }
 
 // An empty `owner_state` forbids taking over leases.
-Result<void> NodeLeases::take_lease(exec::Executor& executor,
-                                    const exec::Executor::Lease& lease,
+Result<void> NodeLeases::take_lease(platform::Executor& executor,
+                                    const platform::Executor::Lease& lease,
                                     const OwnerState& owner_state) {
   auto taken = executor.take_lease(lease, clock_.wall());
   if (taken || taken.error().code != ErrorCode::refused || !owner_state) return taken;
@@ -78,7 +78,7 @@ Result<void> NodeLeases::take_lease(exec::Executor& executor,
 }
 
 Result<void> NodeLeases::take(const std::string& node, const OwnerState& owner_state) {
-  const exec::Executor::Lease lease{
+  const platform::Executor::Lease lease{
       .owner = owner_.text(), .host = owner_.host, .expires = clock_.wall() + kLeaseDuration};
   auto taken = take_lease(*executors_.at(node), lease, owner_state);
   if (!taken) return std::move(taken).error().in(fmt::format("node '{}'", node));
@@ -140,10 +140,10 @@ void NodeLeases::keep() {
 }
 
 // Returns the owner whose lease on this node may be released by this run.
-std::string NodeLeases::releasable_owner(exec::Executor& executor,
+std::string NodeLeases::releasable_owner(platform::Executor& executor,
                                          const OwnerState& owner_state) const {
   const auto held =
-      this->held() ? Result<std::optional<exec::Executor::Lease>>({}) : executor.read_lease();
+      this->held() ? Result<std::optional<platform::Executor::Lease>>({}) : executor.read_lease();
   const bool is_stale_own_lease = held && *held && (*held)->host == owner_.host &&
                                   LeaseOwner::parse((*held)->owner).run == owner_.run &&
                                   owner_state((*held)->owner) == Holder::dead_and_resumable;

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/clock.h"
-#include "exec/executor.h"
+#include "platform/executor.h"
 
 #include <chrono>
 #include <functional>
@@ -34,7 +34,7 @@ struct LeaseOwner {
 // whose process may be alive, require the operator's confirmation (`take_over`).
 class NodeLeases {
  public:
-  using Executors = std::map<std::string, std::unique_ptr<exec::Executor>>;
+  using Executors = std::map<std::string, std::unique_ptr<platform::Executor>>;
 
   // State of a lease's owner on this host.
   enum class Holder {
@@ -88,9 +88,9 @@ class NodeLeases {
   void for_each_node(const std::vector<std::string>& nodes,
                      const std::function<void(const std::string& node)>& action) const;
   std::vector<std::string> all_nodes() const;
-  std::string releasable_owner(exec::Executor& executor, const OwnerState& owner_state) const;
-  base::Result<void> take_lease(exec::Executor& executor,
-                                const exec::Executor::Lease& lease,
+  std::string releasable_owner(platform::Executor& executor, const OwnerState& owner_state) const;
+  base::Result<void> take_lease(platform::Executor& executor,
+                                const platform::Executor::Lease& lease,
                                 const OwnerState& owner_state);
 
   const plan::Plan& plan_;

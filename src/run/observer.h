@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "monitor/sample.h"
+#include "cluster/sample.h"
 #include "run/event.h"
 
 namespace run {
@@ -15,7 +15,7 @@ class Observer {
 
   // Called several times per second while the run waits, with the latest snapshot for live views.
   // Not journaled.
-  virtual void on_snapshot(const monitor::Snapshot& snapshot) = 0;
+  virtual void on_snapshot(const cluster::Snapshot& snapshot) = 0;
 };
 
 }  // namespace run

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/recovery.h"
 
-#include "actions/preflight.h"
+#include "checks/preflight.h"
 #include "run/rollback_steps.h"
 
 #include <algorithm>
@@ -106,14 +106,14 @@ std::string Recovery::blocker(const std::string& node) const {
   if (!was_started || !run_.context.plan.is_member(node) || before == state.before.end()) return {};
   auto& context = run_.context;
   const auto reason =
-      actions::rollback_blocker(context.plan, context.poller.poll_now(), node, before->second);
+      checks::rollback_blocker(context.plan, context.poller.poll_now(), node, before->second);
   if (reason.empty()) return {};
   auto& executor = *context.executors.at(node);
   const auto facts = executor.facts();
   const bool has_exited = facts && !facts->running;
   const bool wrote_nothing =
-      has_exited && actions::exited_before_opening_store(executor.last_output(kLastLogLines),
-                                                         before->second.server_pid);
+      has_exited && checks::exited_before_opening_store(executor.last_output(kLastLogLines),
+                                                        before->second.server_pid);
   return wrote_nothing ? std::string() : reason;
 }
 

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/recreated_nodes.h"
 
-#include "monitor/snapshot_summary.h"
+#include "cluster/snapshot_summary.h"
 
 #include <fmt/format.h>
 
 namespace run {
 
-std::set<std::string> find_recreated_nodes(const Execution& run, const monitor::Snapshot& now) {
+std::set<std::string> find_recreated_nodes(const Execution& run, const cluster::Snapshot& now) {
   std::set<std::string> result;
   const auto& plan = run.context.plan;
   const auto& release = plan.release.version;
@@ -18,7 +18,7 @@ std::set<std::string> find_recreated_nodes(const Execution& run, const monitor::
         sample != nullptr && sample->varz && before != run.state().before.end() &&
         sample->varz->version == release && before->second.version != release &&
         sample->varz->server_id != before->second.server_id &&
-        !run.state().has_started(node.name) && monitor::mismatch(plan, node, *sample->varz).empty();
+        !run.state().has_started(node.name) && cluster::mismatch(plan, node, *sample->varz).empty();
     if (!runs_release) continue;
     const auto facts = run.context.executors.at(node.name)->facts();
     if (facts && facts->running && facts->running->release == release) result.insert(node.name);

@@ -12,7 +12,7 @@ namespace run {
 
 // Returns the nodes that already run the new release as another server, installed by this run
 // according to their executor. Excludes upgrades by an operator.
-std::set<std::string> find_recreated_nodes(const Execution& run, const monitor::Snapshot& now);
+std::set<std::string> find_recreated_nodes(const Execution& run, const cluster::Snapshot& now);
 
 // Marks the steps of such a node up to its start as done; the remaining steps and gates run as
 // usual. Returns whether any changing step was skipped. Does nothing for other nodes.

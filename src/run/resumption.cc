@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/resumption.h"
 
-#include "monitor/snapshot_summary.h"
+#include "cluster/snapshot_summary.h"
 #include "run/baseline.h"
 #include "run/rollback_steps.h"
 
@@ -75,12 +75,12 @@ Result<void> Resumption::lower_client_baseline() {
   const auto node = run_.state().node_in_progress();
   const auto recorded = run_.state().before.find(node);
   if (node.empty() || recorded == run_.state().before.end()) return {};
-  const auto now = monitor::node_baseline(node, run_.context.poller.poll_now());
+  const auto now = cluster::node_baseline(node, run_.context.poller.poll_now());
   const auto lowered = limit_to_current(recorded->second, now);
   if (lowered == recorded->second) return {};
   return run_.recorder.record({.kind = EventKind::baseline_recorded,
                                .node = node,
-                               .data = to_json(monitor::Baseline{{node, lowered}})});
+                               .data = to_json(cluster::Baseline{{node, lowered}})});
 }
 
 }  // namespace run

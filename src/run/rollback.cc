@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/rollback.h"
 
-#include "monitor/snapshot_summary.h"
+#include "cluster/snapshot_summary.h"
 #include "playbook/playbook.h"
 #include "run/control_request.h"
 #include "run/drift.h"
@@ -195,7 +195,7 @@ bool Rollback::is_upgraded(const std::string& node) const {
 
 // A node that is partly changed or down comes first, and the JetStream meta leader last (I9).
 std::string Rollback::next_to_roll_back(const std::vector<std::string>& nodes) const {
-  auto view = monitor::observe(run_.context.plan, run_.context.poller.poll_now());
+  auto view = cluster::observe(run_.context.plan, run_.context.poller.poll_now());
   const auto rank = [&](const std::string& node) {
     const auto& seen = view.nodes[node];
     return std::tuple(

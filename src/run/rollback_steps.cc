@@ -54,9 +54,7 @@ std::vector<playbook::Step> rollback_steps(const RunState& state, const std::str
 }
 
 bool keeps_release(const playbook::Steps& steps) {
-  return std::any_of(steps.list.begin(), steps.list.end(), [](const playbook::Step& step) {
-    return playbook::release_of(step) == playbook::ReleaseChange::none;
-  });
+  return playbook::release_change_of(steps) == playbook::ReleaseChange::none;
 }
 
 std::vector<std::string> nodes_to_roll_back(const RunState& state) {

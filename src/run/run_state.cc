@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/run_state.h"
 
-#include "monitor/message_ledger.h"
 #include "playbook/reorder_nodes.h"
+#include "probe/message_ledger.h"
 #include "run/baseline.h"
 #include "run/control_request.h"
 
@@ -69,7 +69,7 @@ void stop(RunState& state, const Event& event, Phase phase) {
   state.exit_code = exit_code;
   state.newly_lost_messages = 0;  // the final ledger includes them
   if (exit_code == kPaused || exit_code == kMessagesLost || phase == Phase::interrupted)
-    state.lost_messages += monitor::ProbeResult::from_json(event.data["traffic"]).handover.lost;
+    state.lost_messages += probe::ProbeResult::from_json(event.data["traffic"]).handover.lost;
 }
 
 void resume(RunState& state) {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actions/scaled_group.h"
-#include "monitor/sample.h"
+#include "cluster/sample.h"
 #include "playbook/step.h"
 #include "run/event.h"
 #include "run/exit_code.h"
@@ -30,7 +30,7 @@ struct RunState {
   std::string command;    // "upgrade"
   std::string plan_file;  // path as specified; the text is stored next to the journal
   playbook::Steps steps;
-  monitor::Baseline before;
+  cluster::Baseline before;
   Phase phase = Phase::running;
   std::optional<int> exit_code;  // of the last regular exit; nullopt: running or killed
   std::string reason;            // the latest reason for `phase`

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/runner.h"
 
-#include "actions/preflight.h"
 #include "actions/reconnects.h"
 #include "actions/server.h"
 #include "base/text.h"
-#include "monitor/raft_groups.h"
-#include "monitor/snapshot_summary.h"
+#include "checks/check_table.h"
+#include "checks/preflight.h"
+#include "cluster/raft_groups.h"
+#include "cluster/snapshot_summary.h"
 #include "playbook/playbook.h"
 #include "playbook/reorder_nodes.h"
 #include "run/baseline.h"
@@ -79,7 +80,7 @@ Result<bool> Runner::update_node_order(const Step& next) {
   if (started.contains(next.node) && !next.type().starts_member()) return false;
   auto& servers = run_.context.poller;
   // A poll must not delay the start.
-  const auto view = monitor::observe(
+  const auto view = cluster::observe(
       run_.context.plan, started.contains(next.node) ? servers.latest() : servers.poll_now());
   const auto order = playbook::reorder_remaining(state().steps, started, view);
   if (!order) return false;
@@ -170,13 +171,13 @@ Result<void> Runner::check_config(const std::string& node) const {
   const auto& context = run_.context;
   const auto& steps = state().steps.list;
   if (std::ranges::find(steps, playbook::kPreflight, &Step::action) == steps.end()) return {};
-  std::vector<std::string> errors;
-  for (const auto& finding : actions::check_next_config(
-           context.plan, node, context.executors, state().steps, context.poller)) {
-    if (finding.severity == actions::Severity::error) errors.push_back(finding.sentence());
-  }
-  if (errors.empty()) return {};
-  return Error(ErrorCode::refused, base::join(errors, "\n"));
+  const auto found = checks::check_nodes(checks::Occasion::before_node,
+                                         context.plan,
+                                         state().steps,
+                                         {node},
+                                         state().before,
+                                         {context.executors, context.poller, context.clock});
+  return findings::refusal(found, context.plan.policy.accept);
 }
 
 // The verification of an earlier process says nothing about the cluster now (I14).
@@ -236,7 +237,7 @@ Result<Outcome> Runner::final_outcome() {
   if (options.find_outdated_servers && state().command == kUpgrade) {
     if (auto servers = options.find_outdated_servers(); !servers.empty())
       return Outcome{.exit_code = kHalted, .text = std::move(servers)};
-    const auto rule = actions::find_late_incompatibility(
+    const auto rule = checks::find_late_incompatibility(
         run_.context.plan, state().steps, run_.context.poller.poll_now(), state().before);
     if (!rule.empty()) {
       return Outcome{EventKind::run_finished,
@@ -270,11 +271,11 @@ Result<Outcome> Runner::end(Outcome outcome) {
               .text = outcome.text,
               .data = base::Json::object({{"exit_code", outcome.exit_code}})};
   if (run_.options.traffic) event.data.set("traffic", run_.options.traffic());
-  const auto before = state().before.find(monitor::kWholeCluster);
+  const auto before = state().before.find(cluster::kWholeCluster);
   if (before != state().before.end() && before->second.jetstream) {
-    monitor::Baseline now;
-    now[monitor::kWholeCluster].jetstream =
-        monitor::make_jetstream_baseline(run_.context.poller.latest());
+    cluster::Baseline now;
+    now[cluster::kWholeCluster].jetstream =
+        cluster::make_jetstream_baseline(run_.context.poller.latest());
     event.data.set("jetstream", to_json(now));
   }
   // Release the leases first: after the final event no process would release them.

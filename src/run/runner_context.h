@@ -25,8 +25,8 @@ using WaitAtGate = std::function<base::Result<void>(const gates::GateRequest&)>;
 struct RunnerContext {
   const plan::Plan& plan;
   const std::vector<actions::Action>& actions;
-  std::map<std::string, std::unique_ptr<exec::Executor>>& executors;
-  monitor::Poller& poller;
+  std::map<std::string, std::unique_ptr<platform::Executor>>& executors;
+  cluster::Poller& poller;
   base::Clock& clock;
   // Blocks until the gate has passed: GateWaiter::wait() and GateResult::status().
   WaitAtGate wait_at_gate;

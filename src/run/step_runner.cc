@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/step_runner.h"
 
-#include "actions/config_digest.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "exec/last_output.h"
+#include "checks/config_digest.h"
+#include "platform/last_output.h"
 #include "playbook/playbook.h"
 
 #include <algorithm>
@@ -148,7 +148,7 @@ std::function<std::string()> StepRunner::exit_of_started_server(const playbook::
   auto* executor = at->second.get();
   return [this,
           executor,
-          running = std::optional<exec::ProcessId>(),
+          running = std::optional<base::ProcessId>(),
           checked = context_.clock.now()]() mutable {
     if (context_.clock.now() - checked < kServerCheckInterval) return std::string();
     checked = context_.clock.now();
@@ -160,7 +160,7 @@ std::function<std::string()> StepRunner::exit_of_started_server(const playbook::
     const auto runs = running ? executor->runs(*running) : Result<bool>(false);
     if (!runs || *runs) return std::string();
     return "the server exited" +
-           exec::last_output_of(*executor, running.value_or(exec::ProcessId()));
+           platform::last_output_of(*executor, running.value_or(base::ProcessId()));
   };
 }
 
@@ -254,7 +254,7 @@ Result<void> StepRunner::apply_and_wait(const playbook::Step& step, const std::s
   const auto* node = context_.plan.find(step.node);
   if (node != nullptr && step.args.contains(playbook::kUnless)) {
     auto context = action_context(step, stop);
-    if (actions::has_loaded_config(context, *node)) {
+    if (checks::has_loaded_config(context, *node)) {
       notes_.emplace_back("skipped: the server has already loaded its config");
       return {};
     }
@@ -269,7 +269,7 @@ Result<void> StepRunner::execute(const playbook::Step& step, const std::stop_tok
   last_progress_at_.reset();
   similar_progress_at_.clear();
   const bool is_quick = step.type().needs_leases() || step.gate;
-  context_.poller.set_pace(is_quick ? monitor::Poller::Pace::fast : monitor::Poller::Pace::normal);
+  context_.poller.set_pace(is_quick ? cluster::Poller::Pace::fast : cluster::Poller::Pace::normal);
   TRY(recorder_.record({.kind = EventKind::step_started,
                         .step = step.id,
                         .node = step.node,

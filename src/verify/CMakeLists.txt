@@ -1,1 +1,1 @@
-module(verify DEPENDS base plan playbook monitor run)
+module(verify DEPENDS base plan playbook probe run)

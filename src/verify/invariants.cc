@@ -3,7 +3,7 @@
 
 #include "base/contains.h"
 #include "base/text.h"
-#include "monitor/message_ledger.h"
+#include "probe/message_ledger.h"
 #include "run/exit_code.h"
 #include "verify/timeline.h"
 
@@ -410,7 +410,7 @@ Violations handover_clients_lose_nothing(const Timeline& timeline) {
         since = event.time;
       const auto* ledger = is_end(event) ? event.data.find("traffic") : nullptr;
       if (ledger == nullptr || timeline.lost_servers(since, event.time)) continue;
-      const auto lost = monitor::ProbeResult::from_json(*ledger).handover.lost;
+      const auto lost = probe::ProbeResult::from_json(*ledger).handover.lost;
       if (lost > 0)
         result.push_back(
             found(fmt::format("handover subscribers lost {} confirmed messages", lost),

@@ -2,9 +2,9 @@
 #include "tests/containers/compose_cluster.h"
 
 #include "base/files.h"
-#include "monitor/http_monitoring_client.h"
-#include "monitor/snapshot_summary.h"
-#include "monitor/take_sample.h"
+#include "cluster/http_monitoring_client.h"
+#include "cluster/snapshot_summary.h"
+#include "cluster/take_sample.h"
 #include "tests/support/eventually.h"
 
 #include <algorithm>
@@ -51,7 +51,7 @@ ComposeCluster::ComposeCluster(const std::string& engine, std::string stop_signa
   support::eventually("the mesh is full", [&] {
     return std::all_of(kNames.begin(), kNames.end(), [&](const std::string& name) {
       const auto sample = fetch_sample(name);
-      return monitor::route_peers(sample).size() + 1 >= kNames.size();
+      return cluster::route_peers(sample).size() + 1 >= kNames.size();
     });
   });
   for (const auto& name : kNames) {
@@ -191,11 +191,11 @@ void ComposeCluster::make(const std::string& name) {
   engine_.post("/containers/" + container_of(name) + "/start");
 }
 
-monitor::Sample ComposeCluster::fetch_sample(const std::string& name) const {
+cluster::Sample ComposeCluster::fetch_sample(const std::string& name) const {
   const auto clock = base::system_clock();
-  monitor::HttpMonitoringClient server(address_of(name, 8222));
-  monitor::SampleHistory memory;
-  return monitor::take_sample(server, name, memory, *clock);
+  cluster::HttpMonitoringClient server(address_of(name, 8222));
+  cluster::SampleHistory memory;
+  return cluster::take_sample(server, name, memory, *clock);
 }
 
 }  // namespace containers

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "monitor/sample.h"
+#include "cluster/sample.h"
 #include "tests/containers/engine_lab.h"
 #include "tests/containers/natsctl.h"
 
@@ -57,7 +57,7 @@ class ComposeCluster {
  private:
   void make_network();
   void make(const std::string& name);
-  monitor::Sample fetch_sample(const std::string& name) const;
+  cluster::Sample fetch_sample(const std::string& name) const;
 
   EngineLab engine_;
   std::filesystem::path compose_;

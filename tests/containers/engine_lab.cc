@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/containers/engine_lab.h"
 
-#include "exec/container_set.h"
-#include "exec/process.h"
+#include "base/process.h"
+#include "platform/container/container_set.h"
 #include "tests/project_paths.h"
 
 #include <cstdlib>
@@ -45,7 +45,7 @@ EngineLab::EngineLab(std::string type, EngineAccess access, const std::string& n
   if (descriptor < 0 || ::setns(descriptor, CLONE_NEWNET) != 0)
     throw std::runtime_error(entrance + " cannot be entered");
   ::close(descriptor);
-  engine_ = exec::make_engine({.type = type_, .socket = socket()});
+  engine_ = platform::make_engine({.type = type_, .socket = socket()});
   if (access_ == EngineAccess::ssh) script({"ssh"});
 }
 
@@ -60,11 +60,11 @@ EngineLab::~EngineLab() {
 }
 
 std::string EngineLab::script(const std::vector<std::string>& words) const {
-  exec::Command command{{support::in_project("tests/containers/engine")}, std::chrono::minutes(2)};
+  base::Command command{{support::in_project("tests/containers/engine")}, std::chrono::minutes(2)};
   command.argv.insert(command.argv.end(), words.begin(), words.end());
   command.environment = {
       {"ENGINE_ID", id_}, {"ENGINE_DIR", "/tmp/" + id_}, {"ENGINE_NET", network_}};
-  const auto outcome = exec::run_command(command);
+  const auto outcome = base::run_command(command);
   if (!outcome) throw std::runtime_error(outcome.error().what);
   if (!outcome->ok()) throw std::runtime_error("engine " + words.front() + ": " + outcome->output);
   return outcome->output;
@@ -95,7 +95,7 @@ std::filesystem::path EngineLab::archive_of(const support::Release& release,
 }
 
 void EngineLab::load(const std::filesystem::path& archive) {
-  exec::EngineRequest request{.method = "POST", .path = "/images/load"};
+  platform::EngineRequest request{.method = "POST", .path = "/images/load"};
   request.type = "application/x-tar";
   request.file = archive;
   value(engine_->request(request));
@@ -144,7 +144,7 @@ ContainerHost::ContainerHost(EngineLab& lab) : engine(lab) {
 
 ContainerHost::~ContainerHost() {
   for (const auto& name :
-       {kName, exec::new_container_name(kName), exec::previous_container_name(kName)})
+       {kName, platform::new_container_name(kName), platform::previous_container_name(kName)})
     engine.remove(name);
 }
 

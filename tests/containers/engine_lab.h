@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "exec/engine.h"
+#include "platform/container/engine.h"
 #include "tests/support/executor_contract.h"
 #include "tests/support/temp_dir.h"
 
@@ -54,7 +54,7 @@ class EngineLab {
   std::string id_;
   std::string network_;
   support::TempDir dir_;
-  std::unique_ptr<exec::Engine> engine_;
+  std::unique_ptr<platform::Engine> engine_;
   int own_network_;  // the test's original namespace
 };
 

@@ -2,10 +2,10 @@
 
 // One plan upgrades a cluster with different executors, under traffic.
 #include "base/files.h"
-#include "exec/process.h"
-#include "monitor/http_monitoring_client.h"
-#include "monitor/snapshot_summary.h"
-#include "monitor/take_sample.h"
+#include "base/process.h"
+#include "cluster/http_monitoring_client.h"
+#include "cluster/snapshot_summary.h"
+#include "cluster/take_sample.h"
 #include "tests/containers/engine_lab.h"
 #include "tests/containers/natsctl.h"
 #include "tests/lab/lab.h"
@@ -54,7 +54,7 @@ class MixedCluster {
                                {"HostConfig", host}}));
     engine_.post("/containers/nats-b/start");
     natsctl.dir().file("d.conf", config("D"));
-    REQUIRE(exec::start_detached({.argv = {old_server().binary.string(), "-c", path("d.conf")},
+    REQUIRE(base::start_detached({.argv = {old_server().binary.string(), "-c", path("d.conf")},
                                   .log = path("d.log"),
                                   .directory = {},
                                   .environment = {}}));
@@ -62,7 +62,7 @@ class MixedCluster {
         "the mesh is full",
         [&] {
           return std::all_of(kMembers.begin(), kMembers.end(), [&](const auto& member) {
-            return monitor::route_peers(fetch_sample(member.first)).size() + 1 >= kMembers.size();
+            return cluster::route_peers(fetch_sample(member.first)).size() + 1 >= kMembers.size();
           });
         },
         std::chrono::minutes(1));
@@ -110,11 +110,11 @@ class MixedCluster {
     return natsctl.dir().file("plan.yaml", text).string();
   }
 
-  monitor::Sample fetch_sample(const std::string& member) const {
+  cluster::Sample fetch_sample(const std::string& member) const {
     const auto clock = base::system_clock();
-    monitor::HttpMonitoringClient server(*plan::parse_address(at(member, 822)));
-    monitor::SampleHistory memory;
-    return monitor::take_sample(server, member, memory, *clock);
+    cluster::HttpMonitoringClient server(*plan::parse_address(at(member, 822)));
+    cluster::SampleHistory memory;
+    return cluster::take_sample(server, member, memory, *clock);
   }
 
   containers::Natsctl natsctl;
@@ -155,7 +155,7 @@ TEST_SUITE("rehearsal: containers") {
       const auto sample = cluster.fetch_sample(member);
       REQUIRE(sample.varz);
       CHECK(sample.varz->version == new_server().version);
-      CHECK(monitor::route_peers(sample).size() == kMembers.size() - 1);
+      CHECK(cluster::route_peers(sample).size() == kMembers.size() - 1);
     }
   }
 }

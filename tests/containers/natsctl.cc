@@ -2,7 +2,7 @@
 #include "tests/containers/natsctl.h"
 
 #include "base/files.h"
-#include "exec/process.h"
+#include "base/process.h"
 #include "tests/project_paths.h"
 
 #include <csignal>
@@ -21,7 +21,7 @@ void Natsctl::start(const std::vector<std::string>& words) {
   argv.insert(argv.end(), words.begin(), words.end());
   const auto log = dir_ / "natsctl.log";
   std::filesystem::remove(log);
-  pid_ = *exec::start_detached({.argv = argv, .log = log, .directory = {}, .environment = {}});
+  pid_ = *base::start_detached({.argv = argv, .log = log, .directory = {}, .environment = {}});
 }
 
 void Natsctl::kill() {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // End-to-end upgrades of three containers of a Compose project, under traffic.
-#include "exec/container_set.h"
-#include "monitor/http_monitoring_client.h"
-#include "monitor/nats_connection.h"
-#include "monitor/probe_connection.h"
+#include "cluster/http_monitoring_client.h"
+#include "net/nats_connection.h"
+#include "platform/container/container_set.h"
+#include "probe/probe_connection.h"
 #include "tests/containers/compose_cluster.h"
 #include "tests/support/eventually.h"
 #include "tests/support/wire.h"
@@ -88,8 +88,8 @@ void upgrade_and_be_killed(const std::string& type) {
     CHECK(cluster.restarted(name));
     const auto now = cluster.engine().inspect(ComposeCluster::container_of(name));
     check_is_like(now, cluster.before(name));
-    const auto previous =
-        cluster.engine().inspect(exec::previous_container_name(ComposeCluster::container_of(name)));
+    const auto previous = cluster.engine().inspect(
+        platform::previous_container_name(ComposeCluster::container_of(name)));
     CHECK(previous["Id"].text() == cluster.before(name)["Id"].text());
     CHECK_FALSE(previous["State"]["Running"].boolean());
   }
@@ -192,11 +192,11 @@ TEST_SUITE("rehearsal: containers") {
       CAPTURE(engine);
       ComposeCluster cluster(engine, "SIGUSR2");
       cluster.write_plan(cluster.archive_of(new_server()), true);
-      monitor::ConnectSettings settings;
+      net::ConnectSettings settings;
       settings.servers = {
-          monitor::client_url(ComposeCluster::address_of(ComposeCluster::kNames[0], 4222))};
-      settings.reconnect = monitor::ConnectSettings::Reconnect::forever;
-      const auto client = monitor::NatsConnection::open(settings);
+          net::client_url(ComposeCluster::address_of(ComposeCluster::kNames[0], 4222))};
+      settings.reconnect = net::ConnectSettings::Reconnect::forever;
+      const auto client = net::NatsConnection::open(settings);
       REQUIRE(client);
       const auto done = cluster.natsctl.run({"upgrade", cluster.plan(), "--yes"});
       CAPTURE(done.text);
@@ -233,9 +233,9 @@ TEST_SUITE("rehearsal: containers") {
       for (const auto& name : ComposeCluster::kNames) {
         const auto address = ComposeCluster::address_of(name, 8222);
         const auto loaded = [&] {
-          monitor::HttpMonitoringClient server(address);
+          cluster::HttpMonitoringClient server(address);
           const auto varz =
-              server.request(monitor::MonitoringEndpoint::varz, {}, std::chrono::seconds(5));
+              server.request(cluster::MonitoringEndpoint::varz, {}, std::chrono::seconds(5));
           REQUIRE(varz);
           return (*varz)["config_load_time"].text();
         };

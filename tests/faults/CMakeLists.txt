@@ -7,8 +7,8 @@ target_precompile_headers(natsctl_with_defects REUSE_FROM standard_library)
 # Next to natsctl, where it finds the bundled brokers.
 set_target_properties(natsctl_with_defects PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
-add_executable(defects_tests EXCLUDE_FROM_ALL defects/defects_test.cc ../rehearsal/testbed.cc ../rehearsal/jetstream_client.cc)
-target_link_libraries(defects_tests PRIVATE faults run actions monitor test_support test_main doctest::doctest)
+add_executable(defects_tests EXCLUDE_FROM_ALL defects/defects_test.cc ../e2e/testbed.cc ../e2e/jetstream_client.cc)
+target_link_libraries(defects_tests PRIVATE faults run actions cluster probe test_support test_main doctest::doctest)
 target_compile_definitions(defects_tests PRIVATE PROGRAM_WITH_DEFECTS="$<TARGET_FILE:natsctl_with_defects>")
 target_precompile_headers(defects_tests REUSE_FROM standard_library)
 add_dependencies(defects_tests natsctl_with_defects natsctl brokers)

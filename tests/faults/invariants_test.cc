@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "monitor/message_ledger.h"
+#include "probe/message_ledger.h"
 #include "tests/faults/scenario.h"
 
 #include <doctest/doctest.h>
@@ -21,7 +21,7 @@ Scenario two_upgraded() {
 }
 
 base::Json lost_messages(std::int64_t count) {
-  monitor::ProbeResult ledger;
+  probe::ProbeResult ledger;
   ledger.handover.lost = count;
   return base::Json::object({{"exit_code", 9}, {"traffic", ledger.to_json()}});
 }

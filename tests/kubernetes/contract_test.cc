@@ -136,7 +136,7 @@ TEST_SUITE("exec: kubernetes") {
     const auto found = host.facts().running;
     REQUIRE(found);
     REQUIRE(host.executor->adopt(support::old_server().version));
-    const auto reported = host.executor->signal(exec::Signal::lame_duck, found->id);
+    const auto reported = host.executor->signal(platform::Signal::lame_duck, found->id);
     REQUIRE_MESSAGE(reported, (reported ? "" : reported.error().what));
     host.until_gone(found->id);
     const auto state = [&] {

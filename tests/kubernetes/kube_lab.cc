@@ -2,8 +2,8 @@
 #include "tests/kubernetes/kube_lab.h"
 
 #include "base/files.h"
+#include "base/process.h"
 #include "base/text.h"
-#include "exec/process.h"
 #include "tests/project_paths.h"
 
 #include <cstdio>
@@ -47,10 +47,10 @@ KubeLab::~KubeLab() {
 }
 
 CommandOutput KubeLab::script(const std::vector<std::string>& words) const {
-  exec::Command command{{kScript}, kWaitTimeout};
+  base::Command command{{kScript}, kWaitTimeout};
   command.argv.insert(command.argv.end(), words.begin(), words.end());
   command.environment = {{"CLUSTER_ID", id_}, {"CLUSTER_DIR", "/tmp/" + id_}};
-  const auto outcome = exec::run_command(command);
+  const auto outcome = base::run_command(command);
   if (!outcome) return {-1, outcome.error().what};
   return {outcome->status, outcome->output};
 }
@@ -104,7 +104,7 @@ int KubeLab::start(const std::vector<std::string>& words, const std::filesystem:
   std::vector<std::string> argv = {
       "/usr/bin/env", "CLUSTER_ID=" + id_, "CLUSTER_DIR=" + environment, kScript, "exec"};
   argv.insert(argv.end(), words.begin(), words.end());
-  return *exec::start_detached({.argv = argv, .log = log, .directory = {}, .environment = {}});
+  return *base::start_detached({.argv = argv, .log = log, .directory = {}, .environment = {}});
 }
 
 std::filesystem::path KubeLab::kubeconfig() const {
@@ -112,7 +112,7 @@ std::filesystem::path KubeLab::kubeconfig() const {
 }
 
 std::string KubeLab::program() const {
-  const auto built = exec::run_command({{support::in_project("tests/kubernetes/build"), "cached"}});
+  const auto built = base::run_command({{support::in_project("tests/kubernetes/build"), "cached"}});
   return std::string(base::trim(built->output)) + "/kubectl";
 }
 

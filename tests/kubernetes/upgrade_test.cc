@@ -223,10 +223,9 @@ std::string with_temporary_pod(const std::string& use) {
 // Kills natsctl there and resumes the run.
 void upgrade_killed_at(Cluster& cluster, const std::string& place) {
   CAPTURE(place);
-  const auto killed =
-      cluster.natsctl({"upgrade", cluster.plan(), "--yes"},
-                      {"LD_PRELOAD=" + support::in_build("tests/rehearsal/kill_at.so"),
-                       "NATSCTL_TEST_KILL=" + place});
+  const auto killed = cluster.natsctl(
+      {"upgrade", cluster.plan(), "--yes"},
+      {"LD_PRELOAD=" + support::in_build("tests/e2e/kill_at.so"), "NATSCTL_TEST_KILL=" + place});
   CHECK_MESSAGE(killed.exit_code == 128 + SIGKILL, killed.text);
   const auto resumed = cluster.natsctl({"resume"});
   CHECK_MESSAGE(resumed.exit_code == 0, resumed.text);

@@ -2,7 +2,7 @@
 
 // Compares natsctl with a typical Ansible playbook, on the same hosts under the same traffic.
 #include "base/files.h"
-#include "monitor/traffic_probe.h"
+#include "probe/traffic_probe.h"
 #include "tests/lab/cluster.h"
 #include "tests/project_paths.h"
 #include "tests/support/replace_part.h"
@@ -18,7 +18,7 @@ namespace {
 struct Outcome {
   std::string method;
   std::chrono::duration<double> took{};
-  monitor::ProbeResult traffic;
+  probe::ProbeResult traffic;
 
   std::string row() const {
     return fmt::format("| {} | {:.0f} s | {} and {} of {} | {} and {} of {} |\n",
@@ -38,11 +38,11 @@ Outcome under_traffic(const lab::Cluster& cluster,
                       const std::string& method,
                       const std::function<lab::CommandOutput()>& upgrade) {
   const auto clock = base::system_clock();
-  monitor::ProbeSettings settings;
+  probe::ProbeSettings settings;
   for (std::size_t i = 0; i < cluster.size(); ++i)
     settings.servers.push_back(cluster.client(i));
   settings.rate = 100;
-  auto probe = monitor::TrafficProbe::start(settings, *clock);
+  auto probe = probe::TrafficProbe::start(settings, *clock);
   REQUIRE_MESSAGE(probe, (probe ? "" : probe.error().what));
   const auto begin = std::chrono::steady_clock::now();
   const auto result = upgrade();

@@ -2,11 +2,11 @@
 #include "tests/lab/cluster.h"
 
 #include "base/files.h"
+#include "base/process.h"
 #include "base/text.h"
-#include "exec/process.h"
-#include "monitor/http_monitoring_client.h"
-#include "monitor/snapshot_summary.h"
-#include "monitor/take_sample.h"
+#include "cluster/http_monitoring_client.h"
+#include "cluster/snapshot_summary.h"
+#include "cluster/take_sample.h"
 #include "run/journal.h"
 #include "tests/project_paths.h"
 #include "tests/support/eventually.h"
@@ -61,7 +61,7 @@ Cluster::Cluster() : hosts_(static_cast<int>(kHosts.size())) {
   support::eventually("the mesh is full", [&] {
     for (std::size_t i = 0; i < kHosts.size(); ++i) {
       const auto sample = poll_now(i);
-      if (monitor::route_peers(sample).size() + 1 < kHosts.size()) return false;
+      if (cluster::route_peers(sample).size() + 1 < kHosts.size()) return false;
       ids_[i] = sample.varz ? sample.varz->server_id : "";
     }
     return true;
@@ -70,7 +70,7 @@ Cluster::Cluster() : hosts_(static_cast<int>(kHosts.size())) {
 
 pid_t Cluster::start(const std::vector<std::string>& argv) const {
   fs::remove(dir_ / "said.log");
-  return *exec::start_detached(
+  return *base::start_detached(
       {.argv = argv, .log = dir_ / "said.log", .directory = {}, .environment = {}});
 }
 
@@ -212,11 +212,11 @@ void Cluster::check_upgraded() const {
   }
 }
 
-monitor::Sample Cluster::poll_now(std::size_t at) const {
+cluster::Sample Cluster::poll_now(std::size_t at) const {
   const auto clock = base::system_clock();
-  monitor::HttpMonitoringClient server({address(at), 8222});
-  monitor::SampleHistory memory;
-  return monitor::take_sample(server, kNames[at], memory, *clock);
+  cluster::HttpMonitoringClient server({address(at), 8222});
+  cluster::SampleHistory memory;
+  return cluster::take_sample(server, kNames[at], memory, *clock);
 }
 
 }  // namespace lab

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "monitor/sample.h"
+#include "cluster/sample.h"
 #include "tests/lab/lab.h"
 
 #include <filesystem>
@@ -62,7 +62,7 @@ class Cluster {
   const Lab& hosts() const { return hosts_; }
 
  private:
-  monitor::Sample poll_now(std::size_t at) const;
+  cluster::Sample poll_now(std::size_t at) const;
 
   Lab hosts_;
   support::TempDir dir_;

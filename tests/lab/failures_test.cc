@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/files.h"
-#include "exec/make_executor.h"
+#include "platform/make_executor.h"
 #include "tests/lab/lab.h"
 #include "tests/support/eventually.h"
 
@@ -99,7 +99,7 @@ TEST_SUITE("exec: host failures") {
         const auto findings = host.executor->audit();
         REQUIRE(findings);
         return std::any_of(
-            findings->begin(), findings->end(), [](const exec::AuditFinding& finding) {
+            findings->begin(), findings->end(), [](const platform::AuditFinding& finding) {
               return finding.blocks && finding.what.find("masked") != std::string::npos;
             });
       };
@@ -181,7 +181,7 @@ TEST_SUITE("exec: host failures") {
     host.start_foreign();
     const auto found = host.facts().running;
     REQUIRE(found);
-    REQUIRE(host.executor->signal(exec::Signal::lame_duck, found->id));
+    REQUIRE(host.executor->signal(platform::Signal::lame_duck, found->id));
     host.until_gone(found->id);
     hosts.on("h1", "systemctl start nats-server");
     REQUIRE_FALSE(host.facts().running);
@@ -199,7 +199,7 @@ TEST_SUITE("exec: host failures") {
     const auto found = host.facts().running;
     REQUIRE(found);
     REQUIRE(host.executor->adopt(support::old_server().version));
-    REQUIRE(host.executor->signal(exec::Signal::lame_duck, found->id));
+    REQUIRE(host.executor->signal(platform::Signal::lame_duck, found->id));
     host.until_gone(found->id);
     hosts.on("h1", "systemctl start nats-server");
     CHECK_FALSE(host.facts().running);  // held

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/lab/lab.h"
 
-#include "exec/process.h"
+#include "base/process.h"
 #include "tests/project_paths.h"
 #include "tests/support/eventually.h"
 
@@ -49,10 +49,10 @@ Lab::~Lab() {
 }
 
 std::string Lab::script(const std::vector<std::string>& words) const {
-  exec::Command command{{support::in_project("tests/lab/lab")}, std::chrono::minutes(4)};
+  base::Command command{{support::in_project("tests/lab/lab")}, std::chrono::minutes(4)};
   command.argv.insert(command.argv.end(), words.begin(), words.end());
   command.environment = {{"LAB_ID", id_}, {"LAB_DIR", dir().string()}};
-  const auto outcome = exec::run_command(command);
+  const auto outcome = base::run_command(command);
   if (!outcome) throw std::runtime_error(outcome.error().what);
   if (!outcome->ok()) throw std::runtime_error("lab " + words.front() + ": " + outcome->output);
   return outcome->output;
@@ -111,7 +111,7 @@ SshHost::~SshHost() {
 
 // In a login session, like an operator: a process of Lab::on() is outside the host's control groups.
 void SshHost::start_foreign() {
-  const auto started = exec::run_command(
+  const auto started = base::run_command(
       {{"ssh",
         "-F",
         node.executor.ssh_config.string(),

@@ -3,7 +3,7 @@
 // Compares the cost of many ssh hosts with that of four. NATSCTL_TEST_HOSTS=200 tests the supported
 // maximum, which uses two processors for a minute.
 #include "base/files.h"
-#include "exec/process.h"
+#include "base/process.h"
 #include "tests/project_paths.h"
 #include "tests/support/environment.h"
 #include "tests/support/server_process.h"
@@ -59,7 +59,7 @@ class Fleet {
   // the kernel reports natsctl's memory, not that of ssh.
   Cost measure_check(int count) const {
     const auto started = std::chrono::steady_clock::now();
-    const int pid = *exec::start_detached({.argv = {"ip",
+    const int pid = *base::start_detached({.argv = {"ip",
                                                     "netns",
                                                     "exec",
                                                     id_,
@@ -105,10 +105,10 @@ class Fleet {
   }
 
   void script(const std::vector<std::string>& words) const {
-    exec::Command command{{support::in_project("tests/lab/fleet")}, std::chrono::minutes(2)};
+    base::Command command{{support::in_project("tests/lab/fleet")}, std::chrono::minutes(2)};
     command.argv.insert(command.argv.end(), words.begin(), words.end());
     command.environment = {{"FLEET_ID", id_}, {"FLEET_DIR", dir().string()}};
-    const auto outcome = exec::run_command(command);
+    const auto outcome = base::run_command(command);
     if (!outcome) throw std::runtime_error(outcome.error().what);
     if (!outcome->ok()) throw std::runtime_error("fleet " + words.front() + ": " + outcome->output);
   }

@@ -2,7 +2,7 @@
 
 // Small deployments on hosts: monitoring that is local-only or disabled, and user units.
 #include "base/files.h"
-#include "exec/process.h"
+#include "base/process.h"
 #include "tests/lab/lab.h"
 #include "tests/project_paths.h"
 #include "tests/support/eventually.h"
@@ -54,10 +54,10 @@ class SmallHosts {
                         words + " 2>&1");
   }
 
-  exec::CommandResult natsctl(std::vector<std::string> words) const {
+  base::CommandResult natsctl(std::vector<std::string> words) const {
     words.insert(words.begin(),
                  {support::in_build("natsctl"), "--state-dir", (dir / "state").string()});
-    auto outcome = exec::run_command({.argv = words,
+    auto outcome = base::run_command({.argv = words,
                                       .timeout = std::chrono::minutes(5),
                                       .environment = {{"NATS_SYSTEM_PASSWORD", "secret"}}});
     REQUIRE_MESSAGE(outcome, outcome.error().what);

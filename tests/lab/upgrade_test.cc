@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // End-to-end upgrades of three systemd hosts over ssh, under traffic.
-#include "monitor/nats_connection.h"
-#include "monitor/probe_connection.h"
+#include "net/nats_connection.h"
+#include "probe/probe_connection.h"
 #include "tests/lab/cluster.h"
 #include "tests/support/environment.h"
 #include "tests/support/eventually.h"
@@ -82,10 +82,10 @@ TEST_SUITE("rehearsal: hosts behind ssh") {
   TEST_CASE("a temporary node behind ssh gives access to the system account") {
     lab::Cluster cluster;
     cluster.write_discovered_plan();
-    monitor::ConnectSettings settings;
-    settings.servers = {monitor::client_url(cluster.client(0))};
-    settings.reconnect = monitor::ConnectSettings::Reconnect::forever;
-    const auto client = monitor::NatsConnection::open(settings);
+    net::ConnectSettings settings;
+    settings.servers = {net::client_url(cluster.client(0))};
+    settings.reconnect = net::ConnectSettings::Reconnect::forever;
+    const auto client = net::NatsConnection::open(settings);
     REQUIRE(client);
     const auto done = cluster.natsctl({"upgrade", cluster.plan(), "--yes"});
     CAPTURE(done.text);

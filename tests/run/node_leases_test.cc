@@ -22,9 +22,9 @@ TEST_CASE("a lease owner has a run and a process, and round-trips") {
 TEST_CASE("no node is changed if another run holds a lease") {
   RunnerFixture fixture;
   fixture.executor("B").held =
-      exec::Executor::Lease{.owner = "another",
-                            .host = "there",
-                            .expires = fixture.clock.wall() + std::chrono::minutes(5)};
+      platform::Executor::Lease{.owner = "another",
+                                .host = "there",
+                                .expires = fixture.clock.wall() + std::chrono::minutes(5)};
   const auto outcome = fixture.upgrade();
   CHECK(outcome.exit_code == run::kLocked);
   CHECK(fixture.servers["A"].starts.empty());
@@ -36,9 +36,9 @@ TEST_CASE("a cluster that another run is changing is reported as locked, not as 
   RunnerFixture fixture;
   fixture.failing_steps = {"cluster/preflight"};
   fixture.executor("B").held =
-      exec::Executor::Lease{.owner = "another",
-                            .host = "there",
-                            .expires = fixture.clock.wall() + std::chrono::minutes(5)};
+      platform::Executor::Lease{.owner = "another",
+                                .host = "there",
+                                .expires = fixture.clock.wall() + std::chrono::minutes(5)};
   const auto outcome = fixture.upgrade();
   CHECK(outcome.exit_code == run::kLocked);
   CHECK(outcome.text == "run another on there is changing these servers; nothing was changed");
@@ -54,13 +54,13 @@ TEST_CASE("the lease of a dead local run is taken over, a remote one only after 
   RunnerFixture fixture;
   const auto expires = fixture.clock.wall() + std::chrono::minutes(5);
   fixture.executor("A").held =
-      exec::Executor::Lease{.owner = "ours", .host = "here", .expires = expires};
+      platform::Executor::Lease{.owner = "ours", .host = "here", .expires = expires};
   fixture.options.lease_owner_state = [](const std::string&) { return Holder::dead_and_resumable; };
   CHECK(fixture.upgrade().exit_code == run::kSuccess);
 
   RunnerFixture later;
   later.executor("A").held =
-      exec::Executor::Lease{.owner = "ours", .host = "there", .expires = expires};
+      platform::Executor::Lease{.owner = "ours", .host = "there", .expires = expires};
   later.options.lease_owner_state = [](const std::string&) { return Holder::dead_and_resumable; };
   later.clock.advance(std::chrono::minutes(6));
   CHECK(later.upgrade().exit_code == run::kSuccess);
@@ -80,9 +80,9 @@ TEST_CASE("a lease whose owner cannot be checked is taken over only on request")
     for (const bool taken_over : {false, true}) {
       RunnerFixture fixture;
       fixture.executor("B").held =
-          exec::Executor::Lease{.owner = "another",
-                                .host = host,
-                                .expires = fixture.clock.wall() + std::chrono::minutes(5)};
+          platform::Executor::Lease{.owner = "another",
+                                    .host = host,
+                                    .expires = fixture.clock.wall() + std::chrono::minutes(5)};
       fixture.options.lease_owner_state = [holder = holder](const std::string&) { return holder; };
       fixture.options.take_over = taken_over;
       const auto outcome = fixture.upgrade();
@@ -99,9 +99,9 @@ TEST_CASE("a lease lost before a change stops the run") {
   fixture.when_waiting = [&](const std::string& step) {
     if (step != "B/wait") return;
     fixture.executor("B").held =
-        exec::Executor::Lease{.owner = "another",
-                              .host = "there",
-                              .expires = fixture.clock.wall() + std::chrono::minutes(5)};
+        platform::Executor::Lease{.owner = "another",
+                                  .host = "there",
+                                  .expires = fixture.clock.wall() + std::chrono::minutes(5)};
   };
   CHECK(fixture.upgrade().exit_code == run::kLocked);
   CHECK(fixture.servers["B"].starts.empty());

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "exec/for_each_node_parallel.h"
+#include "platform/for_each_node_parallel.h"
 #include "tests/support/eventually.h"
 
 #include <atomic>
@@ -35,7 +35,7 @@ TEST_SUITE("exec: parallel nodes") {
     for (const auto& hosts : {std::vector<std::string>{"", ""}, {"h1", "h2"}}) {
       const auto nodes = nodes_at(hosts);
       std::atomic<int> here = 0;
-      exec::for_each_node_parallel(pointers_to(nodes), [&](const plan::Node&) {
+      platform::for_each_node_parallel(pointers_to(nodes), [&](const plan::Node&) {
         ++here;
         support::eventually("the other one runs too", [&] { return here == 2; });
       });
@@ -51,7 +51,7 @@ TEST_SUITE("exec: parallel nodes") {
     std::set<std::string> done;
     std::atomic<int> at_h1 = 0;
     std::atomic<bool> twice = false;
-    exec::for_each_node_parallel(pointers_to(nodes), [&](const plan::Node& node) {
+    platform::for_each_node_parallel(pointers_to(nodes), [&](const plan::Node& node) {
       const bool remote = node.executor.is_remote();
       if (remote && ++at_h1 > 1) twice = true;
       {

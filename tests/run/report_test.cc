@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "report/event_format.h"
-#include "report/line_printer.h"
-#include "report/progress_state.h"
-#include "report/reports.h"
-#include "report/table.h"
-#include "report/views.h"
+#include "output/event_format.h"
+#include "output/line_printer.h"
+#include "output/progress_state.h"
+#include "output/reports.h"
+#include "output/table.h"
+#include "output/views.h"
 #include "run/baseline.h"
 #include "tests/run/runner_fixture.h"
 
@@ -38,8 +38,8 @@ std::vector<run::Event> halted() {
   return fixture.events();
 }
 
-monitor::Sample sample(const std::string& node, const std::string& version, int clients) {
-  monitor::Sample result;
+cluster::Sample sample(const std::string& node, const std::string& version, int clients) {
+  cluster::Sample result;
   result.node = node;
   result.varz.emplace();
   result.varz->server_id = "ID" + node;
@@ -80,41 +80,41 @@ class CapturedOutput {
 TEST_SUITE_BEGIN("report");
 
 TEST_CASE("a clipped line keeps its width and resets its colors") {
-  const report::Terminal terminal{.smart = true, .color = true, .width = 80};
-  CHECK(report::clip("abcdef", 6) == "abcdef");
-  CHECK(report::clip("abcdef", 4) == "abc…");
-  CHECK(report::columns(terminal.paint(report::Color::red, "äöü")) == 3);
-  const auto clipped = report::clip(terminal.paint(report::Color::red, "abcdef"), 3);
-  CHECK(report::columns(clipped) == 3);
+  const output::Terminal terminal{.smart = true, .color = true, .width = 80};
+  CHECK(output::clip("abcdef", 6) == "abcdef");
+  CHECK(output::clip("abcdef", 4) == "abc…");
+  CHECK(output::columns(terminal.paint(output::Color::red, "äöü")) == 3);
+  const auto clipped = output::clip(terminal.paint(output::Color::red, "abcdef"), 3);
+  CHECK(output::columns(clipped) == 3);
   CHECK(clipped.ends_with("\x1b[0m"));
 }
 
 TEST_CASE("untrusted control characters are escaped, natsctl's colors are not") {
-  const report::Terminal terminal{.smart = true, .color = true, .width = 200};
+  const output::Terminal terminal{.smart = true, .color = true, .width = 200};
   const std::string name = "\x1b]0;title\x07\x1b[2J\x1b[8mA\xc2\x9bm";
-  const auto shown = report::for_terminal(terminal.paint(report::Color::red, name) + "\tü\n");
+  const auto shown = output::for_terminal(terminal.paint(output::Color::red, name) + "\tü\n");
   CHECK(shown == "\x1b[31m\\u001b]0;title\\u0007\\u001b[2J\\u001b[8mA\\u009bm\x1b[0m\tü\n");
   CapturedOutput out;
-  report::LinePrinter printer(out.file(), terminal);
+  output::LinePrinter printer(out.file(), terminal);
   printer.print(name);
   printer.show({name});
   CHECK(out.text().find("\x1b]") == std::string::npos);
 }
 
 TEST_CASE("a table's columns are as wide as their widest cell") {
-  const auto lines = report::format_table({{"a", "b"}, {{"long one", "x"}, {"s", "y"}}}, {});
+  const auto lines = output::format_table({{"a", "b"}, {{"long one", "x"}, {"s", "y"}}}, {});
   CHECK(lines == std::vector<std::string>{"a         b", "long one  x", "s         y"});
 }
 
 TEST_CASE("a terminal overprints the block, a pipe shows none") {
   CapturedOutput terminal;
-  report::LinePrinter smart(terminal.file(), {.smart = true, .width = 20});
+  output::LinePrinter smart(terminal.file(), {.smart = true, .width = 20});
   smart.show({"one", "two"});
   smart.show({"three"});
   CHECK(terminal.text() == "one\ntwo\n\x1b[2A\r\x1b[Jthree\n");
 
   CapturedOutput pipe;
-  report::LinePrinter plain(pipe.file(), {});
+  output::LinePrinter plain(pipe.file(), {});
   plain.show({"one"});
   plain.print("stays");
   CHECK(pipe.text() == "stays\n");
@@ -122,29 +122,29 @@ TEST_CASE("a terminal overprints the block, a pipe shows none") {
 
 TEST_CASE(
     "the cluster's table shows version, state, clients and routes, and why a server is down") {
-  monitor::Snapshot snapshot;
+  cluster::Snapshot snapshot;
   snapshot.nodes["A"] = sample("A", "1.0", 12);
   snapshot.nodes["A"].routez->peers = {{.remote_id = "IDB", .connections = 2}};
   snapshot.nodes["B"] = sample("B", "2.0", 0);
   snapshot.nodes["C"].error = "connection refused";
-  const auto text = joined(report::format_table(
-      report::cluster_table({"A", "B", "C"}, snapshot, {}, {}), {.width = 100}));
+  const auto text = joined(output::format_table(
+      output::cluster_table({"A", "B", "C"}, snapshot, {}, {}), {.width = 100}));
   CHECK(has(text, "A     1.0      healthy      12"));
   CHECK(has(text, "B\n"));
   CHECK(has(text, "unreachable"));
   CHECK(has(text, "connection refused"));
-  const report::Drains drains = {{"A", "12s in batches"}};
+  const output::Drains drains = {{"A", "12s in batches"}};
   const auto with_drains = joined(
-      report::format_table(report::cluster_table({"A", "B", "C"}, snapshot, {}, {}, drains), {}));
+      output::format_table(output::cluster_table({"A", "B", "C"}, snapshot, {}, {}, drains), {}));
   CHECK(has(with_drains, "CLIENTS  DRAIN"));
   CHECK(has(with_drains, "12       12s in batches"));
-  CHECK(report::cluster_json({"A"}, snapshot, drains)["servers"].items()[0]["drain"].text() ==
+  CHECK(output::cluster_json({"A"}, snapshot, drains)["servers"].items()[0]["drain"].text() ==
         "12s in batches");
 }
 
 TEST_CASE("the progress view shows the current step, its gate values and each node's state") {
   runner_fixture::RunnerFixture fixture;
-  report::ProgressState progress;
+  output::ProgressState progress;
   std::string seen;
   fixture.when_waiting = [&](const std::string& step) {
     if (step != "B/lame-duck") return;
@@ -157,7 +157,7 @@ TEST_CASE("the progress view shows the current step, its gate values and each no
       progress.apply(event);
     }
     progress.snapshot.nodes["A"] = sample("A", "2.0", 3);
-    seen = joined(report::render(progress, fixture.clock.wall(), {}));
+    seen = joined(output::render(progress, fixture.clock.wall(), {}));
   };
   fixture.upgrade();
   CHECK(has(seen, "B/lame-duck"));
@@ -168,24 +168,24 @@ TEST_CASE("the progress view shows the current step, its gate values and each no
 }
 
 TEST_CASE("a narrow terminal clips every line of the progress view") {
-  report::ProgressState progress;
+  output::ProgressState progress;
   for (const auto& event : upgraded())
     progress.apply(event);
-  const report::Terminal narrow{.smart = true, .width = 30};
-  for (const auto& line : report::render(progress, {}, narrow))
-    CHECK(report::columns(line) <= 30);
+  const output::Terminal narrow{.smart = true, .width = 30};
+  for (const auto& line : output::render(progress, {}, narrow))
+    CHECK(output::columns(line) <= 30);
 }
 
 TEST_CASE("an event is formatted as one line of text") {
   const auto events = upgraded();
-  CHECK(has(*report::format_event(events.front(), {}), "demo to 2.0"));
-  CHECK(report::format_event(events.back(), {})->starts_with("00:0"));
-  CHECK(has(*report::format_event(events.back(), {}), "every member runs 2.0"));
+  CHECK(has(*output::format_event(events.front(), {}), "demo to 2.0"));
+  CHECK(output::format_event(events.back(), {})->starts_with("00:0"));
+  CHECK(has(*output::format_event(events.back(), {}), "every member runs 2.0"));
 }
 
 TEST_CASE("an event round-trips as one line of JSON") {
   CapturedOutput out;
-  report::EventPrinter printer(out.file());
+  output::EventPrinter printer(out.file());
   const auto events = halted();
   for (const auto& event : events)
     printer.on_event(event);
@@ -197,10 +197,10 @@ TEST_CASE("an event round-trips as one line of JSON") {
 }
 
 TEST_CASE("the text report has the result, each step and how to continue") {
-  const auto good = report::text_report(upgraded());
+  const auto good = output::text_report(upgraded());
   CHECK(has(good, "succeeded (exit code 0)"));
   CHECK_FALSE(has(good, "resume"));
-  const auto bad = report::text_report(halted());
+  const auto bad = output::text_report(halted());
   CHECK(has(bad, "halted; nodes may run different versions (exit code 5)"));
   CHECK(has(bad, "A/start-node"));
   CHECK(has(bad, "node-healthy stayed shut"));
@@ -209,10 +209,10 @@ TEST_CASE("the text report has the result, each step and how to continue") {
 }
 
 TEST_CASE("the JUnit report counts failed and unstarted steps") {
-  const auto good = report::junit_report(upgraded(), "rehearsal of demo");
+  const auto good = output::junit_report(upgraded(), "rehearsal of demo");
   CHECK(has(good, "failures=\"0\""));
   CHECK(has(good, "name=\"A/start-node\""));
-  const auto bad = report::junit_report(halted(), "a < b");
+  const auto bad = output::junit_report(halted(), "a < b");
   CHECK(has(bad, "failures=\"1\""));
   CHECK(has(bad, "<skipped/>"));
   CHECK(has(bad, "name=\"a &lt; b\""));
@@ -220,24 +220,24 @@ TEST_CASE("the JUnit report counts failed and unstarted steps") {
 
 TEST_CASE("traffic that lost messages is a failed case, with the ledger in words") {
   auto events = upgraded();
-  monitor::ProbeResult traffic;
+  probe::ProbeResult traffic;
   traffic.confirmed = 120;
   traffic.handover.lost = 2;
   events.back().data.set("traffic", traffic.to_json());
   CHECK(
-      has(report::junit_report(events, "s"), "<failure message=\"2 lost\">120 messages confirmed"));
-  CHECK(has(report::text_report(events), "handover subscribers lost 2"));
+      has(output::junit_report(events, "s"), "<failure message=\"2 lost\">120 messages confirmed"));
+  CHECK(has(output::text_report(events), "handover subscribers lost 2"));
 }
 
 TEST_CASE("unconfirmed traffic is a failed case, with the reason") {
   auto events = upgraded();
-  monitor::ProbeResult traffic;
+  probe::ProbeResult traffic;
   traffic.sent = 12;
   traffic.confirmed = 2;
   events.back().data.set("traffic", traffic.to_json());
   events.back().data.set("exit_code", run::kMessagesLost);
   events.back().text = "10 of 12 messages were never confirmed";
-  CHECK(has(report::junit_report(events, "s"),
+  CHECK(has(output::junit_report(events, "s"),
             "<failure message=\"10 of 12 messages were never confirmed\">2 messages confirmed, 10 "
             "unconfirmed;"));
 }
@@ -245,7 +245,7 @@ TEST_CASE("unconfirmed traffic is a failed case, with the reason") {
 TEST_CASE("the HTML report is one page that fetches nothing and escapes what it shows") {
   auto events = halted();
   events.back().text = "<script>alert(1)</script>";
-  const auto page = report::html_report(events);
+  const auto page = output::html_report(events);
   CHECK_FALSE(has(page, "<script"));
   CHECK_FALSE(has(page, "http"));
   CHECK_FALSE(has(page, "src="));
@@ -255,8 +255,8 @@ TEST_CASE("the HTML report is one page that fetches nothing and escapes what it 
 
 TEST_CASE("a report states whether JetStream data was preserved") {
   auto events = upgraded();
-  monitor::Baseline baseline;
-  auto& held = baseline[monitor::kWholeCluster].jetstream.emplace();
+  cluster::Baseline baseline;
+  auto& held = baseline[cluster::kWholeCluster].jetstream.emplace();
   held.peers = {{"1", "A"}, {"2", "B"}, {"3", "D"}};
   held.streams["APP > ORDERS"] = {.messages = 90, .first_seq = 1, .last_seq = 90};
   held.consumers["APP > ORDERS > DUR"] = {.delivered = 10, .ack_floor = 9};
@@ -266,19 +266,19 @@ TEST_CASE("a report states whether JetStream data was preserved") {
   events.insert(events.begin() + 1, noted);
   held.streams["APP > ORDERS"] = {.messages = 120, .first_seq = 1, .last_seq = 120};
   events.back().data.set("jetstream", run::to_json(baseline));
-  CHECK(has(report::text_report(events),
+  CHECK(has(output::text_report(events),
             "peers A, B, D unchanged; 1 stream and 1 consumer, 90 messages before and 120 "
             "after; no data lost"));
   held.peers = {{"1", "A"}, {"2", "B"}};
   held.streams.clear();
   held.consumers["APP > ORDERS > DUR"].ack_floor = 3;
   events.back().data.set("jetstream", run::to_json(baseline));
-  for (const auto& text : {report::text_report(events), report::html_report(events)}) {
+  for (const auto& text : {output::text_report(events), output::html_report(events)}) {
     CHECK(has(text, "peers A, B changed"));
     CHECK(has(text, "ORDERS no longer exists"));
     CHECK(has(text, "DUR lost acknowledgments"));
   }
-  CHECK_FALSE(has(report::text_report(upgraded()), "jetstream"));
+  CHECK_FALSE(has(output::text_report(upgraded()), "jetstream"));
 }
 
 TEST_SUITE_END();

@@ -86,8 +86,8 @@ class EventBuilder {
   run::RunState state_;
 };
 
-monitor::NodeBaseline before(const std::string& server_id, int clients) {
-  monitor::NodeBaseline result;
+cluster::NodeBaseline before(const std::string& server_id, int clients) {
+  cluster::NodeBaseline result;
   result.server_id = server_id;
   result.clients = clients;
   return result;
@@ -151,10 +151,10 @@ TEST_CASE("a baseline of one node leaves those of the others as they were") {
   EventBuilder builder;
   run::Event first;
   first.kind = run::EventKind::baseline_recorded;
-  first.data = run::to_json(monitor::Baseline{{"A", before("A1", 1)}, {"B", before("B1", 3)}});
+  first.data = run::to_json(cluster::Baseline{{"A", before("A1", 1)}, {"B", before("B1", 3)}});
   run::Event second;
   second.kind = run::EventKind::baseline_recorded;
-  second.data = run::to_json(monitor::Baseline{{"B", before("B1", 5)}});
+  second.data = run::to_json(cluster::Baseline{{"B", before("B1", 5)}});
   builder.add_event(first).add_event(second);
   CHECK(builder.state().before.at("A").server_id == "A1");
   CHECK(builder.state().before.at("B").clients == 5);
@@ -177,12 +177,12 @@ TEST_CASE("the remaining steps follow a changed node order") {
 }
 
 TEST_CASE("the JetStream baseline is journaled, with numbers above 2^53") {
-  monitor::Baseline baseline;
+  cluster::Baseline baseline;
   baseline["A"] = before("A1", 1);
   baseline["A"].has_jetstream = true;
   baseline["A"].up = std::chrono::hours(1);
   baseline["A"].api_errors = 7;
-  auto& held = baseline[monitor::kWholeCluster].jetstream.emplace();
+  auto& held = baseline[cluster::kWholeCluster].jetstream.emplace();
   held.peers = {{"fjFyEjc1", "A"}, {"44jzkV9D", "B"}};
   held.silent = {"APP > COPY < ORDERS"};
   held.streams["APP > ORDERS"] = {
@@ -194,11 +194,11 @@ TEST_CASE("the JetStream baseline is journaled, with numbers above 2^53") {
 }
 
 TEST_CASE("clients that disconnected during a pause are not waited for") {
-  const monitor::NodeBaseline noted{
+  const cluster::NodeBaseline noted{
       .server_id = "NA", .clients = 8, .cluster_clients = 20, .leafs = {{"APP", 2}, {"B", 1}}};
   const auto left =
       run::limit_to_current(noted, {.clients = 0, .cluster_clients = 5, .leafs = {{"APP", 1}}});
-  CHECK(left == monitor::NodeBaseline{.server_id = "NA",
+  CHECK(left == cluster::NodeBaseline{.server_id = "NA",
                                       .clients = 5,
                                       .cluster_clients = 5,
                                       .leafs = {{"APP", 1}, {"B", 0}}});

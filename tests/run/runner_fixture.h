@@ -29,13 +29,13 @@ struct Server {
   std::map<std::string, int> starts;
 };
 
-class FakeExecutor final : public exec::Executor {
+class FakeExecutor final : public platform::Executor {
  public:
   explicit FakeExecutor(const Server& server) : server_(server) {}
 
-  base::Result<exec::Facts> facts() override {
-    exec::Facts facts;
-    if (server_.running) facts.running = exec::RunningServer{};
+  base::Result<platform::Facts> facts() override {
+    platform::Facts facts;
+    if (server_.running) facts.running = platform::RunningServer{};
     return facts;
   }
 
@@ -47,16 +47,18 @@ class FakeExecutor final : public exec::Executor {
 
   base::Result<void> revert() override { return {}; }
 
-  base::Result<exec::ProcessId> start(const exec::StartSpec&) override { return exec::ProcessId{}; }
+  base::Result<base::ProcessId> start(const platform::StartSpec&) override {
+    return base::ProcessId{};
+  }
 
-  base::Result<void> signal(exec::Signal, const exec::ProcessId&) override { return {}; }
+  base::Result<void> signal(platform::Signal, const base::ProcessId&) override { return {}; }
 
-  base::Result<bool> runs(const exec::ProcessId&) override { return server_.running; }
+  base::Result<bool> runs(const base::ProcessId&) override { return server_.running; }
 
   std::string last_output(int) override { return "panic: no such thing"; }
 
-  base::Result<exec::CommandResult> run(const exec::Command&) override {
-    return exec::CommandResult{};
+  base::Result<base::CommandResult> run(const base::Command&) override {
+    return base::CommandResult{};
   }
 
   base::Result<plan::fs::path> program(const std::string&) override { return plan::fs::path{}; }
@@ -138,7 +140,7 @@ class RunnerFixture : public run::Observer {
 
   void on_event(const run::Event& event) override;
 
-  void on_snapshot(const monitor::Snapshot&) override {}
+  void on_snapshot(const cluster::Snapshot&) override {}
 
  private:
   using Effect = std::function<void(Server&)>;
@@ -152,9 +154,9 @@ class RunnerFixture : public run::Observer {
 
   support::TempDir dir_;
   std::filesystem::path journal_;
-  std::map<std::string, std::unique_ptr<exec::Executor>> executors_;
+  std::map<std::string, std::unique_ptr<platform::Executor>> executors_;
   std::vector<actions::Action> actions_;
-  monitor::Poller poller_{clock};
+  cluster::Poller poller_{clock};
   int records_ = 0;
   int effects_ = 0;
 };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/runner.h"
 
-#include "monitor/message_ledger.h"
+#include "probe/message_ledger.h"
 #include "tests/run/runner_fixture.h"
 
 #include <doctest/doctest.h>
@@ -406,7 +406,7 @@ TEST_CASE("a lost message stops the run before the next node") {
 TEST_CASE("a run that lost messages does not succeed by being resumed") {
   RunnerFixture fixture;
   fixture.plan.probe.emplace();
-  monitor::ProbeResult ledger;
+  probe::ProbeResult ledger;
   fixture.options.traffic = [&] { return std::exchange(ledger, {}).to_json(); };
   fixture.options.loss = [&](run::Count) {
     return ledger.handover.lost > 0 ? std::optional<std::string>("lost") : std::nullopt;

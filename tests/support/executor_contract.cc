@@ -3,8 +3,8 @@
 
 #include "base/digest.h"
 #include "base/text.h"
-#include "exec/make_executor.h"
-#include "exec/server_binary.h"
+#include "platform/make_executor.h"
+#include "platform/server_binary.h"
 #include "tests/support/eventually.h"
 #include "tests/support/other_shell.h"
 #include "tests/support/temp_dir.h"
@@ -19,7 +19,7 @@ namespace support {
 
 namespace {
 
-using exec::Signal;
+using platform::Signal;
 
 void stages(TestHost& host) {
   REQUIRE(host.executor->stage(host.to_stage(old_server())));
@@ -111,7 +111,7 @@ void adopts(TestHost& host) {
 void copies_binary(TestHost& host) {
   host.start_foreign();
   const TempDir directory;
-  const auto copied = exec::copy_server_binary(*host.executor, host.node, directory / "copy");
+  const auto copied = platform::copy_server_binary(*host.executor, host.node, directory / "copy");
   // Kubernetes cannot read a file of an image without a shell; a rehearsal then downloads the release.
   if (host.node.executor.is_pod() && !copied &&
       copied.error().what.find("\"sh\": executable file not found") != std::string::npos)
@@ -120,7 +120,7 @@ void copies_binary(TestHost& host) {
   CHECK(*base::sha256_of_file(directory / "copy") == *base::sha256_of_file(old_server().binary));
 }
 
-exec::ServerContext context_of(TestHost& host) {
+platform::ServerContext context_of(TestHost& host) {
   auto context = host.executor->context();
   REQUIRE_MESSAGE(context, (context ? "" : context.error().what));
   return *std::move(context);
@@ -145,7 +145,7 @@ void drained_is_not_revived(TestHost& host) {
   host.until_listening();
   CHECK(host.facts().running->release == new_server().version);
   const auto after = context_of(host);
-  const auto lines_of = [](exec::ServerContext context) {
+  const auto lines_of = [](platform::ServerContext context) {
     context.environment.erase("PWD");  // set by the shell that runs a start command
     context.arguments.clear();         // those of the plan
     for (const auto* of_each_start : {"INVOCATION_ID", "JOURNAL_STREAM", "SYSTEMD_EXEC_PID"})
@@ -191,7 +191,7 @@ void lease_is_exclusive(TestHost& host) {
   // Another plan may give the same server another directory.
   auto elsewhere = host.node;
   elsewhere.executor.dir += "-of-another-plan";
-  CHECK_FALSE(exec::make_executor(elsewhere)->take_lease({"run-2", "there", now + 1min}, now));
+  CHECK_FALSE(platform::make_executor(elsewhere)->take_lease({"run-2", "there", now + 1min}, now));
   REQUIRE(host.executor->release_lease("run-2"));
   CHECK((*host.executor->read_lease())->owner == "run-1");
   REQUIRE(host.executor->take_lease({"run-2", "there", now + 9min}, now + 3min));
@@ -211,10 +211,10 @@ plan::Release TestHost::with_wrong_digest(plan::Release release) const {
 }
 
 void TestHost::again() {
-  executor = exec::make_executor(node);
+  executor = platform::make_executor(node);
 }
 
-exec::Facts TestHost::facts() {
+platform::Facts TestHost::facts() {
   auto facts = executor->facts();
   REQUIRE_MESSAGE(facts, (facts ? "" : facts.error().what));
   return *std::move(facts);
@@ -231,7 +231,7 @@ void TestHost::until_listening() {
   });
 }
 
-void TestHost::until_gone(const exec::ProcessId& id) {
+void TestHost::until_gone(const base::ProcessId& id) {
   eventually("the server ends", [&] { return !*executor->runs(id); });
 }
 

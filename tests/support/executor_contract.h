@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "exec/executor.h"
+#include "platform/executor.h"
 #include "tests/support/server_process.h"
 
 #include <memory>
 #include <string>
 #include <vector>
 
-// The contract of exec/executor.h as tests, shared by all executors: local, ssh, systemd over ssh,
+// The contract of platform/executor.h as tests, shared by all executors: local, ssh, systemd over ssh,
 // and container.
 namespace support {
 
 // A node on a host, and the executor for it. The destructor stops everything that runs for it.
 struct TestHost {
   plan::Node node;
-  std::unique_ptr<exec::Executor> executor;
+  std::unique_ptr<platform::Executor> executor;
 
   virtual ~TestHost() = default;
 
@@ -31,10 +31,10 @@ struct TestHost {
   // Recreates the executor like a new natsctl process: only state on the host remains.
   void again();
 
-  exec::Facts facts();
+  platform::Facts facts();
   std::vector<std::string> args() const;  // arguments of a server on the node's client port
   void until_listening();
-  void until_gone(const exec::ProcessId& id);
+  void until_gone(const base::ProcessId& id);
   void end_server();  // for destructors: stops the server started by natsctl
 };
 

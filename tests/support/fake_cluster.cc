@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/support/fake_cluster.h"
 
-#include "monitor/snapshot_summary.h"
+#include "cluster/snapshot_summary.h"
 #include "tests/support/ports.h"
 
 #include <cstring>
@@ -237,10 +237,10 @@ nats::Routez FakeCluster::routez(const FakeServer& server) const {
   return routez;
 }
 
-monitor::Sample FakeCluster::sample(const std::string& name, base::Time taken) const {
+cluster::Sample FakeCluster::sample(const std::string& name, base::Time taken) const {
   const std::lock_guard lock(mutex_);
   const auto& server = servers_.at(name);
-  monitor::Sample sample;
+  cluster::Sample sample;
   sample.node = name;
   sample.taken = taken;
   if (!server.up || server.hangs) {
@@ -249,7 +249,7 @@ monitor::Sample FakeCluster::sample(const std::string& name, base::Time taken) c
     return sample;
   }
   sample.varz = varz(server);
-  sample.clients = monitor::summarize_clients(connz(server));
+  sample.clients = cluster::summarize_clients(connz(server));
   sample.routez = *nats::RoutePeers::from_json(routez(server).to_json());
   sample.refused_clients = server.refused;
   sample.healthz = nats::Healthz{};
@@ -259,8 +259,8 @@ monitor::Sample FakeCluster::sample(const std::string& name, base::Time taken) c
   if (!server.healthy) sample.healthz->error = server.health_error;
   if (!server.jsz) return sample;
   const auto earlier_sample = [&](const nats::Jsz& reported, base::Time at) {
-    return std::make_shared<const monitor::JetStreamSample>(
-        monitor::JetStreamSample{at, at, jsz_of(server, reported)});
+    return std::make_shared<const cluster::JetStreamSample>(
+        cluster::JetStreamSample{at, at, jsz_of(server, reported)});
   };
   sample.jetstream = earlier_sample(*server.jsz, taken);
   sample.jetstream_before = earlier_sample(server.jsz_before ? *server.jsz_before : *server.jsz,
@@ -268,8 +268,8 @@ monitor::Sample FakeCluster::sample(const std::string& name, base::Time taken) c
   return sample;
 }
 
-monitor::Snapshot FakeCluster::snapshot(base::Time taken) const {
-  monitor::Snapshot snapshot;
+cluster::Snapshot FakeCluster::snapshot(base::Time taken) const {
+  cluster::Snapshot snapshot;
   std::vector<std::string> names;
   {
     const std::lock_guard lock(mutex_);

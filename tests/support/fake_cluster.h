@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/clock.h"
-#include "monitor/sample.h"
+#include "cluster/sample.h"
 #include "nats/monitoring.h"
 #include "plan/plan.h"
 
@@ -59,7 +59,7 @@ struct FakeServer {
 //
 //   FakeCluster cluster({"A", "B"});
 //   cluster.change("A", [](auto& a) { a.cut_off = {"B"}; });
-//   monitor::Snapshot seen = cluster.snapshot(clock.now());
+//   cluster::Snapshot seen = cluster.snapshot(clock.now());
 //
 // Thread-safe.
 class FakeCluster {
@@ -74,8 +74,8 @@ class FakeCluster {
   void change(const std::string& name, const std::function<void(FakeServer&)>& how);
   FakeServer state_of(const std::string& name) const;
 
-  monitor::Sample sample(const std::string& name, base::Time taken) const;
-  monitor::Snapshot snapshot(base::Time taken) const;
+  cluster::Sample sample(const std::string& name, base::Time taken) const;
+  cluster::Snapshot snapshot(base::Time taken) const;
 
   // Starts to respond on the monitoring ports.
   void serve();

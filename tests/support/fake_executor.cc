@@ -12,19 +12,19 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-std::string name_of(exec::Signal signal) {
+std::string name_of(platform::Signal signal) {
   switch (signal) {
-    case exec::Signal::interrupt:
+    case platform::Signal::interrupt:
       return "interrupt";
-    case exec::Signal::terminate:
+    case platform::Signal::terminate:
       return "terminate";
-    case exec::Signal::kill:
+    case platform::Signal::kill:
       return "kill";
-    case exec::Signal::lame_duck:
+    case platform::Signal::lame_duck:
       return "lame_duck";
-    case exec::Signal::reload:
+    case platform::Signal::reload:
       return "reload";
-    case exec::Signal::reopen_log:
+    case platform::Signal::reopen_log:
       return "reopen_log";
   }
   return {};
@@ -44,10 +44,10 @@ Result<void> FakeExecutor::note(const std::string& verb, const std::string& what
 
 void FakeExecutor::run_foreign(const std::vector<int>& ports) {
   state.running =
-      exec::RunningServer{{++pids_, 1}, "/usr/sbin/nats-server", {"nats-server"}, ports, ""};
+      platform::RunningServer{{++pids_, 1}, "/usr/sbin/nats-server", {"nats-server"}, ports, ""};
 }
 
-Result<exec::Facts> FakeExecutor::facts() {
+Result<platform::Facts> FakeExecutor::facts() {
   return state;
 }
 
@@ -81,17 +81,17 @@ Result<void> FakeExecutor::revert() {
   return {};
 }
 
-Result<exec::ProcessId> FakeExecutor::start(const exec::StartSpec&) {
+Result<base::ProcessId> FakeExecutor::start(const platform::StartSpec&) {
   TRY(note("start", state.active_release));
   if (state.running) return Error(ErrorCode::refused, node_ + ": a server runs already");
-  state.running =
-      exec::RunningServer{{++pids_, 1}, "nats-server", {"nats-server"}, {}, state.active_release};
+  state.running = platform::RunningServer{
+      {++pids_, 1}, "nats-server", {"nats-server"}, {}, state.active_release};
   const auto id = state.running->id;
   on_start();
   return id;
 }
 
-Result<void> FakeExecutor::signal(exec::Signal signal, const exec::ProcessId& expected) {
+Result<void> FakeExecutor::signal(platform::Signal signal, const base::ProcessId& expected) {
   TRY(note("signal", name_of(signal)));
   if (!state.running || state.running->id != expected)
     return Error(ErrorCode::not_found, "no such process");
@@ -99,7 +99,7 @@ Result<void> FakeExecutor::signal(exec::Signal signal, const exec::ProcessId& ex
   return {};
 }
 
-Result<bool> FakeExecutor::runs(const exec::ProcessId& id) {
+Result<bool> FakeExecutor::runs(const base::ProcessId& id) {
   return state.running && state.running->id == id;
 }
 
@@ -107,7 +107,7 @@ std::string FakeExecutor::last_output(int) {
   return output;
 }
 
-Result<exec::CommandResult> FakeExecutor::run(const exec::Command& command) {
+Result<base::CommandResult> FakeExecutor::run(const base::Command& command) {
   TRY(note("run", command.argv.front()));
   return outcome;
 }
@@ -148,7 +148,7 @@ Result<void> FakeExecutor::take_lease(const Lease& lease, base::WallTime now) {
   return {};
 }
 
-Result<std::optional<exec::Executor::Lease>> FakeExecutor::read_lease() {
+Result<std::optional<platform::Executor::Lease>> FakeExecutor::read_lease() {
   return held;
 }
 

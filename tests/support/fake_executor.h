@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "exec/executor.h"
+#include "platform/executor.h"
 
 #include <functional>
 #include <map>
@@ -16,10 +16,10 @@ namespace support {
 //
 //   auto calls = std::make_shared<std::vector<std::string>>();
 //   FakeExecutor a("A", calls);
-//   a.on_signal = [&](exec::Signal) { a.state.running.reset(); };
+//   a.on_signal = [&](platform::Signal) { a.state.running.reset(); };
 //   a.fail["start"] = "no room";  // the next start() fails
 //   CHECK(*calls == std::vector<std::string>{"A stage 2.10.28", "A signal lame_duck", ...});
-class FakeExecutor final : public exec::Executor {
+class FakeExecutor final : public platform::Executor {
  public:
   FakeExecutor(std::string node, std::shared_ptr<std::vector<std::string>> shared_calls)
       : node_(std::move(node)), requests_(std::move(shared_calls)) {
@@ -28,28 +28,28 @@ class FakeExecutor final : public exec::Executor {
     state.free_bytes = std::uint64_t{1} << 40U;
   }
 
-  exec::Facts state;                         // returned by facts()
+  platform::Facts state;                     // returned by facts()
   std::map<std::string, std::string> fail;   // from a verb to the error of its next call
   std::map<std::string, std::string> files;  // written by write_file()
   std::string output;                        // returned by last_output()
-  exec::CommandResult outcome;               // result of every run()
+  base::CommandResult outcome;               // result of every run()
   std::function<void()> on_start = [] {};
-  std::function<void(exec::Signal)> on_signal = [](exec::Signal) {};
+  std::function<void(platform::Signal)> on_signal = [](platform::Signal) {};
   std::optional<Lease> held;
 
   // Simulates a server that was not started by natsctl.
   void run_foreign(const std::vector<int>& ports);
 
-  base::Result<exec::Facts> facts() override;
+  base::Result<platform::Facts> facts() override;
   base::Result<void> stage(const plan::Release& release) override;
   base::Result<void> adopt(const std::string& running_version) override;
   base::Result<void> activate(const std::string& version) override;
   base::Result<void> revert() override;
-  base::Result<exec::ProcessId> start(const exec::StartSpec& spec) override;
-  base::Result<void> signal(exec::Signal signal, const exec::ProcessId& expected) override;
-  base::Result<bool> runs(const exec::ProcessId& id) override;
+  base::Result<base::ProcessId> start(const platform::StartSpec& spec) override;
+  base::Result<void> signal(platform::Signal signal, const base::ProcessId& expected) override;
+  base::Result<bool> runs(const base::ProcessId& id) override;
   std::string last_output(int lines) override;
-  base::Result<exec::CommandResult> run(const exec::Command& command) override;
+  base::Result<base::CommandResult> run(const base::Command& command) override;
   base::Result<plan::fs::path> program(const std::string& version) override;
   base::Result<void> forget() override;
   base::Result<std::string> read_file(const plan::fs::path& file) override;

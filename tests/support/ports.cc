@@ -2,7 +2,7 @@
 #include "tests/support/ports.h"
 
 #include "base/files.h"
-#include "exec/node_lease.h"
+#include "platform/node_lease.h"
 
 #include <mutex>
 #include <random>
@@ -46,7 +46,7 @@ struct HeldPorts {
 
   static void remove_lease(int port) {
     std::error_code failed;
-    std::filesystem::remove(exec::lease_file({.client = {"127.0.0.1", port}}), failed);
+    std::filesystem::remove(platform::lease_file({.client = {"127.0.0.1", port}}), failed);
   }
 };
 

@@ -3,7 +3,7 @@
 
 #include "base/digest.h"
 #include "base/files.h"
-#include "exec/process.h"
+#include "base/process.h"
 #include "tests/support/eventually.h"
 
 #include <stdexcept>
@@ -85,7 +85,7 @@ void ReleaseServer::publish(const std::string& version,
   std::filesystem::copy_file(binary, dir / name / "nats-server");
   const auto archive = file(fmt::format("v{}/{}.tar.gz", version, name));
   std::filesystem::create_directories(archive.parent_path());
-  const auto packed = exec::run_command({{"tar",
+  const auto packed = base::run_command({{"tar",
                                           "--use-compress-program=gzip -1",
                                           "-C",
                                           dir.path().string(),

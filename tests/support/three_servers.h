@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "monitor/system_account.h"
+#include "cluster/system_account.h"
 #include "tests/support/server_process.h"
 
 #include <memory>
@@ -45,7 +45,7 @@ struct ThreeServers {
   }
 
   // The password is stored in a file next to the first server's log.
-  monitor::SystemSettings system(const std::string& password = "sesame") const {
+  cluster::SystemSettings system(const std::string& password = "sesame") const {
     const auto file = servers.front()->dir().file("password", password + "\n");
     return {urls(), {.user = "sys", .password = {.file = file}}};
   }

@@ -2,12 +2,12 @@
 
 // Evidence that rehearsals with faults detect defects of natsctl: each planted defect
 // (natsctl_with_defects.cc) violates the expected invariant.
+#include "base/process.h"
 #include "base/text.h"
-#include "exec/process.h"
 #include "faults/fault.h"
 #include "plan/plan_reader.h"
-#include "tests/rehearsal/jetstream_client.h"
-#include "tests/rehearsal/testbed.h"
+#include "tests/e2e/jetstream_client.h"
+#include "tests/e2e/testbed.h"
 
 #include <string>
 #include <vector>
@@ -92,7 +92,7 @@ std::vector<std::string> revealing_run(const rehearsal::Testbed& testbed, const 
   return {};
 }
 
-exec::CommandResult rehearse(const rehearsal::Testbed& testbed,
+base::CommandResult rehearse(const rehearsal::Testbed& testbed,
                              const std::string& defect,
                              const std::vector<std::string>& options) {
   std::vector<std::string> words = {PROGRAM_WITH_DEFECTS,
@@ -101,7 +101,7 @@ exec::CommandResult rehearse(const rehearsal::Testbed& testbed,
                                     "rehearse",
                                     testbed.plan()};
   words.insert(words.end(), options.begin(), options.end());
-  const auto result = exec::run_command({.argv = words,
+  const auto result = base::run_command({.argv = words,
                                          .timeout = std::chrono::minutes(20),
                                          .environment = {{"NATSCTL_DEFECT", defect}}});
   REQUIRE_MESSAGE(result, result.error().what);

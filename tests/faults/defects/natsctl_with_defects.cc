@@ -2,8 +2,9 @@
 
 // natsctl with one deliberate defect, named by NATSCTL_DEFECT. `rehearse --inject-faults` must
 // detect each of them (defects_test.cc).
+#include "base/proc.h"
 #include "cli/command_line.h"
-#include "exec/proc.h"
+#include "net/listeners.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -46,7 +47,7 @@ base::Result<void> wait_for(const run::WaitAtGate& wait,
 
 // No condition of JetStream is met while a node of the plan does not respond.
 plan::Plan without_stopped_nodes(plan::Plan plan) {
-  std::erase_if(plan.nodes, [](const auto& node) { return !exec::listener_on(node.client); });
+  std::erase_if(plan.nodes, [](const auto& node) { return !net::listener_on(node.client); });
   return plan;
 }
 

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Runs the checks of checks/check_table.h within a run. `upgrade` has run them before it asked for
+// confirmation, so it skips this step unless the answer took long or the run is resumed.
+#include "actions/action_factories.h"
+#include "actions/manual_commands.h"
+#include "checks/check_table.h"
+
+namespace actions {
+
+namespace {
+
+base::Result<void> repeat_checks(Context& context) {
+  auto plan = context.plan;
+  const auto found = checks::check_before_run(plan,
+                                              context.steps ? *context.steps : playbook::Steps(),
+                                              context.poller.poll_now(),
+                                              {context.executors, context.poller, context.clock});
+  return findings::refusal(found, plan.policy.accept);
+}
+
+Lines manual_preflight(const plan::Plan& plan, const playbook::Step&) {
+  const auto& release = plan.release;
+  Lines lines;
+  if (!release.binary.empty())
+    lines.push_back(quoted(release.binary.string()) + " -v   # " + release.version);
+  for (const auto& node : plan.nodes) {
+    lines.push_back(curl(node, "/varz") + "   # server_name " + node.name);
+    lines.push_back(curl(node, "/routez") + "   # a route to every other node");
+    if (!node.config.empty()) lines.push_back(manual_config_test(plan.release_of(node), node));
+  }
+  return lines;
+}
+
+}  // namespace
+
+Action preflight_action() {
+  return {.name = "preflight", .apply = repeat_checks, .manual_commands = manual_preflight};
+}
+
+}  // namespace actions

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/descriptor.h"
+#include "base/result.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace base {
+
+// A command whose stdin and stdout are pipes.
+struct PipedProcess {
+  int pid = 0;                       // the caller reaps it
+  Descriptor input = Descriptor();   // the command's stdin
+  Descriptor output = Descriptor();  // its stdout; reading does not block
+};
+
+// Starts a command in its own process group. Appends its stderr to `errors`. `environment` is added
+// to the inherited variables.
+Result<PipedProcess> start_piped(
+    const std::vector<std::string>& argv,
+    int errors,
+    const std::vector<std::pair<std::string, std::string>>& environment = {});
+
+}  // namespace base

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/result.h"
+#include "base/units.h"
+
+#include <cstdint>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+// Runs child processes: commands to wait for, and detached servers.
+//
+// Uses posix_spawn instead of Boost.Process. A server must inherit no descriptors, and needs its
+// own session and a default signal mask (natsctl blocks SIGINT and SIGTERM, see base/interrupt.h).
+// Boost 1.81 supports this only by running code between fork and exec, which is unsafe in a
+// multithreaded program.
+//
+// Thread-safe.
+namespace base {
+
+namespace fs = std::filesystem;
+
+// The result of a command.
+struct CommandResult {
+  int status = 0;           // exit code, or 128 + the number of the terminating signal
+  std::string output;       // stdout and stderr, interleaved; truncated after 1 MiB
+  std::string errors = {};  // stderr, if `separate_stderr` is set
+
+  bool ok() const { return status == 0; }
+};
+
+struct Command {
+  std::vector<std::string> argv;  // path of the binary, or a name that is looked up in PATH
+  nanoseconds timeout = std::chrono::seconds(30);
+  // in addition to the inherited variables
+  std::vector<std::pair<std::string, std::string>> environment = {};
+  std::string input = {};        // text for stdin,
+  fs::path input_file = {};      // or a file for stdin,
+  std::uint64_t input_at = 0;    // starting at this offset
+  bool separate_stderr = false;  // returns stderr in CommandResult::errors
+  // Executor::run(): use the environment and directory of the node's server
+  bool as_server = false;
+};
+
+// Runs a command and waits for it. stdin is empty unless specified. After the timeout, kills the
+// command's process group and returns ErrorCode::timeout with its last lines. Returns
+// ErrorCode::not_found if the binary does not exist.
+Result<CommandResult> run_command(const Command& command);
+
+struct Detached {
+  std::vector<std::string> argv;  // absolute path of the binary, and arguments
+  fs::path log;                   // receives stdout and stderr, appended
+  fs::path directory;             // working directory; empty: that of natsctl
+  std::optional<std::vector<std::string>> environment;  // "NAME=value"; absent: that of natsctl
+};
+
+// Starts a process that outlives natsctl: with its own session, empty stdin and no inherited
+// descriptors. Returns the PID. If the process exits first, it remains a zombie until it is reaped.
+Result<int> start_detached(const Detached& server);
+
+// A command that runs as long as this object. It also stops when natsctl is killed, because its
+// stdin is a pipe that is then closed. Therefore the command must exit at the end of stdin, like
+// cat.
+class ScopedProcess {
+ public:
+  // Starts the command and waits until it writes a line with `marker`. Ignores previous output, for
+  // example of a login shell. Returns ErrorCode::io with its stderr if it exits before that, or
+  // ErrorCode::timeout.
+  static Result<std::unique_ptr<ScopedProcess>> start(const std::vector<std::string>& argv,
+                                                      const std::string& marker,
+                                                      nanoseconds timeout);
+  ~ScopedProcess();
+  ScopedProcess(const ScopedProcess&) = delete;
+  ScopedProcess& operator=(const ScopedProcess&) = delete;
+
+  // The text after the marker.
+  const std::string& answer() const { return answer_; }
+
+  bool is_alive();
+
+ private:
+  ScopedProcess(int pid, int input, int output) : pid_(pid), input_(input), output_(output) {}
+
+  Result<void> wait_for_line(const std::string& marker, int errors, nanoseconds timeout);
+
+  int pid_;  // 0 after the process has been reaped
+  int input_;
+  int output_;
+  std::string answer_;
+};
+
+// Reaps a child process. Returns whether it had exited.
+bool reap(int pid);
+
+// Reaps all processes of start_detached() that have exited, but no other children. Thread-safe.
+void reap_detached();
+
+}  // namespace base

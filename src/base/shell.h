@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <vector>
+
+// Quoting for POSIX shells. Pure.
+namespace base {
+
+// Quotes a word if necessary: it's -> 'it'\''s'.
+std::string shell_word(const std::string& text);
+
+// Quotes and joins words: "cat", "a b" -> cat 'a b'.
+std::string shell_line(const std::vector<std::string>& words);
+
+}  // namespace base

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/result.h"
+#include "plan/plan.h"
+
+#include <filesystem>
+#include <string>
+
+// Determines the version of a nats-server binary by running it on this host.
+namespace checks {
+
+// "nats-server: v2.10.27" -> "2.10.27". Returns an error if the binary does not run or prints
+// something else.
+base::Result<std::string> version_of(const std::filesystem::path& binary);
+
+// Returns the release of the temporary node: that of the binary configured for it, or else the
+// plan's.
+base::Result<plan::Release> release_of_temp(const plan::Plan& plan);
+
+}  // namespace checks

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "checks/check_table.h"
+
+#include "base/contains.h"
+#include "checks/check_streams.h"
+#include "checks/preflight.h"
+#include "platform/for_each_node_parallel.h"
+#include "release/complete_releases.h"
+
+#include <algorithm>
+#include <mutex>
+
+namespace checks {
+
+findings::Findings legacy(const std::vector<Finding>& old) {
+  findings::Findings found;
+  for (const auto& one : old) {
+    const auto severity =
+        one.severity == Severity::error ? findings::Severity::error : findings::Severity::note;
+    found.push_back(
+        {one.rule.empty() ? "legacy" : one.rule, severity, one.node, one.what, "", one.hint});
+  }
+  return found;
+}
+
+// clang-format off
+const std::vector<Check>& check_table() {
+  using enum Occasion;
+  using enum Needs;
+  static const std::vector<Check> table = {
+      // The cluster
+      {[](const Input& in) { return legacy(check_cluster(in.plan, in.now, in.release_change)); }, snapshot, {before_run}},
+      {[](const Input& in) { return legacy(check_members(in.plan, *in.poller)); }, live_cluster, {before_run}},
+      {[](const Input& in) { return legacy(check_monitoring(in.plan, *in.poller)); }, live_cluster, {before_run}},
+      {[](const Input& in) { return legacy(check_interest(in.plan, *in.poller, in.clock)); }, live_cluster, {before_run}},
+      {[](const Input& in) { return legacy(check_clients(in.plan, *in.poller)); }, live_cluster, {before_run}},
+
+      // JetStream
+      {[](const Input& in) { return legacy(check_streams(in.plan, in.steps, in.now, in.poller).findings); }, snapshot, {before_run}},
+      {[](const Input& in) { return legacy(check_jetstream(check_streams(in.plan, in.steps, in.now, in.poller).plan, in.now, in.release_change)); }, snapshot, {before_run}},
+      {[](const Input& in) { return legacy(check_leaders(in.plan, *in.poller)); }, live_cluster, {before_run}},
+
+      // Compatibility of the releases
+      {[](const Input& in) { return legacy(check_release_change(in.release_change, in.plan, in.now)); }, snapshot, {before_run}},
+      {[](const Input& in) { return legacy(check_versions(in.plan, in.now, in.executors, in.configs)); }, snapshot, {before_run}},
+
+      // Configs
+      {[](const Input& in) { return legacy(check_users(in.plan, in.configs)); }, snapshot, {before_run}},
+      {[](const Input& in) { return legacy(check_configs(in.plan, in.configs)); }, snapshot, {before_run}},
+      {[](const Input& in) { return legacy(check_config_changes(in.plan, in.now, in.configs, in.poller)); }, live_cluster, {before_run}},
+      {[](const Input& in) { return legacy(check_next_config(in.plan, in.nodes.front()->name, in.executors, in.steps, *in.poller)); }, live_cluster, {before_node}},
+
+      // Hosts
+      {[](const Input& in) { return legacy(check_hosts(in.plan, in.now, in.executors, in.configs, in.reloads_config() ? in.poller : nullptr)); }, live_cluster, {before_run}},
+      {[](const Input& in) { return legacy(check_release(in.plan, in.executors)); }, live_cluster, {before_run}},
+      {[](const Input& in) { return legacy(check_temp_node(in.plan, in.executors, in.configs)); }, live_cluster, {before_run}},
+  };
+  return table;
+}
+
+// clang-format on
+
+findings::Findings run_checks(const Input& input) {
+  findings::Findings found;
+  for (const auto& check : check_table()) {
+    if (!check.occasions.contains(input.occasion)) continue;
+    if (check.needs == Needs::live_cluster && input.poller == nullptr) continue;
+    for (auto& finding : check.run(input)) {
+      if (!base::contains(found, finding)) found.push_back(std::move(finding));
+    }
+  }
+  return found;
+}
+
+namespace {
+
+using Hosts = std::map<std::string, base::Result<platform::Facts>>;
+
+Hosts inspect_hosts(const std::vector<const plan::Node*>& nodes, platform::Executors& executors) {
+  Hosts hosts;
+  std::mutex mutex;
+  platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
+    auto facts = executors.at(node.name)->facts();
+    const std::lock_guard guard(mutex);
+    hosts.emplace(node.name, std::move(facts));
+  });
+  return hosts;
+}
+
+// What run_checks() needs beyond the data that it collects from the cluster.
+struct CheckRequest {
+  Occasion occasion;
+  const plan::Plan& plan;
+  const playbook::Steps& steps;
+  std::vector<const plan::Node*> nodes;
+  const cluster::Snapshot& now;
+  const cluster::Baseline& before;
+};
+
+findings::Findings check_live_cluster(const CheckRequest& request, const LiveCluster& live) {
+  const auto configs = config::read_server_configs(request.nodes);
+  const auto hosts = inspect_hosts(request.nodes, live.executors);
+  return run_checks({.occasion = request.occasion,
+                     .plan = request.plan,
+                     .steps = request.steps,
+                     .release_change = playbook::release_change_of(request.steps),
+                     .nodes = request.nodes,
+                     .now = request.now,
+                     .before = request.before,
+                     .configs = configs,
+                     .hosts = hosts,
+                     .executors = live.executors,
+                     .poller = &live.poller,
+                     .clock = live.clock});
+}
+
+}  // namespace
+
+findings::Findings check_before_run(plan::Plan& plan,
+                                    const playbook::Steps& steps,
+                                    const cluster::Snapshot& now,
+                                    const LiveCluster& live,
+                                    const release::DownloadOptions& download) {
+  auto found = legacy(release::complete_releases(plan, now, live.executors, download));
+  std::vector<const plan::Node*> members;
+  for (const auto& node : plan.nodes)
+    members.push_back(&node);
+  findings::append(found,
+                   check_live_cluster({Occasion::before_run, plan, steps, members, now, {}}, live));
+  return found;
+}
+
+// NOLINTNEXTLINE(readability-function-size): each parameter is one input of the checks
+findings::Findings check_nodes(Occasion occasion,
+                               const plan::Plan& plan,
+                               const playbook::Steps& steps,
+                               const std::vector<std::string>& nodes,
+                               const cluster::Baseline& before,
+                               const LiveCluster& live) {
+  std::vector<const plan::Node*> members;
+  for (const auto& name : nodes)
+    members.push_back(plan.find(name));
+  return check_live_cluster({occasion, plan, steps, members, live.poller.latest(), before}, live);
+}
+
+}  // namespace checks

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "checks/check.h"
+#include "release/release_download.h"
+
+#include <functional>
+#include <set>
+#include <string>
+#include <vector>
+
+// The table of all checks. Every command selects from it, so that no two of them can disagree.
+namespace checks {
+
+// What a check looks at.
+enum class Needs {
+  snapshot,      // monitoring data and configs, which may come from a recorded snapshot
+  live_cluster,  // also hosts, or requests to servers
+};
+
+struct Check {
+  std::function<findings::Findings(const Input&)> run;
+  Needs needs;
+  std::set<Occasion> occasions;
+};
+
+const std::vector<Check>& check_table();
+
+// Runs the checks of the input's occasion for which the input has the data. Returns each finding
+// once, in the order of the table.
+findings::Findings run_checks(const Input& input);
+
+// Access to a running cluster.
+struct LiveCluster {
+  platform::Executors& executors;
+  cluster::Poller& poller;
+  base::Clock& clock;
+};
+
+// Runs the checks before a run. First completes the plan with the binary or image of each node,
+// which may need a download (release/complete_releases.h). `now` is a recent poll.
+findings::Findings check_before_run(plan::Plan& plan,
+                                    const playbook::Steps& steps,
+                                    const cluster::Snapshot& now,
+                                    const LiveCluster& live,
+                                    const release::DownloadOptions& download = {});
+
+// Runs the checks for the nodes that a run is about to change or to roll back.
+findings::Findings check_nodes(Occasion occasion,
+                               const plan::Plan& plan,
+                               const playbook::Steps& steps,
+                               const std::vector<std::string>& nodes,
+                               const cluster::Baseline& before,
+                               const LiveCluster& live);
+
+}  // namespace checks

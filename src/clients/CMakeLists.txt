@@ -1,0 +1,1 @@
+module(clients DEPENDS base nats plan playbook cluster actions)

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "clients/client_balance.h"
+
+#include "actions/client_drain.h"
+#include "base/text.h"
+#include "cluster/client_library.h"
+#include "playbook/forecast.h"
+
+#include <algorithm>
+#include <cmath>
+#include <vector>
+
+#include <fmt/format.h>
+
+namespace clients {
+
+base::Result<std::vector<nats::ConnInfo>> movable_clients(const cluster::Poller& poller,
+                                                          const std::string& node) {
+  auto clients = TRY(actions::clients_to_move(poller, node));
+  std::erase_if(clients, cluster::is_natsctl_client);
+  return clients;
+}
+
+base::Result<Load> clients_by_node(const cluster::Poller& poller,
+                                   const plan::Plan& plan,
+                                   const std::string& cluster) {
+  Load load;
+  for (const auto* node : plan.nodes_of_cluster(cluster)) {
+    auto clients = movable_clients(poller, node->name);
+    if (!clients) return std::move(clients).error().in(node->name);
+    load[node->name] = static_cast<int>(clients->size());
+  }
+  return load;
+}
+
+LoadSummary summarize_load(const Load& load) {
+  LoadSummary summary;
+  for (const auto& [node, count] : load) {
+    summary.total += count;
+    summary.max = std::max(summary.max, count);
+  }
+  if (!load.empty())
+    summary.mean = static_cast<double>(summary.total) / static_cast<double>(load.size());
+  return summary;
+}
+
+std::string imbalance_reason(const Load& load, double max_ratio) {
+  const auto summary = summarize_load(load);
+  if (summary.max_over_mean() <= max_ratio) return {};
+  const double best = std::ceil(summary.mean);
+  if (summary.max > best) return {};
+  return fmt::format("{} on {} cannot be balanced better than {:.2f} times the mean",
+                     base::count_of(static_cast<std::size_t>(summary.total), "client"),
+                     base::count_of(load.size(), "server"),
+                     best / summary.mean);
+}
+
+Load excess(const Load& load, double max_ratio) {
+  const int target =
+      static_cast<int>(playbook::rebalance_target(summarize_load(load).mean, max_ratio));
+  Load result;
+  for (const auto& [node, count] : load) {
+    if (count > target) result[node] = count - target;
+  }
+  return result;
+}
+
+std::vector<nats::ConnInfo> quietest_first(std::vector<nats::ConnInfo> clients) {
+  const auto rate = [](const nats::ConnInfo& client) {
+    const std::chrono::duration<double> age = client.last_activity - client.start;
+    return static_cast<double>(client.out_msgs) / std::max(age.count(), 1.0);
+  };
+  std::stable_sort(clients.begin(), clients.end(), [&](const auto& one, const auto& other) {
+    return rate(one) < rate(other);
+  });
+  return clients;
+}
+
+std::string describe_load(const Load& load) {
+  std::vector<std::string> parts;
+  for (const auto& [node, count] : load)
+    parts.push_back(fmt::format("{} {}", node, count));
+  return fmt::format("{}: the busiest server has {:.2f} times the mean",
+                     base::join(parts, ", "),
+                     summarize_load(load).max_over_mean());
+}
+
+}  // namespace clients

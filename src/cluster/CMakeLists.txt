@@ -1,0 +1,1 @@
+module(cluster DEPENDS base nats plan net platform probe)

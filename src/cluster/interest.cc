@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/interest.h"
+
+#include "base/text.h"
+#include "nats/monitoring.h"
+
+#include <algorithm>
+
+namespace cluster {
+
+namespace {
+
+using base::Json;
+using base::Result;
+
+constexpr base::nanoseconds kInterestTimeout = std::chrono::seconds(5);
+
+// Returns whether servers or leaf nodes use the subject internally, or it carries responses of
+// imported services.
+bool is_internal(const std::string& subject) {
+  return subject.starts_with("$SYS.") || subject.starts_with("$LDS.") ||
+         subject.starts_with("_R_.");
+}
+
+// Returns the account of a subscription received over a route. Its `sid` contains the account,
+// unless the route is dedicated to that account: "APP orders" on 2.9, "R APP orders workers" and "L
+// leaf APP orders" later. Empty: not reported (nats-broker).
+std::string subscription_account(const nats::RouteInfo& route, const nats::SubInfo& subscription) {
+  if (!route.account.empty()) return route.account;
+  const auto words = base::split(subscription.sid, ' ');
+  const std::size_t words_after_account = subscription.qgroup.empty() ? 1 : 2;
+  return words.size() > words_after_account ? words[words.size() - words_after_account - 1]
+                                            : std::string();
+}
+
+template <class Page>
+Result<Page> fetch_page(MonitoringClient& server,
+                        MonitoringEndpoint endpoint,
+                        const Json& options = {}) {
+  return Page::from_json(TRY(server.request(endpoint, options, kInterestTimeout)));
+}
+
+// Returns the subjects on which the account's clients reach imported services. Every server
+// subscribes to them locally and does not propagate them. 2.9 names the field `subject`, later
+// releases `local_subject`.
+Result<std::set<std::string>> service_imports(MonitoringClient& server,
+                                              const std::string& account) {
+  const auto accountz = TRY(server.request(
+      MonitoringEndpoint::accountz, Json::object({{"account", account}}), kInterestTimeout));
+  std::set<std::string> subjects;
+  for (const auto& import : accountz["account_detail"]["imports"].items()) {
+    const auto* local = import.find("local_subject");
+    if (import["type"].text() == "service")
+      subjects.insert(local ? local->text() : import["subject"].text());
+  }
+  return subjects;
+}
+
+Result<void> add_own(Interest& interest, MonitoringClient& server, const std::string& account) {
+  const auto options =
+      Json::object({{"subscriptions", true}, {"account", account}, {"limit", kMaxSubscriptions}});
+  const auto subsz = TRY(fetch_page<nats::Subsz>(server, MonitoringEndpoint::subsz, options));
+  if (!subsz.page) return {};
+  const auto services = TRY(service_imports(server, account));
+  for (const auto& one : subsz.page->subscriptions_list) {
+    if (!is_internal(one.subject) && !services.contains(one.subject))
+      interest.own[{account, one.subject}].insert({.account = one.account, .cid = one.cid});
+  }
+  return {};
+}
+
+// Adds the subscriptions received from leaf nodes. 2.9 does not report which side initiated the
+// connection.
+Result<void> add_leafs(Interest& interest, MonitoringClient& server) {
+  const auto leafz = TRY(server.request(
+      MonitoringEndpoint::leafz, Json::object({{"subscriptions", true}}), kInterestTimeout));
+  for (const auto& leaf : leafz["leafs"].items()) {
+    const auto* is_spoke = leaf.find("is_spoke");
+    if (!is_spoke || is_spoke->boolean()) continue;
+    const auto account = leaf["account"].text();
+    for (const auto& subject : leaf["subscriptions_list"].texts()) {
+      if (is_internal(subject) || !interest.accounts.contains(account)) continue;
+      interest.own[{account, subject}].insert({.account = account, .leaf = leaf["name"].text()});
+    }
+  }
+  return {};
+}
+
+Result<void> add_others(Interest& interest, MonitoringClient& server) {
+  const auto options = Json::object({{"subscriptions_detail", true}});
+  const auto routez = TRY(fetch_page<nats::Routez>(server, MonitoringEndpoint::routez, options));
+  for (const auto& permissions : {routez.import, routez.export_}) {
+    if (permissions) interest.filters.push_back(*permissions);
+  }
+  for (const auto& route : routez.routes) {
+    auto& known = interest.of_others[route.remote_id];
+    for (const auto& one : route.subscriptions_list_detail)
+      known.insert({subscription_account(route, one), one.subject});
+  }
+  return {};
+}
+
+// Source: nats-server server/gateway.go, gatewayInterest.
+Result<void> add_gateways(Interest& interest, MonitoringClient& server) {
+  const auto options = Json::object({{"accounts", true}, {"subscriptions", true}});
+  const auto gatewayz =
+      TRY(server.request(MonitoringEndpoint::gatewayz, options, kInterestTimeout));
+  interest.gateway = gatewayz["name"].text();
+  for (const auto& [cluster, gateway] : gatewayz["outbound_gateways"].fields()) {
+    auto& known = interest.of_gateways[cluster];
+    // Since 2.9, an account without an entry has no interest.
+    for (const auto& account : interest.accounts)
+      known[account];
+    for (const auto& account : gateway["accounts"].items()) {
+      const auto subjects = account["subscriptions_list"].texts();
+      known[account["name"].text()].insert(subjects.begin(), subjects.end());
+      if (account["interest_mode"].text() != "Interest-Only") known.erase(account["name"].text());
+      if (subjects.empty() && account["num_subs"].integer() > 0) interest.hides_gateways = true;
+    }
+  }
+  if (interest.hides_gateways) interest.of_gateways.clear();
+  return {};
+}
+
+}  // namespace
+
+Result<Interest> fetch_interest(MonitoringClient& server) {
+  const auto varz = TRY(fetch_page<nats::Varz>(server, MonitoringEndpoint::varz));
+  if (varz.subscriptions.value_or(0) > kMaxSubscriptions) return Interest{.is_too_large = true};
+  const auto accountz = TRY(server.request(MonitoringEndpoint::accountz, {}, kInterestTimeout));
+  Interest interest{.server_id = varz.server_id};
+  for (const auto& account : accountz["accounts"].texts()) {
+    if (account != accountz["system_account"].text()) interest.accounts.insert(account);
+  }
+  for (const auto& account : interest.accounts)
+    TRY(add_own(interest, server, account));
+  if (!varz.leaf.fields().empty()) TRY(add_leafs(interest, server));
+  TRY(add_others(interest, server));
+  if (!varz.gateway["name"].text().empty()) TRY(add_gateways(interest, server));
+  return interest;
+}
+
+namespace {
+
+enum class Match { all, some };
+
+// Returns whether the filter matches all or some of the messages of a subscription to `subject`.
+bool filter_matches(const std::string& filter, const std::string& subject, Match match) {
+  const auto expected = base::split(filter, '.');
+  const auto tokens = base::split(subject, '.');
+  for (std::size_t i = 0; i < std::min(expected.size(), tokens.size()); ++i) {
+    if (expected[i] == ">") return true;
+    if (tokens[i] == ">") return match == Match::some;
+    if (expected[i] != "*" && expected[i] != tokens[i] && (tokens[i] != "*" || match == Match::all))
+      return false;
+  }
+  return expected.size() == tokens.size();
+}
+
+// Returns whether cluster permissions may keep the subject from other servers on purpose.
+bool may_be_filtered(const std::map<std::string, Interest>& servers, const std::string& subject) {
+  const auto matches = [&](const std::vector<std::string>& filters, Match match) {
+    return std::ranges::any_of(
+        filters, [&](const auto& filter) { return filter_matches(filter, subject, match); });
+  };
+  for (const auto& [name, server] : servers) {
+    for (const auto& [allow, deny] : server.filters) {
+      if ((!allow.empty() && !matches(allow, Match::all)) || matches(deny, Match::some))
+        return true;
+    }
+  }
+  return false;
+}
+
+// Returns the accounts that all servers of the server's cluster have. A gateway may connect to any of
+// them, and learns only the subscriptions that this one knows.
+std::set<std::string> common_accounts(const std::map<std::string, Interest>& servers,
+                                      const Interest& server) {
+  auto accounts = server.accounts;
+  for (const auto& [name, other] : servers) {
+    const auto& known = other.accounts;
+    if (other.gateway == server.gateway)
+      std::erase_if(accounts, [&](const auto& account) { return !known.contains(account); });
+  }
+  return accounts;
+}
+
+// Returns whether `peer` does not know a subscription of `server`. False if they are not connected,
+// which the conditions full-mesh and gateways-connected cover.
+bool is_unknown(const Interest& server,
+                const Interest& peer,
+                const Subscription& subscription,
+                const std::set<std::string>& gateway_accounts) {
+  if (!peer.accounts.contains(subscription.account)) return false;
+  if (const auto route = peer.of_others.find(server.server_id); route != peer.of_others.end())
+    return !route->second.contains(subscription) &&
+           !route->second.contains({"", subscription.subject});
+  const auto gateway = peer.of_gateways.find(server.gateway);
+  if (gateway == peer.of_gateways.end() || !gateway_accounts.contains(subscription.account))
+    return false;
+  const auto known = gateway->second.find(subscription.account);
+  return known != gateway->second.end() && !known->second.contains(subscription.subject);
+}
+
+}  // namespace
+
+std::set<MissingInterest> missing_interest(const std::map<std::string, Interest>& servers) {
+  std::set<MissingInterest> missing;
+  for (const auto& [at, server] : servers) {
+    const auto gateway_accounts = common_accounts(servers, server);
+    for (const auto& [other, peer] : servers) {
+      if (at == other) continue;
+      for (const auto& [subscription, subscribers] : server.own) {
+        if (!is_unknown(server, peer, subscription, gateway_accounts) ||
+            may_be_filtered(servers, subscription.subject))
+          continue;
+        for (const auto& subscriber : subscribers)
+          missing.insert({at, other, subscription, subscriber});
+      }
+    }
+  }
+  return missing;
+}
+
+}  // namespace cluster

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/jetstream_api.h"
+
+#include "cluster/temp_node_access.h"
+
+#include <condition_variable>
+#include <deque>
+#include <mutex>
+#include <random>
+
+#include <fmt/core.h>
+
+namespace cluster {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Json;
+using base::Result;
+
+constexpr base::nanoseconds kApiTimeout = std::chrono::seconds(2);
+constexpr std::int64_t kNotFound = 404;
+
+// "STREAM.INFO.ORDERS", "CONSUMER.INFO.ORDERS.DUR"
+std::string api_subject(const RaftGroupView& group, const std::string& verb) {
+  if (group.consumer.empty()) return fmt::format("$JS.API.STREAM.{}.{}", verb, group.stream);
+  return fmt::format("$JS.API.CONSUMER.{}.{}.{}", verb, group.stream, group.consumer);
+}
+
+net::ConnectSettings settings_for(const std::vector<std::string>& servers, const plan::Auth& auth) {
+  net::ConnectSettings settings;
+  settings.servers = servers;
+  settings.name = "natsctl";
+  settings.auth = auth;
+  settings.reconnect = net::ConnectSettings::Reconnect::none;
+  return settings;
+}
+
+// Passes messages from the thread of a subscription to another one.
+class ChunkQueue {
+ public:
+  void push(const net::Message& chunk) {
+    const std::lock_guard lock(mutex_);
+    chunks_.push_back(chunk);
+    arrived_.notify_one();
+  }
+
+  Result<net::Message> pop() {
+    constexpr auto kMaxSilence = std::chrono::seconds(30);
+    std::unique_lock lock(mutex_);
+    if (!arrived_.wait_for(lock, kMaxSilence, [&] { return !chunks_.empty(); }))
+      return Error(ErrorCode::timeout, "the server stopped sending the snapshot");
+    auto chunk = std::move(chunks_.front());
+    chunks_.pop_front();
+    return chunk;
+  }
+
+ private:
+  std::mutex mutex_;
+  std::condition_variable arrived_;
+  std::deque<net::Message> chunks_;
+};
+
+}  // namespace
+
+Result<JetStreamApi> JetStreamApi::open(const std::vector<std::string>& servers,
+                                        const plan::Auth& auth) {
+  JetStreamApi api;
+  api.connections_[""] = TRY(net::NatsConnection::open(settings_for(servers, auth)));
+  return api;
+}
+
+JetStreamApi JetStreamApi::of_every_account(const SystemSettings& access) {
+  JetStreamApi api;
+  api.access_ = access;
+  return api;
+}
+
+Result<net::NatsConnection*> JetStreamApi::connection_to(const std::string& account) {
+  if (!access_) return connections_.at("").get();
+  auto& connection = connections_[account];
+  if (!connection) {
+    auto settings = settings_for(access_->servers, access_->auth);
+    settings.auth.user = access_user_of(account);
+    settings.password = TRY(access_->password());
+    connection = TRY(net::NatsConnection::open(settings));
+  }
+  return connection.get();
+}
+
+Result<Json> JetStreamApi::request(const RaftGroupView& group,
+                                   const std::string& verb,
+                                   const Json& payload) {
+  return send(group.account, api_subject(group, verb), payload, kApiTimeout);
+}
+
+Result<Json> JetStreamApi::send(const std::string& account,
+                                const std::string& subject,
+                                const Json& payload,
+                                base::nanoseconds timeout) {
+  const auto text = payload.is_null() ? std::string() : payload.dump();
+  auto* connection = TRY(connection_to(account));
+  const auto response = TRY(connection->request(subject, text, timeout));
+  auto json = TRY(Json::parse(response.data));
+  const auto* error = json.find("error");
+  if (error == nullptr) return json;
+  const auto code =
+      (*error)["code"].integer() == kNotFound ? ErrorCode::not_found : ErrorCode::refused;
+  return Error(code, fmt::format("{}: {}", subject, (*error)["description"].text()));
+}
+
+Result<bool> JetStreamApi::has(const RaftGroupView& stream) {
+  const auto info = request(stream, "INFO", {});
+  if (!info && info.error().code == ErrorCode::not_found) return false;
+  if (!info) return info.error();
+  return (*info)["created"].text() == stream.replicas.front().stream->created;
+}
+
+Result<std::string> JetStreamApi::leader_of(const RaftGroupView& group) {
+  const auto info = TRY(request(group, "INFO", {}));
+  return info["cluster"]["leader"].text();
+}
+
+Result<void> JetStreamApi::step_down(const RaftGroupView& group, const std::string& to) {
+  Json payload;
+  if (!to.empty()) {
+    payload = Json::object({{"placement", Json::object({{"preferred", to}})}});
+  }
+  TRY(request(group, "LEADER.STEPDOWN", payload));
+  return {};
+}
+
+Result<void> JetStreamApi::set_replicas(const RaftGroupView& group, Json config, int replicas) {
+  config.set("num_replicas", replicas);
+  if (group.consumer.empty()) {
+    TRY(request(group, "UPDATE", config));
+    return {};
+  }
+  // From 2.10 on, the action keeps the server from recreating a consumer that was just deleted.
+  const auto update =
+      Json::object({{"stream_name", group.stream}, {"config", config}, {"action", "update"}});
+  TRY(request(group, "DURABLE.CREATE", update));
+  return {};
+}
+
+Result<Json> JetStreamApi::account_info(const std::string& account) {
+  return send(account, "$JS.API.INFO", {}, kApiTimeout);
+}
+
+Result<Json> JetStreamApi::snapshot(const RaftGroupView& stream,
+                                    const std::function<Result<void>(std::string_view)>& write,
+                                    base::nanoseconds timeout) {
+  auto* connection = TRY(connection_to(stream.account));
+  std::random_device random;
+  const auto inbox = fmt::format("_INBOX.natsctl{:x}{:x}", random(), random());
+  const auto chunks = std::make_shared<ChunkQueue>();
+  TRY(connection->subscribe(
+      inbox, "", [chunks](const net::Message& chunk) { chunks->push(chunk); }));
+  const auto options = Json::object({{"deliver_subject", inbox}, {"jsck", true}});
+  const auto response =
+      TRY(send(stream.account, api_subject(stream, "SNAPSHOT"), options, timeout));
+  for (;;) {
+    const auto chunk = TRY(chunks->pop());
+    if (chunk.data.empty()) break;
+    TRY(write(chunk.data));
+    if (!chunk.reply.empty()) TRY(connection->publish(chunk.reply, ""));  // flow control
+  }
+  return Json::object({{"config", response["config"]}, {"state", response["state"]}});
+}
+
+}  // namespace cluster

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/json.h"
+#include "base/result.h"
+#include "cluster/raft_groups.h"
+#include "cluster/system_account.h"
+#include "net/nats_connection.h"
+#include "plan/plan.h"
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+// JetStream API client. With the credentials of the plan's `auth` it sees the streams and consumers
+// of that user's account only; through a temporary node that gives access (temp_node_access.h),
+// those of every account.
+//
+// Errors: not_found if the account has no such stream or consumer; refused if the server rejects
+// the request; timeout and io if there is no response.
+// Source: nats-server server/jetstream_api.go;
+// docs.nats.io/reference/reference-protocols/nats_api_reference
+namespace cluster {
+
+class JetStreamApi {
+ public:
+  // Connects to one of the servers.
+  static base::Result<JetStreamApi> open(const std::vector<std::string>& servers,
+                                         const plan::Auth& auth);
+
+  // Connects to the temporary node that gives access, at the first request for each account.
+  static JetStreamApi of_every_account(const SystemSettings& access);
+
+  // Returns whether the stream belongs to this account. Another account may have a stream with the
+  // same name.
+  base::Result<bool> has(const RaftGroupView& stream);
+
+  // Returns the current leader of the group, as reported to this account.
+  base::Result<std::string> leader_of(const RaftGroupView& group);
+
+  // Requests a leadership transfer. `to`: the new leader, which servers before 2.11 ignore; empty:
+  // the servers choose one.
+  base::Result<void> step_down(const RaftGroupView& group, const std::string& to = {});
+
+  // Requests $JS.API.STREAM.<verb>.<stream>, or its equivalent for a consumer.
+  base::Result<base::Json> request(const RaftGroupView& group,
+                                   const std::string& verb,
+                                   const base::Json& payload = {});
+
+  // Changes the replica count. `config`: the current one, whose other settings are kept.
+  base::Result<void> set_replicas(const RaftGroupView& group, base::Json config, int replicas);
+
+  // Returns the account's usage and limits.
+  base::Result<base::Json> account_info(const std::string& account);
+
+  // Passes a snapshot of the stream and its consumers to `write`, in pieces and on the calling
+  // thread; an error of `write` ends it. The server first verifies the checksums of the messages.
+  // Returns {"config": …, "state": …}. The caller must verify that the snapshot is complete. Each
+  // call leaves a subscription until this object is destroyed.
+  base::Result<base::Json> snapshot(
+      const RaftGroupView& stream,
+      const std::function<base::Result<void>(std::string_view)>& write,
+      base::nanoseconds timeout);
+
+ private:
+  JetStreamApi() = default;
+
+  base::Result<net::NatsConnection*> connection_to(const std::string& account);
+  base::Result<base::Json> send(const std::string& account,
+                                const std::string& subject,
+                                const base::Json& payload,
+                                base::nanoseconds timeout);
+
+  std::optional<SystemSettings> access_;  // absent: one connection serves every request
+  std::map<std::string, std::unique_ptr<net::NatsConnection>> connections_;  // by account
+};
+
+}  // namespace cluster

@@ -1,0 +1,309 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/poller.h"
+
+#include "cluster/http_monitoring_client.h"
+#include "cluster/system_monitoring_client.h"
+#include "cluster/take_sample.h"
+#include "cluster/temp_node_access.h"
+
+#include <algorithm>
+#include <condition_variable>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <thread>
+#include <utility>
+
+namespace cluster {
+
+namespace {
+
+constexpr int kMaxClosedClients = 1024;
+
+using Instant = std::chrono::steady_clock::time_point;
+
+constexpr auto kNormalInterval = std::chrono::seconds(1);
+constexpr auto kFastInterval = std::chrono::milliseconds(250);
+// /routez lists four connections per peer, so the cost of polling a cluster is quadratic in its size.
+constexpr auto kIntervalPerPeer = std::chrono::milliseconds(50);
+
+// Delay before the first regular poll of a new node. A poll_now() within this time makes a second poll
+// unnecessary.
+constexpr auto kFirstPollDelay = std::chrono::milliseconds(20);
+
+// Minimum interval between threads that start polling while others are busy, so that those can
+// finish with fast servers first.
+constexpr auto kJoinInterval = std::chrono::milliseconds(10);
+
+constexpr int kClientsPerPage = 1024;  // nats-server's default page size
+constexpr base::nanoseconds kPageTimeout = std::chrono::seconds(2);
+
+// State of one node. Protected by State::mutex, except that the first two fields belong to the
+// polling thread while `is_polling`.
+struct NodePoller {
+  std::unique_ptr<MonitoringClient> server;
+  SampleHistory history;
+  plan::Node node;
+  bool is_polling = false;       // a thread is polling it
+  bool needs_jetstream = false;  // at the next poll
+  Instant finished{};            // end of the last poll
+  std::optional<Sample> latest;
+  std::uint64_t requested = 0;  // number of polls requested
+  std::uint64_t completed = 0;  // last request covered by a poll that started after it
+};
+
+using NodePollerPtr = std::shared_ptr<NodePoller>;
+
+base::Json connz_options(Poller::Subjects subjects) {
+  if (subjects == Poller::Subjects::omit)
+    return base::Json::object({{"auth", true}, {"limit", kClientsPerPage}});
+  // Only the details have the queue group. They take 200 bytes per subscription.
+  return base::Json::object(
+      {{"auth", true}, {"limit", kClientsPerPage / 4}, {"subscriptions_detail", true}});
+}
+
+}  // namespace
+
+// Leader/follower thread pool: few threads poll many nodes. The leader waits for the next due node
+// and takes it, and another thread becomes the leader. A thread that finishes a node takes others
+// that are due without waiting. Fast servers need one thread in total; an unresponsive one blocks
+// its thread for seconds. The pool therefore grows to one thread per blocking server, plus the
+// leader. One thread per node would be simpler, but takes 1.4 times the CPU time with 100 servers.
+struct Poller::State {
+  State(base::Clock& c, std::optional<SystemSettings> settings) : clock(c) {
+    if (!settings) return;
+    has_access = !settings->password;
+    system = std::make_unique<SystemAccount>(*std::move(settings));
+  }
+
+  base::Clock& clock;
+  std::unique_ptr<SystemAccount> system;
+  mutable std::mutex mutex;
+  bool has_access = false;  // to the system account; protected by mutex, as all that follows
+  std::condition_variable follower_wakeup;  // there is no leader, or shutdown
+  std::condition_variable leader_wakeup;    // the leader's next node may have changed, or shutdown
+  std::condition_variable polled;           // a node was polled or removed
+  Pace pace = Pace::normal;
+  bool is_stopping = false;
+  bool has_leader = false;
+  std::map<std::string, NodePollerPtr> pollers;
+  std::vector<std::thread> threads;
+  std::size_t busy = 0;
+  Instant next_join{};
+  Instant leader_wakes_at = Instant::max();  // when the leader wakes up without a notification
+
+  std::unique_ptr<MonitoringClient> make_client(const plan::Node& node) const {
+    if (!node.monitor && system) return std::make_unique<SystemMonitoringClient>(*system, node);
+    return std::make_unique<HttpMonitoringClient>(node.monitor, node.executor);
+  }
+
+  // Opens another client to the node, for requests outside the regular polls.
+  base::Result<std::unique_ptr<MonitoringClient>> open_client(const std::string& node) const {
+    const std::lock_guard lock(mutex);
+    const auto at = pollers.find(node);
+    if (at == pollers.end())
+      return base::Error(base::ErrorCode::not_found, node + ": not monitored");
+    return make_client(at->second->node);
+  }
+
+  // Uses real time even if a test controls the clock: conditions evaluate `taken`, not the polling
+  // interval.
+  Instant due(const NodePoller& poller) const {
+    if (poller.requested != poller.completed) return {};
+    const auto peers =
+        poller.latest && poller.latest->routez ? std::ssize(poller.latest->routez->peers) : 0;
+    return poller.finished +
+           std::max(pace == Pace::fast ? kFastInterval : kNormalInterval, peers * kIntervalPerPeer);
+  }
+
+  // Returns the node that is due first among those not being polled.
+  NodePollerPtr next() const {
+    NodePollerPtr first;
+    for (const auto& [node, poller] : pollers) {
+      if (!poller->is_polling && (!first || due(*poller) < due(*first))) first = poller;
+    }
+    return first;
+  }
+
+  // Ensures that there is a leader while any node is not being polled. Requires the mutex.
+  void add_thread_if_needed() {
+    const auto needed = std::min(busy + 1, pollers.size());
+    if (!is_stopping && threads.size() < needed) threads.emplace_back([this] { run_thread(); });
+  }
+
+  void run_thread() {
+    std::unique_lock lock(mutex);
+    for (;;) {
+      follower_wakeup.wait(lock, [this] { return is_stopping || !has_leader; });
+      if (is_stopping) return;
+      has_leader = true;
+      auto poller = wait_for_due_node(lock);
+      has_leader = false;
+      next_join = std::chrono::steady_clock::now() + kJoinInterval;
+      while (poller) {
+        poll_node(*poller, lock);
+        poller = is_stopping ? nullptr : next();
+        if (poller && due(*poller) > std::chrono::steady_clock::now()) poller = nullptr;
+      }
+    }
+  }
+
+  // Waits as the leader for the next due node; nullptr on shutdown.
+  NodePollerPtr wait_for_due_node(std::unique_lock<std::mutex>& lock) {
+    while (!is_stopping) {
+      auto poller = next();
+      leader_wakes_at = Instant::max();
+      if (poller) leader_wakes_at = std::max(due(*poller), busy == 0 ? Instant{} : next_join);
+      if (leader_wakes_at <= std::chrono::steady_clock::now()) return poller;
+      if (poller) {
+        leader_wakeup.wait_until(lock, leader_wakes_at);
+      } else {
+        leader_wakeup.wait(lock);
+      }
+    }
+    return nullptr;
+  }
+
+  void poll_node(NodePoller& poller, std::unique_lock<std::mutex>& lock) {
+    const auto requested = poller.requested;
+    poller.is_polling = true;
+    if (std::exchange(poller.needs_jetstream, false)) poller.history.expire_jetstream();
+    ++busy;
+    add_thread_if_needed();
+    follower_wakeup.notify_one();
+    lock.unlock();
+    auto sample = cluster::take_sample(*poller.server, poller.node.name, poller.history, clock);
+    lock.lock();
+    --busy;
+    poller.is_polling = false;
+    has_access = has_access || is_access_only(sample);
+    poller.latest = std::move(sample);
+    poller.completed = requested;
+    poller.finished = std::chrono::steady_clock::now();
+    polled.notify_all();
+    if (due(poller) < leader_wakes_at) leader_wakeup.notify_one();
+  }
+};
+
+Poller::Poller(base::Clock& clock, std::optional<SystemSettings> system)
+    : state_(std::make_unique<State>(clock, std::move(system))) {}
+
+Poller::~Poller() {
+  {
+    const std::lock_guard lock(state_->mutex);
+    state_->is_stopping = true;
+    state_->follower_wakeup.notify_all();
+    state_->leader_wakeup.notify_all();
+  }
+  for (auto& thread : state_->threads)  // no more threads are started
+    thread.join();
+}
+
+void Poller::add(const plan::Node& node) {
+  remove(node.name);
+  auto poller = std::make_shared<NodePoller>();
+  poller->node = node;
+  poller->server = state_->make_client(node);
+  poller->finished = std::chrono::steady_clock::now() + kFirstPollDelay - kNormalInterval;
+  const std::lock_guard lock(state_->mutex);
+  state_->pollers[node.name] = std::move(poller);
+  state_->add_thread_if_needed();
+  state_->leader_wakeup.notify_one();
+}
+
+void Poller::remove(const std::string& node) {
+  std::unique_lock lock(state_->mutex);
+  const auto at = state_->pollers.find(node);
+  if (at == state_->pollers.end()) return;
+  const auto removed = at->second;
+  state_->pollers.erase(at);
+  state_->polled.notify_all();
+  state_->polled.wait(lock, [&] { return !removed->is_polling; });
+}
+
+void Poller::set_pace(Pace pace) {
+  const std::lock_guard lock(state_->mutex);
+  state_->pace = pace;
+  state_->leader_wakeup.notify_one();
+}
+
+Snapshot Poller::latest() const {
+  const std::lock_guard lock(state_->mutex);
+  Snapshot snapshot;
+  for (const auto& [node, poller] : state_->pollers) {
+    if (poller->latest) snapshot.nodes[node] = *poller->latest;
+  }
+  return snapshot;
+}
+
+Snapshot Poller::poll_now(const std::string& only) {
+  {
+    std::unique_lock lock(state_->mutex);
+    std::vector<std::pair<NodePollerPtr, std::uint64_t>> requests;
+    for (auto& [node, poller] : state_->pollers) {
+      if (only.empty() || node == only) requests.emplace_back(poller, ++poller->requested);
+    }
+    state_->leader_wakeup.notify_one();
+    state_->polled.wait(lock, [&] {
+      return std::all_of(requests.begin(), requests.end(), [&](const auto& request) {
+        const auto at = state_->pollers.find(request.first->node.name);
+        const bool is_removed = at == state_->pollers.end() || at->second != request.first;
+        return is_removed || request.first->completed >= request.second;
+      });
+    });
+  }
+  return latest();
+}
+
+void Poller::renew_jetstream() {
+  const std::lock_guard lock(state_->mutex);
+  for (auto& [node, poller] : state_->pollers)
+    poller->needs_jetstream = true;
+}
+
+base::Result<base::Json> Poller::request(const std::string& node,
+                                         MonitoringEndpoint endpoint,
+                                         const base::Json& options) const {
+  return TRY(state_->open_client(node))->request(endpoint, options, kPageTimeout);
+}
+
+base::Result<std::vector<std::string>> Poller::accounts(const std::string& node) const {
+  const auto server = TRY(state_->open_client(node));
+  return TRY(server->request(MonitoringEndpoint::accountz, {}, kPageTimeout))["accounts"].texts();
+}
+
+base::Result<std::vector<nats::ConnInfo>> Poller::clients(const std::string& node,
+                                                          Subjects subjects) const {
+  const auto server = TRY(state_->open_client(node));
+  auto options = connz_options(subjects);
+  std::vector<nats::ConnInfo> all;
+  for (;;) {
+    options.set("offset", static_cast<std::int64_t>(all.size()));
+    const auto response = TRY(server->request(MonitoringEndpoint::connz, options, kPageTimeout));
+    auto page = TRY(nats::Connz::from_json(response));
+    for (auto& client : page.connections)
+      all.push_back(std::move(client));
+    if (page.connections.size() < options["limit"].unsigned_integer()) return all;
+  }
+}
+
+base::Result<std::vector<nats::ConnInfo>> Poller::closed_clients(const std::string& node,
+                                                                 Subjects subjects) const {
+  auto options = connz_options(subjects);
+  options.set("state", kClosedConnections);
+  options.set("sort", "stop");
+  options.set("limit", kMaxClosedClients);
+  const auto response = TRY(request(node, MonitoringEndpoint::connz, options));
+  return TRY(nats::Connz::from_json(response)).connections;
+}
+
+base::Result<Interest> Poller::interest(const std::string& node) const {
+  return fetch_interest(*TRY(state_->open_client(node)));
+}
+
+SystemAccount* Poller::system() const {
+  const std::lock_guard lock(state_->mutex);
+  return state_->has_access ? state_->system.get() : nullptr;
+}
+
+}  // namespace cluster

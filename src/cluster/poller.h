@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/clock.h"
+#include "cluster/interest.h"
+#include "cluster/monitoring_client.h"
+#include "cluster/sample.h"
+#include "cluster/system_account.h"
+#include "plan/plan.h"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace cluster {
+
+// Polls every node once per second, and four times per second around a change; servers of large
+// clusters less often. Uses HTTP for nodes with a monitoring port, else the system account.
+//
+// A node that does not respond has a Sample with the error and without data of earlier polls. A
+// slow node delays the others by at most 10 ms.
+//
+// Thread-safe.
+class Poller {
+ public:
+  enum class Pace { normal, fast };
+  enum class Subjects { omit, list };  // of the subscriptions of clients
+
+  // The clock must outlive the poller. `system`: access to the system account, if any.
+  explicit Poller(base::Clock& clock, std::optional<SystemSettings> system = {});
+  ~Poller();
+
+  void add(const plan::Node& node);
+  void remove(const std::string& node);
+  void set_pace(Pace pace);
+
+  // Returns the latest samples. The caller checks their age (policy.gates.max_sample_age).
+  Snapshot latest() const;
+
+  // Polls every node now; blocks until each has responded or failed.
+  // With `only`, polls just that node and returns the latest samples of the others.
+  Snapshot poll_now(const std::string& only = {});
+
+  // Makes the next poll of every node include its JetStream state. Otherwise that may be up to 30 s
+  // old if the server takes long to report it.
+  void renew_jetstream();
+
+  // Queries all clients of a polled node. A sample contains the first ones only.
+  base::Result<std::vector<nats::ConnInfo>> clients(const std::string& node,
+                                                    Subjects subjects = Subjects::omit) const;
+
+  // Queries the connections that were closed last, up to 1,024.
+  base::Result<std::vector<nats::ConnInfo>> closed_clients(
+      const std::string& node, Subjects subjects = Subjects::omit) const;
+
+  // Queries a monitoring endpoint of a polled node; see MonitoringClient::request().
+  base::Result<base::Json> request(const std::string& node,
+                                   MonitoringEndpoint endpoint,
+                                   const base::Json& options) const;
+
+  // Queries the account names of a polled node.
+  base::Result<std::vector<std::string>> accounts(const std::string& node) const;
+
+  // Queries the subscriptions of the node's clients and those that it knows of other servers.
+  base::Result<Interest> interest(const std::string& node) const;
+
+  // Returns the system account client; nullptr if there is no access. Access through a temporary
+  // node begins when that node responds for the first time.
+  SystemAccount* system() const;
+
+ private:
+  struct State;
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace cluster

@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/raft_groups.h"
+
+#include <algorithm>
+
+namespace cluster {
+
+namespace {
+
+const nats::RaftGroup* find_raft_group(const GroupReplica& replica) {
+  const auto& cluster = replica.consumer ? replica.consumer->cluster : replica.stream->cluster;
+  return cluster ? &*cluster : nullptr;
+}
+
+void add(RaftGroups& groups,
+         const std::string& domain,
+         const std::string& account,
+         const std::string& consumer,
+         const GroupReplica& replica) {
+  RaftGroupView group{domain, account, replica.stream->name, consumer, {}};
+  const auto key = group.stream_key() + (consumer.empty() ? "" : " > " + consumer);
+  groups.try_emplace(key, std::move(group)).first->second.replicas.push_back(replica);
+}
+
+void add_all(RaftGroups& groups,
+             const std::string& domain,
+             const std::string& node,
+             const JetStreamSample& sample) {
+  for (const auto& account : sample.jsz.account_details) {
+    for (const auto& stream : account.stream_detail) {
+      add(groups, domain, account.name, "", {node, &sample, &stream, nullptr});
+      for (const auto& consumer : stream.consumer_detail)
+        add(groups, domain, account.name, consumer.name, {node, &sample, &stream, &consumer});
+    }
+  }
+}
+
+}  // namespace
+
+// A server that has just started reports its replica before it has rejoined the group; it is not
+// the leader then. Only a group with a single replica is its own leader.
+const std::string& GroupReplica::reported_leader() const {
+  static const std::string no_leader;
+  if (const auto* group = find_raft_group(*this)) return group->leader;
+  return expected_replicas() > 1 ? no_leader : node;
+}
+
+int GroupReplica::expected_replicas() const {
+  return consumer ? nats::replicas_of(consumer->config, stream->config)
+                  : stream->config.num_replicas;
+}
+
+const std::vector<nats::RaftPeer>& GroupReplica::replicas() const {
+  static const std::vector<nats::RaftPeer> none;
+  const auto* group = find_raft_group(*this);
+  return group ? group->replicas : none;
+}
+
+std::string RaftGroupView::name() const {
+  auto text = (consumer.empty() ? "stream " : "consumer ") + account + " > " + stream;
+  if (!consumer.empty()) text += " > " + consumer;
+  return domain.empty() ? text : text + " of domain " + domain;
+}
+
+// "APP > ORDERS", "leaf: APP > ORDERS"
+std::string RaftGroupView::stream_key() const {
+  return (domain.empty() ? "" : domain + ": ") + account + " > " + stream;
+}
+
+const GroupReplica* RaftGroupView::replica_on(const std::string& node) const {
+  for (const auto& replica : replicas) {
+    if (replica.node == node) return &replica;
+  }
+  return nullptr;
+}
+
+const GroupReplica* RaftGroupView::leader() const {
+  const GroupReplica* leader = nullptr;
+  std::ptrdiff_t max_votes = 0;
+  for (const auto& replica : replicas) {
+    if (replica.reported_leader() != replica.node) continue;
+    const auto votes =
+        std::count_if(replicas.begin(), replicas.end(), [&](const GroupReplica& other) {
+          return other.reported_leader() == replica.node;
+        });
+    if (votes >= max_votes) leader = votes > max_votes ? &replica : nullptr;
+    max_votes = std::max(max_votes, votes);
+  }
+  return leader;
+}
+
+int RaftGroupView::expected_replicas() const {
+  return replicas.front().expected_replicas();
+}
+
+bool RaftGroupView::is_ephemeral() const {
+  const auto* consumer_here = replicas.front().consumer;
+  return consumer_here && consumer_here->config.durable_name.empty();
+}
+
+bool RaftGroupView::is_in_memory() const {
+  const auto& replica = replicas.front();
+  return replica.stream->config.storage == "memory" ||
+         (replica.consumer && replica.consumer->config.mem_storage);
+}
+
+bool RaftGroupView::may_be_recreated() const {
+  return is_ephemeral() && replicas.front().consumer->config.ack_policy == "none";
+}
+
+RaftGroups raft_groups(const Snapshot& snapshot, SampleSelection which) {
+  RaftGroups groups;
+  for (const auto& [node, sample] : snapshot.nodes) {
+    const auto& data =
+        which == SampleSelection::latest ? sample.jetstream : sample.jetstream_before;
+    if (data) add_all(groups, domain_of(sample), node, *data);
+  }
+  return groups;
+}
+
+std::optional<GroupReplica> replica_in(const RaftGroupView& group,
+                                       const std::string& node,
+                                       const JetStreamSample& sample) {
+  for (const auto& account : sample.jsz.account_details) {
+    if (account.name != group.account) continue;
+    for (const auto& stream : account.stream_detail) {
+      if (stream.name != group.stream) continue;
+      if (group.consumer.empty()) return GroupReplica{node, &sample, &stream, nullptr};
+      for (const auto& consumer : stream.consumer_detail) {
+        if (consumer.name == group.consumer) return GroupReplica{node, &sample, &stream, &consumer};
+      }
+    }
+  }
+  return std::nullopt;
+}
+
+bool has_reached(const GroupReplica& replica, const GroupReplica& other) {
+  if (!replica.consumer || !other.consumer)
+    return replica.stream->state.last_seq >= other.stream->state.last_seq;
+  return replica.consumer->delivered.stream_seq >= other.consumer->delivered.stream_seq &&
+         replica.consumer->ack_floor.stream_seq >= other.consumer->ack_floor.stream_seq;
+}
+
+bool is_silent(const nats::SourceInfo& source) {
+  constexpr base::nanoseconds kMaxInactivity = std::chrono::seconds(3);
+  return source.active < base::nanoseconds{} || source.active > kMaxInactivity;
+}
+
+// Returns a name like "APP > COPY < ORDERS".
+std::string source_name(const std::string& key, const nats::SourceInfo& source) {
+  return key + " < " + source.name;
+}
+
+bool is_served(const nats::ConsumerDetail& consumer) {
+  return consumer.push_bound || consumer.num_waiting > 0 || consumer.num_ack_pending > 0;
+}
+
+namespace {
+
+void add_silent_sources(JetStreamBaseline& baseline,
+                        const std::string& key,
+                        const GroupReplica& leader) {
+  const auto add_if_silent = [&](const nats::SourceInfo& source) {
+    if (is_silent(source)) baseline.silent.insert(source_name(key, source));
+  };
+  if (leader.stream->mirror) add_if_silent(*leader.stream->mirror);
+  for (const auto& source : leader.stream->sources)
+    add_if_silent(source);
+}
+
+}  // namespace
+
+JetStreamBaseline make_jetstream_baseline(const Snapshot& snapshot) {
+  JetStreamBaseline result;
+  for (const auto& [key, group] : raft_groups(snapshot)) {
+    const auto* leader = group.leader();
+    if (!leader || group.may_be_recreated()) continue;
+    if (leader->consumer) {
+      const bool is_ephemeral = group.is_ephemeral();
+      result.consumers[key] = {.delivered = leader->consumer->delivered.stream_seq,
+                               .ack_floor = leader->consumer->ack_floor.stream_seq,
+                               .served = !is_ephemeral && is_served(*leader->consumer),
+                               .is_ephemeral = is_ephemeral};
+    } else {
+      add_silent_sources(result, key, *leader);
+      const auto& state = leader->stream->state;
+      result.streams[key] = {.messages = state.messages,
+                             .first_seq = state.first_seq,
+                             .last_seq = state.last_seq,
+                             .first_ts = state.first_ts,
+                             .last_ts = state.last_ts,
+                             .subjects = state.num_subjects};
+    }
+  }
+  for (const auto& [node, sample] : snapshot.nodes) {
+    const auto* meta = sample.jetstream && sample.jetstream->jsz.meta_cluster
+                           ? &*sample.jetstream->jsz.meta_cluster
+                           : nullptr;
+    if (!meta || !sample.varz || meta->leader != sample.varz->server_name) continue;
+    const auto add_peer = [&](const std::string& id, const std::string& name) {
+      result.peers[id.empty() ? name : id] = name;
+    };
+    add_peer(meta->peer, meta->leader);
+    for (const auto& peer : meta->replicas)
+      add_peer(peer.peer, peer.name);
+  }
+  return result;
+}
+
+}  // namespace cluster

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "cluster/sample.h"
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+// Raft groups of streams and consumers, assembled from the reports of all servers in a snapshot.
+// Pure. Results refer to the snapshot, which must outlive them.
+namespace cluster {
+
+// A group's replica, as reported by the server that holds it.
+struct GroupReplica {
+  std::string node;
+  const JetStreamSample* sample = nullptr;
+  const nats::StreamDetail* stream = nullptr;
+  const nats::ConsumerDetail* consumer = nullptr;  // nullptr: the group of the stream itself
+
+  // Returns the leader that this server reports: the server itself if there is one replica and no
+  // cluster. Empty: no leader yet.
+  const std::string& reported_leader() const;
+  const std::vector<nats::RaftPeer>& replicas() const;
+  int expected_replicas() const;
+};
+
+struct RaftGroupView {
+  std::string domain;  // see domain_of; streams of different domains may have the same name
+  std::string account;
+  std::string stream;
+  std::string consumer;                // empty: the group of the stream itself
+  std::vector<GroupReplica> replicas;  // ordered by node name
+
+  std::string name() const;        // "stream APP > ORDERS", "consumer APP > ORDERS > DUR"
+  std::string stream_key() const;  // key in RaftGroups of the stream, also for a consumer
+  const GroupReplica* replica_on(const std::string& node) const;
+  // Returns the replica that reports itself as leader and is reported by the most servers; nullptr
+  // if there is none or a tie. A server that has just started may report itself as leader with an
+  // empty replica (observed on 2.10.27).
+  const GroupReplica* leader() const;
+  int expected_replicas() const;  // from the configuration of the stream or consumer
+  bool is_in_memory() const;      // a consumer is, too, if its stream is
+
+  // Returns whether this is a consumer without a durable name. Its server deletes it when it has no
+  // client for a while.
+  bool is_ephemeral() const;
+  // Returns whether this is an ephemeral consumer without acknowledgments, such as an ordered
+  // consumer. Its client recreates it where it was, so its state may be lost.
+  bool may_be_recreated() const;
+};
+
+// Keyed by domain, account, stream and consumer. `which` selects the sample of each node.
+using RaftGroups = std::map<std::string, RaftGroupView>;
+enum class SampleSelection { latest, previous };
+RaftGroups raft_groups(const Snapshot& snapshot, SampleSelection which = SampleSelection::latest);
+
+// Returns the same group's replica from another sample of the server; nothing if it is not in
+// there.
+std::optional<GroupReplica> replica_in(const RaftGroupView& group,
+                                       const std::string& node,
+                                       const JetStreamSample& sample);
+
+// Returns whether a replica contains everything that another one contained: the last message of a
+// stream; the delivered and acknowledged sequences of a consumer.
+bool has_reached(const GroupReplica& replica, const GroupReplica& other);
+
+// Returns whether a mirror or source receives nothing from its origin stream. Heartbeats arrive
+// every second; a leader that misses them reconnects about every ten seconds.
+bool is_silent(const nats::SourceInfo& source);
+std::string source_name(const std::string& key, const nats::SourceInfo& source);
+
+// Returns whether the consumer is in use: a bound push subscription, waiting pull requests or
+// unacknowledged messages, as reported by its leader.
+bool is_served(const nats::ConsumerDetail& consumer);
+
+// Returns the current JetStream contents, as reported by the leaders, and the peers of the meta
+// group.
+JetStreamBaseline make_jetstream_baseline(const Snapshot& snapshot);
+
+}  // namespace cluster

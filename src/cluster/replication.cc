@@ -1,0 +1,248 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/replication.h"
+
+#include "base/contains.h"
+#include "base/text.h"
+#include "nats/version.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+namespace cluster {
+
+namespace {
+
+using nats::Version;
+
+// The oldest and the newest of some releases.
+struct ReleaseRange {
+  std::optional<Version> oldest;
+  std::optional<Version> newest;
+
+  void add(const std::string& text) {
+    const auto version = Version::parse(text);
+    if (!version) return;
+    oldest = std::min(oldest.value_or(*version), *version);
+    newest = std::max(newest.value_or(*version), *version);
+  }
+
+  bool has_before(const Version& version) const { return oldest && *oldest < version; }
+
+  bool has_since(const Version& version) const { return newest && *newest >= version; }
+};
+
+ReleaseRange running_releases(const Snapshot& now) {
+  ReleaseRange releases;
+  for (const auto& [node, sample] : now.nodes) {
+    if (has_jetstream(sample)) releases.add(sample.varz->version);
+  }
+  return releases;
+}
+
+bool has_placement_tags(const Sample& sample, const nats::StreamSettings& stream) {
+  const auto required = stream.placement["tags"].texts();
+  const auto& tags = sample.varz->tags;
+  return std::all_of(required.begin(), required.end(), [&](const std::string& tag) {
+    return base::contains(tags, base::lower(tag));
+  });
+}
+
+// Other durable consumers follow their stream.
+bool has_too_few_replicas(const RaftGroupView& group) {
+  const auto* consumer = group.replicas.front().consumer;
+  return group.expected_replicas() < kOnlineReplicas &&
+         (!consumer || (!group.is_ephemeral() && consumer->config.num_replicas > 0));
+}
+
+bool is_selected(const plan::Plan& plan, const ReplicationCandidate& candidate) {
+  const auto& group = candidate.group;
+  const auto& policy = plan.policy.jetstream;
+  const auto in = [&](const std::vector<std::string>& patterns) {
+    return plan::matches_asset(patterns, group.account, group.stream, group.consumer);
+  };
+  const bool is_on_member =
+      std::any_of(group.replicas.begin(), group.replicas.end(), [&](const GroupReplica& replica) {
+        return plan.is_member(replica.node);
+      });
+  if (!is_on_member || in(policy.accept_unhealthy)) return false;
+  if (policy.keep_online) return in(*policy.keep_online);
+  if (in(policy.accept_loss)) return false;
+  const bool would_be_lost = group.is_in_memory() && group.expected_replicas() == 1;
+  return would_be_lost || !(plan.policy.accept_interruption || in(policy.accept_offline));
+}
+
+// Finds the obstacle of one candidate after the other, and counts the space that they need.
+class ObstacleFinder {
+ public:
+  ObstacleFinder(const plan::Plan& plan, const Snapshot& now, const Baseline& before)
+      : plan_(plan),
+        now_(now),
+        running_(running_releases(now)),
+        during_run_(running_),
+        scaling_obstacle_(scaling_obstacle(now)) {
+    during_run_.add(plan.release.version);
+    for (const auto& [node, baseline] : before)
+      during_run_.add(baseline.version);
+  }
+
+  std::string find(const ReplicationCandidate& candidate) {
+    if (!scaling_obstacle_.empty()) return scaling_obstacle_;
+    const auto& first = candidate.group.replicas.front();
+    if (first.consumer) return of_consumer(*first.stream, *first.consumer);
+    for (const auto& replica : candidate.group.replicas) {
+      if (auto obstacle = of_stream(*replica.stream); !obstacle.empty()) return obstacle;
+    }
+    return reserve_space(candidate);
+  }
+
+ private:
+  std::string of_consumer(const nats::StreamDetail& stream,
+                          const nats::ConsumerDetail& consumer) const {
+    const auto& config = consumer.config;
+    if (config.durable_name.empty()) {
+      if (config.ack_policy == "none") return {};  // its client recreates it
+      return "scaling can make an ephemeral consumer lose its acknowledgments";
+    }
+    if ((config.mem_storage || stream.config.storage == "memory") &&
+        during_run_.has_before({2, 10, 0}))
+      return "with 2.9, a restarted replica of a consumer in memory does not catch up";
+    // Its leader does not start to replicate, so the next leader continues where it was scaled.
+    // Source: nats-server server/consumer.go, setLeader; fixed in 2.9.16.
+    if (nats::replicas_of(config, stream.config) == 1 && running_.has_before({2, 9, 16}))
+      return "before 2.9.16, a consumer that is scaled up delivers acknowledged messages again";
+    return {};
+  }
+
+  std::string of_stream(const nats::StreamDetail& stream) const {
+    const auto max_size = plan_.policy.jetstream.keep_online_max_size;
+    if (stream.state.bytes > max_size) {
+      return fmt::format("larger than {} (policy.jetstream.keep_online_max_size)",
+                         base::format_bytes(max_size));
+    }
+    // See the compatibility rule raft-delete-range.
+    if (!stream.config.mirror.is_null() && during_run_.has_before({2, 14, 0}) &&
+        during_run_.has_since({2, 15, 0}))
+      return "a mirror with a replica on 2.15 can make servers before 2.14 panic";
+    if (stream.config.retention != "limits" && stream.config.num_replicas == 1 &&
+        !stream.consumer_detail.empty() && running_.has_since({2, 15, 0}))
+      return "2.15 accepts no messages for 10s when it scales up a work queue or interest stream";
+    for (const auto& consumer : stream.consumer_detail) {
+      if (auto obstacle = of_consumer(stream, consumer); !obstacle.empty()) return obstacle;
+    }
+    return {};
+  }
+
+  std::vector<const Sample*> servers_for_new_replicas(const RaftGroupView& group) const {
+    const auto& first = group.replicas.front();
+    std::vector<const Sample*> servers;
+    for (const auto& [node, sample] : now_.nodes) {
+      if (sample.jetstream && is_clustered(sample) && !group.replica_on(node) &&
+          plan_.cluster_of(node) == plan_.cluster_of(first.node) &&
+          has_placement_tags(sample, first.stream->config))
+        servers.push_back(&sample);
+    }
+    return servers;
+  }
+
+  // The meta leader chooses among the servers, so each of them must have the space.
+  std::string reserve_space(const ReplicationCandidate& candidate) {
+    const auto& group = candidate.group;
+    const auto& first = group.replicas.front();
+    const auto servers = servers_for_new_replicas(group);
+    if (std::ssize(servers) + group.expected_replicas() < kOnlineReplicas)
+      return "fewer than three JetStream servers of the cluster match the placement";
+    const bool in_memory = group.is_in_memory();
+    auto& added = in_memory ? memory_ : disk_;
+    const auto size = first.stream->state.bytes;
+    for (const auto* server : servers) {
+      const auto& jsz = server->jetstream->jsz;
+      const auto needed =
+          (in_memory ? jsz.memory : jsz.storage) + added.by_server[server->node] + size;
+      if (!fits_limit(needed, in_memory ? jsz.config.max_memory : jsz.config.max_storage))
+        return fmt::format(
+            "not enough JetStream {} on {}", in_memory ? "memory" : "disk space", server->node);
+    }
+    const auto of_account = added.by_account[group.account] + candidate.bytes_to_copy();
+    for (const auto& account : first.sample->jsz.account_details) {
+      // 0: the account has tiers, whose limits only the JetStream API reports.
+      const auto limit = in_memory ? account.reserved_memory : account.reserved_storage;
+      if (account.name == group.account && limit > 0 &&
+          !fits_limit((in_memory ? account.memory : account.storage) + of_account, limit))
+        return fmt::format("three replicas do not fit the account's limit of {}",
+                           base::format_bytes(limit));
+    }
+    added.by_account[group.account] = of_account;
+    for (const auto* server : servers)
+      added.by_server[server->node] += size;
+    return {};
+  }
+
+  struct AddedBytes {
+    std::map<std::string, std::uint64_t> by_server;
+    std::map<std::string, std::uint64_t> by_account;
+  };
+
+  const plan::Plan& plan_;
+  const Snapshot& now_;
+  const ReleaseRange running_;
+  ReleaseRange during_run_;
+  const std::string scaling_obstacle_;
+  AddedBytes disk_;
+  AddedBytes memory_;
+};
+
+}  // namespace
+
+std::uint64_t ReplicationCandidate::bytes_to_copy() const {
+  if (!group.consumer.empty()) return 0;
+  return group.replicas.front().stream->state.bytes *
+         static_cast<std::uint64_t>(kOnlineReplicas - group.expected_replicas());
+}
+
+std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
+                                                         const Snapshot& now,
+                                                         const Baseline& before) {
+  std::vector<ReplicationCandidate> candidates;
+  ObstacleFinder obstacles(plan, now, before);
+  std::set<std::string> kept_online;
+  for (const auto& [key, group] : raft_groups(now)) {
+    if (!has_too_few_replicas(group)) continue;
+    ReplicationCandidate candidate{key, group};
+    const auto& replica = group.replicas.front();
+    const bool follows_stream =
+        replica.consumer && replica.stream->config.num_replicas < kOnlineReplicas;
+    if (follows_stream ? !kept_online.contains(group.stream_key()) : !is_selected(plan, candidate))
+      continue;
+    candidate.obstacle = obstacles.find(candidate);
+    if (candidate.obstacle.empty()) kept_online.insert(key);
+    candidates.push_back(std::move(candidate));
+  }
+  return candidates;
+}
+
+plan::Replication total_of(const std::vector<ReplicationCandidate>& candidates) {
+  plan::Replication total;
+  for (const auto& candidate : candidates) {
+    if (!candidate.obstacle.empty()) continue;
+    ++(candidate.group.consumer.empty() ? total.streams : total.consumers);
+    (candidate.group.is_in_memory() ? total.memory : total.disk) += candidate.bytes_to_copy();
+  }
+  return total;
+}
+
+// See the compatibility rule desired-state.
+std::string scaling_obstacle(const Snapshot& now) {
+  const auto running = running_releases(now);
+  if (!running.has_before({2, 14, 7}) || !running.has_since({2, 15, 0})) return {};
+  return fmt::format(
+      "while servers run both {} and {}, scaling can leave a stream with two leaders",
+      running.oldest->text(),
+      running.newest->text());
+}
+
+bool fits_limit(std::uint64_t bytes, std::uint64_t limit) {
+  return bytes < limit - limit / 10;
+}
+
+}  // namespace cluster

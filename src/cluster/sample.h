@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/clock.h"
+#include "nats/jetstream.h"
+#include "nats/links.h"
+#include "nats/monitoring.h"
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+// Monitoring data of one node at one time. Unavailable data is absent, and absent data never counts
+// as healthy.
+namespace cluster {
+
+// A complete /jsz response of a node, assembled from all pages.
+struct JetStreamSample {
+  base::Time requested;  // time of the request; no data is older
+  base::Time taken;      // time of the last page's arrival
+  nats::Jsz jsz;
+};
+
+// Values of an earlier poll of the same process, for conditions that evaluate changes.
+struct EarlierSample {
+  base::Time taken;
+  bool healthy = false;
+  std::int64_t slow_consumers = 0;
+  std::uint64_t api_errors = 0;    // of the JetStream API
+  std::uint64_t newest_route = 0;  // its rid; connections are numbered in ascending order
+};
+
+// Summary of a server's clients. Bounded, because there may be many clients on many servers.
+struct Clients {
+  std::int64_t total = 0;
+  std::int64_t probe_clients = 0;       // natsctl's own, among the listed connections
+  std::vector<nats::ConnInfo> first{};  // the first few of the others
+};
+
+struct Sample {
+  std::string node;
+  base::Time taken;      // time of the last response
+  std::string error;     // why data is absent: "connection refused"; empty: nothing is
+  bool refused = false;  // the monitoring port refuses connections: the server is not running
+  std::optional<nats::Varz> varz;
+  std::optional<Clients> clients;
+  std::optional<nats::RoutePeers> routez;
+
+  // Clients that this process rejected for their credentials, among the recent closed connections
+  // that it still lists: "app (orders, 10.0.0.7)".
+  std::optional<std::set<std::string>> refused_clients;
+  std::optional<nats::Healthz> healthz;
+  std::optional<nats::Gatewayz> gatewayz;  // only for nodes with gateways
+  std::optional<nats::Leafz> leafz;  // only for nodes that accept or create leaf node connections
+
+  // Only for nodes with JetStream. The latest complete response of this process, possibly from an
+  // earlier poll: large responses are requested less often, at the latest after `jetstream_interval`.
+  std::shared_ptr<const JetStreamSample> jetstream;
+  std::shared_ptr<const JetStreamSample> jetstream_before;  // the response before that
+  // Older responses, newest first, with increasing intervals. Servers are polled at different
+  // intervals, so the state of one is compared with earlier states of another.
+  std::vector<std::shared_ptr<const JetStreamSample>> jetstream_earlier;
+  base::nanoseconds jetstream_interval{};
+
+  std::optional<EarlierSample> previous_poll;  // the previous poll
+  std::optional<EarlierSample> oldest_poll;    // the oldest poll of the last seconds
+};
+
+// Returns whether the server has JetStream, enabled or disabled. Uses /varz, which reports it in
+// every state, also in lame duck mode and after a peer removal, when /jsz reports "disabled".
+bool has_jetstream(const Sample& sample);
+
+// Returns the JetStream domain of the server; empty: the default domain. The servers of one domain
+// share one meta group, across all clusters of a super-cluster; a leaf node usually has another
+// domain.
+std::string domain_of(const Sample& sample);
+
+// Returns whether the server is part of a cluster. Standalone servers have no Raft groups.
+bool is_clustered(const Sample& sample);
+
+bool has_gateways(const Sample& sample);
+bool has_leafs(const Sample& sample);
+
+// The latest sample of every polled node.
+struct Snapshot {
+  std::map<std::string, Sample> nodes;
+
+  const Sample* find(const std::string& node) const {
+    const auto at = nodes.find(node);
+    return at == nodes.end() ? nullptr : &at->second;
+  }
+};
+
+// JetStream contents at one time, as reported by the leaders of its Raft groups; the reference for
+// detecting data loss. Keys are "ACCOUNT > STREAM" and "ACCOUNT > STREAM > CONSUMER". Omits the
+// consumers that their clients recreate; see RaftGroupView::may_be_recreated().
+struct StreamBaseline {
+  std::uint64_t messages = 0;
+  std::uint64_t first_seq = 0;
+  std::uint64_t last_seq = 0;
+  std::string first_ts = {};
+  std::string last_ts = {};
+  std::uint64_t subjects = 0;
+
+  bool operator==(const StreamBaseline&) const = default;
+};
+
+struct ConsumerBaseline {
+  std::uint64_t delivered = 0;  // stream sequences
+  std::uint64_t ack_floor = 0;
+  bool served = false;        // see is_served(); false if ephemeral, since it may be abandoned
+  bool is_ephemeral = false;  // may be deleted at any time
+
+  bool operator==(const ConsumerBaseline&) const = default;
+};
+
+struct JetStreamBaseline {
+  std::map<std::string, std::string> peers = {};  // of the meta group: names by ID
+  std::map<std::string, StreamBaseline> streams = {};
+  std::map<std::string, ConsumerBaseline> consumers = {};
+  // Mirrors and sources that received nothing from their origin stream.
+  std::set<std::string> silent = {};
+
+  bool operator==(const JetStreamBaseline&) const = default;
+};
+
+// State of a node before its change; the reference for conditions such as a new server ID or moved
+// clients. Journaled before the first change, so that it survives a restart of natsctl.
+struct NodeBaseline {
+  std::string server_id = {};
+  std::string version = {};
+  std::string system_account = {};
+  int clients = 0;
+  // Total of all servers in its cluster at that time, which the other servers must take over.
+  int cluster_clients = 0;
+  std::uint64_t server_pid = 0;
+  base::nanoseconds up{};  // uptime of the server; its counters start at zero with the process
+  std::int64_t slow_consumers = 0;
+  std::uint64_t api_errors = 0;  // of the JetStream API
+  bool has_jetstream = false;
+  std::set<std::string> gateways = {};    // clusters to which it had a gateway connection
+  std::map<std::string, int> leafs = {};  // leaf node connections by account, total of all servers
+  // As in Sample, but of all servers, because clients change servers.
+  std::set<std::string> refused_clients = {};
+  // Of the cluster, immediately before the node's change.
+  std::optional<JetStreamBaseline> jetstream = {};
+
+  bool operator==(const NodeBaseline&) const = default;
+};
+
+// Keyed by node. kWholeCluster has only `jetstream`, recorded at the start of the run.
+using Baseline = std::map<std::string, NodeBaseline>;
+inline constexpr const char* kWholeCluster = "";
+
+}  // namespace cluster

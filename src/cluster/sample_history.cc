@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/sample_history.h"
+
+#include "cluster/snapshot_summary.h"
+
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+namespace cluster {
+
+bool SampleHistory::needs_jetstream(const std::string& server_id, base::Time now) const {
+  return server_id != server_id_ || !latest_ || now - latest_->taken >= interval_;
+}
+
+void SampleHistory::store_jetstream(JetStreamSample sample, base::nanoseconds interval) {
+  if (before_) earlier_.insert(earlier_.begin(), std::move(before_));
+  prune(sample.taken);
+  before_ = std::move(latest_);
+  latest_ = std::make_shared<const JetStreamSample>(std::move(sample));
+  interval_ = interval;
+}
+
+void SampleHistory::clear_jetstream() {
+  latest_.reset();
+  before_.reset();
+  earlier_.clear();
+}
+
+bool SampleHistory::needs_refused_clients(const nats::Varz& varz, base::Time now) {
+  if (std::exchange(refused_by_, varz.server_id) != varz.server_id) {
+    refused_.reset();
+    total_connections_.reset();
+  }
+  if (std::exchange(total_connections_, varz.total_connections) != varz.total_connections ||
+      !total_connections_)
+    last_connection_ = now;
+  return !refused_ || now - last_connection_ <= kRateWindow;
+}
+
+void SampleHistory::prune(base::Time now) {
+  // Keeps the oldest sample of each age class, from 2^n to 2^(n+1) milliseconds: it is the next one
+  // to enter the class above.
+  std::optional<int> older_class;
+  std::vector<std::shared_ptr<const JetStreamSample>> kept;
+  for (auto at = earlier_.rbegin(); at != earlier_.rend(); ++at) {
+    const auto age = std::chrono::duration_cast<base::milliseconds>(now - (*at)->taken);
+    const auto age_class = static_cast<int>(
+        std::bit_width(static_cast<std::uint64_t>(std::max<std::int64_t>(age.count(), 0))));
+    if (now - (*at)->taken > kHistoryWindow || age_class == older_class) continue;
+    older_class = age_class;
+    kept.insert(kept.begin(), *at);
+  }
+  earlier_ = std::move(kept);
+}
+
+void SampleHistory::complete(Sample& sample) {
+  const auto id = sample.varz ? sample.varz->server_id : std::string();
+  const auto is_same_process = [&](const auto& data) { return data && data->jsz.server_id == id; };
+  if (id != server_id_) polls_.clear();
+  if (!is_same_process(latest_)) latest_.reset();
+  if (!is_same_process(before_)) before_.reset();
+  if (!latest_) earlier_.clear();
+  server_id_ = id;
+  sample.jetstream = latest_;
+  sample.jetstream_before = before_;
+  sample.jetstream_earlier = earlier_;
+  sample.jetstream_interval = interval_;
+  if (refused_by_ == id) sample.refused_clients = refused_;
+  if (id.empty()) return;
+  while (!polls_.empty() && sample.taken - polls_.front().taken > kRateWindow)
+    polls_.pop_front();
+  if (!polls_.empty()) {
+    sample.previous_poll = polls_.back();
+    sample.oldest_poll = polls_.front();
+  }
+  const auto& api = sample.varz->jetstream["stats"]["api"];
+  polls_.push_back({.taken = sample.taken,
+                    .healthy = sample.healthz && sample.healthz->ok(),
+                    .slow_consumers = sample.varz->slow_consumers.value_or(0),
+                    .api_errors = api["errors"].unsigned_integer(),
+                    .newest_route = newest_route(sample)});
+}
+
+}  // namespace cluster

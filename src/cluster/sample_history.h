@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "cluster/sample.h"
+
+#include <deque>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace cluster {
+
+// Earlier polls of one node, so that conditions can evaluate changes. Cleared when the server ID
+// changes or is missing, because the data belongs to one process.
+//
+// Not thread-safe.
+class SampleHistory {
+ public:
+  // Maximum age of `oldest_poll`: long enough to measure a rate, not longer than the default
+  // `stable_for` of a gate.
+  static constexpr base::nanoseconds kRateWindow = std::chrono::seconds(5);
+
+  // Returns whether the next JetStream request is due.
+  bool needs_jetstream(const std::string& server_id, base::Time now) const;
+
+  // The next request is due after `interval`, or at once if a request fails.
+  void store_jetstream(JetStreamSample sample, base::nanoseconds interval);
+  void clear_jetstream();
+
+  void expire_jetstream() { interval_ = {}; }  // the next request is due now
+
+  // Returns whether a client may have been rejected since the last request. A server counts each
+  // connection at once, but rejects it up to two seconds later if the client sends no credentials.
+  bool needs_refused_clients(const nats::Varz& varz, base::Time now);
+
+  void store_refused_clients(std::optional<std::set<std::string>> refused) {
+    refused_ = std::move(refused);
+  }
+
+  // Maximum age of `jetstream_earlier`: longer than the polling interval of any server.
+  static constexpr base::nanoseconds kHistoryWindow = std::chrono::minutes(2);
+
+  // Adds the earlier data to the sample and stores the sample's values.
+  void complete(Sample& sample);
+
+ private:
+  void prune(base::Time now);
+
+  std::string server_id_;
+  std::shared_ptr<const JetStreamSample> latest_;
+  std::shared_ptr<const JetStreamSample> before_;
+  std::vector<std::shared_ptr<const JetStreamSample>> earlier_;  // as in Sample
+  base::nanoseconds interval_{};
+  std::deque<EarlierSample> polls_;  // oldest first
+
+  std::string refused_by_;  // server ID
+  std::optional<std::set<std::string>> refused_;
+  std::optional<std::int64_t> total_connections_;  // at the previous poll
+  base::Time last_connection_;
+};
+
+}  // namespace cluster

@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/snapshot_summary.h"
+
+#include "base/first_few.h"
+#include "base/text.h"
+#include "cluster/raft_groups.h"
+#include "cluster/replication.h"
+#include "cluster/temp_node_access.h"
+#include "probe/probe_connection.h"
+
+#include <utility>
+
+#include <fmt/core.h>
+
+namespace cluster {
+
+namespace {
+
+constexpr std::size_t kMaxListedClients = 5;  // enough to identify the application
+
+plan::NodeView make_node_view(const Sample* sample) {
+  plan::NodeView view;
+  if (!sample || !sample->varz) {
+    view.unreachable_reason = sample ? sample->error : "no sample yet";
+    return view;
+  }
+  const auto& varz = *sample->varz;
+  view.reachable = true;
+  view.server_id = varz.server_id;
+  view.version = varz.version;
+  view.server_name = varz.server_name;
+  view.cluster = varz.cluster.name;
+  view.clients = client_count(*sample);
+  view.remotes = static_cast<int>(route_peers(*sample).size());
+  // A standalone server has no other servers to advertise; its connect_urls are empty too.
+  view.advertises = !varz.connect_urls.empty() || view.remotes == 0;
+  view.operator_mode = !varz.trusted_operators_claim.empty() || !varz.trusted_operators_jwt.empty();
+  view.access_only = is_access_only(*sample);
+  view.healthy = sample->healthz && sample->healthz->ok();
+  view.jetstream = has_jetstream(*sample);
+  const auto* meta = sample->jetstream && sample->jetstream->jsz.meta_cluster
+                         ? &*sample->jetstream->jsz.meta_cluster
+                         : nullptr;
+  view.meta_leader = meta && !varz.server_name.empty() && meta->leader == varz.server_name;
+  return view;
+}
+
+}  // namespace
+
+bool has_jetstream(const Sample& sample) {
+  return sample.varz && !sample.varz->jetstream.fields().empty();
+}
+
+// /varz of 2.9 reports the JetStream settings as of its first request, which may have been before
+// JetStream started.
+std::string domain_of(const Sample& sample) {
+  const auto* data = sample.jetstream.get();
+  if (data && !data->jsz.disabled && !data->jsz.config.domain.empty())
+    return data->jsz.config.domain;
+  return sample.varz ? sample.varz->jetstream["config"]["domain"].text() : std::string();
+}
+
+bool is_clustered(const Sample& sample) {
+  return sample.varz && sample.varz->cluster.cluster_port > 0;
+}
+
+bool has_gateways(const Sample& sample) {
+  return sample.varz && !sample.varz->gateway.fields().empty();
+}
+
+bool has_leafs(const Sample& sample) {
+  return sample.varz && !sample.varz->leaf.fields().empty();
+}
+
+plan::ClusterView observe(const plan::Plan& plan, const Snapshot& snapshot) {
+  plan::ClusterView view;
+  view.replication = total_of(replication_candidates(plan, snapshot));
+  for (const auto& node : plan.nodes)
+    view.nodes[node.name] = make_node_view(snapshot.find(node.name));
+  if (plan.temp_node) {
+    const auto* sample = snapshot.find(plan.temp_node->node.name);
+    if (sample && sample->varz) view.nodes[plan.temp_node->node.name] = make_node_view(sample);
+  }
+  return view;
+}
+
+namespace {
+
+// Returns whether both servers are in the same cluster.
+bool is_in_same_cluster(const Sample& other, const Sample* sample) {
+  if (!sample || !sample->varz || !other.varz) return true;
+  const auto& cluster = sample->varz->cluster.name;
+  return !cluster.empty() && other.varz->cluster.name == cluster;
+}
+
+}  // namespace
+
+std::map<std::string, int> leaf_connections_by_account(const Snapshot& snapshot) {
+  std::map<std::string, int> leafs;
+  for (const auto& [node, sample] : snapshot.nodes) {
+    if (!sample.leafz) continue;
+    for (const auto& leaf : sample.leafz->leafs)
+      ++leafs[leaf.account];
+  }
+  return leafs;
+}
+
+NodeBaseline node_baseline(const std::string& node, const Snapshot& snapshot) {
+  const auto* sample = snapshot.find(node);
+  const auto view = make_node_view(sample);
+  NodeBaseline baseline{
+      .server_id = view.server_id, .version = view.version, .clients = view.clients};
+  for (const auto& [name, other] : snapshot.nodes) {
+    if (name == node || is_in_same_cluster(other, sample))
+      baseline.cluster_clients += client_count(other);
+  }
+  baseline.leafs = leaf_connections_by_account(snapshot);
+  for (const auto& [name, other] : snapshot.nodes) {
+    if (other.refused_clients)
+      baseline.refused_clients.insert(other.refused_clients->begin(), other.refused_clients->end());
+  }
+  if (!sample || !sample->varz) return baseline;
+  const auto& varz = *sample->varz;
+  baseline.system_account = varz.system_account;
+  baseline.up = varz.now - varz.start;
+  baseline.slow_consumers = varz.slow_consumers.value_or(0);
+  baseline.api_errors = varz.jetstream["stats"]["api"]["errors"].unsigned_integer();
+  baseline.has_jetstream = has_jetstream(*sample);
+  if (sample->gatewayz) {
+    for (const auto& [cluster, server] : sample->gatewayz->outbound)
+      baseline.gateways.insert(cluster);
+  }
+  if (baseline.has_jetstream) baseline.jetstream = make_jetstream_baseline(snapshot);
+  return baseline;
+}
+
+std::string describe_monitoring(const plan::Node& node) {
+  return node.monitor ? "http://" + node.monitor.text() : "the system account";
+}
+
+std::string mismatch(const plan::Plan& plan, const plan::Node& node, const nats::Varz& varz) {
+  // The name of a server without a configured name is its ID.
+  const auto accepts = [&](const char* key) { return plan.policy.accepts_config_change(key); };
+  if (varz.server_name != node.name && varz.server_name != varz.server_id &&
+      !accepts("server_name")) {
+    return fmt::format("{} responds as server '{}'", describe_monitoring(node), varz.server_name);
+  }
+  const auto& cluster = plan.cluster_of(node.name);
+  // A standalone server reports its own name as its cluster name up to 2.10; later releases report
+  // none.
+  const bool is_standalone =
+      varz.cluster.cluster_port == 0 && plan.nodes_of_cluster(cluster).size() == 1;
+  if (!cluster.empty() && varz.cluster.name != cluster && !is_standalone &&
+      !accepts("cluster.name")) {
+    return fmt::format("cluster name is '{}', expected '{}'", varz.cluster.name, cluster);
+  }
+  // A container's port may be published as another one, and a Pod's port is that of a Service.
+  if (varz.port != node.client.port && !node.executor.runs_image() && !accepts("listen")) {
+    return fmt::format("the server at {} has client port {}, expected {}",
+                       describe_monitoring(node),
+                       varz.port,
+                       node.client.port);
+  }
+  return {};
+}
+
+Clients summarize_clients(nats::Connz connz) {
+  Clients clients{.total = connz.total};
+  for (auto& client : connz.connections) {
+    if (client.name.starts_with(probe::kProbeName)) {
+      ++clients.probe_clients;
+    } else if (clients.first.size() < kMaxListedClients) {
+      clients.first.push_back(std::move(client));
+    }
+  }
+  return clients;
+}
+
+int client_count(const Sample& sample) {
+  if (sample.clients)
+    return static_cast<int>(sample.clients->total - sample.clients->probe_clients);
+  return sample.varz ? static_cast<int>(sample.varz->connections.value_or(0)) : 0;
+}
+
+std::string describe_clients(const Sample& sample) {
+  const auto total = static_cast<std::size_t>(client_count(sample));
+  auto text = base::count_of(total, "client");
+  if (!sample.clients || total == 0) return text;
+  std::vector<std::string> names;
+  for (const auto& client : sample.clients->first) {
+    const auto name = client.name.empty() ? fmt::format("cid:{}", client.cid) : client.name;
+    names.push_back(fmt::format(
+        "{} ({} {}, {}:{})", name, client.lang, client.version, client.ip, client.port));
+  }
+  if (names.empty()) return text;
+  return text + ": " + base::first_few(names, names.size(), total);
+}
+
+std::set<std::string> route_peers(const Sample& sample) {
+  std::set<std::string> ids;
+  if (!sample.routez) return ids;
+  for (const auto& peer : sample.routez->peers)
+    ids.insert(peer.remote_id);
+  return ids;
+}
+
+std::uint64_t newest_route(const Sample& sample) {
+  std::uint64_t newest = 0;
+  if (!sample.routez) return newest;
+  for (const auto& peer : sample.routez->peers)
+    newest = std::max(newest, peer.newest);
+  return newest;
+}
+
+}  // namespace cluster

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/system_monitoring_client.h"
+
+#include "net/port_check.h"
+
+#include <boost/algorithm/string/case_conv.hpp>
+#include <fmt/format.h>
+
+namespace cluster {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Json;
+using base::Result;
+
+constexpr base::nanoseconds kPortTimeout = std::chrono::milliseconds(500);
+
+std::string request_name(MonitoringEndpoint endpoint) {
+  return boost::to_upper_copy(std::string(endpoint_name(endpoint)));
+}
+
+}  // namespace
+
+SystemMonitoringClient::SystemMonitoringClient(SystemAccount& system, plan::Node node)
+    : system_(system), node_(std::move(node)) {}
+
+Result<Json> SystemMonitoringClient::request(MonitoringEndpoint endpoint,
+                                             const Json& options,
+                                             base::nanoseconds timeout) {
+  if (id_.empty() && endpoint != MonitoringEndpoint::varz) TRY(find_server(timeout));
+  if (!id_.empty()) {
+    auto response = system_.request_server(id_, request_name(endpoint), options, timeout);
+    if (response || response.error().code != ErrorCode::not_found) return response;
+    id_.clear();  // the process has exited; another server may have its name by now
+  }
+  if (endpoint == MonitoringEndpoint::varz) return find_server(timeout);
+  return unresponsive_error();
+}
+
+Result<Json> SystemMonitoringClient::find_server(base::nanoseconds timeout) {
+  const auto server = system_.find(node_.name, timeout);
+  if (!server && server.error().code == ErrorCode::not_found) return unresponsive_error();
+  if (!server) return server.error();
+  id_ = server->id;
+  return system_.request_server(id_, request_name(MonitoringEndpoint::varz), {}, timeout);
+}
+
+Error SystemMonitoringClient::unresponsive_error() const {
+  const auto& port = node_.route ? node_.route : node_.client;
+  if (net::refuses_connections(port, kPortTimeout)) {
+    return {
+        ErrorCode::refused,
+        fmt::format("no response in the system account, and {} refuses connections", port.text())};
+  }
+  return {ErrorCode::timeout,
+          fmt::format("no server '{}' responds in the system account", node_.name)};
+}
+
+}  // namespace cluster

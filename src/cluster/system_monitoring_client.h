@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "cluster/monitoring_client.h"
+#include "cluster/system_account.h"
+#include "plan/plan.h"
+
+#include <string>
+
+namespace cluster {
+
+// Monitors a server without a monitoring port through the system account. The server is identified
+// by its name; its ID is queried again after each restart.
+//
+// A missing response does not prove that the server has stopped: it may have lost its routes. It
+// counts as stopped if, in addition, its route port refuses connections (a server in lame duck mode
+// still listens there) or, without a route port, its client port does.
+class SystemMonitoringClient final : public MonitoringClient {
+ public:
+  // The account must outlive the client.
+  SystemMonitoringClient(SystemAccount& system, plan::Node node);
+
+  base::Result<base::Json> request(MonitoringEndpoint endpoint,
+                                   const base::Json& options,
+                                   base::nanoseconds timeout) override;
+
+ private:
+  base::Result<base::Json> find_server(base::nanoseconds timeout);
+  base::Error unresponsive_error() const;
+
+  SystemAccount& system_;
+  plan::Node node_;
+  std::string id_;  // empty: unknown
+};
+
+}  // namespace cluster

@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/take_sample.h"
+
+#include "cluster/snapshot_summary.h"
+
+#include <iterator>
+#include <set>
+
+#include <fmt/format.h>
+
+namespace cluster {
+
+namespace {
+
+using base::ErrorCode;
+using base::Json;
+using base::Result;
+
+constexpr base::nanoseconds kPollTimeout = std::chrono::seconds(1);
+constexpr int kMaxClients = 256;  // limit of connz; its total includes all clients
+
+constexpr int kClosedClientsPerSample = 256;                    // closed connections, latest first
+constexpr const char* kAuthFailure = "Authentication Failure";  // nats-server server/client.go
+
+constexpr int kAccountsPerPage = 256;  // page size of jsz, which never splits an account
+constexpr base::nanoseconds kJszTimeout = std::chrono::seconds(5);  // per page
+// Reciprocal of the maximum share of time that a server spends on jsz.
+constexpr int kJszIdleFactor = 20;
+constexpr auto kMaxJszInterval = std::chrono::seconds(30);
+
+template <class Part>
+Result<Part> fetch_endpoint(MonitoringClient& server,
+                            MonitoringEndpoint endpoint,
+                            const Json& options = {},
+                            base::nanoseconds timeout = kPollTimeout) {
+  const auto response = TRY(server.request(endpoint, options, timeout));
+  auto part = Part::from_json(response);
+  if (!part) return std::move(part).error().in(endpoint_name(endpoint));
+  return part;
+}
+
+Result<Clients> fetch_clients(MonitoringClient& server) {
+  const auto options = Json::object({{"limit", kMaxClients}});
+  return summarize_clients(
+      TRY(fetch_endpoint<nats::Connz>(server, MonitoringEndpoint::connz, options)));
+}
+
+// Returns a description like "app (orders, 10.0.0.7)".
+std::string describe_client(const nats::ConnInfo& client) {
+  const auto& user = client.authorized_user.empty() ? "nobody" : client.authorized_user;
+  return client.name.empty() ? fmt::format("{} ({})", user, client.ip)
+                             : fmt::format("{} ({}, {})", user, client.name, client.ip);
+}
+
+// Returns the recently rejected clients. Verified with 2.9.10, 2.10.27 and 2.15.1: sorting by
+// "stop" returns the latest first, and rejected connections include name and user.
+Result<std::set<std::string>> fetch_refused_clients(MonitoringClient& server) {
+  const auto closed = Json::object({{"state", kClosedConnections},
+                                    {"sort", "stop"},
+                                    {"auth", true},
+                                    {"limit", kClosedClientsPerSample}});
+  const auto connz = TRY(fetch_endpoint<nats::Connz>(server, MonitoringEndpoint::connz, closed));
+  std::set<std::string> refused;
+  for (const auto& client : connz.connections) {
+    if (client.reason == kAuthFailure) refused.insert(describe_client(client));
+  }
+  return refused;
+}
+
+// Fetches all pages and merges them into one response.
+Result<nats::Jsz> fetch_jsz(MonitoringClient& server) {
+  nats::Jsz result;
+  for (int offset = 0;; offset += kAccountsPerPage) {
+    const auto options = Json::object({{"accounts", true},
+                                       {"streams", true},
+                                       {"consumer", true},
+                                       {"config", true},
+                                       {"raft", true},
+                                       {"offset", offset},
+                                       {"limit", kAccountsPerPage}});
+    auto page =
+        TRY(fetch_endpoint<nats::Jsz>(server, MonitoringEndpoint::jsz, options, kJszTimeout));
+    auto& accounts = page.account_details;
+    const bool last = accounts.size() < static_cast<std::size_t>(kAccountsPerPage);
+    if (offset == 0) {
+      result = std::move(page);
+    } else {
+      std::move(accounts.begin(), accounts.end(), std::back_inserter(result.account_details));
+    }
+    if (last) return result;
+  }
+}
+
+Result<void> poll_jetstream(MonitoringClient& server,
+                            SampleHistory& history,
+                            const base::Clock& clock) {
+  const auto requested = clock.now();
+  const auto started = std::chrono::steady_clock::now();
+  auto jsz = fetch_jsz(server);
+  if (!jsz) {
+    history.clear_jetstream();
+    return std::move(jsz).error();
+  }
+  const base::nanoseconds duration = std::chrono::steady_clock::now() - started;
+  history.store_jetstream({requested, clock.now(), std::move(*jsz)},
+                          std::min<base::nanoseconds>(duration * kJszIdleFactor, kMaxJszInterval));
+  return {};
+}
+
+}  // namespace
+
+Sample take_sample(MonitoringClient& server,
+                   const std::string& node,
+                   SampleHistory& history,
+                   const base::Clock& clock) {
+  Sample sample;
+  sample.node = node;
+  // Stores the result, or the error; returns false if the server does not respond at all.
+  auto store = [&](auto& field, auto response) {
+    if (response) {
+      field = std::move(*response);
+      return true;
+    }
+    if (sample.error.empty()) sample.error = response.error().what;
+    return response.error().code == ErrorCode::protocol ||
+           response.error().code == ErrorCode::invalid;
+  };
+
+  auto varz = fetch_endpoint<nats::Varz>(server, MonitoringEndpoint::varz);
+  sample.refused = !varz && varz.error().code == ErrorCode::refused;
+  bool is_responding =
+      store(sample.varz, std::move(varz)) && store(sample.clients, fetch_clients(server)) &&
+      store(sample.routez, fetch_endpoint<nats::RoutePeers>(server, MonitoringEndpoint::routez)) &&
+      store(sample.healthz, fetch_endpoint<nats::Healthz>(server, MonitoringEndpoint::healthz));
+  if (is_responding && sample.healthz && !sample.healthz->ok()) {
+    // Releases from 2.10 on report all reasons, older ones only the first.
+    const auto details = Json::object({{"details", true}});
+    const auto all = fetch_endpoint<nats::Healthz>(server, MonitoringEndpoint::healthz, details);
+    if (all) sample.healthz->errors = all->errors;
+  }
+  if (is_responding && sample.varz && history.needs_refused_clients(*sample.varz, clock.now())) {
+    std::optional<std::set<std::string>> refused;
+    is_responding = store(refused, fetch_refused_clients(server));
+    history.store_refused_clients(std::move(refused));
+  }
+  if (is_responding && has_gateways(sample))
+    is_responding = store(sample.gatewayz,
+                          fetch_endpoint<nats::Gatewayz>(server, MonitoringEndpoint::gatewayz));
+  if (is_responding && has_leafs(sample))
+    is_responding =
+        store(sample.leafz, fetch_endpoint<nats::Leafz>(server, MonitoringEndpoint::leafz));
+  if (is_responding && has_jetstream(sample) &&
+      history.needs_jetstream(sample.varz->server_id, clock.now())) {
+    const auto polled = poll_jetstream(server, history, clock);
+    if (!polled && sample.error.empty()) sample.error = polled.error().what;
+  }
+  sample.taken = clock.now();
+  history.complete(sample);
+  return sample;
+}
+
+}  // namespace cluster

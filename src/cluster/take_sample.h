@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/clock.h"
+#include "cluster/monitoring_client.h"
+#include "cluster/sample.h"
+#include "cluster/sample_history.h"
+
+#include <string>
+
+namespace cluster {
+
+// Polls one node once: varz, connz, routez and healthz; gatewayz, leafz and jsz if the server uses
+// these features.
+//
+// A response that is invalid or does not arrive within a second leaves its part of the sample empty
+// and sets `error`. If the server does not respond at all, the remaining endpoints are skipped.
+// Blocks for about three seconds at most, plus the time of a large jsz.
+//
+// jsz lists every stream and consumer, page by page, and is expensive for the server. It is limited
+// to a twentieth of the time: a small response is fetched with every poll, one that takes half a
+// second every ten seconds (at least every thirty). The timeout is five seconds per page.
+Sample take_sample(MonitoringClient& server,
+                   const std::string& node,
+                   SampleHistory& history,
+                   const base::Clock& clock);
+
+}  // namespace cluster

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/temp_node_access.h"
+
+#include "base/contains.h"
+#include "nats/config_parser.h"
+#include "platform/make_executor.h"
+
+namespace cluster {
+
+using base::Error;
+using base::ErrorCode;
+
+std::string access_user_of(const std::string& account) {
+  return std::string(kAccessUser) + "@" + account;
+}
+
+bool is_access_only(const Sample& sample) {
+  if (!sample.varz) return false;
+  const auto& tags = sample.varz->tags;
+  return base::contains(tags, kAccessOnlyTag);
+}
+
+base::Result<std::string> read_access_password(const plan::TempNode& temp) {
+  const auto file = temp.config_file();
+  const auto text = TRY(platform::reader_for(temp.node)(file));
+  const auto config = nats::parse_config(text, file);
+  const auto* login = config ? config->find("authorization") : nullptr;
+  const auto* users = login ? login->find("users") : nullptr;
+  for (const auto& user : users ? users->items() : std::vector<nats::ConfigValue>()) {
+    const auto* password = user.find("password");
+    if (password) return password->as_text();
+  }
+  return Error(ErrorCode::not_found, file.string() + ": no user for natsctl");
+}
+
+}  // namespace cluster

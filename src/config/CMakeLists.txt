@@ -1,0 +1,1 @@
+module(config DEPENDS base nats plan platform cluster gates)

@@ -1,0 +1,323 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "discover/discover.h"
+
+#include "base/text.h"
+#include "plan/image_reference.h"
+#include "plan/lame_duck_settings.h"
+#include "plan/secret_arguments.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+namespace discover {
+
+namespace {
+
+// Length of a generated server name, which has only letters and digits.
+constexpr std::size_t kNuidLength = 22;
+constexpr int kFirstEphemeralPort = 32768;  // start of Linux' ephemeral port range
+// Offset from a member's ports at which the search for the temporary node's ports starts.
+constexpr int kTempPortOffset = 100;
+
+bool is_generated_name(const std::string& name) {
+  return name.size() == kNuidLength && std::all_of(name.begin(), name.end(), [](char c) {
+           return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+         });
+}
+
+// Returns the address of a port. A server that listens on all interfaces is reached at the host
+// where it was queried; one in a container at the published port or at the container's own address.
+plan::Address reachable(const std::string& host, int port, const DiscoveredServer& server) {
+  const auto& own = server.host.empty() ? server.monitor.host : server.host;
+  if (const auto at = server.published.find(port); at != server.published.end()) {
+    const bool is_wildcard = at->second.host == "0.0.0.0" || at->second.host == "::";
+    return {is_wildcard ? own : at->second.host, at->second.port};
+  }
+  // A server with a client_advertise address reports that address to natsctl and to clients.
+  const bool is_outside =
+      std::any_of(server.published.begin(), server.published.end(), [&](const auto& published) {
+        return published.second.port == port;
+      });
+  if (!server.address.empty() && !is_outside) return {server.address, port};
+  const bool is_wildcard = host.empty() || host == "0.0.0.0" || host == "::";
+  return {is_wildcard ? own : host, port};
+}
+
+class Discovery {
+ public:
+  Discovery(const std::vector<DiscoveredServer>& servers, const DiscoveryOptions& options)
+      : options_(options) {
+    std::set<std::string> server_ids;
+    for (const auto& server : servers) {
+      if (server_ids.insert(server.varz.server_id).second) servers_.push_back(&server);
+    }
+    std::stable_sort(
+        servers_.begin(), servers_.end(), [](const DiscoveredServer* a, const DiscoveredServer* b) {
+          return std::tie(a->varz.server_name, a->varz.port) <
+                 std::tie(b->varz.server_name, b->varz.port);
+        });
+  }
+
+  DiscoveredPlan take() {
+    result_.plan.file = options_.file;
+    for (const auto* server : servers_)
+      add_node(*server);
+    if (servers_.empty()) return std::move(result_);
+    name_clusters();
+    choose_release();
+    add_temp_node();
+    read_policy();
+    add_note();
+    return std::move(result_);
+  }
+
+ private:
+  void add_node(const DiscoveredServer& server) {
+    const auto& varz = server.varz;
+    const auto index = result_.plan.nodes.size();
+    const auto path = fmt::format("nodes[{}]", index);
+    plan::Node node{.name = varz.server_name};
+    if (varz.server_name.empty() || varz.server_name == varz.server_id) {
+      node.name = index < 26 ? std::string(1, static_cast<char>('A' + index))
+                             : fmt::format("N{}", index + 1);
+      result_.comments[path] = fmt::format(
+          "This server has no configured name, so it reports its ID, which changes with each "
+          "start.\n"
+          "This plan calls it {}. Set server_name in its config, or -n in its arguments.",
+          node.name);
+    }
+    node.client = reachable(varz.host, varz.port, server);
+    if (varz.cluster.cluster_port > 0) {
+      node.route = reachable(varz.cluster.addr, varz.cluster.cluster_port, server);
+    }
+    node.monitor = server.monitor;
+    auto line = read_command_line(server.command, server.working_directory);
+    node.config = line.config;
+    node.args = plan::without_secrets(std::move(line.args));
+    node.pid_file = line.pid_file;
+    node.executor = server.executor;
+    node.executor.dir = state_directory_for(node);
+    if (plan::has_secret_marks(node.args)) {
+      result_.comments[path + ".args"] = fmt::format(
+          "{}: natsctl reads the value from the arguments of the running server.", plan::kSecret);
+    }
+    if (server.is_reported_only) unmonitored_nodes_.push_back(node.name);
+    if (server.command.empty()) {
+      result_.notes.emplace_back(fmt::format(
+          "{}: server process not found on this host; add its config file or arguments to the plan",
+          node.name));
+    }
+    result_.plan.nodes.push_back(std::move(node));
+  }
+
+  // Returns natsctl's directory for the node.
+  fs::path state_directory_for(const plan::Node& node) const {
+    const auto& spec = node.executor;
+    if (!spec.dir.empty()) return spec.dir / node.name;
+    // A system unit may have no access to home directories, where plans are often kept.
+    const bool uses_system_directory =
+        spec.is_remote() || (!spec.service.empty() && !spec.user_unit);
+    return (uses_system_directory ? fs::path("/var/lib/natsctl")
+                                  : options_.file.parent_path() / "state") /
+           node.name;
+  }
+
+  static bool is_clustered(const DiscoveredServer& server) {
+    return server.is_reported_only || server.varz.cluster.cluster_port > 0;
+  }
+
+  // Sets the plan's cluster to that of the first server. Nodes of other clusters name theirs; a
+  // server without a cluster is standalone.
+  void name_clusters() {
+    const auto member = std::find_if(
+        servers_.begin(), servers_.end(), [](const auto* server) { return is_clustered(*server); });
+    const auto& first = member == servers_.end() ? servers_.front() : *member;
+    const auto& name = first->varz.cluster.name;
+    if (!is_generated_name(name)) result_.plan.cluster = name;
+    for (std::size_t i = 0; i < servers_.size(); ++i) {
+      const auto& own = servers_[i]->varz.cluster;
+      auto& node = result_.plan.nodes[i];
+      const bool clustered = is_clustered(*servers_[i]);
+      if (!clustered && servers_.size() > 1) node.cluster = node.name;
+      if (clustered && own.name != name && !is_generated_name(own.name)) node.cluster = own.name;
+    }
+  }
+
+  void choose_release() {
+    auto& release = result_.plan.release;
+    release.version = options_.version.empty() ? servers_.front()->varz.version : options_.version;
+    const auto is_container = [](const DiscoveredServer* server) {
+      return server->executor.runs_image();
+    };
+    const auto image = std::find_if(servers_.begin(), servers_.end(), is_container);
+    const auto program = std::find_if_not(servers_.begin(), servers_.end(), is_container);
+    if (options_.version.empty()) {
+      result_.comments["release"] =
+          image == servers_.end()
+              ? "The running release. Change it to the target version, and remove `binary`:\n"
+                "the official release is then downloaded."
+              : "The running release. Change it to the target version and its image.";
+    }
+    if (image != servers_.end()) choose_image(**image);
+    has_processes_ = program != servers_.end();
+    if (has_processes_) {
+      choose_binary(**program);
+    } else {
+      release.binary = options_.binary;
+    }
+  }
+
+  void choose_image(const DiscoveredServer& first) {
+    auto& release = result_.plan.release;
+    release.image = !options_.image.empty() ? options_.image
+                    : options_.version.empty()
+                        ? first.image
+                        : plan::image_with_version(first.image, release.version);
+    if (options_.image.empty() && !options_.version.empty())
+      result_.comments["release.image"] =
+          fmt::format("The server runs {}. Correct this if the target image has a different name.",
+                      first.image);
+  }
+
+  // The official binary of a target version needs no path, because it is downloaded.
+  void choose_binary(const DiscoveredServer& first) {
+    auto& release = result_.plan.release;
+    const auto program = first.binary.filename();
+    release.binary = options_.binary;
+    if (!release.binary.empty()) return;
+    if (options_.version.empty()) {
+      if (!first.executor.is_remote()) release.binary = first.binary;
+    } else if (!program.empty() && program != "nats-server") {
+      release.binary = options_.file.parent_path() / "releases" / release.version / program;
+      result_.comments["release.binary"] = "Copy the binary to this path, or change the path.";
+    }
+  }
+
+  bool is_used_by_plan(int port) const {
+    const auto uses_port = [&](const plan::Node& node) {
+      return node.client.port == port || node.route.port == port || node.monitor.port == port;
+    };
+    const auto& plan = result_.plan;
+    return std::any_of(plan.nodes.begin(), plan.nodes.end(), uses_port) ||
+           (plan.temp_node && uses_port(plan.temp_node->node));
+  }
+
+  // Returns whether the port is free on the temporary node's host.
+  bool is_free(int port) const {
+    if (result_.plan.temp_node->node.executor.is_remote())
+      return !servers_.front()->busy.contains(port);
+    return !options_.is_free || options_.is_free(port);
+  }
+
+  // Returns an address for the temporary node: the host of the member it copies, and a free port.
+  plan::Address temp_address(const plan::Address& model) const {
+    const auto& server = *servers_.front();
+    const bool is_containers_own = !server.address.empty() && model.host == server.address;
+    const auto& host = is_containers_own && !server.gateway.empty() ? server.gateway : model.host;
+    int port = model.port + kTempPortOffset;
+    while (port < kFirstEphemeralPort && (is_used_by_plan(port) || !is_free(port)))
+      ++port;
+    return {host, port};
+  }
+
+  void add_temp_node() {
+    const auto& model = result_.plan.nodes.front();
+    if (!model.route) return;
+    if (!has_processes_ && result_.plan.release.binary.empty()) {
+      result_.notes.emplace_back(
+          "no temporary node in the plan: it would run as a process on this host, which requires a "
+          "binary; specify it with --binary");
+      return;
+    }
+    std::string name = "temp";
+    while (result_.plan.find(name) != nullptr)
+      name += "-node";
+    auto& temp = result_.plan.temp_node.emplace();
+    temp.node.name = name;
+    temp.copy_from = model.name;
+    // Runs on the host of the member it copies, as a plain process.
+    auto& executor = temp.node.executor;
+    const auto& model_executor = model.executor;
+    if (model_executor.is_remote()) {
+      executor = {.type = "ssh",
+                  .host = model_executor.host,
+                  .ssh_config = model_executor.ssh_config,
+                  .sudo = model_executor.sudo};
+    }
+    executor.dir = servers_.front()->executor.dir;
+    temp.node.executor.dir = state_directory_for(temp.node);
+    temp.node.client = temp_address(model.client);
+    temp.node.route = temp_address(model.route);
+    if (model.monitor) temp.node.monitor = temp_address(model.monitor);
+    result_.comments["temp_node"] =
+        "An additional server during the upgrade, to which clients can reconnect.\n"
+        "Its ports must be free on its host, and clients must be able to reach it.";
+  }
+
+  // Reads lame duck settings from the config files, because monitoring does not report them.
+  void read_policy() {
+    auto& drain = result_.plan.policy.drain;
+    bool has_config = false;
+    for (const auto* server : servers_) {
+      if (!server->server_config) continue;
+      has_config = true;
+      drain = plan::lame_duck_settings(*server->server_config, drain);
+    }
+    if (has_config) return;
+    result_.notes.emplace_back(
+        "no config file could be read; if one sets lame_duck_duration or lame_duck_grace_period, "
+        "set the same values in policy.drain");
+  }
+
+  void add_note() {
+    if (!unmonitored_nodes_.empty()) {
+      result_.notes.push_back(fmt::format(
+          "{}: reported by other servers, but no monitoring port found; add `monitor: HOST:PORT` "
+          "(`http` in the server's config) or `system_auth` to the plan, or exclude them with {}",
+          base::join(unmonitored_nodes_, ", "),
+          result_.plan.line_excluding(unmonitored_nodes_)));
+    }
+    std::set<std::string> known;
+    for (const auto* server : servers_)
+      known.insert(server->varz.server_id);
+    std::set<std::string> reported;
+    for (const auto* server : servers_) {
+      if (!server->routez) continue;
+      for (const auto& peer : server->routez->peers) {
+        if (known.contains(peer.remote_id) || !reported.insert(peer.remote_id).second) continue;
+        result_.notes.emplace_back(fmt::format(
+            "{} at {}: reported by other servers, but not found; pass its monitoring URL, too",
+            peer.remote_name.value_or(peer.remote_id),
+            peer.ip));
+      }
+    }
+    // Servers report auth_required even if only the system account has users.
+    const auto& first = *servers_.front();
+    const bool has_anonymous_access =
+        first.server_config && first.server_config->find("no_auth_user") != nullptr;
+    const auto& client = result_.plan.nodes.front().client;
+    if (first.varz.auth_required && !has_anonymous_access &&
+        !(options_.accepts_login && options_.accepts_login(client))) {
+      result_.notes.emplace_back(
+          "the servers require authentication; add a login for natsctl to the plan: `auth: { user: "
+          "NAME, password_file: FILE }` or `auth: { creds: FILE }`");
+    }
+  }
+
+  const DiscoveryOptions& options_;
+  std::vector<const DiscoveredServer*> servers_;
+  std::vector<std::string> unmonitored_nodes_;  // nodes known only from other servers
+  bool has_processes_ = false;                  // some nodes are neither containers nor Pods
+  DiscoveredPlan result_;
+};
+
+}  // namespace
+
+DiscoveredPlan discover(const std::vector<DiscoveredServer>& servers,
+                        const DiscoveryOptions& options) {
+  return Discovery(servers, options).take();
+}
+
+}  // namespace discover

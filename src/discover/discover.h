@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nats/config_value.h"
+#include "nats/links.h"
+#include "nats/monitoring.h"
+#include "plan/plan.h"
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+// Generates an initial plan for a running cluster, with comments for the operator to complete.
+// Pure.
+namespace discover {
+
+namespace fs = std::filesystem;
+
+// What discovery found out about one server.
+struct DiscoveredServer {
+  // Monitoring address; empty: queried through the system account, or `is_reported_only`.
+  plan::Address monitor;
+  nats::Varz varz;
+  std::optional<nats::RoutePeers> routez = {};
+  // Known only from other servers; its monitoring was not found.
+  bool is_reported_only = false;
+
+  // Process data, if the server runs on this host or on one that is reached over ssh.
+  std::vector<std::string> command = {};  // complete command line
+  fs::path binary = {};                   // path of the binary, symlinks resolved
+  // Working directory; relative paths of the server start here.
+  fs::path working_directory = {};
+  std::optional<nats::ConfigValue> server_config = {};  // its config file; absent if not readable
+  // Access to its host. `dir` is the parent of the nodes' directories; empty: the default.
+  plan::ExecutorSpec executor = {};
+  std::string host = {};    // address of its host; empty: same as `monitor`
+  std::set<int> busy = {};  // TCP ports in use on its host, if that is a remote one
+
+  // For a container or a Pod: published addresses by container port, its own address or DNS name if
+  // it has one, and its image.
+  std::map<int, plan::Address> published = {};
+  std::string address = {};
+  std::string image = {};
+  std::string gateway = {};  // address of the engine's host in the container's network
+};
+
+// Options given by the operator.
+struct DiscoveryOptions {
+  fs::path file;        // path of the plan
+  std::string version;  // target release; empty: the running release
+  fs::path binary = {};
+  std::string image = {};  // image of that release, for containers
+  // Returns whether a port of this host is free for the temporary node. Empty: every port that no
+  // member uses counts as free.
+  std::function<bool(int port)> is_free = {};
+  // Returns whether natsctl's clients can log in at an address. Empty: relies on the servers'
+  // auth_required.
+  std::function<bool(const plan::Address& client)> accepts_login = {};
+};
+
+struct DiscoveredPlan {
+  plan::Plan plan;
+  std::map<std::string, std::string> comments;  // for write_plan()
+  // What a plan cannot express, such as a server that was not queried.
+  std::vector<std::string> notes;
+};
+
+// Duplicate servers are merged. Nodes are sorted by name.
+DiscoveredPlan discover(const std::vector<DiscoveredServer>& servers,
+                        const DiscoveryOptions& options);
+
+// The parts of a server's command line that belong to a plan's node.
+struct CommandLine {
+  fs::path config;
+  fs::path pid_file;
+  // Without the config file; options that write the PID file are kept.
+  std::vector<std::string> args;
+};
+
+CommandLine read_command_line(const std::vector<std::string>& command,
+                              const fs::path& working_directory);
+
+}  // namespace discover

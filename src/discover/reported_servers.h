@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "cluster/unlisted_servers.h"
+#include "discover/discover.h"
+
+#include <vector>
+
+// Servers that are known only from the monitoring data of other servers.
+namespace discover {
+
+// Returns the servers that have routes to `servers` but are not among them. Connects to them
+// to get their names, for a few seconds at most.
+std::vector<cluster::UnlistedServer> find_missing_servers(
+    const std::vector<DiscoveredServer>& servers);
+
+// Describes a server without reachable monitoring by what `reporter` reports about it. Pure.
+DiscoveredServer reported_server(const cluster::UnlistedServer& unlisted,
+                                 const DiscoveredServer& reporter);
+
+}  // namespace discover

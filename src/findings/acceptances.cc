@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "findings/acceptances.h"
+
+#include "base/contains.h"
+#include "base/shell.h"
+#include "base/text.h"
+
+#include <algorithm>
+
+#include <fnmatch.h>
+
+namespace findings {
+
+namespace {
+
+bool matches(const std::string& pattern, const std::string& subject) {
+  // FNM_LEADING_DIR lets "APP/ORDERS" match "APP/ORDERS/worker".
+  return pattern == subject || ::fnmatch(pattern.c_str(), subject.c_str(), FNM_LEADING_DIR) == 0;
+}
+
+bool matches_with_or_without_account(const std::string& pattern, const std::string& subject) {
+  const auto slash = subject.find('/');
+  return matches(pattern, subject) ||
+         (slash != std::string::npos && matches(pattern, subject.substr(slash + 1)));
+}
+
+}  // namespace
+
+bool Acceptances::covers(std::string_view id, std::string_view subject) const {
+  return std::ranges::any_of(entries, [&](const std::string& entry) {
+    if (id_of(entry) != id) return false;
+    return entry.size() == id.size() ||
+           matches_with_or_without_account(entry.substr(id.size() + 1), std::string(subject));
+  });
+}
+
+void Acceptances::add(const std::string& entry) {
+  if (!base::contains(entries, entry)) entries.push_back(entry);
+}
+
+std::string entry_for(const Finding& finding) {
+  return finding.subject.empty() ? finding.id : finding.id + ":" + finding.subject;
+}
+
+std::string id_of(std::string_view entry) {
+  return std::string(entry.substr(0, entry.find(':')));
+}
+
+bool blocks(const Finding& finding, const Acceptances& accepted) {
+  return finding.severity == Severity::error ||
+         (finding.severity == Severity::risk && !accepted.covers(finding.id, finding.subject));
+}
+
+Findings blocking(const Findings& found, const Acceptances& accepted) {
+  Findings selected;
+  for (const auto& finding : found) {
+    if (blocks(finding, accepted)) selected.push_back(finding);
+  }
+  return selected;
+}
+
+base::Result<void> refusal(const Findings& found, const Acceptances& accepted) {
+  std::vector<std::string> lines;
+  for (const auto& finding : blocking(found, accepted)) {
+    lines.push_back(to_line(finding));
+    if (finding.severity == Severity::risk)
+      lines.back() += " To go on anyway, add --accept " + base::shell_word(entry_for(finding));
+  }
+  if (lines.empty()) return {};
+  return base::Error(base::ErrorCode::refused, base::join(lines, "\n"));
+}
+
+}  // namespace findings

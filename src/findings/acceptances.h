@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/result.h"
+#include "findings/finding.h"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace findings {
+
+// The risks that the operator has accepted: by --accept, NATSCTL_ACCEPT, policy.accept, or at the
+// prompt. Each entry is an ID, which covers every subject, or ID:SUBJECT.
+//
+// SUBJECT may have the wildcards of the shell. Subjects with slashes, such as ACCOUNT/STREAM and
+// ACCOUNT/STREAM/CONSUMER, may be given without the account, and a stream includes its consumers:
+//
+//   stream-offline   stream-offline:ORDERS   stream-offline:APP/*   missing-clients:batch-*
+struct Acceptances {
+  std::vector<std::string> entries;
+
+  // Returns whether the risk `id` is accepted for this subject.
+  bool covers(std::string_view id, std::string_view subject = {}) const;
+
+  // Adds the entry unless it is already there.
+  void add(const std::string& entry);
+
+  bool operator==(const Acceptances&) const = default;
+};
+
+// Returns the entry that accepts this finding for its subject only.
+std::string entry_for(const Finding& finding);
+
+// Returns the ID of an entry.
+std::string id_of(std::string_view entry);
+
+// Returns whether the finding stops a run: it is an error, or a risk that is not accepted.
+bool blocks(const Finding& finding, const Acceptances& accepted);
+
+// Returns the findings that stop a run.
+Findings blocking(const Findings& found, const Acceptances& accepted);
+
+// Fails with ErrorCode::refused if any finding stops a run. The error has one line for each of them,
+// and for a risk the option that accepts it.
+base::Result<void> refusal(const Findings& found, const Acceptances& accepted);
+
+}  // namespace findings

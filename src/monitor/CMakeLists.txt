@@ -1,1 +1,0 @@
-module(monitor DEPENDS base nats plan exec PkgConfig::nats OpenSSL::SSL)

@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "net/certificate.h"
+
+#include "base/text.h"
+#include "net/reachability.h"
+#include "platform/container/container_names.h"
+
+#include <algorithm>
+#include <array>
+#include <memory>
+
+#include <fmt/format.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+#include <poll.h>
+#include <sys/socket.h>
+
+namespace net {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
+
+constexpr std::size_t kMaxInfoBytes = 1024 * 1024;
+
+template <class T, void (*release)(T*)>
+struct Deleter {
+  void operator()(T* object) const { release(object); }
+};
+
+using X509Owner = std::unique_ptr<X509, Deleter<X509, X509_free>>;
+using ContextOwner = std::unique_ptr<SSL_CTX, Deleter<SSL_CTX, SSL_CTX_free>>;
+using SessionOwner = std::unique_ptr<SSL, Deleter<SSL, SSL_free>>;
+
+using BioOwner = std::unique_ptr<BIO, Deleter<BIO, BIO_free_all>>;
+
+// Returns what `print` writes.
+template <class Print>
+std::string printed(const Print& print) {
+  const BioOwner text(BIO_new(BIO_s_mem()));
+  print(text.get());
+  char* begin = nullptr;
+  const auto length = BIO_get_mem_data(text.get(), &begin);
+  return {begin, begin + length};
+}
+
+std::string extension_text(const X509* certificate, int kind) {
+  auto* extension = X509_get_ext(certificate, X509_get_ext_by_NID(certificate, kind, -1));
+  if (extension == nullptr) return {};
+  return printed([&](BIO* to) { X509V3_EXT_print(to, extension, 0, 0); });
+}
+
+bool is_current(const X509* certificate) {
+  return X509_cmp_current_time(X509_get0_notBefore(certificate)) < 0 &&
+         X509_cmp_current_time(X509_get0_notAfter(certificate)) > 0;
+}
+
+std::vector<X509*> to_vector(const STACK_OF(X509) * list) {
+  std::vector<X509*> certificates;
+  for (int i = 0; i < sk_X509_num(list); ++i)
+    certificates.push_back(sk_X509_value(list, i));
+  return certificates;
+}
+
+// Returns the certificate and its issuers among `others`, without a root: peers do not trust a root
+// because a server sends it.
+std::vector<X509*> chain_of(X509* certificate, std::vector<X509*> others) {
+  std::erase_if(others, [](X509* other) { return X509_check_issued(other, other) == X509_V_OK; });
+  std::vector<X509*> chain{certificate};
+  for (;;) {
+    const auto issuer = std::ranges::find_if(
+        others, [&](X509* other) { return X509_check_issued(other, chain.back()) == X509_V_OK; });
+    if (issuer == others.end()) return chain;
+    chain.push_back(*issuer);
+    others.erase(issuer);
+  }
+}
+
+Certificate read_certificate(X509* certificate, const std::vector<X509*>& others) {
+  const auto chain = chain_of(certificate, others);
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+  unsigned int size = 0;
+  X509_digest(certificate, EVP_sha256(), digest.data(), &size);
+  Certificate result{
+      .sha256 = fmt::format("{:02x}", fmt::join(digest.begin(), digest.begin() + size, "")),
+      .expires_at = printed([&](BIO* to) { ASN1_TIME_print(to, X509_get0_notAfter(certificate)); }),
+      .is_current = std::ranges::all_of(chain, is_current),
+      .issuer = std::to_string(X509_issuer_name_hash(chain.back())) +
+                extension_text(chain.back(), NID_authority_key_identifier)};
+  const auto usage = X509_get_extended_key_usage(certificate);
+  if ((usage & (XKU_SSL_SERVER | XKU_ANYEKU)) != 0) result.purposes.insert("serverAuth");
+  if ((usage & (XKU_SSL_CLIENT | XKU_ANYEKU)) != 0) result.purposes.insert("clientAuth");
+  for (const auto& word : base::split(extension_text(certificate, NID_subject_alt_name), ',')) {
+    const auto name = base::trim(word);
+    if (name.starts_with("DNS:") || name.starts_with("IP")) result.hosts.emplace(name);
+  }
+  return result;
+}
+
+std::vector<X509Owner> certificates_in(const std::string& pem) {
+  const BioOwner text(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+  std::vector<X509Owner> certificates;
+  while (auto* next = PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr))
+    certificates.emplace_back(next);
+  ERR_clear_error();
+  return certificates;
+}
+
+void free_list(STACK_OF(X509) * list) {
+  sk_X509_free(list);
+}
+
+// TCP connection to a server. `timeout` limits the total time of all operations. The destructor
+// closes the socket.
+class Socket {
+ public:
+  explicit Socket(base::nanoseconds timeout) : deadline_(Steady::now() + timeout) {}
+
+  Result<void> connect(const plan::Address& client) {
+    const auto address = platform::resolved(client);
+    const auto found = socket_addresses(address);
+    if (!found) return Error(ErrorCode::not_found, address.host + ": no such host");
+    auto attempt = connect_socket(*found, deadline_ - Steady::now());
+    if (attempt.error != 0) return Error(ErrorCode::io, address.text() + ": connection failed");
+    descriptor_ = std::move(attempt.socket);
+    return {};
+  }
+
+  // Returns false on timeout.
+  bool wait_for(short event) const {
+    const auto remaining = std::chrono::ceil<base::milliseconds>(deadline_ - Steady::now()).count();
+    pollfd watched{*descriptor_, event, 0};
+    return remaining > 0 && ::poll(&watched, 1, static_cast<int>(remaining)) == 1;
+  }
+
+  // Reads the INFO line that a server sends before the TLS handshake.
+  std::string read_line() const {
+    std::string line;
+    char byte = 0;
+    while (line.size() < kMaxInfoBytes && wait_for(POLLIN) &&
+           ::recv(*descriptor_, &byte, 1, 0) == 1 && byte != '\n')
+      line += byte;
+    return line;
+  }
+
+  void handshake(SSL* session) const {
+    SSL_set_fd(session, *descriptor_);
+    for (int done = SSL_connect(session); done != 1; done = SSL_connect(session)) {
+      const int error = SSL_get_error(session, done);
+      const bool needs_read = error == SSL_ERROR_WANT_READ;
+      if ((!needs_read && error != SSL_ERROR_WANT_WRITE) ||
+          !wait_for(needs_read ? POLLIN : POLLOUT))
+        return;
+    }
+  }
+
+ private:
+  using Steady = std::chrono::steady_clock;
+
+  const Steady::time_point deadline_;
+  base::Descriptor descriptor_;
+};
+
+// Called for each certificate of the chain, the server's own last. Stores the certificate during
+// verification because a server that requires client certificates may abort the handshake.
+int keep_certificate(int, X509_STORE_CTX* store) {
+  auto* session =
+      static_cast<SSL*>(X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  auto* stored = static_cast<std::optional<Certificate>*>(SSL_get_app_data(session));
+  if (auto* own = X509_STORE_CTX_get0_cert(store))
+    *stored = read_certificate(own, to_vector(X509_STORE_CTX_get0_untrusted(store)));
+  return 1;
+}
+
+}  // namespace
+
+Result<Certificate> certificate_in(const std::string& pem) {
+  const auto certificates = certificates_in(pem);
+  if (certificates.empty()) return Error(ErrorCode::invalid, "no certificate found");
+  std::vector<X509*> all;
+  for (const auto& certificate : certificates)
+    all.push_back(certificate.get());
+  return read_certificate(all.front(), all);
+}
+
+bool is_signed_by(const std::string& pem, const std::optional<std::string>& authorities) {
+  const auto chain = certificates_in(pem);
+  if (chain.empty()) return false;
+  const std::unique_ptr<X509_STORE, Deleter<X509_STORE, X509_STORE_free>> store(X509_STORE_new());
+  // Like Go, trusts an authority that is not a root.
+  X509_STORE_set_flags(store.get(), X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_NO_CHECK_TIME);
+  if (!authorities) X509_STORE_set_default_paths(store.get());
+  for (const auto& authority : certificates_in(authorities.value_or("")))
+    X509_STORE_add_cert(store.get(), authority.get());
+  const std::unique_ptr<STACK_OF(X509), Deleter<STACK_OF(X509), free_list>> intermediates(
+      sk_X509_new_null());
+  for (const auto& certificate : chain)
+    sk_X509_push(intermediates.get(), certificate.get());
+  const std::unique_ptr<X509_STORE_CTX, Deleter<X509_STORE_CTX, X509_STORE_CTX_free>> verification(
+      X509_STORE_CTX_new());
+  X509_STORE_CTX_init(verification.get(), store.get(), chain.front().get(), intermediates.get());
+  const bool is_signed = X509_verify_cert(verification.get()) == 1;
+  ERR_clear_error();
+  if (!is_signed) return false;
+  const auto verified = to_vector(X509_STORE_CTX_get0_chain(verification.get()));
+  return std::all_of(std::next(verified.begin()), verified.end(), is_current);
+}
+
+Result<ServedTls> served_tls(const plan::Address& listener,
+                             Handshake handshake,
+                             base::nanoseconds timeout) {
+  Socket socket(timeout);
+  TRY(socket.connect(listener));
+  if (handshake == Handshake::after_info) {
+    const auto info = socket.read_line();
+    if (info.find("\"tls_required\":true") == std::string::npos &&
+        info.find("\"tls_available\":true") == std::string::npos)
+      return Error(ErrorCode::refused, listener.text() + ": TLS is not enabled");
+  }
+  const ContextOwner context(SSL_CTX_new(TLS_client_method()));
+  SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, keep_certificate);
+  const SessionOwner session(SSL_new(context.get()));
+  std::optional<Certificate> certificate;
+  SSL_set_app_data(session.get(), &certificate);
+  socket.handshake(session.get());
+  ERR_clear_error();
+  if (!certificate) return Error(ErrorCode::io, listener.text() + ": no certificate received");
+  const auto* authorities = SSL_get0_peer_CA_list(session.get());
+  return ServedTls{*certificate, authorities == nullptr ? 0 : sk_X509_NAME_num(authorities)};
+}
+
+}  // namespace net

@@ -1,0 +1,404 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "net/nats_connection.h"
+
+#include "base/text.h"
+#include "nats/nkey.h"
+#include "nats/url.h"
+#include "net/nats_connection_error.h"
+#include "net/secret.h"
+#include "plan/nats_context.h"
+#include "platform/container/container_names.h"
+
+#include <condition_variable>
+#include <map>
+#include <mutex>
+
+#include <fmt/core.h>
+#include <nats/nats.h>
+
+namespace net {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
+
+std::int64_t to_millis(base::nanoseconds duration) {
+  return std::max<std::int64_t>(1, std::chrono::ceil<base::milliseconds>(duration).count());
+}
+
+Error libnats_error(natsStatus status, const std::string& operation) {
+  auto code = ErrorCode::io;
+  if (status == NATS_TIMEOUT) code = ErrorCode::timeout;
+  if (status == NATS_NO_RESPONDERS) code = ErrorCode::not_found;
+  if (status == NATS_CONNECTION_AUTH_FAILED) code = ErrorCode::refused;
+  return {code, fmt::format("{}: {}", operation, natsStatus_GetText(status))};
+}
+
+// Returns the URL for display, without a password.
+std::string redacted(const std::string& url) {
+  const auto parsed = nats::Url::parse(url);
+  return parsed ? parsed->redacted() : url.substr(url.rfind('@') + 1);
+}
+
+std::string redacted(const std::vector<std::string>& urls) {
+  std::vector<std::string> texts;
+  for (const auto& url : urls)
+    texts.push_back(redacted(url));
+  return base::join(texts, ", ");
+}
+
+// Replaces a container name with its current address.
+std::string with_address(const std::string& server) {
+  auto url = nats::Url::parse(server);
+  if (!url) return server;
+  const auto address = platform::resolved({url->host, url->port});
+  if (address.host == url->host) return server;
+  url->host = address.host;
+  return url->text();
+}
+
+using Options = std::unique_ptr<natsOptions, decltype(&natsOptions_Destroy)>;
+
+Result<void> check(natsStatus status, const std::string& operation) {
+  if (status != NATS_OK) return libnats_error(status, operation);
+  return {};
+}
+
+constexpr int kMaxLoginRetries = 2;
+
+natsStatus sign(char**, unsigned char** signature, int* length, const char* nonce, void* seed) {
+  return nats_Sign(static_cast<const std::string*>(seed)->c_str(), nonce, signature, length);
+}
+
+// Sets the credentials. `seed` stores the nkey seed, which signs the nonce of each connection
+// attempt; it must outlive the connection.
+Result<void> log_in(natsOptions* options, const ConnectSettings& settings, std::string& seed) {
+  const auto auth = TRY(plan::with_context(settings.auth));
+  if (!auth.user.empty()) {
+    const auto password =
+        auth.password.empty() ? settings.password : TRY(read_secret(auth.password));
+    TRY(check(natsOptions_SetUserInfo(options, auth.user.c_str(), password.c_str()), "user"));
+  }
+  if (!auth.token.empty()) {
+    const auto token = TRY(read_secret(auth.token));
+    TRY(check(natsOptions_SetToken(options, token.c_str()), "token"));
+  }
+  if (!auth.creds.empty()) {
+    TRY(check(natsOptions_SetUserCredentialsFromFiles(options, auth.creds.c_str(), nullptr),
+              auth.creds.string()));
+  }
+  if (!auth.nkey.empty()) {
+    const auto text = TRY(read_secret_text(auth.nkey));
+    seed = TRY(nats::seed_in(text));
+    const auto key = TRY(nats::public_nkey(seed));
+    TRY(check(natsOptions_SetNKey(options, key.c_str(), sign, &seed), "nkey"));
+  }
+  if (!auth.ca.empty() || !auth.cert.empty()) {
+    TRY(check(natsOptions_SetSecure(options, true), "TLS"));
+  }
+  if (!auth.ca.empty()) {
+    TRY(check(natsOptions_LoadCATrustedCertificates(options, auth.ca.c_str()), auth.ca.string()));
+  }
+  if (!auth.cert.empty()) {
+    TRY(check(natsOptions_LoadCertificatesChain(options, auth.cert.c_str(), auth.key.c_str()),
+              auth.cert.string()));
+  }
+  return {};
+}
+
+}  // namespace
+
+struct NatsConnection::State {
+  struct Handler {
+    State& state;
+    std::function<void(const Message&)> call;
+    natsSubscription* subscription = nullptr;
+  };
+
+  struct PendingRequest {
+    std::vector<Message> responses;
+    bool has_no_responders = false;  // no responders
+  };
+
+  natsConnection* connection = nullptr;
+  ConnectionEvents events;
+  std::string seed;  // nkey seed
+
+  std::mutex mutex;
+  std::condition_variable changed;
+  bool closed = false;           // protected by mutex
+  int active_subscriptions = 0;  // subscriptions that may still invoke handlers; protected by mutex
+  std::vector<std::unique_ptr<Handler>> handlers;  // protected by mutex
+
+  // All requests with multiple responses share one subscription that lives as long as the
+  // connection. With one subscription per request, libnats 3.4.1 crashes if a response arrives
+  // while the subscription is destroyed: about once in some thousand requests that did not wait for
+  // their last responses.
+  std::mutex inbox_mutex;
+  std::string inbox;  // "_INBOX.x" once subscribed; protected by inbox_mutex
+  std::map<std::string, PendingRequest> pending_requests;  // by reply subject; protected by mutex
+  std::uint64_t request_count = 0;                         // protected by mutex
+
+  ~State() {
+    if (!connection) return;
+    natsConnection_Close(connection);
+    {
+      // Wait for running callbacks of libnats's threads before any member is destroyed.
+      std::unique_lock lock(mutex);
+      changed.wait_for(
+          lock, std::chrono::seconds(10), [&] { return closed && active_subscriptions == 0; });
+    }
+    for (auto& handler : handlers)
+      natsSubscription_Destroy(handler->subscription);
+    natsConnection_Destroy(connection);
+  }
+
+  static void on_message(natsConnection*, natsSubscription*, natsMsg* message, void* closure) {
+    const char* reply = natsMsg_GetReply(message);
+    static_cast<Handler*>(closure)->call(
+        {natsMsg_GetSubject(message),
+         reply ? reply : "",
+         {natsMsg_GetData(message), static_cast<std::size_t>(natsMsg_GetDataLength(message))},
+         natsMsg_IsNoResponders(message)});
+    natsMsg_Destroy(message);
+  }
+
+  // Drops responses to requests that are no longer pending.
+  void on_response(const Message& message) {
+    const std::lock_guard lock(mutex);
+    const auto pending = pending_requests.find(message.subject);
+    if (pending == pending_requests.end()) return;
+    if (message.no_responders) {
+      pending->second.has_no_responders = true;
+    } else {
+      pending->second.responses.push_back(message);
+    }
+    changed.notify_all();
+  }
+
+  // Registers a request and returns its reply subject.
+  std::string add_pending_request() {
+    const std::lock_guard lock(mutex);
+    auto reply = fmt::format("{}.{}", inbox, ++request_count);
+    pending_requests[reply];
+    return reply;
+  }
+
+  static void on_complete(void* closure) {
+    auto& state = static_cast<Handler*>(closure)->state;
+    const std::lock_guard lock(state.mutex);
+    --state.active_subscriptions;
+    state.changed.notify_all();
+  }
+
+  static void on_closed(natsConnection*, void* closure) {
+    auto& state = *static_cast<State*>(closure);
+    state.events.closed();
+    const std::lock_guard lock(state.mutex);
+    state.closed = true;
+    state.changed.notify_all();
+  }
+
+  static void on_lame_duck(natsConnection*, void* closure) {
+    static_cast<State*>(closure)->events.lame_duck();
+  }
+
+  static void on_disconnected(natsConnection*, void* closure) {
+    static_cast<State*>(closure)->events.disconnected();
+  }
+
+  static void on_reconnected(natsConnection*, void* closure) {
+    static_cast<State*>(closure)->events.reconnected();
+  }
+
+  Result<void> set_up(natsOptions* options, const ConnectSettings& settings) {
+    std::vector<std::string> urls;
+    std::transform(
+        settings.servers.begin(), settings.servers.end(), std::back_inserter(urls), with_address);
+    std::vector<const char*> servers;
+    for (const auto& url : urls)
+      servers.push_back(url.c_str());
+    TRY(check(natsOptions_SetServers(options, servers.data(), static_cast<int>(servers.size())),
+              redacted(settings.servers)));
+    natsOptions_SetName(options, settings.name.c_str());
+    natsOptions_SetTimeout(options, to_millis(settings.timeout));
+    natsOptions_SetClosedCB(options, on_closed, this);
+    natsOptions_SetLameDuckModeCB(options, on_lame_duck, this);
+    natsOptions_SetDisconnectedCB(options, on_disconnected, this);
+    natsOptions_SetReconnectedCB(options, on_reconnected, this);
+    natsOptions_SetSendAsap(options, settings.shares_threads);
+    natsOptions_UseGlobalMessageDelivery(options, settings.shares_threads);
+    if (settings.reconnect == ConnectSettings::Reconnect::none) {
+      natsOptions_SetAllowReconnect(options, false);
+      natsOptions_SetIgnoreDiscoveredServers(options, true);
+    }
+    if (settings.reconnect == ConnectSettings::Reconnect::forever) {
+      natsOptions_SetMaxReconnect(options, -1);
+    }
+    return log_in(options, settings, seed);
+  }
+};
+
+NatsConnection::NatsConnection(std::unique_ptr<State> state) : state_(std::move(state)) {}
+
+NatsConnection::~NatsConnection() = default;
+
+Result<std::unique_ptr<NatsConnection>> NatsConnection::open(const ConnectSettings& settings) {
+  natsOptions* created = nullptr;
+  TRY(check(natsOptions_Create(&created), "connection options"));
+  const Options options(created, natsOptions_Destroy);
+  auto state = std::make_unique<State>();
+  state->events = settings.events;
+  TRY(state->set_up(options.get(), settings));
+  natsConnection* connection = nullptr;
+  auto status = natsConnection_Connect(&connection, options.get());
+  // With libnats 3.4.1 about one in three hundred nkey logins is refused, by nats-server 2.9.10 and
+  // by nats-broker, regardless of the signing code. Retry: the next attempt signs another nonce.
+  const auto auth = plan::with_context(settings.auth);
+  const bool signs = !state->seed.empty() || (auth && !auth->creds.empty());
+  for (int retries = 0;
+       signs && retries < kMaxLoginRetries && status == NATS_CONNECTION_AUTH_FAILED;
+       ++retries) {
+    status = natsConnection_Connect(&connection, options.get());
+  }
+  if (status != NATS_OK) return not_connected(status, settings.auth, redacted(settings.servers));
+  state->connection = connection;
+  return std::unique_ptr<NatsConnection>(new NatsConnection(std::move(state)));
+}
+
+Result<void> NatsConnection::publish(const std::string& subject,
+                                     std::string_view data,
+                                     const std::string& reply) {
+  const auto size = static_cast<int>(data.size());
+  auto* connection = state_->connection;
+  const auto status = reply.empty()
+                          ? natsConnection_Publish(connection, subject.c_str(), data.data(), size)
+                          : natsConnection_PublishRequest(
+                                connection, subject.c_str(), reply.c_str(), data.data(), size);
+  return check(status, "publish to " + subject);
+}
+
+Result<void> NatsConnection::flush(base::nanoseconds timeout) {
+  return check(natsConnection_FlushTimeout(state_->connection, to_millis(timeout)), "flush");
+}
+
+Result<void> NatsConnection::subscribe(const std::string& subject,
+                                       const std::string& queue,
+                                       std::function<void(const Message&)> handler) {
+  auto owned = std::make_unique<State::Handler>(State::Handler{*state_, std::move(handler)});
+  auto& entry = *owned;
+  const std::lock_guard lock(state_->mutex);
+  state_->handlers.push_back(std::move(owned));
+  const auto status =
+      queue.empty()
+          ? natsConnection_Subscribe(
+                &entry.subscription, state_->connection, subject.c_str(), State::on_message, &entry)
+          : natsConnection_QueueSubscribe(&entry.subscription,
+                                          state_->connection,
+                                          subject.c_str(),
+                                          queue.c_str(),
+                                          State::on_message,
+                                          &entry);
+  if (status != NATS_OK) {
+    state_->handlers.pop_back();
+    return libnats_error(status, "subscribe to " + subject);
+  }
+  if (natsSubscription_SetOnCompleteCB(entry.subscription, State::on_complete, &entry) == NATS_OK) {
+    ++state_->active_subscriptions;
+  }
+  return {};
+}
+
+Result<Message> NatsConnection::request(const std::string& subject,
+                                        std::string_view data,
+                                        base::nanoseconds timeout) {
+  natsMsg* reply = nullptr;
+  TRY(check(natsConnection_Request(&reply,
+                                   state_->connection,
+                                   subject.c_str(),
+                                   data.data(),
+                                   static_cast<int>(data.size()),
+                                   to_millis(timeout)),
+            "request to " + subject));
+  Message message{natsMsg_GetSubject(reply),
+                  {},
+                  {natsMsg_GetData(reply), static_cast<std::size_t>(natsMsg_GetDataLength(reply))}};
+  natsMsg_Destroy(reply);
+  return message;
+}
+
+Result<void> NatsConnection::open_inbox() {
+  const std::lock_guard lock(state_->inbox_mutex);
+  if (!state_->inbox.empty()) return {};
+  natsInbox* created = nullptr;
+  TRY(check(natsInbox_Create(&created), "response inbox"));
+  const std::unique_ptr<natsInbox, decltype(&natsInbox_Destroy)> inbox(created, natsInbox_Destroy);
+  TRY(subscribe(fmt::format("{}.*", inbox.get()),
+                {},
+                [state = state_.get()](const Message& message) { state->on_response(message); }));
+  state_->inbox = inbox.get();
+  return {};
+}
+
+Result<std::vector<Message>> NatsConnection::request_many(const std::string& subject,
+                                                          std::string_view data,
+                                                          std::size_t max_responses,
+                                                          base::nanoseconds timeout) {
+  const auto operation = "request to " + subject;
+  TRY(open_inbox());
+  const auto reply = state_->add_pending_request();
+  const auto sent = publish(subject, data, reply);
+  std::unique_lock lock(state_->mutex);
+  auto& pending = state_->pending_requests.at(reply);
+  if (sent) {
+    state_->changed.wait_for(lock, timeout, [&] {
+      return state_->closed || pending.has_no_responders ||
+             pending.responses.size() >= max_responses;
+    });
+  }
+  auto [responses, has_no_responders] = std::move(pending);
+  state_->pending_requests.erase(reply);
+  if (!sent) return sent.error();
+  if (has_no_responders) return libnats_error(NATS_NO_RESPONDERS, operation);
+  if (state_->closed && responses.size() < max_responses)
+    return libnats_error(NATS_CONNECTION_CLOSED, operation);
+  if (responses.size() > max_responses) responses.resize(max_responses);
+  return responses;
+}
+
+std::string NatsConnection::server() const {
+  char url[256] = {};
+  return natsConnection_GetConnectedUrl(state_->connection, url, sizeof url) == NATS_OK
+             ? redacted(url)
+             : std::string();
+}
+
+std::string NatsConnection::server_id() const {
+  char id[256] = {};
+  return natsConnection_GetConnectedServerId(state_->connection, id, sizeof id) == NATS_OK
+             ? id
+             : std::string();
+}
+
+void NatsConnection::drain(base::nanoseconds timeout) {
+  if (natsConnection_DrainTimeout(state_->connection, to_millis(timeout)) == NATS_OK) {
+    std::unique_lock lock(state_->mutex);
+    state_->changed.wait_for(lock, timeout, [this] { return state_->closed; });
+  }
+  close();
+}
+
+void NatsConnection::close() {
+  natsConnection_Close(state_->connection);
+}
+
+std::string client_url(const plan::Address& address) {
+  return fmt::format(
+      "nats://{}:{}",
+      address.host.find(':') == std::string::npos ? address.host : "[" + address.host + "]",
+      address.port);
+}
+
+}  // namespace net

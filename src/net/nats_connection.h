@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/result.h"
+#include "base/units.h"
+#include "plan/plan.h"
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+// NATS client connection. The only module that uses libnats, the official C client.
+namespace net {
+
+struct Message {
+  std::string subject;
+  std::string reply;
+  std::string data;
+  bool no_responders = false;  // the server reports that there are no responders
+};
+
+// Called by libnats's threads. Callbacks must be short and must not call the connection.
+struct ConnectionEvents {
+  std::function<void()> lame_duck = [] {};  // the server is in lame duck mode
+  std::function<void()> disconnected = [] {};
+  std::function<void()> reconnected = [] {};
+  std::function<void()> closed = [] {};  // permanently closed
+};
+
+struct ConnectSettings {
+  // none: the connection is closed with its server; library: the library's defaults (60 attempts, 2
+  // s apart); forever: unlimited attempts.
+  enum class Reconnect { none, library, forever };
+
+  std::vector<std::string> servers;  // "nats://127.0.0.1:4222"
+  std::string name;                  // shown in /connz
+  plan::Auth auth;
+  std::string password = {};  // of auth.user, if natsctl has generated it; else empty
+  Reconnect reconnect = Reconnect::library;
+  base::nanoseconds timeout = std::chrono::seconds(2);  // connect timeout
+  ConnectionEvents events;
+  // For thousands of connections in one process: publish() writes to the socket itself, and the
+  // handlers of all such connections share one thread, so that they must not block.
+  bool shares_threads = false;
+};
+
+// Thread-safe.
+class NatsConnection {
+ public:
+  static base::Result<std::unique_ptr<NatsConnection>> open(const ConnectSettings& settings);
+  ~NatsConnection();
+  NatsConnection(const NatsConnection&) = delete;
+  NatsConnection& operator=(const NatsConnection&) = delete;
+
+  // Writes to the connection's buffer, which is sent by the next flush() at the latest.
+  base::Result<void> publish(const std::string& subject,
+                             std::string_view data,
+                             const std::string& reply = {});
+
+  // Blocks until the server answers a PING, which confirms all earlier publishes and subscriptions.
+  base::Result<void> flush(base::nanoseconds timeout);
+
+  // Calls `handler` on a thread of this subscription until the connection is closed.
+  base::Result<void> subscribe(const std::string& subject,
+                               const std::string& queue,
+                               std::function<void(const Message&)> handler);
+
+  // ErrorCode::not_found if there are no responders.
+  base::Result<Message> request(const std::string& subject,
+                                std::string_view data,
+                                base::nanoseconds timeout);
+
+  // Sends one request and collects responses until there are `max_responses` or the timeout
+  // expires. No response gives an empty list; ErrorCode::not_found if there are no responders.
+  base::Result<std::vector<Message>> request_many(const std::string& subject,
+                                                  std::string_view data,
+                                                  std::size_t max_responses,
+                                                  base::nanoseconds timeout);
+
+  // URL of the connected server, without a password; empty while disconnected.
+  std::string server() const;
+
+  std::string server_id() const;  // ID of the connected server
+
+  // Stops receiving, lets the handlers process pending messages, sends what they published and
+  // closes the connection. Blocks for at most `timeout`.
+  void drain(base::nanoseconds timeout);
+  void close();
+
+ private:
+  struct State;
+  explicit NatsConnection(std::unique_ptr<State> state);
+  base::Result<void> open_inbox();
+  std::unique_ptr<State> state_;
+};
+
+// "nats://127.0.0.1:4222"
+std::string client_url(const plan::Address& address);
+
+}  // namespace net

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "net/nats_connection_error.h"
+
+#include <fmt/core.h>
+#include <nats/nats.h>
+
+namespace net {
+
+using base::Error;
+using base::ErrorCode;
+
+namespace {
+
+// "(conn.c:733): SSL handshake error: 18:self-signed certificate: …" -> from "SSL" on.
+std::string last_libnats_error() {
+  const char* message = nats_GetLastError(nullptr);
+  const std::string text = message == nullptr ? "" : message;
+  const auto position = text.find("): ");
+  return position == std::string::npos ? text : text.substr(position + 3);
+}
+
+bool has_login(const plan::Auth& auth) {
+  return !auth.context.empty() || !auth.user.empty() || !auth.token.empty() || !auth.nkey.empty() ||
+         !auth.creds.empty();
+}
+
+}  // namespace
+
+Error not_connected(int status, const plan::Auth& auth, const std::string& servers) {
+  const auto error = [&](ErrorCode code, const std::string& what) {
+    return Error(code, servers + ": " + what);
+  };
+  switch (status) {
+    case NATS_CONNECTION_AUTH_FAILED:
+      if (!has_login(auth)) {
+        return error(ErrorCode::refused,
+                     "authentication required; add `auth: { user: NAME, password_file: FILE }` to "
+                     "the plan, or use --user NAME and $NATS_PASSWORD");
+      }
+      return error(ErrorCode::refused,
+                   "login" + (auth.user.empty() ? std::string() : " of user " + auth.user) +
+                       " rejected (Authentication Violation); check the name and the secret");
+    case NATS_SSL_ERROR:
+      return error(ErrorCode::refused,
+                   fmt::format("TLS handshake failed: {}; specify the CA that signed the server's "
+                               "certificate: `auth: {{ ca: FILE }}` in the plan, or --tlsca FILE",
+                               last_libnats_error()));
+    case NATS_SECURE_CONNECTION_WANTED:
+      return error(ErrorCode::refused,
+                   "TLS is not enabled for clients; remove `ca` and `cert` (--tlsca, --tlscert)");
+    case NATS_NO_SERVER:
+      return error(ErrorCode::io, "no connection; start the server, or check its address");
+    default:
+      return error(status == NATS_TIMEOUT ? ErrorCode::timeout : ErrorCode::io,
+                   natsStatus_GetText(static_cast<natsStatus>(status)));
+  }
+}
+
+}  // namespace net

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "net/ssh_command.h"
+
+#include "base/environment.h"
+
+#include <cstdlib>
+
+#include <fmt/core.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace net {
+
+namespace {
+
+constexpr const char* kConnectionPersistence = "30s";  // longer than the polling interval of a run
+
+}  // namespace
+
+plan::fs::path socket_directory() {
+  const auto runtime = base::environment_variable("XDG_RUNTIME_DIR");
+  const auto directory = runtime.empty() ? plan::fs::path(fmt::format("/tmp/natsctl-{}", getuid()))
+                                         : plan::fs::path(runtime) / "natsctl";
+  ::mkdir(directory.c_str(), 0700);
+
+  struct stat status {};
+
+  const bool is_private = ::lstat(directory.c_str(), &status) == 0 && S_ISDIR(status.st_mode) &&
+                          status.st_uid == ::getuid() && (status.st_mode & 077U) == 0;
+  return is_private ? directory : plan::fs::path();
+}
+
+std::vector<std::string> ssh_command(const plan::ExecutorSpec& spec, Connection connection) {
+  std::vector<std::string> result = {"ssh", "-T"};
+  if (!spec.ssh_config.empty()) {
+    result.emplace_back("-F");
+    result.push_back(spec.ssh_config.string());
+  }
+  std::vector<std::string> settings = {
+      "BatchMode=yes",          // fail instead of prompting
+      "ConnectTimeout=10",      // seconds, as below
+      "ServerAliveInterval=5",  // a host without power is detected after three of these
+      "ServerAliveCountMax=3",
+      "LogLevel=ERROR",
+  };
+  if (connection == Connection::separate) {
+    settings.emplace_back("ControlPath=none");
+  } else if (const auto directory = socket_directory(); !directory.empty()) {
+    settings.emplace_back("ControlMaster=auto");
+    settings.push_back("ControlPath=" + (directory / "%C").string());
+    settings.push_back(std::string("ControlPersist=") + kConnectionPersistence);
+  }
+  for (auto& setting : settings) {
+    result.emplace_back("-o");
+    result.push_back(std::move(setting));
+  }
+  return result;
+}
+
+}  // namespace net

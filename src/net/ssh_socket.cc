@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "net/ssh_socket.h"
+
+#include "base/shell.h"
+#include "net/ssh_command.h"
+#include "net/transport.h"
+
+#include <atomic>
+#include <map>
+#include <tuple>
+
+#include <fmt/core.h>
+#include <unistd.h>
+
+namespace net {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
+
+constexpr base::nanoseconds kOpenTimeout = std::chrono::minutes(1);
+// precedes the answer; earlier output is the login shell's
+constexpr const char* kSocketMarker = "natsctl-socket";
+
+// Returns a different path for each socket of this process.
+plan::fs::path next_socket() {
+  static std::atomic<int> count = 0;
+  const auto directory = socket_directory();
+  return (directory.empty() ? plan::fs::temp_directory_path() : directory) /
+         fmt::format("socket-{}-{}", ::getpid(), ++count);
+}
+
+bool is_socket_path(const std::string& destination) {
+  return destination.starts_with('/');
+}
+
+// Returns the command for the remote host: reports whether the destination is accessible, and waits
+// for the end of stdin.
+std::string remote_command(const std::string& destination) {
+  if (!is_socket_path(destination))
+    return fmt::format("echo {} open; exec cat >/dev/null", kSocketMarker);
+  const auto socket = base::shell_word(destination);
+  return fmt::format(
+      "if [ ! -S {0} ]; then echo {1} missing; elif [ ! -w {0} ]; then echo {1} locked; else echo "
+      "{1} open; exec cat >/dev/null; fi",
+      socket,
+      kSocketMarker);
+}
+
+}  // namespace
+
+std::shared_ptr<SshSocket> SshSocket::to(const plan::ExecutorSpec& spec,
+                                         const std::string& destination) {
+  static std::mutex mutex;
+  static std::map<std::tuple<std::string, plan::fs::path, std::string>, std::weak_ptr<SshSocket>>
+      sockets;
+  const std::lock_guard guard(mutex);
+  auto& entry = sockets[{spec.host, spec.ssh_config, destination}];
+  auto socket = entry.lock();
+  if (!socket) entry = socket = std::make_shared<SshSocket>(spec, destination);
+  return socket;
+}
+
+SshSocket::SshSocket(plan::ExecutorSpec spec, std::string destination)
+    : spec_(std::move(spec)), destination_(std::move(destination)), local_path_(next_socket()) {}
+
+SshSocket::~SshSocket() {
+  ssh_.reset();
+  std::error_code ignored;
+  plan::fs::remove(local_path_, ignored);
+}
+
+bool SshSocket::is_open() {
+  const std::lock_guard guard(mutex_);
+  return ssh_ && ssh_->is_alive();
+}
+
+Result<void> SshSocket::open() {
+  const std::lock_guard guard(mutex_);
+  if (ssh_ && ssh_->is_alive()) return {};
+  ssh_.reset();
+  auto argv = ssh_command(spec_, Connection::separate);
+  const auto forward = local_path_.string() + ":" + destination_;
+  argv.insert(argv.end(),
+              {"-o",
+               "ExitOnForwardFailure=yes",
+               "-o",
+               "StreamLocalBindUnlink=yes",
+               "-L",
+               forward,
+               "--",
+               spec_.host,
+               base::shell_line({"sh", "-c", remote_command(destination_)})});
+  auto started = base::ScopedProcess::start(argv, kSocketMarker, kOpenTimeout);
+  if (!started) {
+    return started.error().code == ErrorCode::io ? ssh_error(spec_.host, started.error().what)
+                                                 : std::move(started).error().in(spec_.host);
+  }
+  const auto& state = (*started)->answer();
+  if (state == "open") {
+    ssh_ = *std::move(started);
+    return {};
+  }
+  if (state == "missing") {
+    return Error(ErrorCode::refused,
+                 fmt::format("{}: {} not found; start the engine there, or set executor.socket",
+                             spec_.host,
+                             destination_));
+  }
+  const bool is_podman_socket = destination_.find("podman") != std::string::npos;
+  return Error(
+      ErrorCode::refused,
+      fmt::format("{}: {}: access denied; {}",
+                  spec_.host,
+                  destination_,
+                  is_podman_socket
+                      ? "connect as the user who owns the containers (host: USER@HOST)"
+                      : "run as root on that host: usermod -aG docker USER, then log in again"));
+}
+
+}  // namespace net

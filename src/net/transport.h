@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/process.h"
+#include "base/result.h"
+#include "plan/plan.h"
+
+#include <memory>
+#include <string>
+
+// Runs commands on the host of a node and returns their output.
+namespace net {
+
+class Transport {
+ public:
+  virtual ~Transport() = default;
+
+  // Runs a command and waits for it. Returns ErrorCode::timeout if the connection was lost or the
+  // time has expired (effect unknown), and ErrorCode::refused if the host denied access.
+  virtual base::Result<base::CommandResult> run(const base::Command& command) = 0;
+
+  // For display: "h1", "this host".
+  virtual std::string host() const = 0;
+};
+
+// Runs commands on this host.
+std::unique_ptr<Transport> local_transport();
+
+// Runs commands through the ssh client with the user's configuration: agent, jump hosts, known
+// hosts. Non-interactive (BatchMode): returns an error instead of prompting. Keeps one connection
+// per host open for a while (ControlMaster), so that commands take milliseconds.
+//
+// Not thread-safe: use one transport per thread; they share the connection.
+// Source: ssh(1), ssh_config(5).
+std::unique_ptr<Transport> ssh_transport(const plan::ExecutorSpec& spec);
+
+// Explains a failure of ssh itself (exit status 255) and suggests a remedy. Pure.
+base::Error ssh_error(const std::string& host, const std::string& errors);
+
+}  // namespace net

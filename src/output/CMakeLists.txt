@@ -1,0 +1,1 @@
+module(output DEPENDS base findings cluster probe run)

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "output/cluster_table.h"
+
+#include "base/text.h"
+
+#include <set>
+
+#include <fmt/format.h>
+
+namespace output {
+
+namespace {
+
+std::string name_of(const nats::RoutePeer& peer, const cluster::Snapshot& snapshot) {
+  if (peer.remote_name && !peer.remote_name->empty()) return *peer.remote_name;
+  for (const auto& [node, sample] : snapshot.nodes) {
+    if (sample.varz && sample.varz->server_id == peer.remote_id) return node;
+  }
+  return peer.remote_id.substr(0, 8);
+}
+
+std::set<std::string> remotes(const cluster::Sample& sample, const cluster::Snapshot& snapshot) {
+  std::set<std::string> names;
+  if (!sample.routez) return names;
+  for (const auto& peer : sample.routez->peers)
+    names.insert(name_of(peer, snapshot));
+  return names;
+}
+
+constexpr int kNoteColumn = 3;   // column of the note, before the clients
+constexpr int kDrainColumn = 4;  // column of the drain forecast, after the clients
+
+std::string value_or(const std::map<std::string, std::string>& values,
+                     const std::string& node,
+                     const std::string& fallback) {
+  const auto entry = values.find(node);
+  return entry == values.end() ? fallback : entry->second;
+}
+
+std::string count(const std::optional<std::int64_t>& number) {
+  return number ? fmt::format("{}", *number) : "-";
+}
+
+std::string color_state(const std::string& state, const Terminal& terminal) {
+  const auto color = state == "healthy"     ? Color::green
+                     : state == "not ready" ? Color::yellow
+                                            : Color::red;
+  return terminal.paint(color, state);
+}
+
+}  // namespace
+
+std::string state_of(const cluster::Sample* sample) {
+  if (sample == nullptr) return "unknown";
+  if (!sample->varz) return "unreachable";
+  if (!sample->healthz) return "unknown";
+  if (sample->healthz->ok()) return "healthy";
+  return sample->healthz->error.find("ready for connections") != std::string::npos ? "not ready"
+                                                                                   : "unhealthy";
+}
+
+std::string routes_of(const cluster::Sample& sample, const cluster::Snapshot& snapshot) {
+  const auto names = remotes(sample, snapshot);
+  return names.empty() ? "none" : base::join({names.begin(), names.end()}, ", ");
+}
+
+Table cluster_table(const std::vector<std::string>& nodes,
+                    const cluster::Snapshot& snapshot,
+                    const Notes& notes,
+                    const Terminal& terminal,
+                    const Drains& drains) {
+  Table table;
+  table.heads = {"NODE", "VERSION", "STATE", "CLIENTS", "MSGS IN", "MSGS OUT", "UPTIME", "ROUTES"};
+  // From the right, so that places stay what they are.
+  if (!drains.empty()) table.heads.insert(table.heads.begin() + kDrainColumn, "DRAIN");
+  if (!notes.empty()) table.heads.insert(table.heads.begin() + kNoteColumn, "ROLLOUT");
+  for (const auto& node : nodes) {
+    const auto* sample = snapshot.find(node);
+    const auto state = state_of(sample);
+    std::vector<std::string> row = {
+        node, "-", color_state(state, terminal), "-", "-", "-", "-", "-"};
+    if (sample != nullptr && sample->varz) {
+      const auto& varz = *sample->varz;
+      row = {node,
+             varz.version,
+             color_state(state, terminal),
+             count(varz.connections),
+             count(varz.in_msgs),
+             count(varz.out_msgs),
+             varz.uptime,
+             routes_of(*sample, snapshot)};
+    } else if (sample != nullptr && !sample->error.empty()) {
+      row.back() = sample->error;
+    }
+    if (!drains.empty()) row.insert(row.begin() + kDrainColumn, value_or(drains, node, "-"));
+    if (!notes.empty()) row.insert(row.begin() + kNoteColumn, value_or(notes, node, ""));
+    table.rows.push_back(std::move(row));
+  }
+  return table;
+}
+
+base::Json cluster_json(const std::vector<std::string>& nodes,
+                        const cluster::Snapshot& snapshot,
+                        const Drains& drains) {
+  auto list = base::Json::array();
+  for (const auto& node : nodes) {
+    const auto* sample = snapshot.find(node);
+    auto json = base::Json::object({{"name", node}, {"state", state_of(sample)}});
+    if (sample != nullptr && sample->varz) {
+      const auto& varz = *sample->varz;
+      const auto names = remotes(*sample, snapshot);
+      json.set("version", varz.version);
+      json.set("server_id", varz.server_id);
+      json.set("clients", varz.connections.value_or(0));
+      if (drains.contains(node)) json.set("drain", drains.at(node));
+      json.set("in_msgs", varz.in_msgs.value_or(0));
+      json.set("out_msgs", varz.out_msgs.value_or(0));
+      json.set("uptime", varz.uptime);
+      json.set("routes", base::Json(std::vector<std::string>(names.begin(), names.end())));
+    } else if (sample != nullptr) {
+      json.set("error", sample->error);
+    }
+    list.push(std::move(json));
+  }
+  return base::Json::object({{"servers", std::move(list)}});
+}
+
+}  // namespace output

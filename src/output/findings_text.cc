@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "output/findings_text.h"
+
+#include "base/contains.h"
+#include "base/first_few.h"
+#include "base/text.h"
+
+#include <algorithm>
+#include <map>
+#include <span>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace output {
+
+namespace {
+
+using findings::Finding;
+using findings::Severity;
+
+constexpr int kFindingIndent = 6;
+constexpr std::size_t kMaxSubjects = 5;
+constexpr std::size_t kMaxVariants = 8;
+
+// In the order in which they are printed.
+enum class Standing { note, accepted, risk, error };
+
+Standing standing_of(const Finding& finding, const findings::Acceptances& accepted) {
+  if (finding.severity == Severity::note) return Standing::note;
+  if (finding.severity == Severity::error) return Standing::error;
+  return blocks(finding, accepted) ? Standing::risk : Standing::accepted;
+}
+
+// Findings that differ only in their subject.
+struct Merged {
+  Finding finding;
+  std::vector<std::string> subjects;
+};
+
+// All findings with one ID and one standing.
+struct Block {
+  Standing standing;
+  std::vector<Merged> variants;
+};
+
+std::vector<Block> merge_findings(const findings::Findings& found,
+                                  const findings::Acceptances& accepted) {
+  std::map<std::pair<Standing, std::string>, std::vector<Merged>> by_id;
+  for (auto finding : found) {
+    auto& variants = by_id[{standing_of(finding, accepted), finding.id}];
+    auto subject = std::exchange(finding.subject, "");
+    auto same = std::ranges::find(variants, finding, &Merged::finding);
+    if (same == variants.end()) same = variants.insert(same, {std::move(finding), {}});
+    if (!subject.empty()) same->subjects.push_back(std::move(subject));
+  }
+  std::vector<Block> merged;
+  for (auto& [key, variants] : by_id)
+    merged.push_back({key.first, std::move(variants)});
+  return merged;
+}
+
+std::string heading_of(const Block& block, const Terminal& terminal) {
+  static const std::map<Standing, std::pair<const char*, Color>> kLabels = {
+      {Standing::note, {"note ", Color::dim}},
+      {Standing::accepted, {"accepted", Color::dim}},
+      {Standing::risk, {"risk ", Color::yellow}},
+      {Standing::error, {"error", Color::red}}};
+  std::vector<std::string> subjects;
+  for (const auto& variant : block.variants) {
+    for (const auto& subject : variant.subjects) {
+      if (!base::contains(subjects, subject)) subjects.push_back(subject);
+    }
+  }
+  const auto& [label, color] = kLabels.at(block.standing);
+  auto heading = terminal.paint(color, label) + " " +
+                 terminal.paint(Color::bold, block.variants.front().finding.id);
+  if (!subjects.empty()) heading += "  " + base::first_few(subjects, kMaxSubjects);
+  return heading + "\n";
+}
+
+// Says what differs between the subjects first, and what they have in common once.
+std::vector<std::string> sentences_of(const Block& block) {
+  std::vector<std::string> sentences;
+  const auto add = [&](const std::string& sentence) {
+    if (!sentence.empty() && !base::contains(sentences, sentence)) sentences.push_back(sentence);
+  };
+  const std::span shown(block.variants.data(), std::min(block.variants.size(), kMaxVariants));
+  for (const auto& [finding, subjects] : shown) {
+    const bool names_subjects = block.variants.size() > 1 && !subjects.empty();
+    add(names_subjects ? base::first_few(subjects, kMaxSubjects) + ": " + finding.what
+                       : finding.what);
+  }
+  if (shown.size() < block.variants.size())
+    add(fmt::format("--output json lists {} more.", block.variants.size() - shown.size()));
+  if (block.standing == Standing::accepted) return sentences;
+  if (block.standing != Standing::note) add(shown.front().finding.why);
+  for (const auto& variant : shown)
+    add(variant.finding.remedy);
+  return sentences;
+}
+
+}  // namespace
+
+std::string findings_text(const findings::Findings& found,
+                          const findings::Acceptances& accepted,
+                          const Terminal& terminal) {
+  std::string text;
+  for (const auto& block : merge_findings(found, accepted)) {
+    text += heading_of(block, terminal);
+    for (const auto& sentence : sentences_of(block))
+      text += wrap(sentence, terminal.width, kFindingIndent);
+  }
+  return text;
+}
+
+base::Json findings_json(const findings::Findings& found, const findings::Acceptances& accepted) {
+  auto list = base::Json::array();
+  for (const auto& block : merge_findings(found, accepted)) {
+    for (const auto& [finding, subjects] : block.variants) {
+      auto json = findings::to_json(finding);
+      json.set("subject", base::join(subjects, ", "));
+      json.set("subjects", base::Json(subjects));
+      json.set("accepted", block.standing == Standing::accepted);
+      list.push(std::move(json));
+    }
+  }
+  return list;
+}
+
+std::string explanation_text(const findings::Description& kind, const Terminal& terminal) {
+  auto text = fmt::format("{} ({})\n\n{}\n{}",
+                          terminal.paint(Color::bold, kind.id),
+                          name_of(kind.severity),
+                          wrap(kind.why, terminal.width),
+                          wrap(std::string(base::trim(kind.explanation)), terminal.width));
+  if (kind.severity == Severity::risk) {
+    text += "\n" + wrap(fmt::format("To accept this risk, use --accept {0}. To accept it for one "
+                                    "subject only, use --accept {0}:SUBJECT.",
+                                    kind.id),
+                        terminal.width);
+  }
+  if (!kind.source.empty()) text += "\n" + wrap("Source: " + kind.source, terminal.width);
+  return text;
+}
+
+}  // namespace output

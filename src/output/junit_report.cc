@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "output/reports.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace output {
+
+namespace {
+
+std::string step_case(const StepResult& step, const std::string& suite) {
+  auto text = fmt::format(R"(    <testcase classname="{}" name="{}" time="{:.3f}")",
+                          escaped(suite),
+                          escaped(step.id),
+                          base::to_seconds(step.took));
+  switch (step.end) {
+    case StepStatus::done:
+    case StepStatus::already_applied:
+      return text + "/>\n";
+    case StepStatus::not_started:
+      return text + "><skipped/></testcase>\n";
+    case StepStatus::failed:
+    case StepStatus::incomplete:
+      break;
+  }
+  return text + fmt::format(">\n      <failure message=\"{}\">{}</failure>\n    </testcase>\n",
+                            escaped(step_status_name(step.end)),
+                            escaped(step.reason));
+}
+
+// Returns why the traffic probe failed; empty: it did not.
+std::string traffic_error(const RunResult& result) {
+  if (!result.traffic) return {};
+  if (result.traffic->handover.lost > 0)
+    return fmt::format("{} lost", result.traffic->handover.lost);
+  return result.state.exit_code == run::kMessagesLost ? result.state.reason : std::string();
+}
+
+std::string traffic_case(const RunResult& result, const std::string& suite) {
+  if (!result.traffic) return {};
+  auto text = fmt::format(R"(    <testcase classname="{}" name="no messages lost" time="{:.3f}">)",
+                          escaped(suite),
+                          base::to_seconds(result.took));
+  const auto error = traffic_error(result);
+  const auto summary = escaped(traffic_sentence(result.traffic));
+  if (!error.empty())
+    text += fmt::format("<failure message=\"{}\">{}</failure>", escaped(error), summary);
+  return text + fmt::format("<system-out>{}</system-out></testcase>\n", summary);
+}
+
+std::string check_case(const ExtraCheck& check, const std::string& suite) {
+  return fmt::format(
+      "    <testcase classname=\"{}\" name=\"{}\">{}<system-out>{}</system-out></testcase>\n",
+      escaped(suite),
+      escaped(check.name),
+      check.passed ? "" : "<failure message=\"failed\"/>",
+      escaped(check.details));
+}
+
+bool failed(const StepResult& step) {
+  return step.end == StepStatus::failed || step.end == StepStatus::incomplete;
+}
+
+}  // namespace
+
+std::string junit_report(const std::vector<run::Event>& events,
+                         const std::string& suite,
+                         const std::vector<ExtraCheck>& checks) {
+  const auto result = make_run_result(events);
+  const bool has_traffic = result.traffic.has_value();
+  const bool has_loss = !traffic_error(result).empty();
+  const auto failures =
+      std::count_if(result.steps.begin(), result.steps.end(), failed) + (has_loss ? 1 : 0) +
+      std::count_if(checks.begin(), checks.end(), [](const auto& check) { return !check.passed; });
+  const auto skipped =
+      std::count_if(result.steps.begin(), result.steps.end(), [](const StepResult& step) {
+        return step.end == StepStatus::not_started;
+      });
+  const auto counts =
+      fmt::format(R"(tests="{}" failures="{}" errors="0" skipped="{}" time="{:.3f}")",
+                  result.steps.size() + (has_traffic ? 1 : 0) + checks.size(),
+                  failures,
+                  skipped,
+                  base::to_seconds(result.took));
+  std::string text = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
+  text += fmt::format("<testsuites {}>\n  <testsuite name=\"{}\" {} timestamp=\"{}\">\n",
+                      counts,
+                      escaped(suite),
+                      counts,
+                      base::format_time(result.state.started).substr(0, 19));
+  for (const auto& step : result.steps)
+    text += step_case(step, suite);
+  text += traffic_case(result, suite);
+  for (const auto& check : checks)
+    text += check_case(check, suite);
+  if (!events.empty()) {
+    text += fmt::format("    <system-out>{}: {}</system-out>\n",
+                        escaped(describe_result(result.state)),
+                        escaped(result.state.reason));
+  }
+  return text + "  </testsuite>\n</testsuites>\n";
+}
+
+}  // namespace output

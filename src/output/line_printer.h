@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "output/terminal.h"
+
+#include <cstdio>
+#include <string>
+#include <vector>
+
+namespace output {
+
+// Prints permanent lines and, below them, a block that is redrawn in place. The block is omitted if
+// the output cannot be overwritten.
+//
+// Not thread-safe.
+class LinePrinter {
+ public:
+  LinePrinter(std::FILE* out, const Terminal& terminal) : out_(out), terminal_(terminal) {}
+
+  void print(const std::string& line);               // permanent
+  void show(const std::vector<std::string>& block);  // until the next show(), print() or clear()
+  void clear();
+
+  const Terminal& terminal() const { return terminal_; }
+
+ private:
+  std::string erase() const;
+
+  std::FILE* out_;
+  Terminal terminal_;
+  std::vector<std::string> shown_;
+};
+
+}  // namespace output

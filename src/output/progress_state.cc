@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "output/progress_state.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace output {
+
+namespace {
+
+constexpr std::size_t kMaxResults = 6;  // of a gate; more would push the table off a small terminal
+
+using run::EventKind;
+
+base::nanoseconds whole_seconds(base::nanoseconds duration) {
+  return std::chrono::duration_cast<std::chrono::seconds>(duration);
+}
+
+base::nanoseconds remaining_time(const ProgressState& progress, base::WallTime now) {
+  base::nanoseconds left{};
+  for (const auto* step : progress.state.remaining_steps()) {
+    const auto at = progress.forecast.find(step->id);
+    if (at == progress.forecast.end()) continue;
+    const bool current = progress.state.current == step->id;
+    const auto spent = current ? now - progress.step_started : base::nanoseconds{};
+    left += std::max(base::nanoseconds{}, at->second - spent);
+  }
+  return left;
+}
+
+std::string bar(std::size_t done, std::size_t all, std::size_t width) {
+  const auto full = all == 0 ? 0 : done * width / all;
+  std::string result;
+  for (std::size_t at = 0; at < width; ++at)
+    result += at < full ? "━" : "─";
+  return result;
+}
+
+std::string head_line(const ProgressState& progress, const Terminal& terminal) {
+  const auto& state = progress.state;
+  return fmt::format(
+      "{}  {}",
+      terminal.paint(Color::bold, fmt::format("{} to {}", state.cluster, state.release)),
+      terminal.paint(Color::dim, fmt::format("{}, run {}", state.playbook, state.run)));
+}
+
+std::string time_line(const ProgressState& progress, base::WallTime now, const Terminal& terminal) {
+  const auto& state = progress.state;
+  const auto all = state.steps.list.size();
+  const auto done = all - state.remaining_steps().size();
+  const auto spent = base::format_duration(whole_seconds(now - state.started));
+  const auto left = base::format_duration(whole_seconds(remaining_time(progress, now)));
+  return fmt::format("{}  {} of {} steps, {} spent, about {} left",
+                     terminal.paint(Color::green, bar(done, all, 24)),
+                     done,
+                     all,
+                     spent,
+                     left);
+}
+
+void add_step_lines(std::vector<std::string>& lines,
+                    const ProgressState& progress,
+                    base::WallTime now,
+                    const Terminal& terminal) {
+  const auto& current = progress.state.current;
+  if (!current) {
+    lines.push_back(
+        progress.state.recovering ? fmt::format("{}: recovering", *progress.state.recovering) : "");
+    return;
+  }
+  const auto spent = base::format_duration(whole_seconds(now - progress.step_started));
+  lines.push_back(fmt::format(
+      "{} {}  {}", terminal.paint(Color::blue, "▶"), *current, terminal.paint(Color::dim, spent)));
+  std::size_t shown = 0;
+  for (const auto& result : progress.condition_results) {
+    if (++shown > kMaxResults) break;
+    const bool is_met = result["met"].boolean();
+    const auto mark = terminal.paint(is_met ? Color::green : Color::red, is_met ? "✓" : "✗");
+    const auto expected = is_met ? "" : fmt::format(", expected {}", result["expected"].text());
+    lines.push_back(fmt::format("    {} {:<18} {:<6} {}{}",
+                                mark,
+                                result["condition"].text(),
+                                result["node"].text(),
+                                result["actual"].text(),
+                                expected));
+  }
+  if (progress.condition_results.empty() && !progress.wait_text.empty())
+    lines.push_back("    " + progress.wait_text);
+}
+
+Notes notes_of(const ProgressState& progress) {
+  Notes notes;
+  const auto& state = progress.state;
+  for (const auto& server : progress.servers) {
+    const auto skipped = std::any_of(
+        state.steps.skipped.begin(), state.steps.skipped.end(), [&](const playbook::Skipped& node) {
+          return node.node == server;
+        });
+    if (server == progress.temp_node) {
+      notes[server] = "temporary";
+    } else if (state.recovering == server) {
+      notes[server] = "recovering";
+    } else if (skipped || state.all_done(server)) {
+      notes[server] = "upgraded";
+    } else {
+      notes[server] = state.has_started(server) ? "upgrading" : "pending";
+    }
+  }
+  return notes;
+}
+
+std::vector<std::string> shown_servers(const ProgressState& progress) {
+  auto servers = progress.servers;
+  const bool is_removed = !progress.state.temp_node_present;
+  if (is_removed) std::erase(servers, progress.temp_node);
+  return servers;
+}
+
+}  // namespace
+
+void ProgressState::apply(const run::Event& event) {
+  run::apply(state, event);
+  switch (event.kind) {
+    case EventKind::run_started:
+      servers = event.data["servers"].texts();
+      temp_node = event.data["temp_node"].text();
+      if (!temp_node.empty()) servers.push_back(temp_node);
+      for (const auto& [step, takes] : event.data["forecast"].fields()) {
+        forecast[step] = base::milliseconds(takes.integer());
+      }
+      break;
+    case EventKind::step_started:
+      step_started = event.time;
+      condition_results.clear();
+      wait_text.clear();
+      break;
+    case EventKind::step_waiting:
+      wait_text = event.text;
+      condition_results = event.data.items();
+      break;
+    default:
+      break;
+  }
+}
+
+std::vector<std::string> render(const ProgressState& progress,
+                                base::WallTime now,
+                                const Terminal& terminal) {
+  std::vector<std::string> lines = {
+      "", head_line(progress, terminal), time_line(progress, now, terminal)};
+  add_step_lines(lines, progress, now, terminal);
+  lines.emplace_back();
+  const auto table =
+      cluster_table(shown_servers(progress), progress.snapshot, notes_of(progress), terminal);
+  for (auto& line : format_table(table, terminal))
+    lines.push_back(std::move(line));
+  for (auto& line : lines)
+    line = clip(line, terminal.width);
+  return lines;
+}
+
+}  // namespace output

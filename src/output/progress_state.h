@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "output/cluster_table.h"
+#include "output/terminal.h"
+#include "run/run_state.h"
+
+#include <map>
+#include <string>
+#include <vector>
+
+namespace output {
+
+// State of the live view: a fold over events and samples.
+struct ProgressState {
+  run::RunState state;
+  cluster::Snapshot snapshot;
+  std::vector<std::string> servers;  // the nodes in the plan's order, the temporary node last
+  std::string temp_node;
+  std::map<std::string, base::nanoseconds> forecast;  // by step
+  std::vector<base::Json> condition_results;  // latest condition results of the current gate
+  std::string wait_text;                      // text for the user
+  base::WallTime step_started;
+
+  void apply(const run::Event& event);
+};
+
+// Renders about ten lines: progress of the run, the current step and its gate with actual values,
+// elapsed and forecast time, and a table of the servers. Pure.
+std::vector<std::string> render(const ProgressState& progress,
+                                base::WallTime now,
+                                const Terminal& terminal);
+
+}  // namespace output

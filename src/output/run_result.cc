@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "output/run_result.h"
+
+#include "base/text.h"
+#include "run/baseline.h"
+
+#include <fmt/format.h>
+
+namespace output {
+
+namespace {
+
+using run::EventKind;
+
+// Returns the last entry of the step. A retry after a resume adds another entry.
+StepResult* last_of(std::vector<StepResult>& steps, const std::string& id) {
+  for (auto at = steps.rbegin(); at != steps.rend(); ++at) {
+    if (at->id == id) return &*at;
+  }
+  return nullptr;
+}
+
+StepResult make_step_result(const run::Event& event, const run::RunState& state) {
+  StepResult result{.id = event.step,
+                    .node = event.node,
+                    .end = StepStatus::incomplete,
+                    .started_at = event.time};
+  const auto* step = state.find(event.step);
+  result.recovery = step == nullptr;
+  if (step != nullptr) {
+    result.action = step->action;
+    if (step->gate) result.gate = step->gate->name;
+  } else {
+    result.action = event.step.substr(event.step.rfind('/') + 1);
+  }
+  return result;
+}
+
+void apply_event(RunResult& result, const run::Event& event) {
+  if (event.kind == EventKind::step_started)
+    result.steps.push_back(make_step_result(event, result.state));
+  if (const auto* traffic = event.data.find("traffic"); traffic != nullptr) {
+    result.traffic = probe::ProbeResult::from_json(*traffic);
+  }
+  if (const auto* jetstream = event.data.find("jetstream"); jetstream != nullptr) {
+    result.jetstream = run::baseline_from_json(*jetstream)[cluster::kWholeCluster].jetstream;
+  }
+  auto* step = event.step.empty() ? nullptr : last_of(result.steps, event.step);
+  if (step == nullptr) return;
+  step->took = event.time - step->started_at;
+  switch (event.kind) {
+    case EventKind::step_skipped:
+    case EventKind::step_waiting:
+      step->reason = event.text;
+      break;
+    case EventKind::step_finished:
+      step->end =
+          step->reason == "already applied" ? StepStatus::already_applied : StepStatus::done;
+      step->reason = event.text;
+      break;
+    case EventKind::step_failed:
+      step->end = StepStatus::failed;
+      step->reason = event.text;
+      break;
+    default:
+      break;
+  }
+}
+
+}  // namespace
+
+RunResult make_run_result(const std::vector<run::Event>& events) {
+  RunResult result;
+  for (const auto& event : events) {
+    run::apply(result.state, event);
+    apply_event(result, event);
+  }
+  result.took = result.state.ended - result.state.started;
+  for (const auto* step : result.state.remaining_steps()) {
+    if (last_of(result.steps, step->id) != nullptr) continue;
+    StepResult left{.id = step->id, .node = step->node, .action = step->action};
+    if (step->gate) left.gate = step->gate->name;
+    result.steps.push_back(std::move(left));
+  }
+  return result;
+}
+
+std::string step_status_name(StepStatus end) {
+  switch (end) {
+    case StepStatus::done:
+      return "succeeded";
+    case StepStatus::already_applied:
+      return "already applied";
+    case StepStatus::failed:
+      return "failed";
+    case StepStatus::incomplete:
+      return "incomplete";
+    case StepStatus::not_started:
+      return "not started";
+  }
+  return {};
+}
+
+std::string describe_result(const run::RunState& state) {
+  if (!state.exit_code) return "running, or natsctl was killed";
+  switch (*state.exit_code) {
+    case run::kSuccess:
+      return "succeeded";
+    case run::kInternalError:
+      return "internal error of natsctl or error of this host";
+    case run::kUsageError:
+      return "invalid arguments, plan or playbook";
+    case run::kPreflightFailed:
+      return "preflight failed; nothing was changed";
+    case run::kPaused:
+      return "paused, waiting for an operator";
+    case run::kHalted:
+      return "halted; nodes may run different versions";
+    case run::kRolledBack:
+      return "rolled back";
+    case run::kManualIntervention:
+      return "manual intervention required";
+    case run::kLocked:
+      return "locked by another run";
+    case run::kMessagesLost:
+      return "messages lost or unconfirmed";
+    case run::kClientsMissing:
+      return "completed, but clients are missing";
+    case run::kAborted:
+      return "aborted";
+    case run::kDrift:
+      return "cluster drift";
+    case run::kDeadlineExceeded:
+      return "deadline exceeded";
+    case run::kOtherReleases:
+      return "succeeded, but not with the plan's releases or config change";
+    case run::kInterrupted:
+      return "interrupted at a safe point";
+    default:
+      return fmt::format("exited with code {}", *state.exit_code);
+  }
+}
+
+std::string jetstream_summary(const RunResult& result) {
+  const auto recorded = result.state.before.find(cluster::kWholeCluster);
+  const bool has_baseline = recorded != result.state.before.end() && recorded->second.jetstream;
+  if (!has_baseline || !result.jetstream) return {};
+  const auto& before = *recorded->second.jetstream;
+  const auto& now = *result.jetstream;
+  std::set<std::string> peers;
+  for (const auto& [id, name] : now.peers)
+    peers.insert(name);
+  std::uint64_t messages_before = 0;
+  std::uint64_t messages_after = 0;
+  std::vector<std::string> changed;
+  for (const auto& [name, stream] : before.streams) {
+    messages_before += stream.messages;
+    const auto at = now.streams.find(name);
+    if (at == now.streams.end()) {
+      changed.push_back("stream " + name + " no longer exists");
+    } else if (at->second.last_seq < stream.last_seq) {
+      changed.push_back(fmt::format(
+          "stream {}: last sequence was {}, now {}", name, stream.last_seq, at->second.last_seq));
+    }
+  }
+  for (const auto& [name, stream] : now.streams)
+    messages_after += stream.messages;
+  for (const auto& [name, consumer] : before.consumers) {
+    const auto at = now.consumers.find(name);
+    if (at == now.consumers.end()) {
+      if (!consumer.is_ephemeral) changed.push_back("consumer " + name + " no longer exists");
+    } else if (at->second.ack_floor < consumer.ack_floor) {
+      changed.push_back("consumer " + name + " lost acknowledgments");
+    }
+  }
+  return fmt::format("peers {}{}; {} and {}, {} messages before and {} after; {}",
+                     base::join({peers.begin(), peers.end()}, ", "),
+                     now.peers == before.peers ? " unchanged" : " changed",
+                     base::count_of(now.streams.size(), "stream"),
+                     base::count_of(now.consumers.size(), "consumer"),
+                     messages_before,
+                     messages_after,
+                     changed.empty() ? "no data lost" : base::join(changed, "; "));
+}
+
+std::string traffic_sentence(const std::optional<probe::ProbeResult>& traffic) {
+  if (!traffic) return {};
+  const auto gap = [](const auto& stats) {
+    return base::format_duration(std::chrono::duration_cast<base::milliseconds>(stats.longest_gap));
+  };
+  auto text = fmt::format(
+      "{} messages confirmed{}; handover subscribers lost {} (max gap {}), plain subscribers lost "
+      "{} (max gap {})",
+      traffic->confirmed,
+      traffic->unconfirmed() > 0 ? fmt::format(", {} unconfirmed", traffic->unconfirmed()) : "",
+      traffic->handover.lost,
+      gap(traffic->handover),
+      traffic->plain.lost,
+      gap(traffic->plain));
+  const auto& handover = traffic->handover_requests;
+  const auto& plain = traffic->plain_requests;
+  if (handover.sent == 0) return text;
+  return text + fmt::format(
+                    "; {} of {} requests failed (max gap {}), {} of {} requests of plain clients "
+                    "failed (max gap {})",
+                    handover.failed,
+                    handover.sent,
+                    gap(handover),
+                    plain.failed,
+                    plain.sent,
+                    gap(plain));
+}
+
+}  // namespace output

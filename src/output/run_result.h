@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "probe/message_ledger.h"
+#include "run/event.h"
+#include "run/run_state.h"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace output {
+
+// Result of a run, step by step; the common input of all reports. Pure.
+enum class StepStatus { done, already_applied, failed, incomplete, not_started };
+
+struct StepResult {
+  std::string id = {};
+  std::string node = {};
+  std::string action = {};
+  std::string gate = {};
+  StepStatus end = StepStatus::not_started;
+  bool recovery = false;  // the step belongs to a recovery
+  base::WallTime started_at = {};
+  base::nanoseconds took{};
+  std::string reason = {};  // the error; or what the step was waiting for, if no later event exists
+};
+
+struct RunResult {
+  run::RunState state;
+  std::vector<StepResult> steps;  // in order of execution, followed by those not executed
+  base::nanoseconds took{};       // from the first event to the last, including pauses
+  std::optional<probe::ProbeResult> traffic;  // nothing if there was no traffic probe
+  // At the end of the run; nothing without JetStream.
+  std::optional<cluster::JetStreamBaseline> jetstream;
+};
+
+RunResult make_run_result(const std::vector<run::Event>& events);
+
+std::string step_status_name(StepStatus end);  // "done", "failed" ...
+
+// Returns "succeeded", "rolled back" ...; "running, or natsctl was killed" without an exit code.
+std::string describe_result(const run::RunState& state);
+
+// Compares JetStream with the start of the run and names every difference: "peers A, B, D
+// unchanged; 3 streams and 1 consumer, 120 messages before and 240 after; no data lost". Empty
+// without JetStream.
+std::string jetstream_summary(const RunResult& result);
+
+// Returns "120 messages confirmed; handover subscribers lost 0 ..."; empty without traffic.
+std::string traffic_sentence(const std::optional<probe::ProbeResult>& traffic);
+
+}  // namespace output

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "output/terminal.h"
+
+#include "base/environment.h"
+#include "base/printable.h"
+#include "base/text.h"
+
+#include <cstdlib>
+#include <limits>
+#include <utility>
+
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+namespace output {
+
+namespace {
+
+constexpr std::string_view kReset = "\x1b[0m";
+
+std::string_view sequence(Color color) {
+  switch (color) {
+    case Color::plain:
+      return "";
+    case Color::green:
+      return "\x1b[32m";
+    case Color::red:
+      return "\x1b[31m";
+    case Color::yellow:
+      return "\x1b[33m";
+    case Color::blue:
+      return "\x1b[36m";
+    case Color::dim:
+      return "\x1b[2m";
+    case Color::bold:
+      return "\x1b[1m";
+  }
+  return "";
+}
+
+bool is_dumb() {
+  const char* term =
+      std::getenv("TERM");  // NOLINT(concurrency-mt-unsafe): read before other threads
+  return term == nullptr || std::string_view(term) == "dumb";
+}
+
+// Returns the length of the paint() color sequence that starts at this position, or 0.
+std::size_t sequence_at(std::string_view text, std::size_t at) {
+  if (text[at] != '\x1b') return 0;
+  const auto rest = text.substr(at);
+  if (rest.starts_with(kReset)) return kReset.size();
+  for (const auto color :
+       {Color::green, Color::red, Color::yellow, Color::blue, Color::dim, Color::bold}) {
+    if (rest.starts_with(sequence(color))) return sequence(color).size();
+  }
+  return 0;
+}
+
+bool is_utf8_continuation(char c) {
+  return (static_cast<unsigned char>(c) & 0xC0U) == 0x80U;
+}
+
+}  // namespace
+
+Terminal Terminal::of_stdout(UseColor use) {
+  const bool terminal = ::isatty(STDOUT_FILENO) == 1;
+  Terminal result;
+  result.smart = terminal && !is_dumb();
+  result.color = use == UseColor::always || (use == UseColor::automatic && result.smart &&
+                                             base::environment_variable("NO_COLOR").empty());
+  if (!terminal) result.width = std::numeric_limits<int>::max();  // a pipe gets whole lines
+  winsize size{};
+  if (terminal && ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0)
+    result.width = size.ws_col;
+  return result;
+}
+
+std::string Terminal::paint(Color text_color, std::string_view text) const {
+  const auto begin = sequence(text_color);
+  if (!color || begin.empty()) return std::string(text);
+  return std::string(begin) + std::string(text) + std::string(kReset);
+}
+
+std::string for_terminal(std::string_view text) {
+  std::string result;
+  std::size_t from = 0;  // start of the text that is not copied yet
+  for (auto at = text.find('\x1b'); at != std::string_view::npos; at = text.find('\x1b', at + 1)) {
+    const auto size = sequence_at(text, at);
+    if (size == 0) continue;
+    result += base::printable(text.substr(from, at - from));
+    result += text.substr(at, size);
+    from = at + size;
+  }
+  return result + base::printable(text.substr(from));
+}
+
+std::size_t columns(std::string_view text) {
+  std::size_t count = 0;
+  for (std::size_t at = 0; at < text.size();) {
+    if (const auto skip = sequence_at(text, at); skip > 0) {
+      at += skip;
+      continue;
+    }
+    if (!is_utf8_continuation(text[at])) ++count;
+    ++at;
+  }
+  return count;
+}
+
+std::string clip(std::string_view text, int width) {
+  const auto max_columns = static_cast<std::size_t>(width > 0 ? width : 0);
+  if (columns(text) <= max_columns) return std::string(text);
+  std::string result;
+  std::size_t used = 0;
+  bool has_color = false;
+  for (std::size_t at = 0; at < text.size();) {
+    if (const auto skip = sequence_at(text, at); skip > 0) {
+      has_color = true;
+      result += text.substr(at, skip);
+      at += skip;
+      continue;
+    }
+    if (!is_utf8_continuation(text[at]) && ++used >= max_columns) break;
+    result += text[at++];
+  }
+  if (max_columns > 0) result += "…";
+  if (has_color) result += kReset;
+  return result;
+}
+
+std::string wrap(std::string_view text, int width, int indent) {
+  const std::string margin(static_cast<std::size_t>(indent), ' ');
+  std::string wrapped;
+  for (const auto& paragraph : base::split(text, '\n')) {
+    auto line = margin;
+    bool is_first = true;
+    for (const auto& word : base::split(paragraph, ' ')) {
+      if (!is_first && std::cmp_greater(columns(line) + 1 + columns(word), width)) {
+        wrapped += std::exchange(line, margin) + "\n";
+      } else if (!is_first) {
+        line += ' ';
+      }
+      line += word;
+      is_first = false;
+    }
+    wrapped += (paragraph.empty() ? "" : line) + "\n";
+  }
+  return wrapped;
+}
+
+}  // namespace output

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+// Capabilities of the output: a terminal that can overwrite lines, or a file, pipe or CI log.
+namespace output {
+
+enum class Color { plain, green, red, yellow, blue, dim, bold };
+enum class UseColor { automatic, always, never };
+
+struct Terminal {
+  bool smart = false;  // lines can be overwritten
+  bool color = false;
+  int width = 80;
+
+  // Detects the capabilities of standard output. Respects NO_COLOR and TERM=dumb
+  // (https://no-color.org); automatic enables color on terminals only.
+  static Terminal of_stdout(UseColor use);
+
+  std::string paint(Color text_color, std::string_view text) const;
+};
+
+// Makes a text safe for a terminal: escapes control characters, which names and messages from other
+// systems may contain, but keeps the color sequences of paint().
+std::string for_terminal(std::string_view text);
+
+// Returns the display width of a text in columns: 0 for a color sequence, 1 for a UTF-8 sequence.
+std::size_t columns(std::string_view text);
+
+// Clips the text to the width and appends "…" if it was longer. Resets the color.
+std::string clip(std::string_view text, int width);
+
+// Breaks each line of the text between words, so that it fits the width with `indent` spaces before
+// it. A word that is too long, such as a path, stays whole. Every line ends with a newline.
+std::string wrap(std::string_view text, int width, int indent = 0);
+
+}  // namespace output

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "output/reports.h"
+#include "output/table.h"
+
+#include <fmt/format.h>
+
+namespace output {
+
+namespace {
+
+std::string head(const RunResult& result) {
+  const auto& state = result.state;
+  std::string text = fmt::format("run       {}\ncluster   {}\nrelease   {}\nplaybook  {}\n",
+                                 state.run,
+                                 state.cluster,
+                                 state.release,
+                                 state.playbook);
+  text += fmt::format("started   {}\nduration  {}\n",
+                      base::format_time(state.started),
+                      base::format_seconds(result.took));
+  text += fmt::format("result    {}", describe_result(state));
+  if (state.exit_code) text += fmt::format(" (exit code {})", *state.exit_code);
+  text += '\n';
+  if (!state.reason.empty()) text += fmt::format("          {}\n", state.reason);
+  if (const auto traffic = traffic_sentence(result.traffic); !traffic.empty())
+    text += fmt::format("traffic   {}\n", traffic);
+  if (const auto jetstream = jetstream_summary(result); !jetstream.empty())
+    text += fmt::format("jetstream {}\n", jetstream);
+  for (const auto& skipped : state.steps.skipped)
+    text += fmt::format("skipped   {}: {}\n", skipped.node, skipped.reason);
+  return text;
+}
+
+std::string tail(const RunResult& result) {
+  const auto& state = result.state;
+  std::string text;
+  if (state.temp_node_present && state.exit_code) {
+    text +=
+        "\nThe temporary node is still running. Resume the run, or remove it with: natsctl "
+        "remove-temp-node PLAN\n";
+  }
+  if (!state.exit_code || state.phase == run::Phase::paused ||
+      state.phase == run::Phase::interrupted) {
+    text += fmt::format("\nResume the run with: natsctl resume {}\n", state.run);
+  }
+  return text;
+}
+
+}  // namespace
+
+std::string text_report(const std::vector<run::Event>& events) {
+  const auto result = make_run_result(events);
+  Table table;
+  table.heads = {"STEP", "RESULT", "DURATION", "GATE", ""};
+  for (const auto& step : result.steps) {
+    const bool has_started = step.end != StepStatus::not_started;
+    table.rows.push_back({step.id,
+                          step_status_name(step.end),
+                          has_started ? base::format_seconds(step.took) : "",
+                          step.gate,
+                          step.reason});
+  }
+  std::string text = head(result) + "\n";
+  Terminal wide;
+  wide.width = 1000;
+  for (const auto& line : format_table(table, wide)) {
+    text += line;
+    while (text.ends_with(' '))
+      text.pop_back();
+    text += '\n';
+  }
+  return text + tail(result);
+}
+
+}  // namespace output

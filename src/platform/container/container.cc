@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/container/container.h"
+
+#include "base/text.h"
+
+#include <array>
+#include <set>
+
+#include <fmt/core.h>
+
+namespace platform {
+
+namespace {
+
+using base::Json;
+
+constexpr std::string_view kDigest = "sha256:";
+constexpr std::size_t kShortIdLength = 12;
+
+// Signal numbers of Linux on amd64 and arm64.
+// Source: signal(7).
+struct SignalName {
+  std::string_view number;
+  std::string_view name;
+};
+
+constexpr auto kSignals = std::to_array<SignalName>({{"1", "SIGHUP"},
+                                                     {"2", "SIGINT"},
+                                                     {"3", "SIGQUIT"},
+                                                     {"9", "SIGKILL"},
+                                                     {"10", "SIGUSR1"},
+                                                     {"12", "SIGUSR2"},
+                                                     {"15", "SIGTERM"}});
+
+std::string label(const Container& container, const std::string& name) {
+  const auto at = container.labels.find(name);
+  return at == container.labels.end() ? std::string() : at->second;
+}
+
+}  // namespace
+
+std::string image_id(const std::string& id) {
+  return id.empty() || id.starts_with(kDigest) ? id : std::string(kDigest) + id;
+}
+
+std::string short_id(const std::string& id) {
+  return id.substr(id.starts_with(kDigest) ? kDigest.size() : 0, kShortIdLength);
+}
+
+Container read_container(const Json& response) {
+  const auto& state = response["State"];
+  Container container{.id = response["Id"].text(),
+                      .name = response["Name"].text(),
+                      .image = image_id(response["Image"].text()),
+                      .restarts = static_cast<int>(response["RestartCount"].integer()),
+                      .pid = static_cast<int>(state["Pid"].integer()),
+                      .started_text = state["StartedAt"].text(),
+                      .response = response};
+  if (container.name.starts_with('/')) container.name.erase(0, 1);
+  // The reported state is unreliable. Docker reports a container as running between two automatic
+  // restarts, when it has no process; Podman reports a container that it is stopping as not
+  // running, although it still has one.
+  container.running = container.pid > 0;
+  container.stopping = state["Status"].text() == "stopping";
+  if (const auto started = base::parse_time(container.started_text); started && container.running)
+    container.started = static_cast<std::uint64_t>(started->time_since_epoch().count());
+  container.command.push_back(response["Path"].text());
+  for (auto& argument : response["Args"].texts())
+    container.command.push_back(std::move(argument));
+  for (const auto& [name, value] : response["Config"]["Labels"].fields())
+    container.labels[name] = value.text();
+  return container;
+}
+
+base::ProcessId process_of(const Container& container) {
+  return {container.pid, container.started};
+}
+
+std::vector<PublishedPort> published_ports(const Container& container) {
+  std::vector<PublishedPort> result;
+  for (const auto& [port, bindings] : container.response["NetworkSettings"]["Ports"].fields()) {
+    if (!port.ends_with("/tcp")) continue;
+    const auto container_port = base::parse_int(port.substr(0, port.find('/')));
+    for (const auto& binding : bindings.items()) {
+      const auto host_port = base::parse_int(binding["HostPort"].text());
+      const auto host = binding["HostIp"].text();
+      if (container_port && host_port)
+        result.push_back({static_cast<int>(*container_port),
+                          {host.empty() ? "0.0.0.0" : host, static_cast<int>(*host_port)}});
+    }
+  }
+  return result;
+}
+
+std::vector<std::string> addresses_of(const Container& container) {
+  std::set<std::string> result;
+  for (const auto& [name, network] : container.response["NetworkSettings"]["Networks"].fields()) {
+    for (const auto* key : {"IPAddress", "GlobalIPv6Address"}) {
+      if (auto address = network[key].text(); !address.empty()) result.insert(std::move(address));
+    }
+  }
+  return {result.begin(), result.end()};
+}
+
+std::string gateway_of(const Container& container) {
+  for (const auto& [name, network] : container.response["NetworkSettings"]["Networks"].fields()) {
+    if (auto gateway = network["Gateway"].text(); !gateway.empty()) return gateway;
+  }
+  return {};
+}
+
+std::map<std::string, std::string> addresses_by_network(const Container& container) {
+  std::map<std::string, std::string> result;
+  for (const auto& [name, network] : container.response["NetworkSettings"]["Networks"].fields()) {
+    const auto address = network["IPAddress"].text();
+    if (is_user_defined_network(name) && !address.empty()) result[name] = address;
+  }
+  return result;
+}
+
+bool has_host_network(const Container& container) {
+  return container.response["HostConfig"]["NetworkMode"].text() == "host";
+}
+
+bool is_user_defined_network(const std::string& name) {
+  static const std::set<std::string> builtin_networks = {
+      "bridge", "host", "none", "default", "podman", "slirp4netns", "pasta", "private", ""};
+  return !builtin_networks.contains(name) && name.find(':') == std::string::npos;
+}
+
+std::string stop_signal_of(const Container& container) {
+  const auto signal = container.response["Config"]["StopSignal"];
+  const auto text = signal.is_number() ? std::to_string(signal.integer()) : signal.text();
+  for (const auto& [number, name] : kSignals) {
+    if (text == number) return std::string(name);
+  }
+  if (text.empty()) return "SIGTERM";
+  return text.starts_with("SIG") ? text : "SIG" + text;
+}
+
+Json restart_policy_of(const Container& container) {
+  const auto& policy = container.response["HostConfig"]["RestartPolicy"];
+  const auto name = policy["Name"].text();
+  return Json::object({{"Name", name.empty() ? "no" : name},
+                       {"MaximumRetryCount", policy["MaximumRetryCount"].integer()}});
+}
+
+bool has_restart_policy(const Container& container) {
+  return restart_policy_of(container)["Name"].text() != "no";
+}
+
+std::vector<std::string> persistent_directories(const Container& container) {
+  std::vector<std::string> directories;
+  for (const auto& mount : container.response["Mounts"].items()) {
+    if (mount["Type"].text() != "tmpfs") directories.push_back(mount["Destination"].text());
+  }
+  return directories;
+}
+
+std::string unit_of(const Container& container) {
+  return label(container, "PODMAN_SYSTEMD_UNIT");
+}
+
+std::optional<ComposeService> compose_of(const Container& container) {
+  ComposeService service{label(container, "com.docker.compose.project"),
+                         label(container, "com.docker.compose.service"),
+                         label(container, "com.docker.compose.project.config_files")};
+  if (service.project.empty()) return std::nullopt;
+  if (service.file.empty()) service.file = "its Compose file";
+  return service;
+}
+
+}  // namespace platform

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/json.h"
+#include "platform/executor.h"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+// Container and image data reported by a container engine. Pure.
+//
+// These types normalize the differences between Docker and Podman. Podman reports StopSignal 12
+// instead of SIGUSR2, reports a container that it is stopping as not running, adds its own
+// environment variables, returns null for empty lists, and never reports whether an address was
+// requested explicitly.
+namespace platform {
+
+// Response of /containers/NAME/json.
+struct Container {
+  std::string id;
+  std::string name = {};                  // without the leading slash
+  std::string image = {};                 // image ID: "sha256:5f0c…"
+  bool running = false;                   // has a process, even if it is exiting
+  bool stopping = false;                  // Podman is stopping it and will not restart it
+  int restarts = 0;                       // number of automatic restarts by the engine
+  int pid = 0;                            // PID of the first process on the engine's host
+  std::uint64_t started = 0;              // start time in ns since 1970
+  std::string started_text = {};          // start time as text
+  std::vector<std::string> command = {};  // binary and arguments
+  std::map<std::string, std::string> labels = {};
+  base::Json response = {};  // the complete response
+
+  bool operator==(const Container&) const = default;
+};
+
+Container read_container(const base::Json& response);
+
+// Identifies the first process by the container's start time, because PIDs are reused.
+base::ProcessId process_of(const Container& container);
+
+// A published port, and the address at which the plan reaches it.
+struct PublishedPort {
+  int container_port = 0;
+  plan::Address host_address;  // bind address: "0.0.0.0" for all interfaces
+};
+
+std::vector<PublishedPort> published_ports(const Container& container);
+
+// Returns the container's addresses in the engine's networks. Empty with host networking, or if the
+// container is not running.
+std::vector<std::string> addresses_of(const Container& container);
+
+// Returns the address of the engine's host in the first of these networks; empty if there is none.
+std::string gateway_of(const Container& container);
+
+// Returns the IPv4 addresses, by network, that can be assigned to a replacement container. This is
+// only possible in user-defined networks.
+std::map<std::string, std::string> addresses_by_network(const Container& container);
+
+bool has_host_network(const Container& container);
+
+// Returns whether a network is user-defined, so that containers can request addresses in it. The
+// engine's own networks are "bridge", "host", "none", "podman", …
+bool is_user_defined_network(const std::string& name);
+
+// Normalizes the stop signal: "12" -> "SIGUSR2", "USR2" -> "SIGUSR2". Empty selects the engine's
+// default, SIGTERM.
+std::string stop_signal_of(const Container& container);
+
+// {"Name": "always", "MaximumRetryCount": 0}; the name is "no" if there is no policy.
+base::Json restart_policy_of(const Container& container);
+bool has_restart_policy(const Container& container);  // other than "no"
+
+// Returns the mount points of volumes and host directories. All other files are deleted with the
+// container.
+std::vector<std::string> persistent_directories(const Container& container);
+
+// Returns the systemd unit that creates the container at each start; empty if there is none.
+// Source: podman-generate-systemd(1), podman-systemd.unit(5).
+std::string unit_of(const Container& container);
+
+// The Compose service of a container; empty if it does not belong to a Compose project.
+// Source: compose-spec labels, pkg/api/labels.go.
+struct ComposeService {
+  std::string project;
+  std::string service;
+  std::string file;  // "/srv/shop/compose.yaml"; several files are separated by commas
+};
+
+std::optional<ComposeService> compose_of(const Container& container);
+
+// Adds the prefix "sha256:" if the engine omitted it.
+std::string image_id(const std::string& id);
+
+// Returns the first twelve digits of an ID, for display.
+std::string short_id(const std::string& id);
+
+}  // namespace platform

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "platform/container/container.h"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+// Checks the configuration of a container that runs a NATS server. Pure.
+namespace platform {
+
+// Input of the checks in addition to the container itself.
+struct AuditContext {
+  base::Json containers = {};  // /containers/json?all=1
+  bool is_held = false;        // natsctl has disabled its restart policy
+  // Why the Compose file cannot be updated; empty: it can; absent: not requested.
+  std::optional<std::string> compose_error = {};
+};
+
+std::vector<AuditFinding> audit(const Container& container,
+                                const plan::Node& node,
+                                const AuditContext& context);
+
+// Returns a one-line description: engine, container, image, start time and restart policy.
+std::string describe(const Container& container, const std::string& engine);
+
+}  // namespace platform

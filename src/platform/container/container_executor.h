@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "platform/container/container_record.h"
+#include "platform/container/container_set.h"
+#include "platform/container/container_spec.h"
+#include "platform/container/container_unit.h"
+#include "platform/container/engine.h"
+#include "platform/executor.h"
+
+#include <memory>
+#include <optional>
+#include <string>
+
+// Executor for servers in Docker or Podman containers, on this host or on one behind ssh. A release
+// is an image. Changing the release creates a container that copies everything but the image from
+// the node's container, and replaces that one (container_set.h). The previous container is kept,
+// stopped, until the next change.
+//
+// A container keeps its command line. The arguments in the plan are only compared with it
+// (audit()).
+//
+// The engine must not restart a server that natsctl stops. With Docker, signal() disables the
+// container's restart policy and start() restores it. Podman (4.3) cannot change a policy and
+// restarts containers whose process exits after a signal, but not those that it stops itself, so
+// natsctl stops them through Podman. This sends the container's own stop signal, which must be
+// SIGUSR2 for a drain; audit() checks this.
+//
+// If a systemd unit creates a Podman container, natsctl works through the unit: it starts the
+// container, selects the image of another release, and is held while the server drains
+// (container_unit.h).
+//
+// State is stored in the node's directory on the engine's host, which is accessed through
+// `host`:
+//
+//   DIR/container.json   see container_record.h
+//
+// Paths below DIR refer to that host, all other paths to the container. run() with an image as the
+// first word uses a separate temporary container, NAME.natsctl-trial, with the server's mounts
+// (read-only) and without a network.
+//
+// During start() there are moments in which no container has the node's name. If natsctl is killed
+// then, the next start() continues from the containers that exist. If the engine restarts during a
+// call, the call returns an error and can be repeated.
+namespace platform {
+
+class ContainerExecutor final : public Executor {
+ public:
+  ContainerExecutor(const plan::Node& node,
+                    std::unique_ptr<Engine> engine,
+                    std::unique_ptr<Executor> host);
+
+  base::Result<Facts> facts() override;
+  base::Result<ServerContext> context() override;
+  base::Result<std::vector<AuditFinding>> audit() override;
+  base::Result<std::vector<AuditFinding>> audit_release(const plan::Release& release) override;
+  base::Result<void> stage(const plan::Release& release) override;
+  base::Result<void> adopt(const std::string& running_version) override;
+  base::Result<void> activate(const std::string& version) override;
+  base::Result<void> revert() override;
+  base::Result<base::ProcessId> start(const StartSpec& spec) override;
+  base::Result<void> signal(Signal signal, const base::ProcessId& expected) override;
+  base::Result<bool> runs(const base::ProcessId& id) override;
+  std::vector<std::string> manual_follow_ups() override;
+  std::string last_output(int lines) override;
+  base::Result<base::CommandResult> run(const base::Command& command) override;
+  base::Result<plan::fs::path> program(const std::string& version) override;
+  base::Result<void> forget() override;
+  base::Result<std::string> read_file(const plan::fs::path& file) override;
+  base::Result<base::WallTime> change_time(const plan::fs::path& file) override;
+  base::Result<void> write_file(const plan::fs::path& file,
+                                const std::string& text,
+                                bool secret) override;
+  base::Result<void> remove_file(const plan::fs::path& file) override;
+  base::Result<void> take_lease(const Lease& lease, base::WallTime now) override;
+  base::Result<std::optional<Lease>> read_lease() override;
+  base::Result<void> release_lease(const std::string& owner) override;
+
+ private:
+  base::Result<std::optional<Container>> find(const std::string& name);
+  base::Result<ContainerSet> container_set();
+  base::Result<std::optional<Container>> running();  // under any of its names
+  // the node's container; between two renames, the one it is derived from
+  base::Result<Container> container();
+  base::Result<void> update_compose(const Container& current,
+                                    const std::string& image,
+                                    bool change);
+  base::Result<ContainerRecord> record();
+  base::Result<void> write_record(const ContainerRecord& record);
+  std::optional<std::vector<int>> listening_ports(const Container& container);
+  base::Result<base::Json> image(const std::string& name);
+  // pulls the image, or loads it from its archive
+  base::Result<void> fetch(const plan::Release& release);
+  base::Result<std::vector<AuditFinding>> check_image(const base::Json& response,
+                                                      const plan::Release& release);
+  base::Result<void> force_remove(const std::string& name);
+  base::Result<void> apply_changes(const std::vector<ContainerChange>& changes,
+                                   const ContainerRecord& record);
+  base::Result<void> create(const Container& model, const ContainerRecord& record);
+
+  bool is_podman() const { return node_.executor.type == "podman"; }
+
+  base::Result<base::ProcessId> start_through_unit(ContainerRecord record);
+  base::Result<void> hold(const Container& container);
+  base::Result<void> signal_through_podman(Signal signal, const Container& container);
+  base::Result<void> start_lame_duck(const Container& container);
+  base::Result<void> stop_through_podman(std::chrono::seconds timeout);
+  base::Result<void> restore(const Container& container, ContainerRecord& record);
+  base::Result<base::CommandResult> try_image(const base::Command& command, const Container* model);
+  base::Result<void> remove_abandoned_trials();
+  bool is_host_file(const plan::fs::path& file) const;
+
+  plan::Node node_;
+  plan::fs::path dir_;
+  std::string name_;
+  std::unique_ptr<Engine> engine_;
+  std::unique_ptr<Executor> host_;
+  std::unique_ptr<ContainerUnit> unit_;  // nullptr if the engine starts the container itself
+};
+
+// Returns an executor for the host of a container engine. It provides files, ports and commands,
+// but no server.
+std::unique_ptr<Executor> engine_host_executor(const plan::Node& node);
+
+// Decodes the log stream of an engine, like `docker logs`: removes the eight-byte frame headers.
+// Pure.
+// Source: Docker Engine API, "Attach to a container", stream format.
+std::string text_of_logs(const std::string& raw);
+
+}  // namespace platform

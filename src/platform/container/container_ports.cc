@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/container/container_ports.h"
+
+#include "base/contains.h"
+#include "base/files.h"
+#include "base/proc.h"
+#include "base/text.h"
+#include "net/listeners.h"
+
+#include <set>
+
+#include <fmt/core.h>
+
+namespace platform {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+// Returns the processes of a container, which have its ID in their control group.
+std::vector<int> processes_of(const Container& container) {
+  std::vector<int> result;
+  std::error_code failed;
+  for (fs::directory_iterator at("/proc", failed), end; !failed && at != end;
+       at.increment(failed)) {
+    const auto name = at->path().filename().string();
+    if (name.find_first_not_of("0123456789") != std::string::npos) continue;
+    const auto groups = base::read_file(at->path() / "cgroup");
+    if (groups && groups->find(container.id) != std::string::npos)
+      result.push_back(std::atoi(name.c_str()));
+  }
+  return result;
+}
+
+}  // namespace
+
+std::optional<std::vector<int>> container_listening_ports(const Container& container) {
+  const auto pids = processes_of(container);
+  // If the PID reported by the engine is not among them, they are not the container's processes.
+  if (container.id.empty() || !base::contains(pids, container.pid)) return std::nullopt;
+  std::set<std::uint64_t> sockets;
+  for (const auto pid : pids)
+    sockets.merge(net::read_sockets(pid));
+  std::set<int> ports;
+  for (const auto* file : {"tcp", "tcp6"}) {
+    const auto text = base::read_file(fmt::format("/proc/{}/net/{}", container.pid, file));
+    if (!text) continue;
+    for (const auto& listener : net::parse_listeners(*text)) {
+      if (sockets.contains(listener.inode)) ports.insert(listener.port);
+    }
+  }
+  return std::vector<int>(ports.begin(), ports.end());
+}
+
+std::optional<std::vector<int>> container_listening_ports(const Container& container,
+                                                          Executor& host,
+                                                          bool sudo) {
+  const auto script = fmt::format(
+      "grep -q {0} /proc/{1}/cgroup || exit 1\n"
+      "cat /proc/{1}/net/tcp /proc/{1}/net/tcp6 2>/dev/null\n"
+      "for at in $(grep -l {0} /proc/[0-9]*/cgroup 2>/dev/null); do {2}ls -l ${{at%cgroup}}fd; "
+      "done "
+      "2>/dev/null | sed -n 's/.*socket:.\\([0-9]*\\).$/open \\1/p'",
+      container.id,
+      container.pid,
+      sudo ? "sudo -n " : "");
+  const auto result = host.run({{"sh", "-c", script}});
+  if (!result || !result->ok()) return std::nullopt;
+  std::set<std::uint64_t> open_sockets;
+  for (const auto& line : base::split(result->output, '\n')) {
+    if (line.starts_with("open "))
+      open_sockets.insert(std::strtoull(line.c_str() + 5, nullptr, 10));
+  }
+  std::set<int> ports;
+  for (const auto& listener : net::parse_listeners(result->output)) {
+    if (open_sockets.empty() || open_sockets.contains(listener.inode)) ports.insert(listener.port);
+  }
+  return std::vector<int>(ports.begin(), ports.end());
+}
+
+std::vector<int> to_plan_ports(const Container& container,
+                               const std::vector<int>& container_ports,
+                               const std::string& host) {
+  const auto container_addresses = addresses_of(container);
+  const bool is_own_address = host == container.name || base::contains(container_addresses, host);
+  if (has_host_network(container) || is_own_address) return container_ports;
+  const auto published = published_ports(container);
+  std::set<int> result;
+  for (const auto port : container_ports) {
+    bool is_published = false;
+    for (const auto& mapping : published) {
+      if (mapping.container_port != port) continue;
+      is_published = true;
+      result.insert(mapping.host_address.port);
+    }
+    if (!is_published) result.insert(port);
+  }
+  return {result.begin(), result.end()};
+}
+
+}  // namespace platform

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/json.h"
+#include "base/result.h"
+#include "base/units.h"
+#include "plan/plan.h"
+
+#include <filesystem>
+#include <memory>
+#include <string>
+
+// Client for the HTTP API of Docker or Podman, over the engine's socket on this host or on one
+// behind ssh. Both support Docker's API; the parsers of the responses handle the differences
+// (container.h).
+// Source: docs.docker.com/engine/api (v1.41), docs.podman.io/en/latest/_static/api.html (compat).
+namespace platform {
+
+struct EngineRequest {
+  std::string method = "GET";
+  std::string path = {};  // "/containers/nats-a/json"
+  std::string body = {};
+  std::string type = "application/json";  // content type of the body
+  std::filesystem::path file = {};        // sends this file as the body
+  base::nanoseconds timeout = std::chrono::seconds(30);
+};
+
+class Engine {
+ public:
+  virtual ~Engine() = default;
+
+  // Sends a request and returns the response body for 2xx and 304 (already in that state). Errors
+  // contain the engine's message: ErrorCode::not_found (404), refused (other 4xx, or no listener),
+  // io (5xx), timeout (effect unknown). If an engine that responded before is unavailable, retries
+  // for a while, because it may be restarting.
+  virtual base::Result<std::string> request(const EngineRequest& request) = 0;
+
+  base::Result<base::Json> get(const std::string& path);
+  base::Result<base::Json> post(const std::string& path, const base::Json& body = {});
+  base::Result<void> remove(const std::string& path);  // sends DELETE; idempotent
+
+  // Returns /version. Cached, because Podman on Debian searches all packages for each response.
+  base::Result<base::Json> version();
+
+ private:
+  base::Json version_ = {};
+};
+
+// Creates a client for the engine of a container executor. Does no I/O. Not thread-safe.
+std::unique_ptr<Engine> make_engine(const plan::ExecutorSpec& spec);
+
+// Returns the path of the engine's socket on its host: from the spec, or the default.
+std::filesystem::path engine_socket(const plan::ExecutorSpec& spec);
+
+// "/containers/NAME"
+std::string container_path(const std::string& name);
+
+}  // namespace platform

@@ -1,0 +1,540 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/host/host_executor.h"
+
+#include "base/digest.h"
+#include "base/text.h"
+#include "plan/secret_arguments.h"
+#include "platform/host/host_script.h"
+#include "platform/host/release_store.h"
+#include "platform/last_output.h"
+#include "platform/node_lease.h"
+
+#include <thread>
+
+#include <fmt/core.h>
+
+namespace platform {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
+
+constexpr int kNotFoundStatus = 2;  // exit status of the script: not found
+constexpr int kRefusedStatus = 3;
+constexpr int kCommandNotFoundStatus = 127;  // exit status of a shell: command not found
+constexpr base::nanoseconds kReconnectTimeout =
+    std::chrono::seconds(20);  // for a flapping link or a restarting sshd
+constexpr base::nanoseconds kReconnectInterval = std::chrono::seconds(1);  // between two attempts
+constexpr int kMaxErrorLines = 5;
+
+// prevents an upload from resuming that of another binary
+constexpr std::size_t kDigestPrefixLength = 12;
+constexpr base::nanoseconds kUploadTimeout =
+    std::chrono::minutes(30);    // 15 MB over a slow connection
+constexpr int kMaxAttempts = 5;  // attempts after a lost connection; each resumes the upload
+
+// A version is used as a directory name and as a word in a list.
+Result<void> check_release_name(const std::string& version) {
+  const bool is_valid = !version.empty() && version.front() != '.' &&
+                        std::all_of(version.begin(), version.end(), [](char c) {
+                          return std::isalnum(static_cast<unsigned char>(c)) ||
+                                 std::string_view("._-+").find(c) != std::string_view::npos;
+                        });
+  if (!is_valid) return Error(ErrorCode::invalid, fmt::format("invalid version '{}'", version));
+  return {};
+}
+
+std::string to_string(const base::ProcessId& id) {
+  return fmt::format("process {}", id.pid);
+}
+
+base::Command with_input(std::string text) {
+  base::Command command;
+  command.input = std::move(text);
+  return command;
+}
+
+// All leases have the same size, so that one can be replaced in place, also on a full disk.
+std::string padded(std::string lease) {
+  constexpr std::size_t kLeaseBytes = 1024;
+  lease.insert(lease.size() - 1, kLeaseBytes - std::min(kLeaseBytes, lease.size()), ' ');
+  return lease;
+}
+
+std::uint64_t parse_number(const std::string& text) {
+  const auto parsed = base::parse_int(text);
+  return parsed ? static_cast<std::uint64_t>(*parsed) : 0;
+}
+
+}  // namespace
+
+Result<HostResponse> run_host_script(net::Transport& transport,
+                                     const plan::ExecutorSpec& spec,
+                                     const std::vector<std::string>& arguments,
+                                     base::Command command_options) {
+  const auto* privileges = spec.user_unit ? "user" : spec.sudo ? "sudo" : "own";
+  command_options.argv = {"sh", "-c", host_script(), "natsctl", privileges};
+  command_options.argv.insert(command_options.argv.end(), arguments.begin(), arguments.end());
+  command_options.separate_stderr = true;
+  const auto result = TRY(transport.run(command_options));
+  if (!result.ok()) return host_error(transport.host(), spec, result);
+  auto response = HostResponse::read(result.output);
+  if (!response) return std::move(response).error().in(transport.host());
+  return response;
+}
+
+HostExecutor::HostExecutor(const plan::Node& node, std::unique_ptr<net::Transport> transport)
+    : node_(node),
+      dir_(node.executor.dir),
+      lease_(lease_file(node)),
+      transport_(std::move(transport)) {}
+
+Error HostExecutor::error(ErrorCode code, const std::string& what) const {
+  return {code, node_.executor.is_remote() ? transport_->host() + ": " + what : what};
+}
+
+Result<HostResponse> HostExecutor::run_script_once(const std::vector<std::string>& arguments,
+                                                   const base::Command& command_options) {
+  auto response = run_host_script(*transport_, node_.executor, arguments, command_options);
+  was_reachable_ = was_reachable_ || response || response.error().code != ErrorCode::timeout;
+  return response;
+}
+
+Result<HostResponse> HostExecutor::run_script(const std::vector<std::string>& arguments,
+                                              const base::Command& command_options) {
+  const auto start_time = std::chrono::steady_clock::now();
+  for (;;) {
+    auto response = run_script_once(arguments, command_options);
+    const bool lost = !response && response.error().code == ErrorCode::timeout;
+    const bool can_retry = std::chrono::steady_clock::now() - start_time < kReconnectTimeout;
+    if (!lost || !was_reachable_ || !can_retry) return response;
+    std::this_thread::sleep_for(kReconnectInterval);
+  }
+}
+
+Result<void> HostExecutor::execute_script(const std::vector<std::string>& arguments,
+                                          const base::Command& command_options) {
+  TRY(run_script(arguments, command_options));
+  return {};
+}
+
+plan::fs::path HostExecutor::program_file(const std::string& version) const {
+  return dir_ / "releases" / version / "nats-server";
+}
+
+// Returns a verb that searches for the node's server, with its arguments: DIR PORT HOST PIDFILE
+// UNIT.
+std::vector<std::string> HostExecutor::server_search_arguments(const std::string& verb) const {
+  // Behind ssh, the address in the plan may differ from the server's own.
+  const auto host = proc_net_address(node_.client.host) + (node_.executor.is_remote() ? "?" : "");
+  return {verb,
+          dir_.string(),
+          std::to_string(node_.client.port),
+          host,
+          node_.pid_file.string(),
+          node_.executor.service};
+}
+
+Result<Facts> HostExecutor::facts() {
+  return read_facts(TRY(run_script(server_search_arguments("facts"))), dir_);
+}
+
+Result<ServerContext> HostExecutor::context_of(const base::ProcessId& id) {
+  const auto response =
+      TRY(run_script({"context", std::to_string(id.pid), std::to_string(id.start_ticks)}));
+  return ServerContext::read(response.text());
+}
+
+Result<ServerContext> HostExecutor::new_context() {
+  const auto result = TRY(transport_->run({.argv = {"env", "-0"}, .separate_stderr = true}));
+  const auto natsctl_environment = ServerContext::read("environment\n" + result.output).variables();
+  const auto read = [this](const plan::fs::path& file) { return read_file(file); };
+  ServerContext context;
+  context.environment =
+      new_environment(natsctl_environment, [&](const nats::Environment& variables) {
+        const auto text = node_.config.empty() ? Result<std::string>("") : read(node_.config);
+        if (text) static_cast<void>(nats::parse_config(*text, node_.config, variables, read));
+      });
+  context.directory = node_.config.empty() ? dir_ : node_.config.parent_path();
+  return context;
+}
+
+Result<ServerContext> HostExecutor::next_context() {
+  const auto recorded = read_file(dir_ / "context");
+  if (recorded) return ServerContext::read(*recorded);
+  return recorded.error().code == ErrorCode::not_found ? new_context()
+                                                       : Result<ServerContext>(recorded.error());
+}
+
+Result<ServerContext> HostExecutor::context() {
+  const auto current = TRY(facts());
+  return current.running ? context_of(current.running->id) : next_context();
+}
+
+// Returns whether the next start needs the context of the present server. A service manager sets it
+// itself, except for secrets that the plan leaves to the server's arguments.
+bool HostExecutor::needs_context() const {
+  return node_.executor.service.empty() || plan::has_secret_marks(node_.args);
+}
+
+// Records the context of a process. Once per process is enough, because it does not change.
+Result<void> HostExecutor::record_context(const base::ProcessId& id) {
+  if (recorded_process_ == id) return {};
+  const auto context = TRY(context_of(id));
+  // start.sh runs without an environment. A server that hangs there has natsctl's context, not yet
+  // its own.
+  if (context.environment.empty()) return {};
+  TRY(write_file(dir_ / "context", context.text(), true));
+  recorded_process_ = id;
+  return {};
+}
+
+Result<base::CommandResult> HostExecutor::run_with(ServerContext context,
+                                                   const base::Command& command) {
+  context.attributes.clear();
+  auto command_options = with_input(start_script(context, command.argv, Output::inherited));
+  command_options.timeout = command.timeout;
+  const auto response = TRY(run_script({"become", ""}, command_options));
+  const auto& output = response.text();
+  const auto status = TRY(base::parse_int(response.values("status").back()));
+  const auto output_text = output.substr(0, output.rfind("\nstatus "));
+  if (status == kCommandNotFoundStatus)
+    return error(ErrorCode::not_found, std::string(base::trim(output_text)));
+  return base::CommandResult{.status = static_cast<int>(status), .output = output_text};
+}
+
+// Starts an idle process with the context of the running server, and reports what it could not get.
+Result<std::vector<AuditFinding>> HostExecutor::audit_context(ServerContext running_context) {
+  const bool has_start_command = !node_.executor.start.empty();
+  if (has_start_command) running_context.remove_supervisor_attributes();
+  constexpr auto kCheckAccessScript =
+      "at=$1; until [ -e \"$at\" ]; do at=$(dirname \"$at\"); done; [ -x \"$at\" ] || echo "
+      "\"closed $at\"";
+  const auto script = start_script(
+      running_context, {"sh", "-c", kCheckAccessScript, "sh", dir_.string()}, Output::inherited);
+  auto findings = parse_lost_attributes(
+      TRY(run_script({"become", running_context.attribute("user")}, with_input(script))),
+      node_,
+      running_context);
+  for (auto& finding : findings)
+    finding.blocks =
+        finding.blocks &&
+        !has_start_command;  // the command may delegate to a supervisor with more permissions
+  return findings;
+}
+
+Result<std::vector<AuditFinding>> HostExecutor::audit() {
+  if (node_.executor.service.empty()) {
+    const auto current = TRY(facts());
+    if (!current.running) return std::vector<AuditFinding>();
+    return audit_context(TRY(context_of(current.running->id)));
+  }
+  const auto response = TRY(run_script({"unit", node_.executor.service}));
+  auto unit = SystemdUnit::read(node_.executor.service, response.values("property"));
+  unit.held = response.is_set("held");
+  unit.is_user_unit = node_.executor.user_unit;
+  unit.ends_with_session = response.is_set("ends_with_session");
+  unit.environment_files = base::join(response.values("environment"), "\n");
+  unit.unreadable_files = response.values("unreadable");
+  unit.inherited_variables = response.values("inherited");
+  if (const auto server = response.process()) unit.running_context = TRY(context_of(*server));
+  return platform::audit(unit, dir_);
+}
+
+Result<void> HostExecutor::adopt(const std::string& running_version) {
+  TRY(check_release_name(running_version));
+  const auto current = TRY(facts());
+  if (!current.running || !current.running->release.empty()) return {};
+  const auto& server = *current.running;
+  const auto pid = std::to_string(server.id.pid);
+  const auto start = std::to_string(server.id.start_ticks);
+  TRY(execute_script({"keep", pid, start, program_file(running_version).string()}));
+  TRY(activate(running_version));
+  if (!node_.executor.service.empty()) {
+    const auto& command = server.command;
+    const auto arguments = std::vector<std::string>(
+        command.empty() ? command.end() : std::next(command.begin()), command.end());
+    const auto text = TRY(drop_in(dir_, arguments));
+    TRY(execute_script({"drop-in", node_.executor.service}, with_input(text)));
+  }
+  if (needs_context()) TRY(record_context(server.id));
+  // Must be last: this record marks the server as managed.
+  return execute_script({"record", dir_.string(), pid, start, running_version});
+}
+
+Result<void> HostExecutor::activate(const std::string& version) {
+  TRY(check_release_name(version));
+  return execute_script({"activate", dir_.string(), version});
+}
+
+Result<void> HostExecutor::revert() {
+  return execute_script({"revert", dir_.string()});
+}
+
+Result<base::ProcessId> HostExecutor::start(const StartSpec& spec) {
+  auto started = start_once(spec);
+  if (started || started.error().code != ErrorCode::timeout) return started;
+  // The connection was lost: check whether the server was started.
+  const auto after = TRY(facts());
+  if (after.running) return after.running->id;
+  return start_once(spec);
+}
+
+Result<base::ProcessId> HostExecutor::start_once(const StartSpec& spec) {
+  const auto& executor = node_.executor;
+  Result<HostResponse> response = HostResponse();
+  const auto recorded = needs_context() ? TRY(next_context()) : ServerContext();
+  const auto args = TRY(plan::with_secrets(spec.args, recorded.arguments));
+  if (!executor.service.empty()) {
+    response = run_script_once(server_search_arguments("start-unit"),
+                               with_input(TRY(drop_in(dir_, args))));
+  } else {
+    auto context = recorded;
+    auto arguments = server_search_arguments(executor.start.empty() ? "start" : "start-command");
+    arguments.push_back(context.attribute("user"));
+    const auto program = (dir_ / "current/nats-server").string();
+    std::vector<std::string> argv = {program};
+    argv.insert(argv.end(), args.begin(), args.end());
+    if (!executor.start.empty()) {
+      context.remove_supervisor_attributes();
+      context.environment["NATSCTL_PROGRAM"] = program;
+      argv = {"sh", "-c", executor.start};
+    }
+    response =
+        run_script_once(arguments, with_input(start_script(context, argv, Output::as_before)));
+  }
+  if (!response) {
+    if (response.error().code != ErrorCode::io) return std::move(response).error();
+    const auto lines = last_output(kMaxErrorLines);
+    return Error(ErrorCode::io, response.error().what + format_last_lines(lines));
+  }
+  const auto id = response->process();
+  if (!id) return error(ErrorCode::protocol, "the response contains no process ID");
+  return *id;
+}
+
+Result<void> HostExecutor::signal(Signal signal, const base::ProcessId& expected) {
+  const auto& executor = node_.executor;
+  const auto pid = std::to_string(expected.pid);
+  const auto start = std::to_string(expected.start_ticks);
+  if (needs_context() && stops_server(signal)) TRY(record_context(expected));
+  if (!executor.hold.empty() && stops_server(signal))
+    TRY(execute_script({"command", executor.hold}));
+  if (!executor.stop.empty() && signal == Signal::interrupt && TRY(runs(expected)))
+    return execute_script({"command", executor.stop});
+  const auto response = executor.service.empty()
+                            ? TRY(run_script({"signal", shell_signal_name(signal), pid, start}))
+                            : TRY(run_script({"signal-unit",
+                                              shell_signal_name(signal),
+                                              pid,
+                                              start,
+                                              executor.service,
+                                              std::to_string(kHoldSeconds)}));
+  if (response.is_set("gone"))
+    return error(ErrorCode::not_found, to_string(expected) + " is no longer running");
+  return {};
+}
+
+Result<bool> HostExecutor::runs(const base::ProcessId& id) {
+  const auto response =
+      TRY(run_script({"runs", std::to_string(id.pid), std::to_string(id.start_ticks)}));
+  return response.is_set("runs");
+}
+
+std::string HostExecutor::last_output(int lines) {
+  const auto count = std::to_string(lines);
+  const auto response = node_.executor.service.empty()
+                            ? run_script({"log", dir_.string(), count})
+                            : run_script({"log-unit", node_.executor.service, count});
+  return response ? std::string(base::trim(response->text())) : std::string();
+}
+
+Result<base::CommandResult> HostExecutor::run(const base::Command& command) {
+  if (command.as_server) return run_with(TRY(context()), command);
+  auto result = TRY(transport_->run(command));
+  result.output += result.errors;
+  return result;
+}
+
+Result<plan::fs::path> HostExecutor::program(const std::string& version) {
+  TRY(check_release_name(version));
+  auto file = program_file(version);
+  if (TRY(run_script({"size", file.string()})).value("bytes") == "0")
+    return error(ErrorCode::not_found,
+                 fmt::format("{}: release {} is not staged", dir_.string(), version));
+  return file;
+}
+
+Result<void> HostExecutor::forget() {
+  const auto current = TRY(facts());
+  if (current.running) {
+    return error(ErrorCode::refused,
+                 "the server is still running, " + to_string(current.running->id));
+  }
+  return execute_script({"forget", dir_.string(), node_.executor.service});
+}
+
+Result<std::string> HostExecutor::read_file(const plan::fs::path& file) {
+  return TRY(run_script({"read", file.string()})).text();
+}
+
+Result<void> HostExecutor::write_file(const plan::fs::path& file,
+                                      const std::string& text,
+                                      bool secret) {
+  return execute_script({"write", file.string(), secret ? "600" : "644"}, with_input(text));
+}
+
+Result<void> HostExecutor::remove_file(const plan::fs::path& file) {
+  return execute_script({"remove", file.string()});
+}
+
+Error host_error(const std::string& host,
+                 const plan::ExecutorSpec& spec,
+                 const base::CommandResult& result) {
+  const auto output_text = std::string(base::trim(result.errors));
+  const auto has = [&](std::string_view text) {
+    return output_text.find(text) != std::string::npos;
+  };
+  auto code = ErrorCode::io;
+  std::string remedy;
+  if (result.status == kNotFoundStatus) {
+    code = ErrorCode::not_found;
+  } else if (result.status == kRefusedStatus) {
+    code = ErrorCode::refused;
+  } else if (has("sudo:")) {
+    code = ErrorCode::refused;
+    remedy = "sudo must allow it without a password, as in examples/ssh-systemd/sudoers";
+  } else if (has("No space left on device")) {
+    remedy = "free disk space in " + spec.dir.string();
+  } else if (has("masked")) {
+    code = ErrorCode::refused;
+    remedy = "systemctl unmask " + spec.service;
+  } else if (has("Permission denied") || has("ermission not permitted") || has("Access denied") ||
+             has("interactive authentication required") || has("Operation not permitted")) {
+    code = ErrorCode::refused;
+    remedy = fmt::format(
+        "{} must belong to natsctl's user on that host; if root is required, set executor.sudo: "
+        "true",
+        spec.dir.string());
+  }
+  auto what = output_text.empty()
+                  ? fmt::format("a command failed with exit status {}", result.status)
+                  : output_text;
+  return {code, fmt::format("{}: {}{}", host, what, remedy.empty() ? "" : " (" + remedy + ")")};
+}
+
+// ---- resumable uploads of releases, and the node lease
+
+Result<void> HostExecutor::stage(const plan::Release& release) {
+  TRY(check_binary(release));
+  const auto expected = TRY(base::sha256_of_file(release.binary));
+  if (!release.sha256.empty() && expected != release.sha256) {
+    return Error(
+        ErrorCode::invalid,
+        fmt::format(
+            "{}: sha256 is {}, expected {}", release.binary.string(), expected, release.sha256));
+  }
+  const auto target = program_file(release.version);
+  const auto found = TRY(run_script({"digest", target.string()})).value("sha256");
+  if (found == expected) return {};
+  if (!found.empty() && TRY(facts()).active_release == release.version) {
+    return error(
+        ErrorCode::refused,
+        fmt::format(
+            "{} is already active and differs from {}", target.string(), release.binary.string()));
+  }
+  TRY(upload(release, expected));
+  return execute_script(
+      {"sweep", dir_.string(), std::to_string(node_.executor.keep_releases), release.version});
+}
+
+Result<void> HostExecutor::upload(const plan::Release& release, const std::string& sha256) {
+  const auto to = program_file(release.version);
+  const auto part =
+      to.parent_path() / fmt::format("upload-{}.part", sha256.substr(0, kDigestPrefixLength));
+  for (int attempt = 0; attempt < kMaxAttempts; ++attempt) {
+    if (!TRY(send(release.binary, part))) continue;
+    const auto response = TRY(run_script({"commit", part.string(), to.string(), sha256}));
+    if (!response.is_set("differs")) return {};
+  }
+  return error(ErrorCode::io,
+               fmt::format("{} could not be uploaded to {} in {} attempts",
+                           release.binary.string(),
+                           to.string(),
+                           kMaxAttempts));
+}
+
+// Returns false if the connection was lost; some of the data may have arrived.
+Result<bool> HostExecutor::send(const plan::fs::path& from, const plan::fs::path& part) {
+  std::error_code failed;
+  const auto size = plan::fs::file_size(from, failed);
+  const auto uploaded = parse_number(TRY(run_script({"size", part.string()})).value("bytes"));
+  if (uploaded >= size) return true;
+  base::Command command_options;
+  command_options.input_file = from;
+  command_options.input_at = uploaded;
+  command_options.timeout = kUploadTimeout;
+  const auto sent =
+      run_script_once({"append", part.string(), std::to_string(uploaded)}, command_options);
+  if (sent) return true;
+  if (sent.error().code == ErrorCode::timeout) return false;
+  if (sent.error().what.find("No space left") != std::string::npos)
+    static_cast<void>(remove_file(part));  // frees the disk, at the cost of a new upload
+  return sent.error();
+}
+
+Result<std::string> HostExecutor::lease_text() {
+  auto text = read_file(lease_);
+  if (!text && text.error().code == ErrorCode::not_found) return std::string();
+  return text;
+}
+
+Result<bool> HostExecutor::replace_lease(const std::string& before, const std::string& after) {
+  const auto digest = before.empty() ? "none" : base::sha256(before);
+  const auto response = TRY(run_script({"swap-lease", lease_.string(), digest}, with_input(after)));
+  const bool is_replaced = !response.is_set("changed");
+  last_lease_ = is_replaced ? after : "";
+  return is_replaced;
+}
+
+Result<void> HostExecutor::take_lease(const Lease& lease, base::WallTime now) {
+  const auto lease_name = transport_->host() + ":" + lease_.string();
+  const auto new_lease = padded(format_lease(lease));
+  // A renewal usually finds the lease as this object wrote it.
+  const auto last_lease = last_lease_;
+  const bool renews =
+      !last_lease.empty() && TRY(parse_lease(last_lease, lease_name)).owner == lease.owner;
+  if (renews && TRY(replace_lease(last_lease, new_lease))) return {};
+  // If another natsctl changes the lease between read and swap, read it again. This also detects a
+  // lease that was taken just before the connection was lost.
+  for (int attempt = 0; attempt < kMaxAttempts; ++attempt) {
+    const auto text = TRY(lease_text());
+    if (text == new_lease) return {};
+    std::optional<Lease> held;
+    if (!text.empty()) held = TRY(parse_lease(text, lease_name));
+    auto allowed = check_lease_available(held, lease, now, lease_name);
+    if (!allowed) return std::move(allowed).error().in(node_.name);
+    if (TRY(replace_lease(text, new_lease))) return {};
+  }
+  return error(ErrorCode::refused, lease_name + ": too many concurrent changes");
+}
+
+Result<std::optional<Executor::Lease>> HostExecutor::read_lease() {
+  const auto text = TRY(lease_text());
+  if (text.empty()) return std::optional<Lease>();
+  return std::optional(TRY(parse_lease(text, lease_.string())));
+}
+
+Result<void> HostExecutor::release_lease(const std::string& owner) {
+  for (int attempt = 0; attempt < kMaxAttempts; ++attempt) {
+    const auto text = TRY(lease_text());
+    if (text.empty()) return {};
+    const auto held = TRY(parse_lease(text, lease_.string()));
+    if (held.owner != owner || TRY(replace_lease(text, ""))) return {};
+  }
+  return {};
+}
+
+}  // namespace platform

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "net/transport.h"
+#include "platform/executor.h"
+#include "platform/host/host_response.h"
+#include "platform/host/systemd_unit.h"
+
+#include <memory>
+
+// Executor for servers run by a service manager, on this host or behind ssh, and for plain
+// processes behind ssh. A shell script (host_script.sh) performs the operations on the host, which
+// needs a POSIX shell, coreutils, awk, flock and setsid, but no installation of natsctl. State is
+// stored in the node's directory on that host:
+//
+//   DIR/releases/VERSION/nats-server, current, previous   as in release_store.h
+//   DIR/server                                            the process: "PID START RELEASE"
+//   DIR/context, start.sh, server.log                     for plain processes, see server_context.h
+//
+// With a systemd unit also:
+//
+//   /etc/systemd/system/UNIT.d/50-natsctl.conf            makes it run DIR/current/nats-server
+//   /run/systemd/system/UNIT.d/zz-natsctl-hold.conf       prevents starts from the drain until
+//                                                         start(), at most for an hour or until a
+//                                                         reboot
+//
+// If the connection is lost during an operation, reconnects for a limited time and checks the state
+// of the host. Each operation is idempotent or can detect whether it has taken effect.
+namespace platform {
+
+class HostExecutor final : public Executor {
+ public:
+  HostExecutor(const plan::Node& node, std::unique_ptr<net::Transport> transport);
+
+  base::Result<Facts> facts() override;
+  base::Result<ServerContext> context() override;
+  base::Result<std::vector<AuditFinding>> audit() override;
+  base::Result<void> stage(const plan::Release& release) override;
+  base::Result<void> adopt(const std::string& running_version) override;
+  base::Result<void> activate(const std::string& version) override;
+  base::Result<void> revert() override;
+  base::Result<base::ProcessId> start(const StartSpec& spec) override;
+  base::Result<void> signal(Signal signal, const base::ProcessId& expected) override;
+  base::Result<bool> runs(const base::ProcessId& id) override;
+  std::string last_output(int lines) override;
+  base::Result<base::CommandResult> run(const base::Command& command) override;
+  base::Result<plan::fs::path> program(const std::string& version) override;
+  base::Result<void> forget() override;
+  base::Result<std::string> read_file(const plan::fs::path& file) override;
+  base::Result<void> write_file(const plan::fs::path& file,
+                                const std::string& text,
+                                bool secret) override;
+  base::Result<void> remove_file(const plan::fs::path& file) override;
+  base::Result<void> take_lease(const Lease& lease, base::WallTime now) override;
+  base::Result<std::optional<Lease>> read_lease() override;
+  base::Result<void> release_lease(const std::string& owner) override;
+
+  // For servers without a service manager: the context of a process, the parts of it that the next
+  // server could not get, and the context of a server without a predecessor.
+  base::Result<ServerContext> context_of(const base::ProcessId& id);
+  base::Result<std::vector<AuditFinding>> audit_context(ServerContext running_context);
+  base::Result<ServerContext> new_context();
+  base::Result<base::CommandResult> run_with(ServerContext context, const base::Command& command);
+
+ private:
+  // Runs a command of the script with arguments and stdin.
+  base::Result<HostResponse> run_script(const std::vector<std::string>& arguments,
+                                        const base::Command& command_options = {});
+  base::Result<HostResponse> run_script_once(const std::vector<std::string>& arguments,
+                                             const base::Command& command_options);
+  base::Result<void> execute_script(const std::vector<std::string>& arguments,
+                                    const base::Command& command_options = {});
+
+  base::Error error(base::ErrorCode code, const std::string& what) const;
+  plan::fs::path program_file(const std::string& version) const;
+  std::vector<std::string> server_search_arguments(const std::string& verb) const;
+  base::Result<base::ProcessId> start_once(const StartSpec& spec);
+  bool needs_context() const;
+  base::Result<ServerContext> next_context();
+  base::Result<void> record_context(const base::ProcessId& id);
+  base::Result<void> upload(const plan::Release& release, const std::string& sha256);
+  base::Result<bool> send(const plan::fs::path& from, const plan::fs::path& part);
+  base::Result<std::string> lease_text();  // empty if there is no lease
+  base::Result<bool> replace_lease(const std::string& before, const std::string& after);
+
+  plan::Node node_;
+  plan::fs::path dir_;
+  plan::fs::path lease_;  // see node_lease.h
+  std::unique_ptr<net::Transport> transport_;
+  std::optional<base::ProcessId> recorded_process_;  // process whose context is already recorded
+  bool was_reachable_ = false;  // the host was reachable before, so retries are worthwhile
+  std::string last_lease_;      // lease as last written by this object; empty if unknown
+};
+
+constexpr int kHoldSeconds = 3600;  // longer than any lame duck mode; see host_script.sh
+
+// Runs a command of the script on the host of `spec` with arguments and stdin.
+base::Result<HostResponse> run_host_script(net::Transport& transport,
+                                           const plan::ExecutorSpec& spec,
+                                           const std::vector<std::string>& arguments,
+                                           base::Command command_options = {});
+
+// Returns all NATS servers on the host of `spec`. Read-only.
+base::Result<std::vector<DiscoveredProcess>> find_servers(const plan::ExecutorSpec& spec);
+
+// Returns the systemd unit of a local process.
+FoundUnit find_unit(int pid);
+
+// Returns the address that ssh connects to according to the user's configuration: "10.0.0.1" for
+// the alias h1.
+base::Result<std::string> ssh_address(const plan::ExecutorSpec& spec);
+
+// Explains a failure of the script on the host and suggests a remedy. Pure.
+base::Error host_error(const std::string& host,
+                       const plan::ExecutorSpec& spec,
+                       const base::CommandResult& result);
+
+}  // namespace platform

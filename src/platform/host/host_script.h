@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+namespace platform {
+
+// Returns host_script.sh, the shell script that performs HostExecutor's operations on a host.
+const char* host_script();
+
+// Returns launch.sh, the shell functions that start a server with the context of its predecessor.
+const char* launch_script();
+
+}  // namespace platform

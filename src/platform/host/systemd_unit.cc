@@ -1,0 +1,382 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/host/systemd_unit.h"
+
+#include "base/contains.h"
+#include "base/text.h"
+
+#include <algorithm>
+#include <cctype>
+#include <limits>
+#include <regex>
+
+#include <fmt/core.h>
+
+namespace platform {
+
+namespace {
+
+// Default of nats-server's max_connections.
+// Source: docs.nats.io/running-a-nats-service/configuration#connectivity
+constexpr std::int64_t kDefaultMaxConnections = 65'536;
+
+bool contains(const std::string& text, std::string_view part) {
+  return text.find(part) != std::string::npos;
+}
+
+void check_state(std::vector<AuditFinding>& findings, const SystemdUnit& unit) {
+  if (unit["LoadState"] == "not-found") {
+    findings.push_back(
+        {fmt::format("systemd unit {} not found", unit.name), "correct executor.service"});
+  } else if (unit["LoadState"] == "masked" || contains(unit["UnitFileState"], "masked")) {
+    findings.push_back({fmt::format("the unit {} is masked, so it cannot be started", unit.name),
+                        unit.command("unmask")});
+  } else if (unit["LoadState"].empty()) {
+    findings.push_back({fmt::format("{}: systemd does not respond on its host", unit.name),
+                        "remove executor.service if the server is a plain process or runs in a "
+                        "container"});
+  } else if (unit["LoadState"] != "loaded") {
+    findings.push_back({fmt::format("systemd could not load {}: {}", unit.name, unit["LoadState"]),
+                        unit.command("status")});
+  }
+  if (unit["UnitFileState"] == "disabled") {
+    findings.push_back({fmt::format("{} is disabled: it stays down after a reboot", unit.name),
+                        unit.command("enable"),
+                        false});
+  }
+  if (unit["NeedDaemonReload"] == "yes") {
+    findings.push_back(
+        {fmt::format("{} has changed since systemd loaded it", unit.name),
+         "natsctl's daemon-reload applies the change at the next start; review it with: " +
+             unit.command("cat"),
+         false});
+  }
+  if (unit.ends_with_session) {
+    findings.push_back(
+        {fmt::format("{} stops when its user logs out, and stays down after a reboot", unit.name),
+         "sudo loginctl enable-linger USER, with the name of that user",
+         false});
+  }
+  if (unit.held) {
+    findings.push_back(
+        {fmt::format("{} is held by an interrupted natsctl run: it cannot be started", unit.name),
+         "natsctl resume; otherwise the hold expires",
+         false});
+  }
+}
+
+// Parses a time span in systemd's format: "2min 30s". Returns nothing for "infinity".
+std::optional<base::nanoseconds> parse_timespan(std::string text) {
+  for (auto at = text.find("min"); at != std::string::npos; at = text.find("min"))
+    text.replace(at, 3, "m");
+  std::erase(text, ' ');
+  const auto duration = base::parse_duration(text);
+  return duration ? std::optional(*duration) : std::nullopt;
+}
+
+// The unit file of nats-server depends on the release: up to 2.11.1 ExecStop sends SIGINT, from
+// 2.11.2 on SIGUSR2 with TimeoutStopSec=150.
+// Source: nats-server util/nats-server.service.
+void check_unit_stop(std::vector<AuditFinding>& findings, const SystemdUnit& unit) {
+  const auto& stop = unit["ExecStop"];
+  const bool stops_by_signal = stop.empty();
+  const bool starts_lame_duck = stops_by_signal ? unit["KillSignal"] == "12"
+                                                : contains(stop, "USR2") || contains(stop, "ldm");
+  if (!starts_lame_duck) {
+    findings.push_back(
+        {fmt::format("systemctl stop and a reboot disconnect all clients at once: {}",
+                     stops_by_signal ? "the unit's KillSignal is not SIGUSR2"
+                                     : "the unit's ExecStop does not send SIGUSR2"),
+         "natsctl drains it during an upgrade; for other stops: " +
+             (stops_by_signal
+                  ? unit.change({"KillSignal=SIGUSR2", "TimeoutStopSec=150"})
+                  : unit.change({"ExecStop=",  // removes the existing, preceding command
+                                 "ExecStop=/bin/kill -s SIGUSR2 $MAINPID",
+                                 "TimeoutStopSec=150"})),
+         false});
+    return;
+  }
+  const auto stop_timeout = parse_timespan(unit["TimeoutStopUSec"]);
+  const plan::Policy::Drain defaults;
+  if (stop_timeout && *stop_timeout < defaults.duration) {
+    findings.push_back(
+        {fmt::format("systemctl stop kills it after {}, during lame duck mode",
+                     base::format_duration(*stop_timeout)),
+         fmt::format("the timeout must be longer than lame_duck_duration (default: {}): {}",
+                     base::format_duration(defaults.duration),
+                     unit.change({"TimeoutStopSec=150"})),
+         false});
+  }
+}
+
+void check_limits(std::vector<AuditFinding>& findings, const SystemdUnit& unit) {
+  if (unit["Restart"] == "always") {
+    findings.push_back({"Restart=always restarts a drained server",
+                        "natsctl prevents this during its steps; prefer Restart=on-failure",
+                        false});
+  }
+  const auto files = base::parse_int(unit["LimitNOFILE"]);
+  if (files && *files < kDefaultMaxConnections) {
+    findings.push_back(
+        {fmt::format("LimitNOFILE={} is lower than the server's default max_connections ({})",
+                     *files,
+                     kDefaultMaxConnections),
+         unit.is_user_unit  // limited by its service manager
+             ? "sudo systemctl edit user@.service, with the lines [Service], LimitNOFILE=800000; "
+               "this takes effect after a reboot"
+             : unit.change({"LimitNOFILE=800000"}) + ", as in nats-server's own unit",
+         false});
+  }
+}
+
+void check_paths(std::vector<AuditFinding>& findings,
+                 const SystemdUnit& unit,
+                 const plan::fs::path& dir) {
+  const auto top_directory = dir.begin() == dir.end() ? "" : std::next(dir.begin())->string();
+  if (unit["ProtectHome"] != "no" && !unit["ProtectHome"].empty() &&
+      (top_directory == "home" || top_directory == "root")) {
+    findings.push_back({fmt::format("{} cannot access {}: it has ProtectHome={}",
+                                    unit.name,
+                                    dir.string(),
+                                    unit["ProtectHome"]),
+                        "set executor.dir to a directory outside of home directories, such as "
+                        "/var/lib/natsctl/{node}"});
+  }
+  std::vector<std::string> other_drop_ins;
+  for (const auto& file : base::split(unit["DropInPaths"], ' ')) {
+    if (!file.empty() && !contains(file, "natsctl")) other_drop_ins.push_back(file);
+  }
+  if (!other_drop_ins.empty()) {
+    findings.push_back(
+        {fmt::format("{} has drop-ins: {}", unit.name, base::join(other_drop_ins, ", ")),
+         "a drop-in that sets ExecStart and sorts after 50-natsctl.conf overrides natsctl's",
+         false});
+  }
+}
+
+// Parses a limit. Returns the maximum for "infinity" (units) and "unlimited" (processes).
+std::uint64_t parse_limit(const std::string& text) {
+  const auto number = base::parse_int(text);
+  return number ? static_cast<std::uint64_t>(*number) : std::numeric_limits<std::uint64_t>::max();
+}
+
+// Reports attributes that the server would lose at a restart, because the unit or the process was
+// changed after the start.
+void check_running_context(std::vector<AuditFinding>& findings, const SystemdUnit& unit) {
+  const auto report_change = [&](const std::string& key,
+                                 const std::string& now,
+                                 const std::string& next) {
+    findings.push_back({fmt::format("a restart changes its {} from {} to {}, as configured in {}",
+                                    key,
+                                    now,
+                                    next,
+                                    unit.name),
+                        unit.change({key + "=" + now})});
+  };
+  for (const auto& line : base::split(unit.running_context.attributes, '\n')) {
+    const auto equals = line.find('=');
+    const auto colon = line.find(':', equals);
+    if (!line.starts_with("limit ") || colon == line.npos) continue;
+    auto key = "Limit" + line.substr(6, equals - 6);
+    std::transform(key.begin() + 5, key.end(), key.begin() + 5, [](unsigned char c) {
+      return static_cast<char>(std::toupper(c));
+    });
+    const auto soft = line.substr(equals + 1, colon - equals - 1);
+    const auto hard = line.substr(colon + 1);
+    const auto& next_soft = unit[key + "Soft"];
+    const auto& next_hard = unit[key];
+    // A Go program raises its own soft limit of open files to the hard one. Source: Go os/rlimit.go
+    const bool raises_soft = key == "LimitNOFILE";
+    const bool is_less =
+        (!raises_soft && !next_soft.empty() && parse_limit(next_soft) < parse_limit(soft)) ||
+        (!next_hard.empty() && parse_limit(next_hard) < parse_limit(hard));
+    if (is_less) report_change(key, soft + ":" + hard, next_soft + ":" + next_hard);
+  }
+  const auto user = unit.running_context.attribute("user");
+  // Without User=, a service runs as the user of its service manager.
+  const auto default_user = unit.is_user_unit ? user : "0";
+  const auto next_user = unit["User"].empty() ? default_user : unit["UserId"];
+  if (unit["DynamicUser"] != "yes" && !user.empty() && !next_user.empty() && user != next_user)
+    report_change("User", user, next_user);
+  const auto group = unit.running_context.attribute("group");
+  if (unit["DynamicUser"] != "yes" && !group.empty() && !unit["GroupId"].empty()) {
+    if (group != unit["GroupId"]) report_change("Group", group, unit["GroupId"]);
+    const auto next_groups = fmt::format(" {} {} ", group, unit["GroupIds"]);
+    for (const auto& id : base::split(unit.running_context.attribute("groups"), ',')) {
+      if (!id.empty() && !contains(next_groups, " " + id + " "))
+        report_change("SupplementaryGroups", id, unit["GroupIds"]);
+    }
+  }
+  for (const std::string key : {"UMask", "Nice"}) {
+    const auto now = unit.running_context.attribute(base::lower(key));
+    if (!now.empty() && !unit[key].empty() && now != unit[key]) report_change(key, now, unit[key]);
+  }
+  const auto next_directory = unit["WorkingDirectory"].empty() ? "/" : unit["WorkingDirectory"];
+  const auto directory = unit.running_context.directory.string();
+  if (!directory.empty() && next_directory.front() == '/' && directory != next_directory)
+    report_change("WorkingDirectory", directory, next_directory);
+}
+
+// Removes a value and the `end` after it from `text`, and returns it without quotes and escapes.
+// Source: systemd.exec(5), EnvironmentFile=.
+std::string take_value(std::string_view& text, char end) {
+  const auto take = [&text] {
+    const char first = text.front();
+    text.remove_prefix(1);
+    return first;
+  };
+  text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
+  const char quote = text.starts_with('"') || text.starts_with('\'') ? take() : '\0';
+  std::string value;
+  while (!text.empty()) {
+    char c = take();
+    if (c == (quote ? quote : end)) break;
+    if (c == '\\' && quote != '\'' && !text.empty()) {
+      c = take();
+      if (c == '\n') continue;
+      if (quote && !contains("\"\\`$", {&c, 1})) value += '\\';
+    }
+    value += c;
+  }
+  return quote ? value : std::string(base::trim(value));
+}
+
+// Returns the variables that the unit sets. Its files override Environment=.
+std::map<std::string, std::string> variables_of(const SystemdUnit& unit) {
+  std::map<std::string, std::string> variables;
+  for (std::string_view text = unit["Environment"]; !text.empty();) {
+    const auto word = take_value(text, ' ');
+    if (const auto equals = word.find('='); equals != word.npos)
+      variables[word.substr(0, equals)] = word.substr(equals + 1);
+  }
+  static const std::regex assignment(R"(\s*(\w+)\s*=)");
+  for (std::string_view text = unit.environment_files; !text.empty();) {
+    const std::string line(text.substr(0, text.find('\n')));
+    std::smatch name;
+    if (std::regex_search(line, name, assignment, std::regex_constants::match_continuous)) {
+      text.remove_prefix(name.str().size());
+      variables[name[1]] = take_value(text, '\n');
+    } else {
+      text.remove_prefix(std::min(line.size() + 1, text.size()));
+    }
+  }
+  return variables;
+}
+
+// Returns whether systemd or a shell sets the variable by itself.
+// Source: systemd.exec(5), ENVIRONMENT VARIABLES IN SPAWNED PROCESSES.
+bool is_automatic_variable(const SystemdUnit& unit, const std::string& name) {
+  static const std::regex automatic(
+      "PATH|LANG|USER|LOGNAME|HOME|SHELL|TERM|TMPDIR|INVOCATION_ID|JOURNAL_STREAM|LOG_NAMESPACE|"
+      "NOTIFY_SOCKET|PIDFILE|FDSTORE|PWD|OLDPWD|SHLVL|_|"
+      "(MAINPID|MANAGERPID|SYSTEMD_|XDG_|LISTEN_FD|LISTEN_PID|WATCHDOG_|MEMORY_PRESSURE_|TRIGGER_)."
+      "*|"
+      "(RUNTIME|STATE|CACHE|LOGS|CONFIGURATION|CREDENTIALS)_DIRECTORY");
+  const auto& inherited = unit.inherited_variables;
+  return std::regex_match(name, automatic) || base::contains(inherited, name);
+}
+
+// The config may refer to any variable, and all other checks use those of the running server.
+// Reports no values, which may be passwords.
+void check_variables(std::vector<AuditFinding>& findings, const SystemdUnit& unit) {
+  const auto& running = unit.running_context.environment;
+  if (running.empty()) return;
+  if (!unit.unreadable_files.empty()) {
+    findings.push_back(
+        {.what = fmt::format("cannot read the EnvironmentFile of {}: {}",
+                             unit.name,
+                             base::join(unit.unreadable_files, ", ")),
+         .hint =
+             "create it if it is missing, or let natsctl's user read it, directly or with sudo cat",
+         .accepted_by = "environment"});
+    return;
+  }
+  const auto next = variables_of(unit);
+  std::vector<std::string> changes;
+  for (const auto& [name, value] : next) {
+    const auto now = running.find(name);
+    if (now == running.end() || now->second != value)
+      changes.push_back(name + (now == running.end() ? " is added" : " is changed"));
+  }
+  for (const auto& [name, value] : running) {
+    if (!next.contains(name) && !is_automatic_variable(unit, name))
+      changes.push_back(name + " is removed");
+  }
+  if (changes.empty()) return;
+  findings.push_back(
+      {.what = "a restart changes its environment: " + base::join(changes, ", "),
+       .hint = fmt::format("natsctl checks the config with the running server's variables; set "
+                           "them with Environment= or EnvironmentFile= in {}",
+                           unit.name),
+       .accepted_by = "environment"});
+}
+
+// Quotes a word for ExecStart.
+// Source: systemd.service(5), COMMAND LINES; systemd.unit(5), SPECIFIERS.
+std::string quote_word(const std::string& text) {
+  std::string result = "\"";
+  for (const char c : text) {
+    if (c == '"' || c == '\\') result += '\\';
+    if (c == '%' || c == '$') result += c;
+    result += c;
+  }
+  return result + "\"";
+}
+
+}  // namespace
+
+SystemdUnit SystemdUnit::read(std::string name, const std::vector<std::string>& lines) {
+  SystemdUnit unit{std::move(name), {}};
+  for (const auto& line : lines) {
+    const auto equals = line.find('=');
+    if (equals != std::string::npos)
+      unit.properties[line.substr(0, equals)] = line.substr(equals + 1);
+  }
+  return unit;
+}
+
+const std::string& SystemdUnit::operator[](const std::string& property) const {
+  static const std::string kEmpty;
+  const auto at = properties.find(property);
+  return at == properties.end() ? kEmpty : at->second;
+}
+
+std::string SystemdUnit::command(const std::string& verb) const {
+  return fmt::format("{} {} {}", is_user_unit ? "systemctl --user" : "sudo systemctl", verb, name);
+}
+
+std::string SystemdUnit::change(const std::vector<std::string>& lines) const {
+  return fmt::format("{}, with the lines [Service], {}", command("edit"), base::join(lines, ", "));
+}
+
+std::vector<AuditFinding> audit(const SystemdUnit& unit, const plan::fs::path& dir) {
+  std::vector<AuditFinding> findings;
+  check_state(findings, unit);
+  if (unit["LoadState"] != "loaded") return findings;
+  check_unit_stop(findings, unit);
+  check_limits(findings, unit);
+  check_paths(findings, unit, dir);
+  check_running_context(findings, unit);
+  check_variables(findings, unit);
+  return findings;
+}
+
+base::Result<std::string> drop_in(const plan::fs::path& dir, const std::vector<std::string>& args) {
+  auto command = quote_word((dir / "current" / "nats-server").string());
+  for (const auto& argument : args)
+    command += " " + quote_word(argument);
+  const bool has_control =
+      std::any_of(command.begin(), command.end(), [](unsigned char c) { return std::iscntrl(c); });
+  if (has_control) {
+    return base::Error(base::ErrorCode::invalid,
+                       "a systemd unit: its command cannot be written: control characters in "
+                       "executor.dir, config or args; remove them");
+  }
+  return fmt::format(
+      "# Written by natsctl: this unit runs the release in {}/current.\n# To revert to the "
+      "package's binary: remove this file, run systemctl daemon-reload, restart the "
+      "unit.\n[Service]\nExecStart=\nExecStart={}\n",
+      dir.string(),
+      command);
+}
+
+}  // namespace platform

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/units.h"
+#include "platform/executor.h"
+
+#include <map>
+#include <string>
+#include <vector>
+
+// Checks a systemd unit that runs a NATS server, and creates the drop-in that makes it run
+// natsctl's releases. Pure.
+//
+// A drop-in is used instead of replacing the binary because it leaves the package's files
+// unmodified, is not affected by `apt upgrade`, and can be reverted by deleting one file.
+namespace platform {
+
+// Properties from `systemctl show`: "KillSignal" -> "2".
+// Source: org.freedesktop.systemd1(5).
+struct SystemdUnit {
+  std::string name;
+  std::map<std::string, std::string> properties;
+  bool held = false;                   // natsctl's hold is active (host_script.sh)
+  bool is_user_unit = false;           // managed by `systemctl --user`
+  bool ends_with_session = false;      // its service manager stops when the user logs out
+  ServerContext running_context = {};  // context of the running server; empty if not running
+  std::string environment_files = {};  // the text of all files of EnvironmentFile=
+  std::vector<std::string> unreadable_files = {};     // of these
+  std::vector<std::string> inherited_variables = {};  // names of those of the service manager
+
+  static SystemdUnit read(std::string name, const std::vector<std::string>& lines);
+  const std::string& operator[](const std::string& property) const;
+
+  // Returns "sudo systemctl enable nats.service" for "enable".
+  std::string command(const std::string& verb) const;
+  // Returns instructions to add lines to the [Service] section.
+  std::string change(const std::vector<std::string>& lines) const;
+};
+
+// Finds settings that would break an upgrade, or the node at a reboot. `dir` is natsctl's directory
+// for the node.
+std::vector<AuditFinding> audit(const SystemdUnit& unit, const plan::fs::path& dir);
+
+// Returns a drop-in that runs DIR/current/nats-server with these arguments. Returns
+// ErrorCode::invalid for control characters, because a line end would start another directive.
+base::Result<std::string> drop_in(const plan::fs::path& dir, const std::vector<std::string>& args);
+
+}  // namespace platform

@@ -1,0 +1,261 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/kubernetes/pod.h"
+
+#include "base/contains.h"
+#include "base/digest.h"
+#include "base/text.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/core.h>
+
+namespace platform {
+
+namespace {
+
+using base::Json;
+using base::Result;
+
+const Json& container_status(const Json& object, const std::string& container) {
+  static const Json kNull;
+  for (const auto& status : object["status"]["containerStatuses"].items()) {
+    if (status["name"].text() == container) return status;
+  }
+  return kNull;
+}
+
+std::string join_reason(const std::string& reason, const std::string& message) {
+  return message.empty() ? reason : fmt::format("{}: {}", reason, base::trim(message));
+}
+
+// Reads why the server is not running: from the kubelet's status of the container, else of the init
+// containers, else from the scheduler.
+void read_failure(Pod& pod, const Json& status) {
+  const auto& waiting = status["state"]["waiting"];
+  const auto& exited = status["state"]["terminated"];
+  if (!exited.is_null()) {
+    pod.reason = exited["reason"].text("Terminated");
+    pod.message =
+        join_reason(fmt::format("{}, exit code {}", pod.reason, exited["exitCode"].integer()),
+                    exited["message"].text());
+    return;
+  }
+  for (const auto& condition : pod.object["status"]["conditions"].items()) {
+    if (condition["type"].text() != "PodScheduled" || condition["status"].text() == "True")
+      continue;
+    pod.reason = condition["reason"].text("Unschedulable");
+    pod.message = join_reason(pod.reason, condition["message"].text());
+    return;
+  }
+  for (const auto& init_container : pod.object["status"]["initContainerStatuses"].items()) {
+    if (init_container["ready"].boolean()) continue;
+    const auto& state = init_container["state"];
+    const auto& details = state["waiting"].is_null() ? state["terminated"] : state["waiting"];
+    pod.reason = details["reason"].text("Init");
+    pod.message = fmt::format("init container {}: {}",
+                              init_container["name"].text(),
+                              join_reason(pod.reason, details["message"].text()));
+    return;
+  }
+  pod.reason = waiting["reason"].text(pod.object["status"]["reason"].text("Pending"));
+  pod.message =
+      join_reason(pod.reason, waiting["message"].text(pod.object["status"]["message"].text()));
+}
+
+bool starts_lame_duck(const Json& hook) {
+  const auto arguments = hook["exec"]["command"].texts();
+  return std::any_of(arguments.begin(), arguments.end(), [](const std::string& word) {
+    return word.find("ldm") != std::string::npos || word.find("USR2") != std::string::npos;
+  });
+}
+
+}  // namespace
+
+Pod read_pod(const Json& object, const std::string& container) {
+  const auto& meta = object["metadata"];
+  Pod pod{.name = meta["name"].text(), .uid = meta["uid"].text(), .object = object};
+  pod.image = container_in(object["spec"], container)["image"].text();
+  pod.node_name = object["spec"]["nodeName"].text();
+  pod.address = object["status"]["podIP"].text();
+  pod.revision = meta["labels"]["controller-revision-hash"].text();
+  pod.terminating = meta["deletionTimestamp"].is_text();
+  const auto finalizers = meta["finalizers"].texts();
+  pod.held = base::contains(finalizers, kHoldFinalizer);
+  const auto& status = container_status(object, container);
+  const auto& running = status["state"]["running"];
+  pod.running = running.is_object();
+  pod.container_id = status["containerID"].text();
+  pod.started_text = running["startedAt"].text();
+  pod.restarts = static_cast<int>(status["restartCount"].integer());
+  pod.exited = !pod.running && (status["state"]["terminated"].is_object() || pod.restarts > 0);
+  if (!pod.running) read_failure(pod, status);
+  return pod;
+}
+
+base::ProcessId process_of(const Pod& pod) {
+  const auto digest = base::sha256(pod.uid + " " + pod.container_id);
+  return {.pid = 1, .start_ticks = std::stoull(digest.substr(0, 15), nullptr, 16)};
+}
+
+const char* signal_name(Signal signal) {
+  switch (signal) {
+    case Signal::lame_duck:
+      return "ldm";
+    case Signal::reload:
+      return "reload";
+    case Signal::reopen_log:
+      return "reopen";
+    case Signal::interrupt:
+    case Signal::terminate:
+    case Signal::kill:
+      return "quit";
+  }
+  return "quit";
+}
+
+bool is_image_error(const Pod& pod) {
+  static const std::vector<std::string> kReasons = {"ErrImagePull",
+                                                    "ImagePullBackOff",
+                                                    "InvalidImageName",
+                                                    "ErrImageNeverPull",
+                                                    "ImageInspectError",
+                                                    "RegistryUnavailable"};
+  return base::contains(kReasons, pod.reason);
+}
+
+StatefulSet read_stateful_set(const Json& object, const std::string& container) {
+  const auto& meta = object["metadata"];
+  StatefulSet set{.name = meta["name"].text(), .object = object};
+  set.replicas = static_cast<int>(object["spec"]["replicas"].integer(1));
+  set.image = container_in(object["spec"]["template"]["spec"], container)["image"].text();
+  set.revision = object["status"]["updateRevision"].text();
+  set.is_observed =
+      object["status"]["observedGeneration"].integer() >= meta["generation"].integer();
+  return set;
+}
+
+std::string StatefulSet::selector() const {
+  std::vector<std::string> labels;
+  for (const auto& [label, value] : object["spec"]["selector"]["matchLabels"].fields())
+    labels.push_back(label + "=" + value.text());
+  return base::join(labels, ",");
+}
+
+Json StatefulSet::change() const {
+  return Json::object(
+      {{"metadata",
+        Json::object({{"resourceVersion", object["metadata"]["resourceVersion"].text()}})}});
+}
+
+std::string stateful_set_of(const std::string& pod) {
+  return pod.substr(0, pod.rfind('-'));
+}
+
+int ordinal_of(const std::string& pod) {
+  const auto number = base::parse_int(pod.substr(pod.rfind('-') + 1));
+  return number ? static_cast<int>(*number) : 0;
+}
+
+std::string record_key(const std::string& pod) {
+  return "natsctl/" + pod;
+}
+
+std::string lease_of(const std::string& pod) {
+  return "natsctl-" + pod;
+}
+
+std::string expanded(std::string text, const std::map<std::string, std::string>& variables) {
+  for (const auto& [name, value] : variables) {
+    const auto reference = "$(" + name + ")";
+    for (auto at = text.find(reference); at != std::string::npos;
+         at = text.find(reference, at + value.size()))
+      text.replace(at, reference.size(), value);
+  }
+  return text;
+}
+
+Result<PodRecord> read_record(const StatefulSet& set, const std::string& pod) {
+  return read_record(set.object, pod);
+}
+
+Result<PodRecord> read_record(const Json& object, const std::string& pod) {
+  PodRecord record;
+  const auto& meta = object["metadata"];
+  const auto text = meta["annotations"][record_key(pod)].text();
+  if (text.empty()) return record;
+  const auto json = Json::parse(text);
+  if (!json)
+    return base::Error(json.error())
+        .in(fmt::format(
+            "{} {}, annotation {}", object["kind"].text(), meta["name"].text(), record_key(pod)));
+  for (const auto& [version, image] : (*json)["releases"].fields())
+    record.releases[version] = image.text();
+  record.active = (*json)["active"].text();
+  record.previous = (*json)["previous"].text();
+  return record;
+}
+
+void PodRecord::make_active(const std::string& version) {
+  if (active == version) return;
+  if (!active.empty()) previous = active;
+  active = version;
+}
+
+Json to_json(const PodRecord& record) {
+  auto releases = Json::object();
+  for (const auto& [version, image] : record.releases)
+    releases.set(version, image);
+  return Json::object(
+      {{"releases", releases}, {"active", record.active}, {"previous", record.previous}});
+}
+
+Result<Json> former_strategy(const StatefulSet& set) {
+  const auto text = set.object["metadata"]["annotations"][kFormerStrategy].text();
+  if (text.empty()) return Json();
+  auto json = Json::parse(text);
+  if (!json)
+    return std::move(json).error().in(
+        fmt::format("StatefulSet {}, annotation {}", set.name, kFormerStrategy));
+  return json;
+}
+
+std::string release_of(const PodRecord& record, const std::string& image) {
+  for (const auto& [version, staged] : record.releases) {
+    if (staged == image && (version == record.active || !record.releases.contains(record.active)))
+      return version;
+  }
+  for (const auto& [version, staged] : record.releases) {
+    if (staged == image) return version;
+  }
+  return {};
+}
+
+bool has_lame_duck_prestop(const Json& container) {
+  return starts_lame_duck(container["lifecycle"]["preStop"]);
+}
+
+const Json& container_in(const Json& spec, const std::string& name) {
+  static const Json kNull;
+  for (const auto& container : spec["containers"].items()) {
+    if (container["name"].text() == name) return container;
+  }
+  return kNull;
+}
+
+std::vector<std::string> persistent_directories(const Pod& pod, const std::string& container) {
+  const auto& spec = pod.object["spec"];
+  std::set<std::string> ephemeral_volumes;
+  for (const auto& volume : spec["volumes"].items()) {
+    if (!volume["emptyDir"].is_null() || !volume["ephemeral"].is_null())
+      ephemeral_volumes.insert(volume["name"].text());
+  }
+  std::vector<std::string> directories;
+  for (const auto& mount : container_in(spec, container)["volumeMounts"].items()) {
+    if (!ephemeral_volumes.contains(mount["name"].text()))
+      directories.push_back(mount["mountPath"].text());
+  }
+  return directories;
+}
+
+}  // namespace platform

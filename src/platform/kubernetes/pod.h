@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/json.h"
+#include "platform/executor.h"
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+// Pods and StatefulSets as reported by Kubernetes, and the annotations that natsctl stores in the
+// StatefulSet. Pure.
+//
+// Source: kubernetes.io/docs/reference/kubernetes-api (v1 Pod, apps/v1 StatefulSet)
+namespace platform {
+
+// Finalizer that keeps a terminated Pod until natsctl starts the next one. The StatefulSet cannot
+// create a Pod of the same name while it exists.
+constexpr const char* kHoldFinalizer = "natsctl/hold";
+
+struct Pod {
+  std::string name;
+  std::string uid = {};
+  std::string image = {};         // image of the server's container in the Pod's spec
+  std::string node_name = {};     // the Kubernetes node
+  std::string address = {};       // Pod IP
+  std::string revision = {};      // revision of the StatefulSet's template that it was created from
+  bool terminating = false;       // deleted, but still existing
+  bool held = false;              // has the finalizer kHoldFinalizer
+  bool running = false;           // the server's container has a process
+  std::string container_id = {};  // ID of that container: "containerd://5f0c…"
+  std::string started_text = {};  // start time for display
+  int restarts = 0;               // number of automatic restarts by the kubelet
+  std::string message = {};       // why the server is not running, in the API's words
+  std::string reason = {};        // reason code of that: "ImagePullBackOff", "Unschedulable"
+  bool exited = false;            // the server ran before and is not running now
+  base::Json object = {};         // the complete object
+};
+
+Pod read_pod(const base::Json& object, const std::string& container);
+
+// Identifies the process by its container, because PIDs are local to the Pod.
+base::ProcessId process_of(const Pod& pod);
+
+// Returns the signal's name in `nats-server --signal`. The first process of a container cannot be
+// killed from inside the container, but it can be interrupted.
+// Source: nats-server server/const.go, commands
+const char* signal_name(Signal signal);
+
+// Returns whether the image cannot be pulled or cannot be started.
+bool is_image_error(const Pod& pod);
+
+struct StatefulSet {
+  std::string name;
+  int replicas = 0;
+  std::string image = {};     // image of the server's container in the template
+  std::string revision = {};  // revision of the current template, which new Pods get
+  bool is_observed = false;   // the controller has processed the current template
+  base::Json object = {};
+
+  std::string selector() const;  // label selector of its Pods: "app=nats,tier=core"
+  base::Json change() const;  // a patch that fails if the StatefulSet was changed since it was read
+};
+
+StatefulSet read_stateful_set(const base::Json& object, const std::string& container);
+
+// Return the StatefulSet ("nats") and the ordinal (2) of the Pod "nats-2".
+std::string stateful_set_of(const std::string& pod);
+int ordinal_of(const std::string& pod);
+
+// Releases of one Pod. Stored in the annotation natsctl/POD of its StatefulSet, so that a run can
+// be resumed from another host.
+struct PodRecord {
+  std::map<std::string, std::string> releases = {};  // images of the staged releases, by version
+  std::string active = {};                           // release that start() uses
+  std::string previous = {};                         // release that revert() activates
+
+  // Activates a release. If another one was active, records it for revert().
+  void make_active(const std::string& version);
+
+  bool operator==(const PodRecord&) const = default;
+};
+
+base::Result<PodRecord> read_record(const StatefulSet& set, const std::string& pod);
+base::Result<PodRecord> read_record(const base::Json& object, const std::string& pod);
+base::Json to_json(const PodRecord& record);
+std::string record_key(const std::string& pod);
+
+// Returns the name of the Lease object that holds the node lease.
+std::string lease_of(const std::string& pod);
+
+// Expands the known variables in a text such as "$(POD_NAME).nats".
+// Source: kubernetes.io, "Define Dependent Environment Variables".
+std::string expanded(std::string text, const std::map<std::string, std::string>& variables);
+
+// Annotation with the StatefulSet's update strategy before natsctl set it to OnDelete; null if it
+// is unchanged.
+constexpr const char* kFormerStrategy = "natsctl/former-strategy";
+base::Result<base::Json> former_strategy(const StatefulSet& set);
+
+// Returns the staged release with this image; empty if there is none.
+std::string release_of(const PodRecord& record, const std::string& image);
+
+// Returns whether the container's preStop hook starts lame duck mode.
+// Source: k8s/helm/charts/nats, stateful-set.
+bool has_lame_duck_prestop(const base::Json& container);
+
+// Returns a container of a Pod's or template's spec; null if it does not exist.
+const base::Json& container_in(const base::Json& spec, const std::string& name);
+
+// Returns the mount points of volumes that outlive the Pod.
+std::vector<std::string> persistent_directories(const Pod& pod, const std::string& container);
+
+}  // namespace platform

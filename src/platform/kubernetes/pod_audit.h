@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "platform/kubernetes/pod.h"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+// Checks the configuration of a StatefulSet that runs NATS servers. Pure.
+namespace platform {
+
+// Input of the checks in addition to the StatefulSet and the Pod.
+struct PodAuditContext {
+  std::vector<Pod> pods;           // all Pods of the StatefulSet
+  base::Json budgets = {};         // list of the PodDisruptionBudgets in the namespace
+  plan::Policy::Drain drain = {};  // from the server's config
+  bool has_jetstream = false;      // from the server's config
+  bool is_reachable = true;        // the node's client port is reachable from here
+  base::Json permissions = {};     // status of a SelfSubjectRulesReview
+};
+
+std::vector<AuditFinding> audit(const StatefulSet& set,
+                                const std::optional<Pod>& pod,
+                                const plan::Node& node,
+                                const PodAuditContext& context);
+
+// Returns the missing permissions: "patch statefulsets.apps, create pods". Empty if there are none
+// or if they are unknown.
+std::string missing_permissions(const base::Json& permissions, bool with_exec);
+// for a temporary node in its own Pod
+std::string missing_temporary_node_permissions(const base::Json& permissions);
+
+// Returns how many of `replicas` a PodDisruptionBudget allows to be unavailable; absent if it does
+// not specify this.
+std::optional<int> allowed_by(const base::Json& budget, int replicas);
+
+// Returns a one-line description: Pod, image, Kubernetes node, start time and Helm release.
+std::string describe(const StatefulSet& set,
+                     const std::optional<Pod>& pod,
+                     const std::string& scope);
+
+// Describes where to change the image permanently, so that the next rollout does not restore the
+// old one.
+std::string source_to_change(const StatefulSet& set);
+
+}  // namespace platform

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "platform/kubernetes/pod.h"
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+// The Kubernetes objects of a temporary node: a Secret with its config and natsctl's annotations, a
+// Service that provides its host name, and its Pod. Pure.
+//
+// The objects do not have the labels of the StatefulSet's Pods, so that selectors, for example that
+// of a PodDisruptionBudget, do not count the temporary node as a member. All have the same name,
+// and are owned by the StatefulSet, so that they are deleted with it.
+namespace platform {
+
+struct TemporaryPod {
+  std::string name;       // of all three objects: "natsctl-c"
+  std::string container;  // name of the container in the template and in the Pod
+  std::string image = {};
+  std::vector<std::string> args = {};
+  std::filesystem::path dir = {};       // its directory in the Pod
+  std::vector<std::string> files = {};  // files from the Secret in that directory
+};
+
+base::Json secret_of(const StatefulSet& set, const TemporaryPod& temporary);
+base::Json service_of(const StatefulSet& set, const TemporaryPod& temporary);
+
+// Builds a Pod like those of the StatefulSet (pod_template_parts.h). Its server is not restarted
+// after it has exited.
+base::Json pod_of(const StatefulSet& set, const TemporaryPod& temporary);
+
+}  // namespace platform

@@ -1,0 +1,316 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/kubernetes/temporary_pod_executor.h"
+
+#include "base/base64.h"
+#include "base/text.h"
+#include "net/reachability.h"
+#include "platform/kubernetes/kubernetes_lease.h"
+#include "platform/kubernetes/pod_audit.h"
+#include "platform/kubernetes/pod_start_timeout.h"
+#include "platform/kubernetes/trial_pod.h"
+#include "platform/last_output.h"
+
+#include <thread>
+
+#include <fmt/core.h>
+
+namespace platform {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Json;
+using base::Result;
+
+constexpr base::nanoseconds kTemporaryPodPollInterval = std::chrono::milliseconds(300);
+// min grace period after which the kubelet kills the process
+constexpr std::chrono::seconds kMinTemporaryPodGracePeriod(1);
+constexpr int kMaxSecretUpdateAttempts = 10;  // conflicts with other changes of the Secret
+constexpr int kMaxTemporaryPodErrorLines = 15;
+
+plan::Node model_of(plan::Node node) {
+  node.executor.pod = node.executor.copy_from;
+  return node;
+}
+
+}  // namespace
+
+TemporaryPodExecutor::TemporaryPodExecutor(const plan::Node& node)
+    : node_(node),
+      temporary_{.name = node.executor.pod,
+                 .container = node.executor.container,
+                 .dir = node.executor.dir},
+      kubectl_(node.executor),
+      model_(model_of(node)) {}
+
+Error TemporaryPodExecutor::pod_error(const std::string& what) const {
+  return {ErrorCode::refused, fmt::format("{}: Pod {}: {}", node_.name, temporary_.name, what)};
+}
+
+Result<StatefulSet> TemporaryPodExecutor::set() {
+  const auto object = kubectl_.get("statefulset", stateful_set_of(node_.executor.copy_from));
+  if (!object) return Error(object.error()).in(node_.name);
+  return read_stateful_set(*object, temporary_.container);
+}
+
+Result<std::optional<Json>> TemporaryPodExecutor::find(const std::string& kind) {
+  auto object = kubectl_.get(kind, temporary_.name);
+  if (object) return std::optional(std::move(*object));
+  if (object.error().code == ErrorCode::not_found) return std::optional<Json>();
+  return std::move(object).error().in(node_.name);
+}
+
+// Returns the Pod, or one without a name if it does not exist.
+Result<Pod> TemporaryPodExecutor::current_pod() {
+  const auto object = TRY(find("pod"));
+  return object ? read_pod(*object, temporary_.container) : Pod();
+}
+
+Result<PodRecord> TemporaryPodExecutor::record() {
+  const auto secret = TRY(find("secret"));
+  return secret ? read_record(*secret, temporary_.name) : PodRecord();
+}
+
+Result<void> TemporaryPodExecutor::change_secret(const std::function<void(Json& secret)>& change) {
+  for (int left = kMaxSecretUpdateAttempts;; --left) {
+    const auto existing = TRY(find("secret"));
+    auto updated = existing ? *existing : secret_of(TRY(set()), temporary_);
+    change(updated);
+    const auto changed = existing ? kubectl_.replace(updated) : kubectl_.create(updated);
+    if (changed) return {};
+    const auto code = changed.error().code;
+    if ((code != ErrorCode::protocol && code != ErrorCode::not_found) || left == 0)
+      return Error(changed.error()).in(node_.name);
+  }
+}
+
+Result<void> TemporaryPodExecutor::write_record(const PodRecord& record) {
+  return change_secret([&](Json& secret) {
+    auto meta = secret["metadata"];
+    auto annotations = meta["annotations"].is_null() ? Json::object() : meta["annotations"];
+    annotations.set(record_key(temporary_.name), to_json(record).dump());
+    meta.set("annotations", annotations);
+    secret.set("metadata", meta);
+  });
+}
+
+Result<Facts> TemporaryPodExecutor::facts() {
+  const auto pod_record = TRY(record());
+  const auto pod = TRY(current_pod());
+  Facts facts;
+  facts.os = "linux";
+  facts.active_release = pod_record.active;
+  for (const auto& [version, image] : pod_record.releases)
+    facts.releases.push_back(version);
+  if (!pod.running) return facts;
+  RunningServer server{
+      .id = process_of(pod),
+      .binary = kImagePrefix + pod.image,
+      .command = container_in(pod.object["spec"], temporary_.container)["args"].texts(),
+      .listens = net::reachable_ports(node_),
+      .release = release_of(pod_record, pod.image),
+      .image = pod.image};
+  facts.running = std::move(server);
+  return facts;
+}
+
+Result<std::vector<AuditFinding>> TemporaryPodExecutor::audit() {
+  const auto stateful_set = TRY(set());
+  std::vector<AuditFinding> findings;
+  const auto missing = missing_temporary_node_permissions(
+      TRY(kubectl_.permissions_in(stateful_set.object["metadata"]["namespace"].text())));
+  if (!missing.empty()) {
+    findings.push_back({fmt::format("kubectl's user lacks permissions: {}", missing),
+                        "examples/statefulset/rbac-temp-node.yml grants the permissions for a "
+                        "temporary node in a Pod"});
+  }
+  return findings;
+}
+
+Result<void> TemporaryPodExecutor::stage(const plan::Release& release) {
+  TRY(model_.stage(release));
+  auto pod_record = TRY(record());
+  pod_record.releases[release.version] = release.image;
+  return write_record(pod_record);
+}
+
+Result<void> TemporaryPodExecutor::adopt(const std::string&) {
+  return {};
+}
+
+Result<void> TemporaryPodExecutor::activate(const std::string& version) {
+  TRY(program(version));
+  auto pod_record = TRY(record());
+  if (pod_record.active == version) return {};
+  pod_record.make_active(version);
+  return write_record(pod_record);
+}
+
+Result<void> TemporaryPodExecutor::revert() {
+  auto pod_record = TRY(record());
+  if (pod_record.previous.empty()) {
+    return Error(ErrorCode::not_found, node_.name + ": there is no previous release");
+  }
+  pod_record.active = pod_record.previous;
+  return write_record(pod_record);
+}
+
+Result<plan::fs::path> TemporaryPodExecutor::program(const std::string& version) {
+  const auto pod_record = TRY(record());
+  const auto staged = pod_record.releases.find(version);
+  if (staged != pod_record.releases.end()) return plan::fs::path(kImagePrefix + staged->second);
+  return Error(ErrorCode::not_found,
+               fmt::format("{}: release {} is not staged", node_.name, version));
+}
+
+// Deletes a terminated Pod of the same name first.
+Result<base::ProcessId> TemporaryPodExecutor::start(const StartSpec& spec) {
+  const auto pod_record = TRY(record());
+  const auto staged = pod_record.releases.find(pod_record.active);
+  if (staged == pod_record.releases.end())
+    return Error(ErrorCode::not_found, node_.name + ": no release is active");
+  auto server_pod = temporary_;
+  server_pod.image = staged->second;
+  server_pod.args = spec.args;
+  const auto secret = TRY(find("secret"));
+  for (const auto& [file, text] : (*secret)["data"].fields())
+    server_pod.files.push_back(file);
+  const auto stateful_set = TRY(set());
+  PodStartTimeout timeout;
+  for (auto existing = TRY(current_pod()); !existing.name.empty(); existing = TRY(current_pod())) {
+    if (existing.running && !existing.terminating) return pod_error("already running");
+    if (timeout.has_expired())
+      return pod_error("still being deleted after " + timeout.max_duration());
+    if (!existing.terminating) TRY(kubectl_.remove(existing.object));
+    std::this_thread::sleep_for(kTemporaryPodPollInterval);
+  }
+  for (const auto& object :
+       {service_of(stateful_set, server_pod), pod_of(stateful_set, server_pod)}) {
+    const auto created = kubectl_.create(object);
+    if (!created && created.error().code != ErrorCode::protocol)
+      return Error(created.error()).in(node_.name);
+  }
+  return wait_until_running();
+}
+
+Result<base::ProcessId> TemporaryPodExecutor::wait_until_running() {
+  PodStartTimeout timeout;
+  for (;;) {
+    const auto pod = TRY(current_pod());
+    if (pod.running) return process_of(pod);
+    if (pod.name.empty()) return pod_error("deleted during startup");
+    if (timeout.has_failed(pod)) {
+      const auto lines = pod.exited ? last_output(kMaxTemporaryPodErrorLines) : std::string();
+      return pod_error(fmt::format("failed to start: {}{}", pod.message, format_last_lines(lines)));
+    }
+    std::this_thread::sleep_for(kTemporaryPodPollInterval);
+  }
+}
+
+// The server is the first process of its container, because the Pod does not share processes.
+Result<void> TemporaryPodExecutor::signal(Signal signal, const base::ProcessId& expected) {
+  const auto pod = TRY(current_pod());
+  if (!pod.running || process_of(pod) != expected)
+    return Error(ErrorCode::not_found, node_.name + ": the server has exited or was replaced");
+  const auto result = kubectl_.run({"exec",
+                                    pod.name,
+                                    "-c",
+                                    temporary_.container,
+                                    "--",
+                                    "nats-server",
+                                    "--signal",
+                                    fmt::format("{}=1", signal_name(signal))});
+  const bool is_graceful = signal == Signal::lame_duck || !stops_server(signal);
+  if (is_graceful) return result ? Result<void>() : Error(result.error()).in(node_.name);
+  return kubectl_.remove(
+      pod.object,
+      signal == Signal::kill ? std::optional(kMinTemporaryPodGracePeriod) : std::nullopt);
+}
+
+Result<bool> TemporaryPodExecutor::runs(const base::ProcessId& id) {
+  const auto pod = TRY(current_pod());
+  return pod.running && process_of(pod) == id;
+}
+
+std::string TemporaryPodExecutor::last_output(int lines) {
+  const auto text = kubectl_.run(
+      {"logs", temporary_.name, "-c", temporary_.container, fmt::format("--tail={}", lines)});
+  return text ? std::string(base::trim(*text)) : std::string();
+}
+
+// Runs the command in a trial Pod, which does not have the files of the temporary node.
+Result<base::CommandResult> TemporaryPodExecutor::run(const base::Command& command) {
+  for (const auto& word : command.argv) {
+    if (word.starts_with(temporary_.dir.string() + "/"))
+      return pod_error(word + " exists only in the Pod");
+  }
+  return model_.run(command);
+}
+
+Result<void> TemporaryPodExecutor::remove_all() {
+  for (const auto* kind : {"pod", "service", "secret"}) {
+    if (const auto found = TRY(find(kind))) TRY(kubectl_.remove(*found));
+  }
+  return {};
+}
+
+Result<void> TemporaryPodExecutor::forget() {
+  if (TRY(current_pod()).running) return pod_error("the server is still running");
+  TRY(remove_all());
+  return remove_lease_object(kubectl_, lease_of(temporary_.name));
+}
+
+Result<std::string> TemporaryPodExecutor::read_file(const plan::fs::path& file) {
+  if (file.parent_path() != temporary_.dir) return model_.read_file(file);
+  const auto secret = TRY(find("secret"));
+  const auto text = secret ? (*secret)["data"][file.filename().string()].text() : std::string();
+  if (!text.empty()) return base::from_base64(text);
+  return Error(ErrorCode::not_found,
+               fmt::format("{}: not in Secret {}", file.string(), temporary_.name));
+}
+
+Result<void> TemporaryPodExecutor::write_file(const plan::fs::path& file,
+                                              const std::string& text,
+                                              bool /*secret*/) {
+  if (file.parent_path() != temporary_.dir)
+    return pod_error(file.string() + ": files are written to " + temporary_.dir.string() + " only");
+  return change_secret([&](Json& secret) {
+    auto data = secret["data"].is_null() ? Json::object() : secret["data"];
+    data.set(file.filename().string(), base::to_base64(text));
+    secret.set("data", data);
+  });
+}
+
+Result<void> TemporaryPodExecutor::remove_file(const plan::fs::path& file) {
+  const auto secret = TRY(find("secret"));
+  if (!secret) return remove_all();
+  auto left = Json::object();
+  for (const auto& [name, text] : (*secret)["data"].fields()) {
+    if (temporary_.dir / name != file) left.set(name, text);
+  }
+  if (left.fields().empty()) return remove_all();
+  return change_secret([&](Json& updated) { updated.set("data", left); });
+}
+
+Result<ServerContext> TemporaryPodExecutor::context() {
+  return model_.context();
+}
+
+Result<std::optional<Executor::Lease>> TemporaryPodExecutor::read_lease() {
+  return read_lease_object(kubectl_, lease_of(temporary_.name));
+}
+
+Result<void> TemporaryPodExecutor::take_lease(const Lease& lease, base::WallTime now) {
+  auto taken = take_lease_object(kubectl_, lease_of(temporary_.name), lease, now);
+  if (!taken) return std::move(taken).error().in(node_.name);
+  return {};
+}
+
+Result<void> TemporaryPodExecutor::release_lease(const std::string& owner) {
+  const auto held = TRY(read_lease());
+  if (!held || held->owner != owner) return {};
+  return remove_lease_object(kubectl_, lease_of(temporary_.name));
+}
+
+}  // namespace platform

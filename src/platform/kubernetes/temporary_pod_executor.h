@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "platform/executor.h"
+#include "platform/kubernetes/kubectl.h"
+#include "platform/kubernetes/kubernetes_executor.h"
+#include "platform/kubernetes/pod.h"
+#include "platform/kubernetes/temporary_pod.h"
+
+#include <functional>
+#include <optional>
+#include <string>
+
+// Executor for the temporary node in a separate Pod. The Pod is modeled on those of a StatefulSet
+// (temporary_pod.h), with the users of their config and their secrets, but without their storage.
+//
+//   stage     like the executor of the StatefulSet's Pod that is the model
+//   start     creates the Service and the Pod, which is not restarted when its server exits
+//   signal    uses `nats-server --signal`; stop signals other than lame duck then delete the Pod
+//   forget    deletes Pod, Service, Secret and lease; so does remove_file() for the last file
+//
+// DIR is in the Pod. write_file() stores files in the Secret and must be called before start(). The
+// Secret is deleted last, so an interrupted cleanup can be completed, also from another host.
+namespace platform {
+
+class TemporaryPodExecutor final : public Executor {
+ public:
+  explicit TemporaryPodExecutor(const plan::Node& node);
+
+  base::Result<Facts> facts() override;
+  base::Result<ServerContext> context() override;  // that of the servers it is modeled on
+  base::Result<std::vector<AuditFinding>> audit() override;
+  base::Result<void> stage(const plan::Release& release) override;
+  base::Result<void> adopt(const std::string& running_version) override;
+  base::Result<void> activate(const std::string& version) override;
+  base::Result<void> revert() override;
+  base::Result<base::ProcessId> start(const StartSpec& spec) override;
+  base::Result<void> signal(Signal signal, const base::ProcessId& expected) override;
+  base::Result<bool> runs(const base::ProcessId& id) override;
+  std::string last_output(int lines) override;
+  base::Result<base::CommandResult> run(const base::Command& command) override;
+  base::Result<plan::fs::path> program(const std::string& version) override;
+  base::Result<void> forget() override;
+  base::Result<std::string> read_file(const plan::fs::path& file) override;
+  base::Result<void> write_file(const plan::fs::path& file,
+                                const std::string& text,
+                                bool secret) override;
+  base::Result<void> remove_file(const plan::fs::path& file) override;
+  base::Result<void> take_lease(const Lease& lease, base::WallTime now) override;
+  base::Result<std::optional<Lease>> read_lease() override;
+  base::Result<void> release_lease(const std::string& owner) override;
+
+ private:
+  base::Result<StatefulSet> set();
+  base::Result<std::optional<base::Json>> find(const std::string& kind);
+  base::Result<Pod> current_pod();
+  base::Result<PodRecord> record();
+  // Applies `change` to the current Secret; retries after concurrent changes.
+  base::Result<void> change_secret(const std::function<void(base::Json& secret)>& change);
+  base::Result<void> write_record(const PodRecord& record);
+  base::Result<base::ProcessId> wait_until_running();
+  base::Result<void> remove_all();
+  base::Error pod_error(const std::string& what) const;
+
+  plan::Node node_;
+  TemporaryPod temporary_;
+  Kubectl kubectl_;
+  KubernetesExecutor model_;  // executor of the Pod that is the model
+};
+
+}  // namespace platform

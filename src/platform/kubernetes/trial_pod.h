@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "platform/kubernetes/pod.h"
+
+#include <string>
+#include <vector>
+
+// A temporary Pod that runs a release's binary to determine its version or to validate a config.
+// Pure.
+namespace platform {
+
+// Prefix that marks an image in place of a binary: "image:nats:2.10.27".
+constexpr const char* kImagePrefix = "image:";
+
+// label of every trial Pod; its value is the Pod that the trial is for
+constexpr const char* kTrialLabel = "natsctl/trial";
+constexpr const char* kTrialContainer = "trial";
+
+struct Trial {
+  std::string name;
+  std::string target_pod;  // the Pod whose release is tried
+  std::string container;   // name of the container in the template
+  std::string image;
+  std::vector<std::string> args;
+  std::string node_name = {};  // the Kubernetes node to run on; empty: selected by the scheduler
+};
+
+// Builds a Pod like those of the StatefulSet (pod_template_parts.h). It is not restarted,
+// terminates by itself, and has none of the template's labels, so that no Service selects it.
+base::Json trial_pod(const StatefulSet& set, const Trial& trial);
+
+}  // namespace platform

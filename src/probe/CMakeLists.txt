@@ -1,0 +1,1 @@
+module(probe DEPENDS base plan net PkgConfig::nats)

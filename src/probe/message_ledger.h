@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/clock.h"
+#include "base/json.h"
+#include "probe/request_ledger.h"
+
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <set>
+#include <string>
+#include <vector>
+
+// Records which numbered messages were sent, confirmed and received, and evaluates loss and gaps.
+// Performs no I/O: the probe and the tests report events to it.
+namespace probe {
+
+// Statistics of one group of subscribers.
+struct ReceptionStats {
+  int subscribers = 0;
+  std::int64_t received = 0;        // messages, counted once per subscriber
+  std::int64_t lost = 0;            // confirmed to the publisher but not received by a subscriber
+  std::int64_t duplicated = 0;      // received again over the same connection
+  base::nanoseconds longest_gap{};  // longest time without a message at one subscriber
+  int gap_subscriber = 0;           // that subscriber; 1 is the first of its kind, 0: none
+  base::nanoseconds gap_start{};    // start of the gap, relative to the first message sent
+  base::nanoseconds slowest{};      // maximum latency from the first send to the arrival
+
+  bool operator==(const ReceptionStats&) const = default;
+};
+
+struct ProbeResult {
+  std::int64_t sent = 0;       // number of messages sent, without resends
+  std::int64_t confirmed = 0;  // number of messages confirmed by a server
+  std::int64_t resent = 0;     // number of resends after a missing confirmation
+  // Handover subscribers, which connect to the next server first: must not lose messages.
+  ReceptionStats handover;
+  ReceptionStats plain;  // subscribers with library defaults, like ordinary clients
+  std::vector<std::int64_t> lost_numbers;  // lost by handover subscribers; the first hundred
+  RequestStats handover_requests;          // handover requesters and responders
+  RequestStats plain_requests;             // requesters and responders with library defaults
+
+  std::int64_t unconfirmed() const { return sent - confirmed; }
+
+  // Merges the result of another probe. Its subscribers and requesters are numbered after the
+  // existing ones.
+  ProbeResult& operator+=(const ProbeResult& other);
+
+  base::Json to_json() const;
+  static ProbeResult from_json(const base::Json& json);
+  bool operator==(const ProbeResult&) const = default;
+};
+
+// Thread-safe.
+class MessageLedger {
+ public:
+  enum class Kind { handover, plain };
+
+  // How long a confirmed message may be in flight before it counts as lost while the probe is
+  // running.
+  static constexpr base::nanoseconds kArrivalTimeout = std::chrono::seconds(5);
+
+  // `steps`, if any, is notified of every message and must outlive the ledger.
+  explicit MessageLedger(StepLedger* steps = nullptr) : steps_(steps) {}
+
+  // Returns its number; it is expected to receive all later messages.
+  int add_subscriber(Kind kind);
+  std::int64_t next_number(base::Time now);  // starts at 0
+  void resent(std::int64_t count);
+  void confirmed(std::int64_t number, base::Time now);
+  void received(int subscriber, int connection, std::int64_t number, base::Time now);
+
+  // Records a message without a number, which proves that the subscriber is reachable from the
+  // server where it was published. Interest takes a moment to propagate through a cluster; messages
+  // sent before that do not count as lost.
+  void greeted(int subscriber, const std::string& greeting);
+  // Returns whether every subscriber of the kind has received the greeting.
+  bool is_greeted_by_all(const std::string& greeting, Kind kind) const;
+
+  // With `final`, every missing message counts as lost.
+  ProbeResult result(base::Time now, bool final) const;
+
+  // Returns whether every subscriber has received all confirmed messages.
+  bool complete() const;
+
+ private:
+  struct SentMessage {
+    base::Time sent = {};
+    base::Time confirmed = {};
+    bool is_confirmed = false;
+  };
+
+  struct Subscriber {
+    Kind kind;
+    std::size_t step_receiver = 0;  // its ID in the step ledger
+    std::int64_t from = 0;          // first number that it is expected to receive
+    std::vector<bool> has = {};     // by number
+    std::map<int, std::vector<bool>> by_connection = {};  // by connection and number
+    std::int64_t received = 0;
+    std::int64_t duplicated = 0;
+    base::Time last = {};
+    base::nanoseconds longest_gap{};
+    base::Time gap_start{};
+    base::nanoseconds slowest{};
+  };
+
+  StepLedger* steps_;
+  mutable std::mutex mutex_;
+  std::vector<SentMessage> sent_messages_;
+  std::vector<Subscriber> subscribers_;
+  std::map<std::string, std::set<int>> greetings_;  // subscribers that received each greeting
+  std::int64_t resent_ = 0;
+  std::int64_t confirmed_ = 0;
+};
+
+}  // namespace probe

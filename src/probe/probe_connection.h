@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/clock.h"
+#include "net/nats_connection.h"
+
+#include <atomic>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+// Server selection of the probe's handover clients, which connect to the new server before they
+// leave the old one. See traffic_probe.h.
+namespace probe {
+
+// Name prefix of all probe clients, which distinguishes them from the clients of applications.
+inline constexpr std::string_view kProbeName = "natsctl probe";
+// These do not change servers by themselves.
+inline constexpr const char* kPlainName = "natsctl probe, plain";
+
+// Candidate servers, and facts known about them.
+struct ServerList {
+  std::vector<std::string> urls;
+  plan::Auth auth;
+  std::string subject;
+};
+
+// Connection to one server, without reconnects.
+struct ProbeConnection {
+  std::size_t server = 0;  // index in the list
+  // The server is in lame duck mode, or the connection is lost.
+  std::shared_ptr<std::atomic<bool>> leaving;
+  std::unique_ptr<net::NatsConnection> connection;
+
+  bool is_usable() const { return !leaving->load(); }
+};
+
+base::Result<ProbeConnection> open_probe_connection(const ServerList& servers,
+                                                    std::size_t server,
+                                                    const std::string& name);
+
+// Selects the servers of a client. Each client has a home server and returns there whenever it is
+// available, so that every server has clients of each kind again soon after its start.
+class ServerSelector {
+ public:
+  // How often a client on another server checks whether its home server is available.
+  static constexpr base::nanoseconds kHomeRetryInterval = std::chrono::seconds(1);
+
+  // The list and the clock must outlive the selector. `home` may be any number; it is taken modulo
+  // the size of the list.
+  ServerSelector(const ServerList& servers, base::Clock& clock, std::size_t home, std::string name);
+
+  std::size_t home() const { return home_; }
+
+  // Connects to the first available server that `is_eligible`, round robin: the first call starts at
+  // the home server, later ones after the server connected last. Returns the error of the last
+  // attempt if none is available.
+  template <class Predicate>
+  base::Result<ProbeConnection> connect_next(const Predicate& is_eligible) {
+    base::Error last(base::ErrorCode::not_found, "no other server available");
+    for (std::size_t tries = 0; tries < servers_.urls.size(); ++tries) {
+      const auto server = (next_ + tries) % servers_.urls.size();
+      if (!is_eligible(server)) continue;
+      auto link = open_probe_connection(servers_, server, name_);
+      if (link) {
+        next_ = server + 1;
+        return link;
+      }
+      last = std::move(link).error();
+    }
+    return last;
+  }
+
+  // Connects to the home server if it is available and an attempt is due.
+  std::optional<ProbeConnection> connect_home();
+
+ private:
+  const ServerList& servers_;
+  base::Clock& clock_;
+  std::size_t home_;
+  std::string name_;
+  std::size_t next_;
+  base::Time retry_at_ = {};
+};
+
+}  // namespace probe

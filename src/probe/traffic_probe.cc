@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "probe/traffic_probe.h"
+
+#include "probe/confirmed_publisher.h"
+#include "probe/handover_requests.h"
+#include "probe/handover_subscriber.h"
+#include "probe/plain_client.h"
+
+#include <thread>
+
+#include <fmt/core.h>
+#include <unistd.h>
+
+namespace probe {
+
+namespace {
+
+constexpr auto kMaintainInterval = std::chrono::milliseconds(20);
+constexpr auto kMeshTimeout = std::chrono::seconds(10);         // routes are dialed every second
+constexpr auto kConfirmationTimeout = std::chrono::seconds(5);  // for the last confirmations
+constexpr auto kArrivalTimeout = std::chrono::seconds(2);
+
+// Schedule of one of `count` clients that share a rate, offset so that all together send evenly.
+struct Schedule {
+  base::Time first;
+  base::nanoseconds interval{};
+
+  Schedule(base::Time start, int rate, std::size_t index, std::size_t count) {
+    const auto interval_per_message =
+        base::nanoseconds(std::chrono::seconds(1)) / std::max(1, rate);
+    interval = interval_per_message * static_cast<std::int64_t>(count);
+    first = start + interval_per_message * static_cast<std::int64_t>(index);
+  }
+
+  std::int64_t due(base::Time now) const { return now < first ? 0 : 1 + (now - first) / interval; }
+};
+
+}  // namespace
+
+struct TrafficProbe::State {
+  State(ProbeSettings s, base::Clock& c)
+      : settings(std::move(s)), clock(c), ledger(settings.steps), requests(settings.steps) {}
+
+  ProbeSettings settings;
+  base::Clock& clock;
+  ServerList servers;
+  MessageLedger ledger;
+  RequestLedger requests;
+  std::vector<std::unique_ptr<HandoverSubscriber>> subscribers;
+  std::vector<std::unique_ptr<PlainClient>> plain_clients;
+  std::vector<std::unique_ptr<HandoverResponder>> responders;
+  std::vector<std::unique_ptr<HandoverRequester>> requesters;
+  std::vector<std::unique_ptr<ConfirmedPublisher>> publishers;
+  // Destroyed first, so that the threads stop before the clients they use.
+  std::vector<std::jthread> maintenance_threads;
+  std::vector<std::jthread> sender_threads;
+
+  base::Result<void> connect() {
+    const auto clients_per_kind = settings.subscribers > 0
+                                      ? static_cast<std::size_t>(settings.subscribers)
+                                      : servers.urls.size();
+    const bool sends_requests = settings.requests > 0;
+    for (std::size_t home = 0; home < clients_per_kind; ++home) {
+      subscribers.push_back(std::make_unique<HandoverSubscriber>(servers, ledger, clock, home));
+      TRY(subscribers.back()->start());
+      plain_clients.push_back(
+          TRY(PlainClient::connect(servers, clock, ledger, sends_requests ? &requests : nullptr)));
+      publishers.push_back(std::make_unique<ConfirmedPublisher>(servers, ledger, clock, home));
+      TRY(publishers.back()->start());
+      if (!sends_requests) continue;
+      responders.push_back(std::make_unique<HandoverResponder>(servers, clock, home));
+      TRY(responders.back()->start());
+    }
+    TRY(wait_for_subscriptions());
+    for (std::size_t home = 0; sends_requests && home < clients_per_kind; ++home) {
+      requesters.push_back(std::make_unique<HandoverRequester>(servers, requests, clock, home));
+      TRY(requesters.back()->start());
+    }
+    return {};
+  }
+
+  base::Result<void> wait_for_subscriptions() {
+    const auto end = clock.now() + kMeshTimeout;
+    for (std::size_t i = 0; i < publishers.size(); ++i) {
+      const auto greeting = fmt::format("publisher {}", i);
+      for (;;) {
+        TRY(publishers[i]->greet(greeting));
+        if (ledger.is_greeted_by_all(greeting, MessageLedger::Kind::handover) &&
+            ledger.is_greeted_by_all(greeting, MessageLedger::Kind::plain))
+          break;
+        if (clock.now() > end) {
+          return base::Error(base::ErrorCode::timeout,
+                             "not every subscriber receives messages on " + servers.subject);
+        }
+        clock.wait(kMaintainInterval, {});
+      }
+    }
+    return {};
+  }
+
+  // Sends one message per interval; after a delay, all that are due.
+  void send_at_rate(ConfirmedPublisher& publisher,
+                    const Schedule& schedule,
+                    const std::stop_token& stop) {
+    std::int64_t sent = 0;
+    do {
+      const auto due = schedule.due(clock.now());
+      if (due > sent) publisher.send(static_cast<int>(due - sent));
+      sent = std::max(sent, due);
+    } while (clock.wait(until_next(schedule), stop));
+    drain(publisher);
+  }
+
+  base::nanoseconds until_next(const Schedule& schedule) const {
+    const auto now = clock.now();
+    const base::Time next = schedule.first + schedule.interval * schedule.due(now);
+    return std::max<base::nanoseconds>(next - now, std::chrono::milliseconds(1));
+  }
+
+  // Waits for outstanding confirmations; what is unconfirmed afterwards stays so.
+  void drain(ConfirmedPublisher& publisher) {
+    const auto end = clock.now() + kConfirmationTimeout;
+    for (;;) {
+      publisher.send(0);
+      if (publisher.all_confirmed() || clock.now() >= end) return;
+      clock.wait(kMaintainInterval, {});
+    }
+  }
+
+  // Sends one request at a time and skips those that became due during a slow one.
+  template <class Requester>
+  void request_at_rate(Requester& requester,
+                       const Schedule& schedule,
+                       const std::stop_token& stop) {
+    while (clock.wait(until_next(schedule), stop))
+      requester.send_request();
+  }
+
+  template <class Client>
+  void maintain(std::vector<std::unique_ptr<Client>>& clients) {
+    for (auto& client : clients) {
+      maintenance_threads.emplace_back([this, &client = *client](const std::stop_token& stop) {
+        while (clock.wait(kMaintainInterval, stop))
+          client.maintain();
+      });
+    }
+  }
+
+  void start_threads() {
+    const auto now = clock.now();
+    maintain(subscribers);
+    maintain(responders);
+    for (std::size_t i = 0; i < publishers.size(); ++i) {
+      const Schedule schedule(now, settings.rate, i, publishers.size());
+      sender_threads.emplace_back(
+          [this, &client = *publishers[i], schedule](const std::stop_token& stop) {
+            send_at_rate(client, schedule, stop);
+          });
+    }
+    for (std::size_t i = 0; i < requesters.size(); ++i) {
+      const Schedule schedule(now, settings.requests, i, requesters.size());
+      sender_threads.emplace_back(
+          [this, &client = *requesters[i], schedule](const std::stop_token& stop) {
+            request_at_rate(client, schedule, stop);
+          });
+      sender_threads.emplace_back(
+          [this, &client = *plain_clients[i], schedule](const std::stop_token& stop) {
+            request_at_rate(client, schedule, stop);
+          });
+    }
+  }
+
+  static void stop_threads(std::vector<std::jthread>& threads) {
+    for (auto& thread : threads)
+      thread.request_stop();
+    threads.clear();
+  }
+
+  ProbeResult result(bool final) const {
+    auto result = ledger.result(clock.now(), final);
+    result.handover_requests = requests.result(RequestLedger::Kind::handover);
+    result.plain_requests = requests.result(RequestLedger::Kind::plain);
+    return result;
+  }
+};
+
+std::vector<ProbeSettings> probe_settings(const plan::Plan& plan) {
+  std::vector<ProbeSettings> all;
+  const auto clusters = plan.clusters();
+  for (const auto& cluster : clusters) {
+    auto settings = probe_settings(plan, cluster);
+    if (settings.servers.size() > 1 || clusters.size() == 1) all.push_back(std::move(settings));
+  }
+  return all;
+}
+
+ProbeSettings probe_settings(const plan::Plan& plan, const std::string& cluster) {
+  ProbeSettings settings;
+  for (const auto* node : plan.nodes_of_cluster(cluster))
+    settings.servers.push_back(node->client);
+  if (plan.temp_node && plan.cluster_of(plan.temp_node->node.name) == cluster)
+    settings.servers.push_back(plan.temp_node->node.client);
+  settings.auth = plan.auth;
+  if (!plan.probe) return settings;
+  settings.rate = plan.probe->rate;
+  settings.subscribers = plan.probe->subscribers;
+  settings.requests = plan.probe->requests;
+  if (plan.probe->auth.empty()) return settings;
+  settings.auth = plan.probe->auth;
+  if (settings.auth.ca.empty())
+    settings.auth.ca = plan.auth.ca;  // same default as for `system_auth`
+  return settings;
+}
+
+TrafficProbe::TrafficProbe(std::unique_ptr<State> state) : state_(std::move(state)) {}
+
+TrafficProbe::~TrafficProbe() {
+  State::stop_threads(state_->sender_threads);
+  State::stop_threads(state_->maintenance_threads);
+}
+
+base::Result<std::unique_ptr<TrafficProbe>> TrafficProbe::start(const ProbeSettings& settings,
+                                                                base::Clock& clock) {
+  auto state = std::make_unique<State>(settings, clock);
+  for (const auto& server : settings.servers)
+    state->servers.urls.push_back(net::client_url(server));
+  state->servers.auth = settings.auth;
+  state->servers.subject = settings.subject;
+  if (settings.subject.empty()) {
+    state->servers.subject =
+        fmt::format("_natsctl.probe.{}.{}", ::getpid(), clock.wall().time_since_epoch().count());
+  }
+  if (auto connected = state->connect(); !connected)
+    return std::move(connected).error().in("probe");
+  state->start_threads();
+  return std::unique_ptr<TrafficProbe>(new TrafficProbe(std::move(state)));
+}
+
+ProbeResult TrafficProbe::result() const {
+  return state_->result(false);
+}
+
+ProbeResult TrafficProbe::finish() {
+  State::stop_threads(state_->sender_threads);
+  const auto end = state_->clock.now() + kArrivalTimeout;
+  while (!state_->ledger.complete() && state_->clock.now() < end)
+    state_->clock.wait(kMaintainInterval, {});
+  return state_->result(true);
+}
+
+}  // namespace probe

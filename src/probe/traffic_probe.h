@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/clock.h"
+#include "plan/plan.h"
+#include "probe/message_ledger.h"
+
+#include <memory>
+#include <string>
+#include <vector>
+
+// Synthetic traffic that measures loss and gaps during a change. Publishers send numbered messages
+// at a fixed rate and subscribers count them; requesters send requests and responders answer them.
+//
+// A message is confirmed when the server has answered a PING sent after it. A publisher resends
+// unconfirmed messages on its next connection, sends no new ones while a full window is
+// unconfirmed, and leaves a server in lame duck mode.
+//
+// A handover subscriber is subscribed on two servers at once and drops duplicates. When one of them
+// enters lame duck mode or is lost, it subscribes on a third one before it leaves: it must not lose
+// any message. Handover requesters and responders change servers likewise; a responder first
+// answers its pending requests. A plain client does all of this over one connection with the
+// library's defaults.
+//
+// Every server of the plan is the home of a publisher, a handover subscriber, a responder and a
+// requester, including the temporary node once it listens. They connect there whenever it is
+// available and return after a restart.
+//
+// Threads: one for each of these clients, in addition to libnats's. start(), result() and finish()
+// must be called from the owner's thread.
+namespace probe {
+
+struct ProbeSettings {
+  std::vector<plan::Address> servers;
+  plan::Auth auth;
+  int rate = 50;                // messages per second, total of all publishers
+  int subscribers = 0;          // also the number of each other kind of client; 0: one per server
+  int requests = 10;            // per second, total of each kind of requester
+  std::string subject;          // empty: a unique subject
+  StepLedger* steps = nullptr;  // also records the traffic, if set; must outlive the probe
+};
+
+// Returns the probes for a plan: one for each cluster that has another server available while one
+// is restarted. There are no probes between clusters: such messages depend on a single gateway or
+// leaf node connection, which closes with either of its servers, and prove nothing about an
+// upgrade.
+std::vector<ProbeSettings> probe_settings(const plan::Plan& plan);
+ProbeSettings probe_settings(const plan::Plan& plan, const std::string& cluster);
+
+class TrafficProbe {
+ public:
+  // Returns when the publishers and all subscribers are connected, or with the first error.
+  static base::Result<std::unique_ptr<TrafficProbe>> start(const ProbeSettings& settings,
+                                                           base::Clock& clock);
+  ~TrafficProbe();
+
+  ProbeResult result() const;
+
+  // Stops the traffic, waits up to five seconds for confirmations and then two for arrivals, and
+  // returns the final result.
+  ProbeResult finish();
+
+ private:
+  struct State;
+  explicit TrafficProbe(std::unique_ptr<State> state);
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace probe

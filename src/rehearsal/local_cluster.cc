@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rehearsal/local_cluster.h"
+
+#include "actions/server.h"
+#include "base/text.h"
+#include "cluster/snapshot_summary.h"
+#include "config/temp_node_config.h"
+#include "gates/gate_waiter.h"
+#include "release/complete_releases.h"
+
+#include <algorithm>
+#include <map>
+
+#include <fmt/core.h>
+
+namespace rehearsal {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
+
+constexpr base::nanoseconds kMeshTimeout =
+    std::chrono::minutes(1);  // routes are dialed every second
+constexpr base::nanoseconds kMetaLeaderTimeout = std::chrono::seconds(15);  // takes up to 9 s
+
+// A Context for actions outside a playbook.
+struct LocalContext {
+  playbook::Step step;
+  cluster::Baseline before;
+  actions::Context context;
+
+  LocalContext(LocalCluster& cluster, const std::string& node)
+      : step{.id = node + "/local", .action = {}, .node = node, .args = {}, .gate = {}},
+        context{.plan = cluster.plan,
+                .step = step,
+                .before = before,
+                .executors = cluster.executors,
+                .poller = cluster.poller,
+                .clock = cluster.clock,
+                .stop = cluster.stop,
+                .run_id = {},
+                .temp_node_expected = false,
+                .report_progress = cluster.report_progress} {}
+};
+
+Result<void> start_member(LocalCluster& cluster, const plan::Node& node) {
+  LocalContext local(cluster, node.name);
+  auto* executor = TRY(actions::executor_of(local.context, node.name));
+  const auto facts = TRY(executor->facts());
+  if (facts.running) {
+    cluster.report_progress(
+        fmt::format("{}: already running (process {})", node.name, facts.running->id.pid));
+    return {};
+  }
+  const auto own = cluster.releases.find(node.name);
+  const auto& release = own == cluster.releases.end() ? cluster.plan.release_of(node) : own->second;
+  TRY(release::stage(*executor, release, node));
+  TRY(executor->activate(release.version));
+  return actions::start_and_wait(local.context, node);
+}
+
+// Returns whether the server knows the leader of JetStream's meta group and is one of its current
+// peers.
+bool follows(const cluster::Sample& sample, const nats::MetaCluster& leading) {
+  const auto& meta = sample.jetstream->jsz.meta_cluster;
+  if (!meta || meta->leader.empty()) return false;
+  const auto& name = sample.varz->server_name;
+  const auto& peers = leading.replicas;
+  return name == leading.leader || std::any_of(peers.begin(), peers.end(), [&](const auto& peer) {
+           return peer.name == name && peer.current;
+         });
+}
+
+// Returns a member that is missing from JetStream's meta group. It may know no leader, or all
+// servers may report themselves healthy in a group of two, which cannot place a stream with three
+// replicas. Observed with nats-server 2.10.27 on a busy host in one of fifteen starts; lost_raft_responses.h
+// describes a cause.
+const plan::Node* find_isolated_node(const LocalCluster& cluster) {
+  const auto now = cluster.poller.latest();
+  std::vector<std::pair<const plan::Node*, const cluster::Sample*>> members;
+  std::map<std::string, const nats::MetaCluster*> leading;  // by domain, as reported by the leader
+  for (const auto& node : cluster.plan.nodes) {
+    const auto* sample = now.find(node.name);
+    if (!sample || !sample->varz || !sample->jetstream || !cluster::is_clustered(*sample)) continue;
+    members.emplace_back(&node, sample);
+    const auto& meta = sample->jetstream->jsz.meta_cluster;
+    if (meta && meta->leader == sample->varz->server_name)
+      leading[cluster::domain_of(*sample)] = &*meta;
+  }
+  for (const auto& [node, sample] : members) {
+    const auto leader = leading.find(cluster::domain_of(*sample));
+    if (leader != leading.end() && !follows(*sample, *leader->second)) return node;
+  }
+  return nullptr;
+}
+
+Result<void> wait_for_mesh(LocalCluster& cluster) {
+  constexpr int kMaxRestarts = 3;  // a restart can be affected, too
+  playbook::Step step{.id = "cluster/up", .action = "up", .node = {}, .args = {}, .gate = {}};
+  step.gate = playbook::Gate{
+      .name = "cluster-up",
+      .conditions = {"full-mesh", "healthz-ok", "gateways-connected", "meta-peers-current"},
+      .stable_for = {},
+      .timeout = kMeshTimeout};
+  const cluster::Baseline no_baseline;
+  gates::GateRequest request{
+      .plan = cluster.plan, .step = step, .before = no_baseline, .stop = cluster.stop};
+  gates::GateWaiter waiter(cluster.clock, [&] { return cluster.poller.poll_now(); });
+  for (int restarts = 0;; ++restarts) {
+    const auto started = cluster.clock.now();
+    const plan::Node* isolated = nullptr;
+    request.find_failure = [&]() -> std::string {
+      if (restarts < kMaxRestarts && cluster.clock.now() - started >= kMetaLeaderTimeout)
+        isolated = find_isolated_node(cluster);
+      return isolated ? isolated->name + ": missing from the JetStream meta group" : "";
+    };
+    const auto result = waiter.wait(request);
+    if (!isolated) return result.status(*step.gate);
+    cluster.report_progress(fmt::format("{}; restarting it", result.failure));
+    LocalContext local(cluster, isolated->name);
+    local.before[isolated->name] =
+        cluster::node_baseline(isolated->name, cluster.poller.poll_now());
+    TRY(actions::restart(local.context, *isolated));
+  }
+}
+
+Result<void> stop_server(LocalCluster& cluster, const plan::Node& node) {
+  LocalContext local(cluster, node.name);
+  local.before[node.name] = cluster::node_baseline(node.name, cluster.poller.poll_now(node.name));
+  auto* executor = TRY(actions::executor_of(local.context, node.name));
+  const auto server = actions::verified_server(local.context, node);
+  if (server) {
+    TRY(actions::stop_with_escalation(local.context, node, server->id));
+    cluster.report_progress(node.name + " stopped");
+  } else if (server.error().code != ErrorCode::not_found) {
+    return server.error();
+  }
+  return executor->forget();
+}
+
+}  // namespace
+
+Result<void> up(LocalCluster& cluster) {
+  for (const auto& node : cluster.plan.nodes) {
+    if (cluster.stop.stop_requested()) return Error(ErrorCode::canceled, "interrupted");
+    TRY(start_member(cluster, node));
+  }
+  TRY(wait_for_mesh(cluster));
+  const auto clusters = cluster.plan.clusters().size();
+  cluster.report_progress(fmt::format(
+      "{} running in {}",
+      base::count_of(cluster.plan.nodes.size(), "server"),
+      clusters == 1 ? std::string("one cluster") : fmt::format("{} clusters", clusters)));
+  return {};
+}
+
+Result<void> down(LocalCluster& cluster) {
+  std::vector<std::string> errors;
+  const auto note = [&](const Result<void>& done) {
+    if (!done) errors.push_back(done.error().what);
+  };
+  if (cluster.plan.temp_node) {
+    const auto& temp = *cluster.plan.temp_node;
+    if (const auto at = cluster.executors.find(temp.node.name); at != cluster.executors.end()) {
+      note(config::remove_temp_config(*at->second, temp));
+      note(stop_server(cluster, temp.node));
+    }
+  }
+  for (const auto& node : cluster.plan.nodes)
+    note(stop_server(cluster, node));
+  if (errors.empty()) return {};
+  return Error(ErrorCode::refused, base::join(errors, "; "));
+}
+
+}  // namespace rehearsal

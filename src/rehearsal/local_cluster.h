@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/clock.h"
+#include "checks/preflight.h"
+#include "cluster/poller.h"
+
+#include <functional>
+#include <map>
+#include <stop_token>
+#include <string>
+
+// `natsctl up` and `natsctl down`: run the plan's servers as processes on this host.
+namespace rehearsal {
+
+// The input of both functions. Referenced objects must outlive the call.
+struct LocalCluster {
+  const plan::Plan& plan;
+  checks::Executors& executors;
+  cluster::Poller& poller;  // polls every member
+  base::Clock& clock;
+  std::stop_token stop;
+  std::function<void(const std::string& sentence)> report_progress;
+  // Releases that up() starts instead of the plan's, by node.
+  std::map<std::string, plan::Release> releases = {};
+};
+
+// Starts every member that is not running, with the plan's release, and returns when they form one
+// cluster. Running members are not changed, except that a member missing from JetStream's meta
+// group is restarted once. If a member fails to start, the error contains its last output; the
+// others keep running.
+base::Result<void> up(LocalCluster& cluster);
+
+// Stops all members and the temporary node, and removes natsctl's files for them.
+base::Result<void> down(LocalCluster& cluster);
+
+}  // namespace rehearsal

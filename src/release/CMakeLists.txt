@@ -1,0 +1,1 @@
+module(release DEPENDS base plan net platform config checks ZLIB::ZLIB)

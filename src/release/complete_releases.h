@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "checks/preflight.h"
+#include "release/release_download.h"
+
+#include <vector>
+
+namespace release {
+
+// Determines what a plan leaves open about the release, and sets Node::release accordingly:
+// - without release.binary, the official binary of the version for each host's platform, downloaded
+//   if it is not in the cache yet;
+// - without release.image, the image that each container or Pod runs, with the release's version.
+// Skips nodes that already run the version or whose release is complete, so repeated calls are
+// cheap. Does not change the cluster. Returns an error for each binary or image that is needed and
+// cannot be determined; unreachable hosts are skipped, because other checks report them.
+std::vector<checks::Finding> complete_releases(plan::Plan& plan,
+                                               const cluster::Snapshot& now,
+                                               checks::Executors& executors,
+                                               DownloadOptions options = {});
+
+// Returns whether the release has the binary or the image that the node needs.
+bool is_complete(const plan::Release& release, const plan::Node& node);
+
+// Stages a release for a node. If the release is incomplete, it must be staged already, as it is on
+// a node that runs it, or when a run is resumed without a network.
+base::Result<void> stage(platform::Executor& executor,
+                         const plan::Release& release,
+                         const plan::Node& node);
+
+}  // namespace release

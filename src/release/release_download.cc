@@ -1,0 +1,295 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "release/release_download.h"
+
+#include "base/clock.h"
+#include "base/digest.h"
+#include "base/environment.h"
+#include "base/files.h"
+#include "base/process.h"
+#include "base/tar.h"
+#include "base/text.h"
+#include "base/units.h"
+#include "net/http_client.h"
+#include "platform/host/host_response.h"
+#include "platform/version_line.h"
+
+#include <algorithm>
+#include <cctype>
+#include <mutex>
+
+#include <fmt/core.h>
+#include <sys/utsname.h>
+#include <zlib.h>
+
+namespace release {
+
+namespace fs = std::filesystem;
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
+
+constexpr const char* kChecksums = "SHA256SUMS";
+constexpr std::size_t kMaxArchive = 256 * 1024 * 1024;  // nats-server 2.14: 7 MB, unpacked 20 MB
+constexpr std::chrono::seconds kProgressInterval(5);
+
+fs::path cache_directory() {
+  const auto cache = base::environment_variable("XDG_CACHE_HOME");
+  const auto home = fs::path(base::environment_variable("HOME"));
+  return fs::absolute((cache.empty() ? home / ".cache" : fs::path(cache)) / "natsctl/releases");
+}
+
+// The names of a release's files, in the cache and on the download page.
+struct ReleaseFiles {
+  std::string tag;      // "v2.14.7"
+  std::string archive;  // "nats-server-v2.14.7-linux-amd64.tar.gz"
+  fs::path directory;   // the release's directory in the cache
+  std::string binary;   // "nats-server-v2.14.7-linux-amd64/nats-server"
+
+  ReleaseFiles(const std::string& version, const Platform& platform)
+      : tag("v" + version), directory(cache_directory() / tag) {
+    const auto name = fmt::format("nats-server-{}-{}", tag, platform.text());
+    archive = name + ".tar.gz";
+    binary = name + "/nats-server";
+  }
+
+  // Contains the digest of the unpacked binary.
+  fs::path digest_file() const { return directory / (binary + ".sha256"); }
+};
+
+// A version is part of paths and URLs.
+bool is_version(const std::string& version) {
+  return !version.empty() && version.front() != '.' &&
+         std::all_of(version.begin(), version.end(), [](unsigned char letter) {
+           return std::isalnum(letter) != 0 ||
+                  std::string_view(".-+_").find(static_cast<char>(letter)) !=
+                      std::string_view::npos;
+         });
+}
+
+// Returns the digest of a file in the output of sha256sum; empty if it is not listed.
+std::string digest_in(const std::string& checksums, const std::string& file) {
+  for (const auto& line : base::split(checksums, '\n')) {
+    const auto text = base::trim(line);
+    const auto space = text.find(' ');
+    if (space == std::string_view::npos) continue;
+    auto name = base::trim(text.substr(space));
+    if (name.starts_with('*')) name.remove_prefix(1);  // read in binary mode
+    if (name == file) return base::lower(text.substr(0, space));
+  }
+  return {};
+}
+
+// Returns the platforms of the archives in SHA256SUMS: "linux-amd64, linux-arm64".
+std::string platforms_in(const std::string& checksums, const std::string& tag) {
+  const auto prefix = fmt::format("nats-server-{}-", tag);
+  const std::string suffix = ".tar.gz";
+  std::vector<std::string> platforms;
+  for (const auto& line : base::split(checksums, '\n')) {
+    const auto at = line.find(prefix);
+    const auto end = line.find(suffix);
+    if (at == std::string::npos || end == std::string::npos) continue;
+    platforms.push_back(line.substr(at + prefix.size(), end - at - prefix.size()));
+  }
+  return base::join(platforms, ", ");
+}
+
+// Decompresses a gzip file.
+Result<std::string> gunzip(const fs::path& file) {
+  const std::unique_ptr<gzFile_s, int (*)(gzFile)> input(::gzopen(file.c_str(), "rb"), ::gzclose);
+  std::string text;
+  std::string buffer(256 * 1024, '\0');
+  int count = 0;
+  while (input && text.size() <= kMaxArchive &&
+         (count = ::gzread(input.get(), buffer.data(), static_cast<unsigned>(buffer.size()))) > 0)
+    text.append(buffer, 0, static_cast<std::size_t>(count));
+  if (!input || count != 0) return Error(ErrorCode::io, file.string() + ": cannot be decompressed");
+  return text;
+}
+
+// Fetches one version for one platform into the cache.
+class Fetch {
+ public:
+  Fetch(std::string version, const Platform& platform, const DownloadOptions& options)
+      : version_(std::move(version)),
+        platform_(platform),
+        options_(options),
+        files_(version_, platform),
+        base_url_(options.mirror.empty() ? base::environment_variable("NATSCTL_RELEASE_MIRROR")
+                                         : options.mirror) {
+    if (base_url_.empty()) base_url_ = kOfficialReleases;
+    while (base_url_.ends_with('/'))
+      base_url_.pop_back();
+  }
+
+  Result<ReleaseBinary> run() const {
+    const auto authority = base_url_.substr(0, base_url_.find('/', base_url_.find("://") + 3));
+    if (authority.find('@') != std::string::npos)
+      return download_error(ErrorCode::invalid, "the URL of a mirror must not contain a password");
+    if (!is_archive_cached()) TRY(download_archive());
+    return unpack();
+  }
+
+ private:
+  Error download_error(ErrorCode code, const std::string& reason) const {
+    return {code,
+            fmt::format("nats-server {} for {}: {}; alternatives: the path of the binary in "
+                        "release.binary, a mirror in release.mirror, or {} and {} in {}",
+                        version_,
+                        platform_.text(),
+                        reason,
+                        files_.archive,
+                        kChecksums,
+                        files_.directory.string())};
+  }
+
+  bool is_archive_cached() const {
+    const auto checksums = base::read_file(files_.directory / kChecksums);
+    const auto digest = base::sha256_of_file(files_.directory / files_.archive);
+    return checksums && digest && *digest == digest_in(*checksums, files_.archive);
+  }
+
+  std::string url(const std::string& file) const {
+    return fmt::format("{}/{}/{}", base_url_, files_.tag, file);
+  }
+
+  Result<std::string> get(const std::string& file) const {
+    const auto clock = base::system_clock();
+    auto last = clock->now();
+    const auto progress = [&](std::uint64_t received, std::uint64_t total) {
+      if (options_.on_progress && clock->now() - last >= kProgressInterval) {
+        last = clock->now();
+        options_.on_progress(fmt::format(
+            "{}: {} of {}", file, base::format_bytes(received), base::format_bytes(total)));
+      }
+      return !options_.stop.stop_requested();
+    };
+    auto response =
+        net::download({.url = url(file), .max_bytes = kMaxArchive, .progress = progress});
+    if (options_.stop.stop_requested())
+      return Error(ErrorCode::canceled, "the download of " + file + " was canceled");
+    if (response.failure != net::HttpResponse::Failure::none) {
+      return download_error(
+          ErrorCode::io,
+          fmt::format("{} cannot be downloaded: {}; check the network and $https_proxy",
+                      url(file),
+                      response.body));
+    }
+    if (response.status == 404) {
+      return download_error(ErrorCode::not_found,
+                            url(file) + " does not exist (404); correct release.version");
+    }
+    if (response.status != 200) {
+      return download_error(ErrorCode::io,
+                            fmt::format("{} returned status {}", url(file), response.status));
+    }
+    return std::move(response.body);
+  }
+
+  Result<void> download_archive() const {
+    if (options_.on_progress) {
+      options_.on_progress(fmt::format(
+          "downloading nats-server {} for {} from {}", version_, platform_.text(), url("")));
+    }
+    const auto checksums = TRY(get(kChecksums));
+    const auto expected = digest_in(checksums, files_.archive);
+    if (expected.empty()) {
+      return download_error(ErrorCode::not_found,
+                            fmt::format("{} lists no archive for this platform, only for {}",
+                                        url(kChecksums),
+                                        platforms_in(checksums, files_.tag)));
+    }
+    const auto archive = TRY(get(files_.archive));
+    if (const auto digest = base::sha256(archive); digest != expected) {
+      return download_error(
+          ErrorCode::invalid,
+          fmt::format(
+              "{} has the SHA-256 {}, but {} lists {}; the download was discarded; try again",
+              url(files_.archive),
+              digest,
+              kChecksums,
+              expected));
+    }
+    TRY(store(files_.directory / files_.archive, archive));
+    return store(files_.directory / kChecksums, checksums);
+  }
+
+  Result<void> store(const fs::path& file,
+                     const std::string& text,
+                     base::FileMode mode = base::FileMode::shared) const {
+    auto stored = base::create_directory(file.parent_path());
+    if (stored) stored = base::write_file(file, text, mode);
+    if (stored) return {};
+    return Error(
+        ErrorCode::io,
+        stored.error().what + "; free disk space, or set $XDG_CACHE_HOME to another directory");
+  }
+
+  Result<ReleaseBinary> unpack() const {
+    const auto archive = files_.directory / files_.archive;
+    const auto binary = base::read_tar(TRY(gunzip(archive)), files_.binary);
+    if (!binary)
+      return download_error(ErrorCode::protocol,
+                            archive.string() + " does not contain " + files_.binary);
+    const auto file = files_.directory / files_.binary;
+    TRY(store(file, binary->text, base::FileMode::executable));
+    if (auto checked = check_version(file); !checked) {
+      std::error_code ignored;
+      fs::remove(file, ignored);
+      fs::remove(archive, ignored);
+      return std::move(checked).error();
+    }
+    const auto digest = base::sha256(binary->text);
+    TRY(store(files_.digest_file(), digest + "\n"));
+    return ReleaseBinary{file, digest};
+  }
+
+  // Binaries for other platforms report their version on their node.
+  Result<void> check_version(const fs::path& file) const {
+    if (platform_ != this_platform()) return {};
+    const auto result = TRY(base::run_command({{file.string(), "-v"}, std::chrono::seconds(10)}));
+    if (platform::version_in(result.output) == version_) return {};
+    return download_error(
+        ErrorCode::invalid,
+        fmt::format("{} -v reports '{}'", file.string(), base::trim(result.output).substr(0, 100)));
+  }
+
+  const std::string version_;
+  const Platform platform_;
+  const DownloadOptions& options_;
+  const ReleaseFiles files_;
+  std::string base_url_;
+};
+
+}  // namespace
+
+Platform this_platform() {
+  utsname system{};
+  ::uname(&system);
+  return {base::lower(system.sysname), platform::go_arch(system.machine)};
+}
+
+std::optional<ReleaseBinary> cached_release(const std::string& version, const Platform& platform) {
+  if (!is_version(version)) return std::nullopt;
+  const ReleaseFiles files(version, platform);
+  const auto recorded = base::read_file(files.digest_file());
+  const auto file = files.directory / files.binary;
+  const auto digest = base::sha256_of_file(file);
+  if (!recorded || !digest || base::trim(*recorded) != *digest) return std::nullopt;
+  return ReleaseBinary{file, *digest};
+}
+
+Result<ReleaseBinary> fetch_release(const std::string& version,
+                                    const Platform& platform,
+                                    const DownloadOptions& options) {
+  if (!is_version(version))
+    return Error(ErrorCode::invalid, fmt::format("invalid version '{}'", version));
+  static std::mutex mutex;  // threads would otherwise download the same archive twice
+  const std::lock_guard guard(mutex);
+  if (auto cached = cached_release(version, platform)) return *std::move(cached);
+  return Fetch(version, platform, options).run();
+}
+
+}  // namespace release

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/result.h"
+
+#include <filesystem>
+#include <functional>
+#include <optional>
+#include <stop_token>
+#include <string>
+
+// Downloads official nats-server releases and keeps them in the user's cache directory, which has
+// the same layout as the download page:
+//
+//   ~/.cache/natsctl/releases/v2.14.7/SHA256SUMS
+//   ~/.cache/natsctl/releases/v2.14.7/nats-server-v2.14.7-linux-amd64.tar.gz
+//   ~/.cache/natsctl/releases/v2.14.7/nats-server-v2.14.7-linux-amd64/nats-server
+//
+// The two files of the project can also be placed there by hand. Several natsctl processes can use
+// the cache at the same time.
+//
+// Source: nats-server's .goreleaser.yml.
+namespace release {
+
+constexpr const char* kOfficialReleases =
+    "https://github.com/nats-io/nats-server/releases/download";
+
+// An operating system and an architecture, as in Facts and in the names of release archives.
+struct Platform {
+  std::string os = {};    // "linux"
+  std::string arch = {};  // "amd64", "arm64", "arm7"
+
+  std::string text() const { return os + "-" + arch; }
+
+  auto operator<=>(const Platform&) const = default;
+};
+
+// The platform of this host.
+Platform this_platform();
+
+struct DownloadOptions {
+  // Base URL of a mirror with the layout of kOfficialReleases. Empty: $NATSCTL_RELEASE_MIRROR, else
+  // kOfficialReleases.
+  std::string mirror = {};
+  // Receives a message before a download and every few seconds during it.
+  std::function<void(const std::string&)> on_progress = nullptr;
+  std::stop_token stop = {};  // cancels a download
+};
+
+struct ReleaseBinary {
+  std::filesystem::path file;  // absolute path of the executable; stays in the cache
+  std::string sha256;          // lower-case hex
+};
+
+// Returns the nats-server binary of a version ("2.14.7") for a platform. Downloads it if it is not
+// in the cache or is damaged there. The archive is verified with the SHA256SUMS of the release, and
+// the version with the binary itself if it is for this host. Follows redirects, verifies TLS
+// certificates with the system's certificates (or $SSL_CERT_FILE), and uses $https_proxy.
+//
+// Errors contain the URL and a remedy, and leave nothing in the cache: not_found if the release or
+// its archive for the platform does not exist, invalid for a wrong checksum or version, canceled
+// after `stop`, io for everything else.
+//
+// Thread-safe. Concurrent calls wait for each other.
+base::Result<ReleaseBinary> fetch_release(const std::string& version,
+                                          const Platform& platform,
+                                          const DownloadOptions& options = {});
+
+// Returns the binary if it is in the cache and undamaged. Does not use the network.
+std::optional<ReleaseBinary> cached_release(const std::string& version, const Platform& platform);
+
+}  // namespace release

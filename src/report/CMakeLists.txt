@@ -1,1 +1,0 @@
-module(report DEPENDS base plan playbook run)

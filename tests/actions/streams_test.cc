@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "actions/verify_content.h"
+#include "cluster/replication.h"
+#include "tests/support/jetstream_fixture.h"
+
+#include <doctest/doctest.h>
+
+using namespace jetstream_fixture;
+
+namespace {
+
+// A stream of 1000 bytes with one replica and a consumer, on servers with enough space.
+struct SingleReplica {
+  using Change = std::function<void(nats::AccountDetail&, nats::StreamDetail&)>;
+
+  // Returns the obstacle, "kept online" or "not selected".
+  std::string decision(const Change& change = [](auto&, auto&) {}) {
+    fixture.show([&](const std::string&, nats::Jsz& jsz) {
+      jsz.config.max_storage = jsz.config.max_memory = space;
+      for (auto& account : jsz.account_details) {
+        for (auto& stream : account.stream_detail) {
+          stream.state.bytes = 1000;
+          change(account, stream);
+        }
+      }
+    });
+    auto now = fixture.now();
+    for (const auto& [node, version] : versions)
+      now.nodes.at(node).varz->version = version;
+    const auto candidates = cluster::replication_candidates(fixture.plan, now);
+    if (candidates.empty()) return "not selected";
+    return candidates.front().obstacle.empty() ? "kept online" : candidates.front().obstacle;
+  }
+
+  JetStreamFixture fixture{
+      FakeStream{.copies = {"D"}, .leader = "D", .replicas = 1, .consumers = {{}}}};
+  std::uint64_t space = 1'000'000;
+  std::map<std::string, std::string> versions;
+};
+
+}  // namespace
+
+TEST_SUITE("streams") {
+  TEST_CASE_FIXTURE(SingleReplica, "by default, what the plan does not give up is kept online") {
+    auto& policy = fixture.plan.policy.jetstream;
+    CHECK(decision() == "kept online");
+    CHECK(cluster::observe(fixture.plan, fixture.now()).replication.disk == 2000);
+    policy.accept_offline = {"*"};
+    CHECK(decision() == "not selected");
+    fixture.stream().storage = "memory";
+    CHECK(decision() == "kept online");
+    policy.accept_loss = {"*"};
+    CHECK(decision() == "not selected");
+    policy.keep_online.emplace().emplace_back("APP/*");
+    CHECK(decision() == "kept online");
+  }
+
+  TEST_CASE_FIXTURE(SingleReplica, "replicas are added only where there is room for them") {
+    CHECK(has(decision([](auto& account, auto&) { account.reserved_storage = 2000; }),
+              "the account's limit"));
+    CHECK(has(decision([](auto&, auto& stream) {
+                stream.config.placement = *base::Json::parse(R"({"tags":["ssd"]})");
+              }),
+              "fewer than three"));
+    space = 1000;
+    CHECK(decision() == "not enough JetStream disk space on A");
+  }
+
+  TEST_CASE_FIXTURE(SingleReplica, "replicas are not added where servers are known to fail") {
+    const auto mirror = [](auto&, auto& stream) { stream.config.mirror = base::Json::object(); };
+    const auto queue = [](auto&, auto& stream) { stream.config.retention = "workqueue"; };
+    CHECK(decision(mirror) == "kept online");
+    fixture.plan.release.version = "2.15.1";
+    CHECK(has(decision(mirror), "panic"));
+    CHECK(decision(queue) == "kept online");
+    CHECK(has(decision([](auto&, auto& stream) {
+                stream.consumer_detail.front().config.durable_name.clear();
+              }),
+              "ephemeral"));
+    versions["A"] = "2.9.10";
+    CHECK(has(decision([](auto&, auto& stream) { stream.config.storage = "memory"; }), "with 2.9"));
+    versions["A"] = "2.15.1";
+    CHECK(has(decision(), "two leaders"));
+    versions["B"] = versions["D"] = "2.15.1";
+    CHECK(has(decision(queue), "work queue"));
+  }
+
+  TEST_CASE_FIXTURE(SingleReplica,
+                    "a consumer is not scaled up by releases that would lose its acknowledgments") {
+    versions["D"] = "2.9.10";
+    CHECK(has(decision(), "acknowledged messages again"));
+    CHECK(decision([](auto&, auto& stream) { stream.consumer_detail.clear(); }) == "kept online");
+    fixture.plan.policy.jetstream.keep_online.emplace().emplace_back("*");
+    CHECK(has(decision(), "acknowledged messages again"));
+    versions["D"] = "2.9.16";
+    CHECK(decision() == "kept online");
+  }
+
+  TEST_CASE("between two readings a message may be removed, but neither change nor appear") {
+    const actions::ReplicaContent earlier{"on A", 4, {{1, 11}, {3, 33}}};
+    const auto compare = [&](std::vector<actions::ReplicaContent::Message> messages) {
+      const auto removed = actions::compare_content(earlier, {"on B", 5, std::move(messages)});
+      return removed ? std::to_string(*removed) + " removed" : removed.error().what;
+    };
+    CHECK(compare({{1, 11}, {3, 33}, {5, 55}}) == "0 removed");
+    CHECK(compare({{3, 33}}) == "1 removed");
+    CHECK(compare({{1, 11}, {3, 34}}) == "message 3 on B differs from the one on A");
+    CHECK(compare({{1, 11}, {2, 22}}) == "message 2 exists on B, but not on A");
+    CHECK(compare({{4, 44}}) == "message 4 exists on B, but not on A");
+  }
+}

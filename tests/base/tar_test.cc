@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/tar.h"
+
+#include "base/files.h"
+#include "base/process.h"
+#include "tests/support/temp_dir.h"
+
+#include <doctest/doctest.h>
+
+namespace {
+
+std::string tar(const std::vector<std::string>& words) {
+  base::Command command{{"tar"}};
+  command.argv.insert(command.argv.end(), words.begin(), words.end());
+  const auto outcome = base::run_command(command);
+  REQUIRE_MESSAGE((outcome && outcome->ok()), (outcome ? outcome->output : ""));
+  return outcome->output;
+}
+
+}  // namespace
+
+TEST_SUITE("exec: archives of one file") {
+  TEST_CASE("tar reads what is written, whatever its length") {
+    for (const std::size_t length : {0U, 1U, 511U, 512U, 513U, 100'000U}) {
+      CAPTURE(length);
+      const support::TempDir dir;
+      const std::string text(length, 'x');
+      const auto archive = base::write_tar(
+          {.name = "it's a.conf", .text = text, .mode = 0640, .owner = 7, .group = 9});
+      const auto file = dir.file("archive.tar", archive);
+      CHECK(tar({"-tvf", file.string()}).starts_with("-rw-r----- 7/9"));
+      CHECK(tar({"-xOf", file.string(), "it's a.conf"}) == text);
+      const auto back = base::read_tar(archive);
+      REQUIRE(back);
+      CHECK(back->name == "it's a.conf");
+      CHECK(back->text == text);
+      CHECK(back->mode == 0640);
+      CHECK(back->owner == 7);
+    }
+  }
+
+  TEST_CASE("what tar writes is read: files, links, and names that need a header of their own") {
+    const support::TempDir dir;
+    dir.file("nats.conf", "port: 4222\n");
+    std::filesystem::create_symlink("nats.conf", dir / "link");
+    const auto archive_of = [&](const std::string& format, const std::string& name) {
+      tar({"-C", dir.path().string(), "--format=" + format, "-cf", (dir / "t").string(), name});
+      return base::read_tar(*base::read_file(dir / "t"));
+    };
+    for (const auto* format : {"ustar", "pax", "gnu"}) {
+      CAPTURE(format);
+      const auto file = archive_of(format, "nats.conf");
+      REQUIRE(file);
+      CHECK(file->text == "port: 4222\n");
+      CHECK(file->link == "");
+      const auto link = archive_of(format, "link");
+      REQUIRE(link);
+      CHECK(link->link == "nats.conf");
+    }
+  }
+
+  TEST_CASE("a directory, a truncated archive and other data are rejected") {
+    const support::TempDir dir;
+    std::filesystem::create_directory(dir / "sub");
+    tar({"-C", dir.path().string(), "-cf", (dir / "t").string(), "sub"});
+    CHECK_FALSE(base::read_tar(*base::read_file(dir / "t")));
+    const auto whole = base::write_tar({.name = "a", .text = std::string(2000, 'x')});
+    CHECK_FALSE(base::read_tar(whole.substr(0, 1000)));
+    CHECK_FALSE(base::read_tar(""));
+    CHECK_FALSE(base::read_tar("<html>"));
+    CHECK_FALSE(base::read_tar(std::string(1024, '\0')));
+  }
+}

@@ -1,0 +1,1 @@
+tests(checks_tests DEPENDS release config checks actions test_support)

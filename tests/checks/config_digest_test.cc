@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "checks/config_digest.h"
+
+#include "tests/support/fake_executor.h"
+
+#include <doctest/doctest.h>
+
+namespace {
+
+// The output of 2.15.1.
+constexpr const char* kAnswer =
+    "nats-server: configuration file a.conf is valid "
+    "(sha256:82ba6fb8d95d3c923ee3327d5e1a810761715fa13439130338682963f40f916c)\n";
+constexpr const char* kDigest =
+    "sha256:82ba6fb8d95d3c923ee3327d5e1a810761715fa13439130338682963f40f916c";
+
+struct TestHost {
+  support::FakeExecutor executor{"A", std::make_shared<std::vector<std::string>>()};
+  plan::Node node;
+  nats::Varz varz;
+
+  TestHost() {
+    node.name = "A";
+    node.config = "/etc/a.conf";
+    executor.files["/etc/a.conf"] = "port: 4222\n";
+    executor.state.active_release = "2.15.1";
+    executor.state.releases = {"2.15.1"};
+    executor.outcome.output = kAnswer;
+    varz.config_digest = kDigest;
+  }
+
+  std::string unmet() { return checks::config_mismatch(executor, node, varz); }
+};
+
+}  // namespace
+
+TEST_SUITE("actions: config digest") {
+  TEST_CASE("the config digest is read from the output of -t since 2.11") {
+    CHECK(checks::digest_in(kAnswer) == kDigest);
+    CHECK(checks::digest_in("nats-server: configuration file a.conf is valid\n").empty());
+    CHECK(checks::digest_in("").empty());
+  }
+
+  TEST_CASE("a server started with another file has a different digest") {
+    TestHost host;
+    CHECK(host.unmet().empty());
+    host.varz.config_digest = "sha256:0000000000000000";
+    CHECK(host.unmet() ==
+          "its running config differs from /etc/a.conf: sha256:000000000000, on disk "
+          "sha256:82ba6fb8d95d");
+  }
+
+  TEST_CASE("digests are not compared if one is unavailable") {
+    TestHost host;
+    host.varz.config_digest = "sha256:0000000000000000";
+    host.executor.files["/etc/a.conf"] = "port: $PORT\n";  // depends on the server's environment
+    CHECK(host.unmet().empty());
+    host.executor.files["/etc/a.conf"] = "port: 4222\n";
+    host.executor.outcome.output = "nats-server: configuration file a.conf is valid\n";
+    CHECK(host.unmet().empty());
+    host.varz.config_digest.reset();
+    CHECK(host.unmet().empty());
+  }
+
+  TEST_CASE("a config load by reload or start is detected with the server's own clock") {
+    using namespace std::chrono_literals;
+    nats::Varz varz;
+    varz.server_id = "NA1";
+    varz.start = base::WallTime(1000h);
+    varz.config_load_time = varz.start;
+    const cluster::NodeBaseline before{.server_id = "NA1", .up = 60s};
+    CHECK_FALSE(checks::has_loaded_since(before, varz));
+    varz.config_load_time = varz.start + 59s;  // the reload was already complete
+    CHECK_FALSE(checks::has_loaded_since(before, varz));
+    varz.config_load_time = varz.start + 61s;
+    CHECK(checks::has_loaded_since(before, varz));
+    varz = {.server_id = "NB2"};
+    CHECK(checks::has_loaded_since(before, varz));
+  }
+}

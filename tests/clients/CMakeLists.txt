@@ -1,0 +1,1 @@
+tests(clients_tests DEPENDS probe clients test_support)

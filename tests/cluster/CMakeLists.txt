@@ -1,0 +1,1 @@
+tests(cluster_tests DEPENDS net cluster test_support)

@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/poller.h"
+
+#include "cluster/sample_history.h"
+#include "cluster/snapshot_summary.h"
+#include "tests/support/eventually.h"
+#include "tests/support/fake_cluster.h"
+
+#include <doctest/doctest.h>
+
+using namespace std::chrono_literals;
+
+namespace {
+
+struct PollerFixture {
+  support::FakeCluster cluster{{"A", "B"}};
+  std::unique_ptr<base::Clock> clock = base::system_clock();
+  cluster::Poller poller{*clock};
+
+  PollerFixture() {
+    cluster.serve();
+    for (const auto& node : cluster.plan().nodes)
+      poller.add(node);
+  }
+};
+
+}  // namespace
+
+TEST_SUITE("monitor: poller") {
+  TEST_CASE("poll_now returns samples taken after the call") {
+    PollerFixture fixture;
+    support::eventually("A answers",
+                        [&] { return fixture.poller.poll_now().nodes["A"].varz.has_value(); });
+    fixture.cluster.change("A", [](auto& a) { a.restart("2.10.28"); });
+    const auto requested_at = fixture.clock->now();
+    const auto seen = fixture.poller.poll_now();
+    CHECK(seen.nodes.at("A").varz->version == "2.10.28");
+    CHECK(seen.nodes.at("A").taken >= requested_at);
+    const auto view = cluster::observe(fixture.cluster.plan(), seen);
+    CHECK(view.nodes.at("A").server_id == "A-2");
+    CHECK(view.nodes.at("A").remotes == 1);
+    CHECK(view.nodes.at("A").healthy);
+  }
+
+  TEST_CASE(
+      "a stopped server is distinguished from an unresponsive one, and neither delays others") {
+    PollerFixture fixture;
+    support::eventually("both answer", [&] {
+      const auto seen = fixture.poller.poll_now();
+      return seen.nodes.at("A").varz && seen.nodes.at("B").varz;
+    });
+    fixture.cluster.change("A", [](auto& a) { a.up = false; });
+    support::eventually("A has ended",
+                        [&] { return fixture.poller.poll_now().nodes["A"].refused; });
+    CHECK(fixture.poller.latest().nodes["A"].error == "connection refused");
+    CHECK_FALSE(fixture.poller.latest().nodes["A"].varz);
+
+    fixture.cluster.change("B", [](auto& b) { b.hangs = true; });
+    const auto started = fixture.clock->now();
+    support::eventually("B is silent", [&] { return !fixture.poller.poll_now().nodes["B"].varz; });
+    CHECK(fixture.clock->now() - started < 5s);
+    CHECK_FALSE(fixture.poller.latest().nodes["B"].refused);
+    CHECK(fixture.poller.latest().nodes["B"].error.find("no response") != std::string::npos);
+  }
+
+  TEST_CASE("the error text of an unhealthy server is kept on every release") {
+    for (const auto* version : {"2.9.10", "2.10.27"}) {
+      PollerFixture fixture;
+      fixture.cluster.change("A", [&](auto& a) {
+        a.version = version;
+        a.healthy = false;
+      });
+      support::eventually("A answers",
+                          [&] { return fixture.poller.poll_now().nodes["A"].healthz.has_value(); });
+      const auto seen = fixture.poller.latest().nodes["A"];
+      CHECK_FALSE(seen.healthz->ok());
+      CHECK(seen.healthz->error.find("failed to be ready") != std::string::npos);
+      CHECK(seen.error.empty());
+    }
+  }
+
+  TEST_CASE("all pages of /jsz are read, only from servers with JetStream") {
+    PollerFixture fixture;
+    nats::Jsz jsz;
+    jsz.meta_cluster = nats::MetaCluster{.leader = "A"};
+    constexpr std::size_t kAccounts = 600;
+    for (std::size_t i = 0; i < kAccounts; ++i)
+      jsz.account_details.push_back({.name = std::to_string(i)});
+    fixture.cluster.change("A", [&](auto& a) { a.jsz = jsz; });
+    support::eventually("two samples of A",
+                        [&] { return fixture.poller.poll_now().nodes["A"].jetstream_before; });
+    const auto seen = fixture.poller.latest();
+    const auto& a = seen.nodes.at("A");
+    REQUIRE(a.jetstream->jsz.account_details.size() == kAccounts);
+    CHECK(a.jetstream->jsz.account_details.back().name == std::to_string(kAccounts - 1));
+    CHECK(a.jetstream->requested >= a.jetstream_before->taken);
+    CHECK_FALSE(seen.nodes.at("B").jetstream);
+    const auto view = cluster::observe(fixture.cluster.plan(), seen);
+    CHECK(view.nodes.at("A").meta_leader);
+    CHECK_FALSE(view.nodes.at("B").meta_leader);
+  }
+
+  TEST_CASE("the sample history is cleared when the process changes") {
+    PollerFixture fixture;
+    fixture.cluster.change("A", [](auto& a) { a.jsz = nats::Jsz{}; });
+    support::eventually("A has two samples", [&] {
+      const auto a = fixture.poller.poll_now().nodes["A"];
+      return a.jetstream_before && a.previous_poll;
+    });
+    fixture.cluster.change("A", [](auto& a) { a.restart("2.10.28"); });
+    const auto a = fixture.poller.poll_now().nodes["A"];
+    REQUIRE(a.jetstream);
+    CHECK(a.jetstream->jsz.server_id == "A-2");
+    CHECK_FALSE(a.jetstream_before);
+    CHECK_FALSE(a.previous_poll);
+  }
+
+  TEST_CASE("a node that is no longer polled has no sample") {
+    PollerFixture fixture;
+    fixture.poller.poll_now();
+    fixture.poller.remove("A");
+    CHECK(fixture.poller.poll_now().find("A") == nullptr);
+  }
+}
+
+TEST_SUITE("monitor: sample history") {
+  // Samples of a server that answers JetStream requests immediately.
+  struct SampleFixture {
+    cluster::SampleHistory memory;
+    base::Time now = base::Time(1h);
+
+    cluster::Sample poll_now(const std::string& id, std::int64_t slow_consumers = 0) {
+      cluster::Sample sample;
+      sample.varz.emplace().server_id = id;
+      sample.varz->slow_consumers = slow_consumers;
+      sample.taken = now;
+      memory.complete(sample);
+      return sample;
+    }
+  };
+
+  TEST_CASE("rejected clients are polled for some seconds after new connections") {
+    SampleFixture samples;
+    nats::Varz varz;
+    varz.server_id = "A-1";
+    const auto requested_at = [&](std::optional<std::int64_t> total) {
+      varz.total_connections = total;
+      const bool expected = samples.memory.needs_refused_clients(varz, samples.now);
+      if (expected) samples.memory.store_refused_clients(std::set<std::string>{"app"});
+      return expected;
+    };
+    CHECK(requested_at(7));
+    samples.now += 6s;
+    CHECK_FALSE(requested_at(7));
+    CHECK(samples.poll_now("A-1").refused_clients == std::set<std::string>{"app"});
+    CHECK(requested_at(8));
+    samples.now += 5s;
+    CHECK(requested_at(8));  // a login may have been late
+    samples.now += 1s;
+    CHECK_FALSE(requested_at(8));
+    samples.memory.store_refused_clients(std::nullopt);  // no response
+    CHECK(requested_at(8));
+    varz.server_id = "A-2";  // restarted
+    CHECK(requested_at(8));
+    CHECK_FALSE(samples.poll_now("A-1").refused_clients);
+    samples.now += 6s;
+    CHECK(requested_at(std::nullopt));  // unknown number of connections
+  }
+
+  TEST_CASE("the JetStream poll interval grows with the cost of the response") {
+    SampleFixture samples;
+    CHECK(samples.memory.needs_jetstream("A-1", samples.now));
+    samples.memory.store_jetstream({samples.now, samples.now, {.server_id = "A-1"}}, 10s);
+    CHECK(samples.poll_now("A-1").jetstream);
+    CHECK_FALSE(samples.memory.needs_jetstream("A-1", samples.now + 9s));
+    CHECK(samples.memory.needs_jetstream("A-1", samples.now + 10s));
+    CHECK(samples.memory.needs_jetstream("A-2", samples.now));  // restarted
+    samples.memory.clear_jetstream();                           // no response
+    CHECK_FALSE(samples.poll_now("A-1").jetstream);
+    CHECK(samples.memory.needs_jetstream("A-1", samples.now));
+  }
+
+  TEST_CASE("older samples are thinned out gradually") {
+    SampleFixture samples;
+    const auto keep = [&] {
+      samples.memory.store_jetstream({samples.now, samples.now, {.server_id = "A-1"}}, 0s);
+    };
+    for (int i = 0; i < 1000; ++i, samples.now += 250ms)
+      keep();
+    const auto sample = samples.poll_now("A-1");
+    const auto& earlier = sample.jetstream_earlier;
+    CHECK(earlier.size() < 12);
+    for (const auto age : {2s, 8s, 40s}) {
+      CAPTURE(age.count());
+      CHECK(std::any_of(earlier.begin(), earlier.end(), [&](const auto& earlier_sample) {
+        return earlier_sample->taken < samples.now - age &&
+               earlier_sample->taken > samples.now - 4 * age;
+      }));
+    }
+    CHECK(std::is_sorted(earlier.begin(), earlier.end(), [](const auto& a, const auto& b) {
+      return a->taken > b->taken;
+    }));
+    CHECK(earlier.back()->taken >= samples.now - cluster::SampleHistory::kHistoryWindow - 1s);
+  }
+
+  TEST_CASE("a sample refers to the previous sample and to one from some seconds ago") {
+    SampleFixture samples;
+    CHECK_FALSE(samples.poll_now("A-1", 1).previous_poll);
+    samples.now += 3s;
+    samples.poll_now("A-1", 2);
+    samples.now += 1s;
+    auto sample = samples.poll_now("A-1", 3);
+    REQUIRE(sample.oldest_poll);
+    CHECK(sample.previous_poll->slow_consumers == 2);
+    CHECK(sample.oldest_poll->slow_consumers == 1);
+    samples.now += 3s;
+    CHECK(samples.poll_now("A-1", 4).oldest_poll->slow_consumers == 2);
+  }
+}

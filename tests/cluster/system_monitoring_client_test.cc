@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/poller.h"
+#include "cluster/snapshot_summary.h"
+#include "net/nats_connection.h"
+#include "tests/support/eventually.h"
+#include "tests/support/ports.h"
+#include "tests/support/three_servers.h"
+#include "tests/support/wire.h"
+
+#include <csignal>
+#include <set>
+
+#include <doctest/doctest.h>
+
+using namespace std::chrono_literals;
+using support::Release;
+using support::ThreeServers;
+
+namespace {
+
+plan::Node node_of(const support::ServerProcess& server, bool over_http) {
+  plan::Node node{.name = server.name()};
+  node.client = {"127.0.0.1", server.port()};
+  node.route = {"127.0.0.1", server.cluster_port()};
+  if (over_http) node.monitor = {"127.0.0.1", server.monitor_port()};
+  return node;
+}
+
+std::unique_ptr<net::NatsConnection> client(const ThreeServers& servers, const std::string& name) {
+  net::ConnectSettings settings;
+  settings.servers = {servers.urls().front()};
+  settings.name = name;
+  settings.reconnect = net::ConnectSettings::Reconnect::none;
+  auto opened = net::NatsConnection::open(settings);
+  REQUIRE_MESSAGE(opened, (opened ? "" : opened.error().what));
+  return *std::move(opened);
+}
+
+// Formats the constant part of a sample, without natsctl's own connection.
+std::string shown(const cluster::Sample& sample) {
+  REQUIRE_MESSAGE(sample.varz, sample.error);
+  REQUIRE_MESSAGE(sample.clients, sample.error);
+  REQUIRE_MESSAGE(sample.routez, sample.error);
+  REQUIRE_MESSAGE(sample.healthz, sample.error);
+  std::string text = sample.varz->server_id + " " + sample.varz->server_name + " " +
+                     sample.varz->version + " " + sample.varz->cluster.name + " " +
+                     std::to_string(sample.varz->port) + " " + sample.healthz->status;
+  std::set<std::string> clients;
+  for (const auto& one : sample.clients->first) {
+    if (one.name != cluster::kSystemClientName) clients.insert(one.name + " " + one.lang);
+  }
+  for (const auto& one : clients)
+    text += " " + one;
+  for (const auto& id : cluster::route_peers(sample))
+    text += " " + id;
+  return text;
+}
+
+bool is_whole(const cluster::Snapshot& seen) {
+  return std::all_of(seen.nodes.begin(), seen.nodes.end(), [](const auto& at) {
+    return at.second.healthz && at.second.healthz->ok() &&
+           cluster::route_peers(at.second).size() == 2;
+  });
+}
+
+}  // namespace
+
+TEST_SUITE("monitor: system monitoring client") {
+  TEST_CASE("the system account shows what HTTP shows, on every release") {
+    for (const auto* line : {"2.9", "2.10", "newest"}) {
+      CAPTURE(line);
+      const ThreeServers servers(Release::real(line));
+      const auto one = client(servers, "orders");
+      const auto two = client(servers, "invoices");
+      CHECK_THROWS_AS(support::Wire::client(
+                          servers.servers.front()->port(),
+                          R"({"verbose":false,"user":"ann","pass":"wrong","name":"stranger"})"),
+                      support::WireError);
+      const auto clock = base::system_clock();
+      cluster::Poller over_http(*clock);
+      cluster::Poller by_system(*clock, servers.system());
+      for (const auto& server : servers.servers) {
+        over_http.add(node_of(*server, true));
+        by_system.add(node_of(*server, false));
+      }
+      support::eventually("both see a whole cluster", [&] {
+        return is_whole(over_http.poll_now()) && is_whole(by_system.poll_now());
+      });
+      const auto http = over_http.poll_now();
+      const auto system = by_system.poll_now();
+      const std::set<std::string> refused = {"ann (stranger, 127.0.0.1)"};
+      CHECK(http.nodes.at("A").refused_clients == refused);
+      CHECK(system.nodes.at("A").refused_clients == refused);
+      CHECK(http.nodes.at("B").refused_clients == std::set<std::string>{});
+      for (const auto& server : servers.servers) {
+        CAPTURE(server->name());
+        CHECK(shown(http.nodes.at(server->name())) == shown(system.nodes.at(server->name())));
+      }
+      const auto all = by_system.clients("A");
+      REQUIRE_MESSAGE(all, all.error().what);
+      CHECK(std::count_if(all->begin(), all->end(), [](const auto& at) {
+              return at.name == "orders" || at.name == "invoices";
+            }) == 2);
+    }
+  }
+
+  TEST_CASE(
+      "a stopped server is distinguished from an unresponsive one, and a restart is detected") {
+    ThreeServers servers(Release::real("2.10"), false);
+    const auto clock = base::system_clock();
+    cluster::Poller poller(*clock, servers.system());
+    for (const auto& server : servers.servers)
+      poller.add(node_of(*server, false));
+    auto never = node_of(*servers.servers[0], false);  // another server listens on its ports
+    never.name = "Z";
+    poller.add(never);
+    support::eventually("B answers", [&] { return poller.poll_now().nodes["B"].varz.has_value(); });
+    const auto before = poller.latest().nodes["B"].varz->server_id;
+    CHECK_FALSE(poller.latest().nodes["Z"].varz);
+    CHECK_FALSE(poller.latest().nodes["Z"].refused);
+
+    servers.servers[1]->stop();
+    support::eventually("B has ended", [&] { return poller.poll_now().nodes["B"].refused; });
+    servers.servers[1]->start();
+    support::eventually("B is back", [&] {
+      const auto seen = poller.poll_now();
+      const auto& b = seen.nodes.at("B");
+      return b.varz && b.varz->server_id != before && !b.refused;
+    });
+  }
+
+  TEST_CASE("JetStream is seen through the system account as over HTTP") {
+    for (const auto* line : {"2.9", "2.10", "newest"}) {
+      CAPTURE(line);
+      const support::TempDir store;
+      const support::ServerProcess server(
+          {.release = Release::real(line),
+           .name = "A",
+           .config = ThreeServers::config() +
+                     fmt::format("jetstream {{ store_dir: \"{}\" }}\n", store.path().string()),
+           .monitored = true});
+      const auto file = server.dir().file("password", "sesame\n");
+      const auto clock = base::system_clock();
+      cluster::Poller over_http(*clock);
+      cluster::Poller by_system(
+          *clock,
+          cluster::SystemSettings{{fmt::format("nats://127.0.0.1:{}", server.port())},
+                                  {.user = "sys", .password = {.file = file}}});
+      auto node = node_of(server, true);
+      over_http.add(node);
+      node.monitor = {};
+      by_system.add(node);
+      support::eventually("both see JetStream", [&] {
+        return over_http.poll_now().nodes["A"].jetstream &&
+               by_system.poll_now().nodes["A"].jetstream;
+      });
+      CHECK(over_http.latest().nodes["A"].jetstream->jsz.server_id ==
+            by_system.latest().nodes["A"].jetstream->jsz.server_id);
+    }
+  }
+}

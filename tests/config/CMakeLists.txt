@@ -1,0 +1,1 @@
+tests(config_tests DEPENDS net config gates test_support)

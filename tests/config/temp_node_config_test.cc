@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "config/temp_node_config.h"
+
+#include "gates/auth_comparison.h"
+#include "nats/config_parser.h"
+#include "tests/support/server_process.h"
+#include "tests/support/temp_dir.h"
+
+#include <base/process.h>
+#include <doctest/doctest.h>
+
+namespace {
+
+using nats::ConfigValue;
+
+struct Derivation {
+  support::TempDir dir;
+  plan::Plan plan;
+
+  Derivation() {
+    plan.cluster = "demo";
+    plan.nodes.resize(2);
+    plan.nodes[0].name = "A";
+    plan.nodes[0].route = {"127.0.0.1", 6222};
+    plan.nodes[1].name = "B";
+    plan.nodes[1].route = {"127.0.0.1", 6333};
+    plan.temp_node = plan::TempNode{};
+    plan.temp_node->copy_from = "A";
+    plan.temp_node->node.name = "C";
+    plan.temp_node->node.client = {"127.0.0.1", 4444};
+    plan.temp_node->node.route = {"127.0.0.1", 6444};
+    plan.temp_node->node.monitor = {"127.0.0.1", 8444};
+  }
+
+  void configs(const std::string& a, const std::string& b) {
+    plan.nodes[0].config = dir.file("a.conf", a);
+    plan.nodes[1].config = dir.file("b.conf", b);
+  }
+
+  ConfigValue made() {
+    const auto text = config::write_temp_config(plan, config::read_server_configs(plan));
+    if (!text) throw std::runtime_error(text.error().what);
+    return *nats::parse_config(*text, dir / "C.conf");
+  }
+};
+
+const std::string kUsers =
+    "authorization { users: [ {user: a, password: \"p w\"}, {user: b, password: x, "
+    "permissions: {subscribe: [\"in.>\", \"q.* workers\"]}} ] }\n";
+const std::string kConfig =
+    "server_name: A\nport: 4222\nhttp_port: 8222\nmax_payload: 2MB\npid_file: \"/tmp/a.pid\"\n"
+    "jetstream { store_dir: \"/data\" }\nlame_duck_duration: \"30s\"\n"
+    "include \"users.conf\"\n"
+    "cluster { name: demo, listen: \"127.0.0.1:6222\", no_advertise: false\n"
+    "  authorization { user: r, password: \"w@\" }\n  routes: [ \"nats://r:w@127.0.0.1:6333\" ] }\n"
+    "leafnodes { port: 7422 }\n"
+    "tls { cert_file: \"certs/a.pem\", key_file: \"/etc/a.key\" }\n";
+
+}  // namespace
+
+TEST_SUITE("actions: temporary node config") {
+  TEST_CASE(
+      "the temporary node has the member's users, limits and route login, and its own paths") {
+    Derivation derive;
+    derive.dir.file("users.conf", kUsers);
+    derive.configs(kConfig, kConfig);
+    const auto config = derive.made();
+    CHECK(config.find("server_name")->as_text() == "C");
+    CHECK(config.find("listen")->as_text() == "127.0.0.1:4444");
+    CHECK(config.find("http")->as_text() == "127.0.0.1:8444");
+    CHECK(config.find("lame_duck_duration")->as_text() == "30s");
+    CHECK(config.find("max_payload")->as_integer() == 2 * 1024 * 1024);
+    for (const auto* gone : {"port", "http_port", "jetstream", "pid_file", "leafnodes"}) {
+      CAPTURE(gone);
+      CHECK(config.find(gone) == nullptr);
+    }
+    const auto* cluster = config.find("cluster");
+    CHECK(cluster->find("name")->as_text() == "demo");
+    CHECK(cluster->find("listen")->as_text() == "127.0.0.1:6444");
+    REQUIRE(cluster->find("routes")->items().size() == 2);
+    CHECK(cluster->find("routes")->items()[1].as_text() ==
+          "nats-route://r:w%40@[::ffff:127.0.0.1]:6333");
+    CHECK(config.find("tls")->find("cert_file")->as_text() ==
+          (derive.dir / "certs/a.pem").string());
+    CHECK(config.find("tls")->find("key_file")->as_text() == "/etc/a.key");
+    CHECK(gates::auth_differences(*nats::read_config(derive.plan.nodes[0].config), config).empty());
+  }
+
+  TEST_CASE("the temporary node has the member's gateways on its own port") {
+    Derivation derive;
+    const std::string config =
+        kUsers +
+        "cluster { name: demo, listen: \"127.0.0.1:6222\" }\n"
+        "gateway { name: demo, listen: \"127.0.0.1:7222\", advertise: \"a:7222\"\n"
+        "  authorization { user: gw, password: s }\n"
+        "  gateways: [ { name: west, url: \"nats://w:7222\" } ] }\n";
+    derive.configs(config, config);
+    const auto made = derive.made();
+    const auto* gateway = made.find("gateway");
+    REQUIRE(gateway != nullptr);
+    CHECK(gateway->find("name")->as_text() == "demo");
+    CHECK(gateway->find("listen")->as_text() == "127.0.0.1:-1");
+    CHECK(gateway->find("advertise") == nullptr);
+    CHECK(gateway->find("authorization")->find("user")->as_text() == "gw");
+    REQUIRE(gateway->find("gateways")->items().size() == 1);
+    CHECK(gateway->find("gateways")->items()[0].find("url")->as_text() == "nats://w:7222");
+  }
+
+  TEST_CASE("a temporary Pod listens on any address and advertises its name") {
+    Derivation derive;
+    derive.configs(kUsers + "cluster { listen: \"127.0.0.1:6222\", advertise: \"a:6222\" }\n",
+                   kUsers);
+    auto& node = derive.plan.temp_node->node;
+    node.executor.type = "kubernetes";
+    node.executor.dir = "/etc/natsctl";
+    node.client.host = node.route.host = node.monitor.host = "natsctl-c.shop";
+    const auto config = derive.made();
+    CHECK(config.find("listen")->as_text() == "0.0.0.0:4444");
+    CHECK(config.find("client_advertise")->as_text() == "natsctl-c.shop:4444");
+    CHECK(config.find("http")->as_text() == "0.0.0.0:8444");
+    CHECK(config.find("cluster")->find("listen")->as_text() == "0.0.0.0:6444");
+    CHECK(config.find("cluster")->find("advertise")->as_text() == "natsctl-c.shop:6444");
+  }
+
+  TEST_CASE("an access-only node has only natsctl's users") {
+    Derivation derive;
+    const std::string member =
+        "accounts {\n"
+        "  OPS { users: [ {user: ops, password: x} ] }\n"
+        "  APP { jetstream: enabled, exports: [ {service: q} ], users: [ {user: a, password: x} ] "
+        "}\n"
+        "}\n"
+        "system_account: OPS\nno_auth_user: a\n"
+        "cluster { name: demo, no_advertise: false }\n";
+    derive.configs(member, "token: never read");
+    const auto configs = config::read_server_configs(derive.plan);
+    const auto text = config::write_access_config(derive.plan, configs);
+    REQUIRE(text);
+    const auto config = *nats::parse_config(*text, derive.dir / "C.conf");
+    const auto only_user = [](const ConfigValue* block) {
+      const auto& users = block->find("users")->items();
+      REQUIRE(users.size() == 1);
+      return users[0].find("user")->as_text();
+    };
+    const auto* accounts = config.find("accounts");
+    CHECK(only_user(accounts->find("OPS")) == "natsctl");
+    CHECK(only_user(accounts->find("APP")) == "natsctl@APP");
+    CHECK(only_user(config.find("authorization")) == "natsctl@$G");
+    CHECK(accounts->find("APP")->find("jetstream") != nullptr);  // or its API does not respond
+    CHECK(accounts->find("APP")->find("exports") != nullptr);
+    CHECK(config.find("no_auth_user") == nullptr);
+    CHECK(config.find("cluster")->find("no_advertise")->as_boolean());
+    CHECK(*text != *config::write_access_config(derive.plan, configs));  // another password
+  }
+
+  TEST_CASE("a real access-only node admits only natsctl, for any login of the members") {
+    for (const auto* member : {"",
+                               "authorization { token: t }",
+                               "authorization { user: u, password: p }",
+                               "authorization { users: [ {user: u, password: p} ] }",
+                               "accounts: [ ONE, TWO ]",
+                               "accounts { APP { users: [ {user: u, password: p} ] } }"}) {
+      CAPTURE(member);
+      Derivation derive;
+      derive.configs(member, member);
+      const auto text =
+          config::write_access_config(derive.plan, config::read_server_configs(derive.plan));
+      REQUIRE(text);
+      const auto file = derive.dir.file("C.conf", *text);
+      for (const auto* line : {"2.9", "2.10", "newest"}) {
+        const auto outcome = base::run_command(
+            {{support::Release::real(line).binary.string(), "-t", "-c", file.string()}});
+        CAPTURE(outcome->output);
+        CHECK(outcome->ok());
+      }
+    }
+  }
+
+  TEST_CASE("an access-only node is rejected in operator mode, with an alternative") {
+    Derivation derive;
+    derive.configs("operator: eyJ.o.s\nsystem_account: ASYS\n", "");
+    const auto refused =
+        config::write_access_config(derive.plan, config::read_server_configs(derive.plan));
+    REQUIRE_FALSE(refused);
+    CHECK(refused.error().what.find("`system_auth`") != std::string::npos);
+  }
+
+  TEST_CASE("members that do not agree on their users get no temporary node") {
+    Derivation derive;
+    derive.dir.file("users.conf", kUsers);
+    derive.configs(kConfig, "authorization { users: [ {user: a, password: \"p w\"} ] }\n");
+    const auto refused =
+        config::write_temp_config(derive.plan, config::read_server_configs(derive.plan));
+    REQUIRE_FALSE(refused);
+    CHECK(refused.error().what.find("compared with B") != std::string::npos);
+    CHECK(refused.error().what.find("user 'b'") != std::string::npos);
+    CHECK(refused.error().what.find("p w") == std::string::npos);
+  }
+
+  TEST_CASE("a member that has arguments only, as in the tutorial, is enough to derive from") {
+    Derivation derive;
+    derive.plan.nodes[0].args = {
+        "-p", "4222", "-cluster", "nats://127.0.0.1:6222", "--user", "u", "--pass", "p"};
+    derive.plan.nodes[1].args = {
+        "-p", "4333", "-cluster", "nats://127.0.0.1:6333", "--user", "u", "--pass", "p"};
+    const auto config = derive.made();
+    CHECK(config.find("authorization")->find("user")->as_text() == "u");
+    CHECK(config.find("cluster")->find("routes")->items().size() == 2);
+  }
+
+  TEST_CASE("real servers of both release lines accept the derived config") {
+    Derivation derive;
+    derive.dir.file("users.conf", kUsers);
+    const auto plain = kConfig.substr(0, kConfig.find("tls {"));
+    derive.configs(plain, plain);
+    const auto text =
+        config::write_temp_config(derive.plan, config::read_server_configs(derive.plan));
+    REQUIRE(text);
+    const auto file = derive.dir.file("C.conf", *text);
+    for (const auto* line : {"2.9", "2.10"}) {
+      const auto outcome = base::run_command(
+          {{support::Release::real(line).binary.string(), "-t", "-c", file.string()}});
+      CAPTURE(outcome->output);
+      CHECK(outcome->ok());
+    }
+  }
+}

@@ -1,0 +1,1 @@
+tests(discover_tests DEPENDS plan discover test_support)

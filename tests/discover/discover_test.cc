@@ -1,0 +1,259 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "discover/discover.h"
+
+#include "plan/plan_reader.h"
+#include "plan/plan_writer.h"
+
+#include <doctest/doctest.h>
+
+namespace {
+
+using namespace std::chrono_literals;
+
+discover::DiscoveredServer server(const std::string& name, int offset) {
+  discover::DiscoveredServer seen{.monitor = {"127.0.0.1", 8222 + offset}, .varz = {}};
+  seen.varz.server_id = "ID-" + name;
+  seen.varz.server_name = name;
+  seen.varz.version = "2.10.27";
+  seen.varz.host = "0.0.0.0";
+  seen.varz.port = 4222 + offset;
+  seen.varz.cluster.name = "shop";
+  seen.varz.cluster.addr = "0.0.0.0";
+  seen.varz.cluster.cluster_port = 6222 + offset;
+  seen.binary = "/opt/nats/nats-server";
+  seen.command = {"nats-server", "-c", name + ".conf", "--pid=/run/" + name + ".pid", "-D"};
+  seen.working_directory = "/etc/nats";
+  return seen;
+}
+
+discover::DiscoveryOptions to(const std::string& version = "") {
+  return {.file = "/cluster/plan.yaml", .version = version, .binary = {}};
+}
+
+}  // namespace
+
+TEST_SUITE("natsctl: discover") {
+  TEST_CASE("running servers yield a valid plan with all paths and addresses") {
+    const auto found = discover::discover({server("b", 100), server("a", 0)}, to("2.10.28"));
+    const auto text = plan::write_plan(found.plan, found.comments);
+    base::Problems problems;
+    const auto plan = plan::parse_plan("/cluster/plan.yaml", text, problems);
+    REQUIRE_MESSAGE(plan, base::to_text(problems));
+    CHECK(plan->cluster == "shop");
+    CHECK(plan->release.binary.empty());  // the official one is downloaded
+    REQUIRE(plan->nodes.size() == 2);
+    CHECK(plan->nodes[0].name == "a");
+    CHECK(plan->nodes[0].client.text() == "127.0.0.1:4222");
+    CHECK(plan->nodes[1].route.text() == "127.0.0.1:6322");
+    CHECK(plan->nodes[0].config == "/etc/nats/a.conf");
+    CHECK(plan->nodes[0].pid_file == "/run/a.pid");
+    CHECK(plan->nodes[0].args == std::vector<std::string>{"--pid=/run/a.pid", "-D"});
+    CHECK(plan->temp_node->node.client.text() == "127.0.0.1:4323");  // 4322 is used by b
+  }
+
+  TEST_CASE("the plan requests credentials if the servers require authentication") {
+    auto a = server("a", 0);
+    a.varz.auth_required = true;
+    const std::string asked = "the servers require authentication";
+    CHECK(discover::discover({a}, to()).notes.back().starts_with(asked));
+    a.server_config = *nats::parse_config("no_auth_user: app", "a.conf");
+    for (const auto& note : discover::discover({a}, to()).notes)
+      CHECK_FALSE(note.starts_with(asked));
+    // Only the system account has users: servers report auth_required but accept every client.
+    a.server_config.reset();
+    auto discovery_options = to();
+    discovery_options.accepts_login = [](const plan::Address& client) {
+      return client.port == 4222;
+    };
+    for (const auto& note : discover::discover({a}, discovery_options).notes)
+      CHECK_FALSE(note.starts_with(asked));
+  }
+
+  TEST_CASE("a server with local-only monitoring has its host's client address") {
+    auto a = server("a", 0);
+    a.executor.type = "ssh";
+    a.executor.host = "h1";
+    a.host = "10.0.0.1";
+    const auto found = discover::discover({a}, to());
+    CHECK(found.plan.nodes[0].monitor.text() == "127.0.0.1:8222");
+    CHECK(found.plan.nodes[0].client.text() == "10.0.0.1:4222");
+    CHECK(found.plan.nodes[0].route.text() == "10.0.0.1:6222");
+  }
+
+  TEST_CASE(
+      "a container without published ports is reached by name, the temporary node by the host") {
+    auto a = server("a", 0);
+    a.executor.type = "docker";
+    a.executor.container = a.address = "shop-a-1";
+    a.monitor = {"shop-a-1", 8222};
+    a.host = "127.0.0.1";
+    a.gateway = "172.20.0.1";
+    auto discovery_options = to("2.10.28");
+    discovery_options.binary = "/cluster/nats-server";
+    const auto plan = discover::discover({a}, discovery_options).plan;
+    CHECK(plan.nodes[0].client.text() == "shop-a-1:4222");
+    CHECK(plan.nodes[0].route.text() == "shop-a-1:6222");
+    REQUIRE(plan.temp_node);
+    CHECK(plan.temp_node->node.client.text() == "172.20.0.1:4322");
+    CHECK(plan.temp_node->node.route.text() == "172.20.0.1:6322");
+  }
+
+  TEST_CASE("servers found over ssh use ssh, and the temporary node does not inherit their unit") {
+    auto a = server("a", 0);
+    a.executor.type = "ssh";
+    a.executor.host = "h1";
+    a.executor.sudo = true;
+    a.executor.service = "nats.service";
+    const auto found = discover::discover({a}, to("2.10.28"));
+    const auto text = plan::write_plan(found.plan, found.comments);
+    base::Problems problems;
+    const auto plan = plan::parse_plan("/cluster/plan.yaml", text, problems);
+    REQUIRE_MESSAGE(plan, base::to_text(problems));
+    const auto& executor = plan->nodes[0].executor;
+    CHECK(executor.type == "ssh");
+    CHECK(executor.host == "h1");
+    CHECK(executor.sudo);
+    CHECK(executor.service == "nats.service");
+    CHECK(executor.dir == "/var/lib/natsctl/a");
+    CHECK(plan->temp_node->node.executor.host == "h1");
+    CHECK(plan->temp_node->node.executor.service == "");
+    CHECK(plan->temp_node->node.executor.dir == "/var/lib/natsctl/temp");
+    CHECK(found.plan.release.binary == "");  // downloaded by version
+  }
+
+  TEST_CASE("containers are reached where their ports are published, else at their own address") {
+    auto a = server("a", 0);
+    a.command = {"/nats-server", "-c", "/etc/nats/nats.conf", "-D"};
+    a.executor.type = "docker";
+    a.executor.container = "shop-a-1";
+    a.monitor = {"127.0.0.1", 18222};
+    a.published = {{4222, {"0.0.0.0", 14222}}, {8222, {"127.0.0.1", 18222}}};
+    a.address = "172.20.0.11";
+    a.image = "registry.example:5000/nats:2.9.10-alpine";
+    const auto found = discover::discover({a}, to("2.10.28"));
+    const auto text = plan::write_plan(found.plan, found.comments);
+    base::Problems problems;
+    const auto plan = plan::parse_plan("/cluster/plan.yaml", text, problems);
+    REQUIRE_MESSAGE(plan, base::to_text(problems));
+    const auto& node = plan->nodes[0];
+    CHECK(node.client.text() == "127.0.0.1:14222");
+    CHECK(node.route.text() == "172.20.0.11:6222");
+    CHECK(node.config == "/etc/nats/nats.conf");
+    CHECK(node.args == std::vector<std::string>{"-D"});
+    CHECK(node.executor.container == "shop-a-1");
+    CHECK(plan->release.image == "registry.example:5000/nats:2.10.28-alpine");
+    CHECK(plan->release.binary.empty());
+    CHECK_FALSE(plan->temp_node);  // it would be a plain process, and the plan has no binary
+    a.varz.host = "10.0.0.1";      // as reported with client_advertise
+    a.varz.port = 14222;
+    CHECK(discover::discover({a}, to()).plan.nodes[0].client.text() == "10.0.0.1:14222");
+    auto discovery_options = to("2.10.28");
+    discovery_options.binary = "/cluster/nats-server";
+    CHECK(discover::discover({a}, discovery_options)
+              .plan.temp_node->node.executor.is_plain_process());
+  }
+
+  TEST_CASE("without a target release the plan names the running one and has a note") {
+    const auto found = discover::discover({server("a", 0)}, to());
+    CHECK(found.plan.release.version == "2.10.27");
+    CHECK(found.plan.release.binary == "/opt/nats/nats-server");
+    CHECK(found.comments.at("release").starts_with("The running release."));
+  }
+
+  TEST_CASE("a server without a name of its own gets one, and a made-up cluster name is left out") {
+    auto nameless = server("NDZ4", 0);
+    nameless.varz.server_name = nameless.varz.server_id;
+    nameless.varz.cluster.name = "p4kkTqTYrDu6tjcyhJX1Vd";
+    const auto found = discover::discover({nameless}, to());
+    CHECK(found.plan.nodes[0].name == "A");
+    CHECK(found.comments.at("nodes[0]").find("server_name") != std::string::npos);
+    CHECK(found.plan.cluster == "");
+  }
+
+  TEST_CASE("an unlisted member is noted, and one listed twice appears once") {
+    auto a = server("a", 0);
+    a.routez.emplace().peers = {{.remote_id = "ID-b", .remote_name = "b", .ip = "10.0.0.2"}};
+    const auto found = discover::discover({a, a}, to());
+    CHECK(found.plan.nodes.size() == 1);
+    CHECK(found.notes.front() ==
+          "no config file could be read; if one sets lame_duck_duration or lame_duck_grace_period, "
+          "set the same values in policy.drain");
+    CHECK(found.notes.back() ==
+          "b at 10.0.0.2: reported by other servers, but not found; pass its monitoring URL, too");
+  }
+
+  TEST_CASE("lame duck settings are read from the config") {
+    auto a = server("a", 0);
+    a.server_config =
+        nats::parse_config("lame_duck_duration: \"45s\"\nlame_duck_grace_period: 5", "a.conf")
+            .
+            operator*();
+    const auto found = discover::discover({a}, to());
+    CHECK(found.plan.policy.drain.duration == 45s);
+    CHECK(found.plan.policy.drain.grace == 5s);
+  }
+
+  TEST_CASE("a remote process is noted, and passwords in arguments are not written") {
+    auto remote = server("a", 0);
+    remote.command.clear();
+    CHECK(discover::discover({remote}, to())
+              .notes.front()
+              .starts_with("a: server process not found"));
+    auto loud = server("a", 0);
+    loud.command = {"nats-server", "--user", "ann", "--pass", "secret"};
+    const auto found = discover::discover({loud}, to());
+    CHECK(found.plan.nodes[0].args ==
+          std::vector<std::string>{"--user", "ann", "--pass", "<secret>"});
+    CHECK(found.comments.contains("nodes[0].args"));
+  }
+
+  TEST_CASE("the temporary node takes ports that are free, servers of another cluster name it") {
+    auto discovery_options = to();
+    discovery_options.is_free = [](int port) { return port != 4323; };
+    auto other = server("b", 100);
+    other.varz.cluster.name = "bar";
+    const auto found = discover::discover({server("a", 0), other}, discovery_options);
+    CHECK(found.plan.temp_node->node.client.port == 4324);
+    // Adjacent ports, with the ports 100 above in use: each assigned port must count as taken.
+    auto dense = server("a", 0);
+    dense.varz.cluster.cluster_port = 4223;
+    dense.monitor.port = 4224;
+    discovery_options.is_free = [](int port) { return port < 4322 || port > 4324; };
+    const auto temp = discover::discover({dense}, discovery_options).plan.temp_node->node;
+    CHECK(std::set{temp.client.port, temp.route.port, temp.monitor.port} ==
+          std::set{4325, 4326, 4327});
+    CHECK(found.plan.cluster == "shop");
+    CHECK(found.plan.nodes[0].cluster.empty());
+    CHECK(found.plan.nodes[1].cluster == "bar");
+  }
+
+  TEST_CASE("a leaf node server is in no cluster, and members with gateways get a temporary node") {
+    auto member = server("b", 100);
+    auto leaf = server("a", 0);
+    leaf.varz.cluster = {};
+    leaf.varz.cluster.name = "a";  // as reported by 2.10
+    auto found = discover::discover({leaf, member}, to());
+    CHECK(found.plan.cluster == "shop");
+    CHECK(found.plan.nodes[0].cluster == "a");
+    CHECK(found.plan.nodes[1].cluster.empty());
+    member.varz.gateway = base::Json::object({{"name", "shop"}});
+    found = discover::discover({member}, to());
+    CHECK(found.plan.temp_node);
+  }
+
+  TEST_CASE("a command line gives config and pid file, in every form that nats-server takes") {
+    using Words = std::vector<std::string>;
+    for (const auto& words : {Words{"n", "-c", "a.conf", "-P", "p", "-V"},
+                              Words{"n", "--config", "a.conf", "-P", "p", "-V"},
+                              Words{"n", "-config=a.conf", "-P", "p", "-V"}}) {
+      const auto line = discover::read_command_line(words, "/etc");
+      CHECK(line.config == "/etc/a.conf");
+      CHECK(line.pid_file == "/etc/p");
+      CHECK(line.args == Words{"-P", "p", "-V"});
+    }
+  }
+
+  TEST_CASE("no servers yield no plan") {
+    CHECK(discover::discover({}, to()).plan.nodes.empty());
+  }
+}

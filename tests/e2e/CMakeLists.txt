@@ -1,0 +1,29 @@
+# Upgrading six servers takes more than a minute, and longer while other tests run.
+tests(e2e_tests DEPENDS run actions cluster probe faults test_support PkgConfig::nats TIMEOUT 240
+      NO_UNITY configs_test.cc deployments.cc moving_clients_test.cc procedures_test.cc silent_changes_test.cc streams_test.cc)
+# The preloaded library that kills natsctl at a journal event.
+add_library(kill_at MODULE preload/kill_at.cc)
+set_target_properties(kill_at PROPERTIES PREFIX "")
+target_link_libraries(kill_at PRIVATE project_settings)
+
+if(TARGET e2e_tests)
+  add_dependencies(e2e_tests natsctl brokers kill_at)
+endif()
+
+# Not registered with ctest, since it takes half an hour: `make sweep` (tests/README.md).
+add_executable(kill_sweep EXCLUDE_FROM_ALL sweep/kill_sweep.cc kills.cc testbed.cc)
+target_link_libraries(kill_sweep PRIVATE run actions cluster probe test_support test_main doctest::doctest)
+target_precompile_headers(kill_sweep REUSE_FROM standard_library)
+add_dependencies(kill_sweep natsctl brokers kill_at)
+
+# `make bench-disruption`
+add_executable(disruption_bench EXCLUDE_FROM_ALL bench/disruption.cc plain_load.cc procedures.cc testbed.cc)
+target_link_libraries(disruption_bench PRIVATE cluster probe test_support test_main doctest::doctest)
+target_precompile_headers(disruption_bench REUSE_FROM standard_library)
+add_dependencies(disruption_bench natsctl)
+
+# What rehearsals of large clusters cost: `make bench-rehearsal`.
+add_executable(rehearsal_scale EXCLUDE_FROM_ALL bench/scale.cc testbed.cc)
+target_link_libraries(rehearsal_scale PRIVATE rehearsal test_support test_main doctest::doctest)
+target_precompile_headers(rehearsal_scale REUSE_FROM standard_library)
+add_dependencies(rehearsal_scale natsctl brokers)

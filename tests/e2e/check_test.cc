@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Output of `natsctl check` for a real cluster with JetStream.
+#include "base/text.h"
+#include "tests/e2e/jetstream_client.h"
+#include "tests/e2e/testbed.h"
+#include "tests/support/eventually.h"
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+using rehearsal::JetStreamClient;
+using rehearsal::Testbed;
+using rehearsal::TestbedOptions;
+using support::Release;
+
+namespace {
+
+// Three servers with the accounts APP, which has a user for natsctl, and SHOP.
+TestbedOptions two_accounts(const std::string& from, const std::string& to) {
+  TestbedOptions options;
+  options.members = {"A", "B", "D"};
+  options.from = Release::real(from);
+  options.to = Release::real(to);
+  options.jetstream = true;
+  options.users =
+      "accounts { APP { jetstream: enabled, users: [ { user: app, password: app } ] }\n"
+      "           SHOP { jetstream: enabled, users: [ { user: shop, password: shop } ] } }\n"
+      "no_auth_user: app";
+  return options;
+}
+
+std::vector<std::string> urls_as(const Testbed& testbed, const std::string& user) {
+  std::vector<std::string> urls;
+  for (const auto* node : {"A", "B", "D"})
+    urls.push_back(fmt::format("nats://{0}:{0}@127.0.0.1:{1}", user, testbed.client_port(node)));
+  return urls;
+}
+
+}  // namespace
+
+TEST_SUITE("rehearsal: check") {
+  TEST_CASE("check names JetStream data that would be lost and leaders that cannot be moved") {
+    for (const std::string from : {"2.9", "2.10"}) {
+      CAPTURE(from);
+      const Testbed testbed(two_accounts(from, from == "2.9" ? "2.10" : "newest"));
+      testbed.up();
+      JetStreamClient app(urls_as(testbed, "app"));
+      app.make_stream("ORDERS", 3);
+      app.make_consumer("ORDERS", "SAFE");
+      app.make_consumer("ORDERS", "FORGETFUL", R"({"num_replicas":1,"mem_storage":true})");
+      const auto nameless = *base::Json::parse(
+          R"({"stream_name":"ORDERS","config":{"ack_policy":"explicit","deliver_policy":"all",)"
+          R"("mem_storage":true,"inactive_threshold":3600000000000}})");
+      const auto ephemeral = app.api("CONSUMER.CREATE.ORDERS", nameless)["name"].text();
+      REQUIRE(ephemeral != "");
+      JetStreamClient shop(urls_as(testbed, "shop"));
+      shop.make_stream("ORDERS", 3);
+      shop.make_consumer("ORDERS", "SAFE");
+
+      testbed.change_plan("policy: {", "policy: { jetstream: { keep_online: [] },");
+      const auto result = testbed.natsctl({"check", testbed.plan()});
+      CAPTURE(result.text);
+      CHECK(result.exit_code == 3);
+      CHECK(result.has(
+          "consumer APP > ORDERS > FORGETFUL keeps its acknowledgments only in the memory of"));
+      CHECK(result.has("accept_loss: [APP/ORDERS/FORGETFUL]"));
+      CHECK(result.has("consumer APP > ORDERS > " + ephemeral + " keeps its acknowledgments only"));
+      CHECK_FALSE(result.has("SAFE has"));
+      CHECK(result.has("before a server stops: SHOP (1 stream, 1 consumer)"));
+    }
+  }
+}

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/e2e/testbed.h"
+#include "tests/support/eventually.h"
+
+#include <algorithm>
+#include <csignal>
+
+#include <doctest/doctest.h>
+
+using rehearsal::Testbed;
+using rehearsal::TestbedOptions;
+using support::Release;
+
+namespace {
+
+// Starts an upgrade and returns once one of the members runs the new release; D is the third
+// member.
+std::unique_ptr<rehearsal::NatsctlProcess> upgrade_until_one_is_done(const Testbed& testbed,
+                                                                     const TestbedOptions& setup) {
+  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
+  support::eventually(
+      "a member runs the release",
+      [&] {
+        return running->ended() ||
+               std::any_of(setup.members.begin(), setup.members.end(), [&](const auto& node) {
+                 return testbed.version(node) == setup.to.version;
+               });
+      },
+      std::chrono::seconds(60));
+  return running;
+}
+
+int upgraded(const Testbed& testbed, const TestbedOptions& setup) {
+  return static_cast<int>(
+      std::count_if(setup.members.begin(), setup.members.end(), [&](const auto& node) {
+        return testbed.version(node) == setup.to.version;
+      }));
+}
+
+void check_as_before(const Testbed& testbed, const TestbedOptions& setup) {
+  for (const auto& node : setup.members) {
+    CAPTURE(node);
+    CHECK(testbed.version(node) == setup.from.version);
+    CHECK(testbed.varz(node)["routes"].integer() > 0);
+    CHECK(testbed.starts(node, setup.to.version) <= 1);
+    CHECK_FALSE(std::filesystem::exists(testbed.lease_of(node)));
+  }
+  CHECK_FALSE(testbed.answers("C"));
+  CHECK_FALSE(std::filesystem::exists(testbed.path("state/C")));
+}
+
+TestbedOptions three_brokers() {
+  TestbedOptions setup;
+  setup.members = {"A", "B", "D"};
+  return setup;
+}
+
+}  // namespace
+
+TEST_SUITE_BEGIN("rehearsal: control requests");
+
+TEST_CASE("pause exits with 4 between two nodes, abort with 10 after removing the temporary node") {
+  const auto setup = three_brokers();
+  Testbed testbed(setup);
+  testbed.up();
+  CHECK(testbed.natsctl({"pause"}).exit_code == 2);  // there is no run yet
+  auto running = upgrade_until_one_is_done(testbed, setup);
+  const auto asked = testbed.natsctl({"pause"});
+  CHECK(asked.exit_code == 0);
+  CHECK(asked.has("natsctl resume 2"));
+  const auto paused = running->wait();
+  CAPTURE(paused.text);
+  REQUIRE(paused.exit_code == 4);
+  CHECK(upgraded(testbed, setup) == 1);
+  CHECK(testbed.answers("C"));
+  const auto again = testbed.natsctl({"pause"});
+  CHECK(again.exit_code == 2);
+  CHECK(again.has("is already paused"));
+
+  const auto aborted = testbed.natsctl({"abort"});
+  CAPTURE(aborted.text);
+  CHECK(aborted.exit_code == 10);
+  CHECK(aborted.has("runs " + setup.to.version));
+  CHECK(upgraded(testbed, setup) == 1);
+  CHECK_FALSE(testbed.answers("C"));
+  CHECK_FALSE(std::filesystem::exists(testbed.path("state/C")));
+  for (const auto* options : {"pause", "abort", "resume"}) {
+    const auto late = testbed.natsctl({options});
+    CHECK(late.exit_code == 2);
+    CHECK(late.has("has already finished: aborted"));
+  }
+  // A new run can upgrade the remaining members.
+  CHECK(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 0);
+  CHECK(upgraded(testbed, setup) == 3);
+}
+
+TEST_CASE("a live run handles abort and rollback requests") {
+  const auto setup = three_brokers();
+  Testbed testbed(setup);
+  testbed.up();
+  auto running = upgrade_until_one_is_done(testbed, setup);
+  CHECK(testbed.natsctl({"rollback"}).exit_code == 0);
+  const auto back = running->wait();
+  CAPTURE(back.text);
+  CHECK(back.exit_code == 6);
+  check_as_before(testbed, setup);
+
+  auto second = upgrade_until_one_is_done(testbed, setup);
+  CHECK(testbed.natsctl({"abort"}).exit_code == 0);
+  const auto aborted = second->wait();
+  CAPTURE(aborted.text);
+  CHECK(aborted.exit_code == 10);
+  CHECK_FALSE(testbed.answers("C"));
+  CHECK(upgraded(testbed, setup) >= 1);
+}
+
+TEST_CASE("real servers are rolled back one at a time under traffic after a successful upgrade") {
+  TestbedOptions setup;
+  setup.from = Release::real("2.9");
+  setup.to = Release::real("2.10");
+  setup.plan = "probe: { rate: 50, subscribers: 2, max_gap: 5s }\n";
+  Testbed testbed(setup);
+  testbed.up();
+  const auto there = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  REQUIRE_MESSAGE(there.exit_code == 0, there.text);
+  const auto result = testbed.natsctl({"rollback"});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 6);
+  check_as_before(testbed, setup);
+  CHECK(testbed.natsctl({"report"}).has("handover subscribers lost 0"));
+  const auto page = testbed.path("report.html");
+  const auto junit = testbed.path("report.xml");
+  CHECK(testbed.natsctl({"report", "--html", page, "--junit", junit}).exit_code == 0);
+  CHECK(std::filesystem::exists(page));
+  CHECK(std::filesystem::exists(junit));
+  const auto again = testbed.natsctl({"rollback"});
+  CHECK(again.exit_code == 2);
+  CHECK(again.has("no upgraded nodes to roll back"));
+}
+
+TEST_CASE("a rollback without the previous release is rejected and changes nothing") {
+  const TestbedOptions setup;
+  Testbed testbed(setup);
+  testbed.up();
+  REQUIRE(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 0);
+  const auto ids = testbed.server_ids();
+  std::filesystem::remove_all(testbed.path("state/A/releases/" + setup.from.version));
+  const auto result = testbed.natsctl({"rollback"});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 7);
+  CHECK(result.has("A: "));
+  CHECK(result.has(setup.from.version));
+  CHECK(testbed.server_ids() == ids);
+}
+
+TEST_SUITE_END();

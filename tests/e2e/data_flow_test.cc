@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Message delivery after changes that do not affect any leader, replica or /healthz. Checked by
+// publishing on each server.
+#include "base/files.h"
+#include "base/text.h"
+#include "tests/e2e/jetstream_client.h"
+#include "tests/e2e/testbed.h"
+#include "tests/support/eventually.h"
+
+#include <atomic>
+#include <csignal>
+#include <filesystem>
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+using rehearsal::JetStreamClient;
+using rehearsal::Testbed;
+using rehearsal::TestbedOptions;
+
+namespace {
+
+constexpr auto kLong = std::chrono::seconds(40);
+
+// Clients without a user belong to account APP. Takes the imports and exports of APP, and
+// additional accounts.
+std::string accounts(const std::string& shares = "", const std::string& more = "") {
+  return "accounts {\n  SYS { users: [ { user: sys, password: sesame } ] }\n"
+         "  APP { jetstream: enabled, users: [ { user: app, password: app } ], " +
+         shares + " }\n" + more + "}\nsystem_account: SYS\nno_auth_user: app\n";
+}
+
+struct Accounts {
+  TestbedOptions options;
+  std::unique_ptr<Testbed> testbed;
+  std::string config;  // the accounts section of every config
+
+  Accounts() {
+    options.members = {"A", "B", "D"};
+    options.from = options.to = support::Release::real("2.10");
+    options.jetstream = true;
+    options.users = config = accounts();
+    testbed = std::make_unique<Testbed>(options);
+    testbed->change_plan("policy: {", "policy: { accept_config_changes: [credentials],");
+    testbed->up();
+  }
+
+  void change(const std::string& to) {
+    for (const auto& node : options.members) {
+      auto text = *base::read_file(testbed->path(node + ".conf"));
+      text.replace(text.find(config), config.size(), to);
+      testbed->file(node + ".conf", text);
+    }
+    config = to;
+  }
+
+  rehearsal::CommandOutput apply_config() const {
+    return testbed->natsctl({"upgrade", "--yes", "--playbook", "config", testbed->plan()});
+  }
+
+  std::unique_ptr<net::NatsConnection> connect(const std::string& user,
+                                               const std::string& node,
+                                               const std::string& name = "test") const {
+    net::ConnectSettings settings;
+    settings.servers = {
+        fmt::format("nats://{}:{}@127.0.0.1:{}", user, user, testbed->client_port(node))};
+    settings.name = name;
+    auto opened = net::NatsConnection::open(settings);
+    REQUIRE_MESSAGE(opened, opened.error().what);
+    return *std::move(opened);
+  }
+
+  void publish_at_each(const std::string& user, const std::string& subject) const {
+    for (const auto& node : options.members) {
+      const auto client = connect(user, node);
+      REQUIRE(client->publish(subject, "x"));
+      REQUIRE(client->flush(std::chrono::seconds(2)));
+    }
+  }
+};
+
+// Returns the member that is upgraded first. The meta leader is last.
+std::string first_upgraded(const Testbed& testbed) {
+  return testbed.natsctl({"status", testbed.before()}).has("A leads the meta group") ? "B" : "A";
+}
+
+void lead(JetStreamClient& client, const std::string& stream, const std::string& node) {
+  support::eventually(
+      node + " leads " + stream,
+      [&] {
+        if (client.leader(stream) == node) return true;
+        client.api("STREAM.LEADER.STEPDOWN." + stream);
+        return false;
+      },
+      kLong);
+}
+
+}  // namespace
+
+TEST_SUITE("rehearsal: data flow") {
+  TEST_CASE("interrupted message flows are repaired or reported") {
+    Accounts cluster;
+    auto& testbed = *cluster.testbed;
+    JetStreamClient client(base::split(testbed.urls(), ','));
+    client.make_stream("EVENTS", 3, R"({"subjects":["edge.>"]})");
+
+    // A stream imports from an account that a reload adds. Its leader is reloaded first, and the
+    // other servers discard the interest that it propagates.
+    lead(client, "EVENTS", first_upgraded(testbed));
+    const std::string edge =
+        "  EDGE { users: [ { user: edge, password: edge } ], exports: [ { stream: 'edge.>' } ] }\n";
+    const std::string from_edge = "{ stream: { account: EDGE, subject: 'edge.>' } }";
+    cluster.change(accounts("imports: [ " + from_edge + " ]", edge));
+    const auto reloaded = cluster.apply_config();
+    CAPTURE(reloaded.text);
+    REQUIRE(reloaded.exit_code == 0);
+    cluster.publish_at_each("edge", "edge.1");
+    support::eventually("the stream has what was published at every server",
+                        [&] { return client.state("EVENTS")["messages"].integer() == 3; });
+
+    // Same for a client, which reconnects only by itself.
+    std::atomic<int> received = 0;
+    const auto listen = [&] {
+      auto listener = cluster.connect("app", first_upgraded(testbed), "listener");
+      REQUIRE(listener->subscribe("shop.>", "", [&](const auto&) { ++received; }));
+      REQUIRE(listener->flush(std::chrono::seconds(2)));
+      return listener;
+    };
+    auto listener = listen();
+    cluster.change(
+        accounts("imports: [ " + from_edge + ", { stream: { account: SHOP, subject: 'shop.>' } } ]",
+                 edge + "  SHOP { users: [ { user: shop, password: shop } ], exports: [ { stream: "
+                        "'shop.>' } ] }\n"));
+    const auto paused = cluster.apply_config();
+    CAPTURE(paused.text);
+    CHECK(paused.exit_code == 5);
+    CHECK(paused.has("listener"));
+    // Servers that have not loaded their config yet discard the interest again.
+    auto resumed = paused;
+    for (int again = 0; again < 2 && resumed.exit_code == 5; ++again) {
+      listener.reset();  // with two connections the interest is unchanged and not propagated again
+      listener = listen();
+      resumed = testbed.natsctl({"resume"});
+    }
+    CAPTURE(resumed.text);
+    REQUIRE(resumed.exit_code == 0);
+    received = 0;
+    cluster.publish_at_each("shop", "shop.1");
+    support::eventually("the client receives what was published at every server",
+                        [&] { return received == 3; });
+
+    // One server cannot create a consumer because a file blocks its directory. Its /healthz fails
+    // permanently, but the upgrade must be possible.
+    client.make_stream("ORDERS", 3);
+    client.make_consumer("ORDERS", "GHOST");
+    const auto place = testbed.path("jetstream/B/jetstream/APP/streams/ORDERS/obs/GHOST");
+    support::eventually("every server has the consumer",
+                        [&] { return std::filesystem::exists(place); });
+    ::kill(testbed.pid_of("B"), SIGINT);  // as the meta leader, it hands over first
+    support::eventually("B has ended", [&] { return !testbed.answers("B"); });
+    std::filesystem::remove_all(place);
+    REQUIRE(base::write_file(place, "in the way"));
+    testbed.manual_start("B", cluster.options.from.binary);
+    rehearsal::CommandOutput check;
+    support::eventually(
+        "the consumer is named",
+        [&] {
+          check = testbed.natsctl({"check", "--playbook", "config", testbed.plan()});
+          return check.has("accept_unhealthy: [APP/ORDERS/GHOST]");
+        },
+        kLong);
+    CHECK(check.exit_code == 3);
+    CHECK(check.has("nats consumer rm ORDERS GHOST"));
+    testbed.change_plan("policy: {", "policy: { jetstream: { accept_unhealthy: [ORDERS/GHOST] },");
+    auto text = *base::read_file(testbed.path("A.conf"));
+    testbed.file("A.conf", text + "max_pending: 10000000\n");  // requires a restart
+    support::eventually(
+        "B has rejoined JetStream",
+        [&] {
+          return testbed.natsctl({"check", "--playbook", "config", testbed.plan()}).exit_code == 0;
+        },
+        kLong);
+    const auto restarted = cluster.apply_config();
+    CAPTURE(restarted.text);
+    CHECK(restarted.exit_code == 0);
+    CHECK(testbed.varz("A")["max_pending"].integer() == 10000000);
+  }
+}

@@ -1,0 +1,396 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/files.h"
+#include "faults/small_disk.h"
+#include "run/journal.h"
+#include "run/run_state.h"
+#include "tests/e2e/kills.h"
+#include "tests/e2e/testbed.h"
+#include "tests/support/eventually.h"
+#include "tests/support/wire.h"
+
+#include <array>
+#include <csignal>
+#include <thread>
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+using rehearsal::NatsctlProcess;
+using rehearsal::Testbed;
+using rehearsal::TestbedOptions;
+using rehearsal::wait_for_step;
+using support::Release;
+
+// Reproduces each row of the failure table.
+namespace {
+
+TestbedOptions three(const Release& from, const Release& to) {
+  auto options = rehearsal::quick();
+  options.members = {"A", "B", "D"};
+  options.from = from;
+  options.to = to;
+  return options;
+}
+
+TestbedOptions three_real() {
+  return three(Release::real("2.9"), Release::real("2.10"));
+}
+
+void check_untouched(const Testbed& testbed, const std::map<std::string, std::string>& ids) {
+  CHECK(testbed.server_ids() == ids);
+  CHECK_FALSE(testbed.answers("C"));
+}
+
+// Replaces the release by a binary that reports the right version and runs `instead`.
+Testbed& with_fake_release(Testbed& testbed,
+                           const TestbedOptions& options,
+                           const std::string& instead) {
+  testbed.change_plan(options.to.binary, fake_server_binary(testbed, options.to.version, instead));
+  testbed.change_plan("use: always,", "use: always, binary: " + options.from.binary.string() + ",");
+  return testbed;
+}
+
+void check_first_recovered(const Testbed& testbed,
+                           const TestbedOptions& options,
+                           const std::string& first) {
+  for (const auto& node : options.members) {
+    CAPTURE(node);
+    CHECK(testbed.version(node) == options.from.version);
+    CHECK(testbed.varz(node)["routes"].integer() > 0);
+    CHECK(testbed.starts(node, options.from.version) == (node == first ? 2 : 1));
+  }
+}
+
+}  // namespace
+
+TEST_SUITE_BEGIN("rehearsal: failures");
+
+TEST_CASE("a temporary node that does not join is removed without other changes: exit 3") {
+  TestbedOptions options = three_real();
+  options.gate_timeout = "4s";
+  Testbed testbed(options);
+  testbed.up();
+  const auto ids = testbed.server_ids();
+  const auto isolated = fake_server_binary(
+      testbed,
+      options.to.version,
+      fmt::format("sed s/demo/alone/ \"$2\" > \"$2.alone\"; exec {} -c \"$2.alone\"",
+                  options.to.binary.string()));
+  testbed.change_plan("use: always,", "use: always, binary: " + isolated + ",");
+  const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 3);
+  CHECK(testbed.is_reported(result, "nothing was changed"));
+  CHECK(testbed.is_reported(result, "temp-node-joined"));
+  check_untouched(testbed, ids);
+  // Its remains do not prevent a temporary node with the right binary.
+  testbed.change_plan("binary: " + isolated, "binary: " + options.to.binary.string());
+  const auto added = testbed.natsctl({"add-temp-node", testbed.plan()});
+  CAPTURE(added.text);
+  CHECK(added.exit_code == 0);
+  CHECK(testbed.natsctl({"remove-temp-node", testbed.plan()}).exit_code == 0);
+  check_untouched(testbed, ids);
+}
+
+TEST_CASE("a temporary node that dies is restarted after the node in progress: exit 0") {
+  const auto options = three_real();
+  Testbed testbed(options);
+  testbed.up();
+  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
+  wait_for_step(testbed, *running, "A/activate-release");
+  ::kill(testbed.pid_of("C"), SIGKILL);
+  const auto result = running->wait();
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 0);
+  for (const auto& node : options.members) {
+    CHECK(testbed.version(node) == options.to.version);
+    CHECK(testbed.starts(node, options.to.version) == 1);
+  }
+  CHECK_FALSE(testbed.answers("C"));
+}
+
+TEST_CASE("another node dies: the node in progress serves, and the run can be resumed: exit 5") {
+  auto options = three_real();
+  options.gate_timeout = "6s";
+  Testbed testbed(options);
+  testbed.up();
+  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
+  wait_for_step(testbed, *running, "A/activate-release");
+  ::kill(testbed.pid_of("D"), SIGKILL);
+  const auto result = running->wait();
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 5);
+  CHECK(testbed.is_reported(result, "D: no response: connection refused"));
+  // A is not restarted for a failure of another node.
+  CHECK(testbed.version("A") == options.to.version);
+  CHECK(testbed.starts("A", options.to.version) == 1);
+  CHECK(testbed.starts("B", options.from.version) == 1);
+  CHECK(testbed.version("B") == options.from.version);
+  testbed.up();  // D runs again, with the old release
+  const auto resumed = testbed.natsctl({"resume"});
+  CAPTURE(resumed.text);
+  CHECK(resumed.exit_code == 0);
+  for (const auto& node : options.members)
+    CHECK(testbed.starts(node, options.to.version) == 1);
+}
+
+TEST_CASE("another node dies during a drain: the draining server keeps running: exit 5") {
+  auto options = three(Release::real("2.10"), Release::real("newest"));
+  options.grace = "3s";
+  options.gate_timeout = "6s";
+  options.users = rehearsal::two_accounts();
+  options.plan = "system_auth: { user: sys, password_file: sys.password }\n";
+  Testbed testbed(options);
+  testbed.file("sys.password", "sesame\n");
+  testbed.up();
+  const auto ids = testbed.server_ids();
+  // These clients ignore lame duck notifications, so natsctl waits for the grace period. A has the
+  // fewest and is the first.
+  std::vector<support::Wire> clients;
+  for (const auto* node : {"A", "B", "B", "D", "D"})
+    clients.push_back(support::Wire::client(testbed.client_port(node)));
+  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
+  wait_for_step(testbed, *running, "A/lame-duck");
+  ::kill(testbed.pid_of("D"), SIGKILL);
+  const auto result = running->wait();
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 5);
+  CHECK(testbed.is_reported(result, "A was not stopped: gate safe-to-stop"));
+  CHECK(testbed.server_ids().at("A") == ids.at("A"));
+  clients.clear();  // they do not reconnect
+  testbed.up();     // D runs again
+  const auto resumed = testbed.natsctl({"resume"});
+  CAPTURE(resumed.text);
+  CHECK(resumed.exit_code == 0);
+}
+
+TEST_CASE("a node restarted outside the run is not changed: exit 5") {
+  auto options = rehearsal::quick();
+  options.grace = "20s";
+  Testbed testbed(options);
+  testbed.up();
+  const auto client =
+      support::Wire::client(testbed.client_port("B"));  // keeps it running that long
+  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
+  wait_for_step(testbed, *running, "A/activate-release");
+  ::kill(testbed.pid_of("B"), SIGUSR2);
+  const auto result = running->wait();
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 5);
+  CHECK(testbed.is_reported(result, "lame duck mode, which this run did not request"));
+  CHECK(testbed.version("A") == options.to.version);
+  CHECK(testbed.version("B") == options.from.version);
+}
+
+TEST_CASE("a release that runs as another version than it reports is reverted: exit 5") {
+  auto options = three_real();
+  options.members = {"A", "B"};
+  options.gate_timeout = "4s";
+  Testbed testbed(options);
+  testbed.up();
+  with_fake_release(testbed, options, "exec " + options.from.binary.string() + " \"$@\"");
+  const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 5);
+  CHECK(testbed.is_reported(result, "on-target-version"));
+  CHECK(testbed.version("A") == options.from.version);
+  CHECK(testbed.starts("B", options.from.version) == 1);
+}
+
+TEST_CASE("a release that starts healthy but without routes is reverted: exit 5") {
+  auto options = three_real();
+  options.members = {"A", "B"};
+  options.gate_timeout = "4s";
+  Testbed testbed(options);
+  testbed.up();
+  with_fake_release(
+      testbed,
+      options,
+      fmt::format("sed 's/name: demo/name: alone/' \"$2\" > \"$2.alone\"; exec {} -c \"$2.alone\"",
+                  options.to.binary.string()));
+  const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 5);
+  CHECK(testbed.is_reported(result, "full-mesh"));
+  check_first_recovered(testbed, options, "A");
+}
+
+TEST_CASE("a release that rejects existing clients is reverted: exit 5") {
+  auto options = three_real();
+  options.stable_for = "2s";  // each of the three clients reconnects several times
+  options.gate_timeout = "10s";
+  options.users =
+      "authorization { users: [ { user: app, password: app }, { user: old, password: old } ] }\n"
+      "no_auth_user: app\n";
+  Testbed testbed(options);
+  testbed.up();
+  std::jthread clients([&](const std::stop_token& stop) {
+    for (int i = 0; !stop.stop_requested(); ++i) {
+      try {
+        auto client = support::Wire::client(
+            testbed.client_port("A"),
+            fmt::format(R"({{"verbose":false,"user":"old","pass":"old","name":"client-{}"}})",
+                        i % 3));
+        client.send("PING");
+        client.next();
+      } catch (const std::exception&) {  // A is restarting
+      }
+      std::this_thread::sleep_for(std::chrono::milliseconds(100));  // reconnect interval
+    }
+  });
+  for (const auto& node : options.members) {
+    auto config = testbed.config_of(node);
+    const std::string gone = ", { user: old, password: old }";
+    testbed.file(node + ".conf", config.replace(config.find(gone), gone.size(), ""));
+  }
+  testbed.change_plan("policy: {",
+                      "policy: { accept_config_changes: [authorization, credentials],");
+  const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 5);
+  CHECK(testbed.is_reported(result,
+                            "no-new-auth-failures: A: new authentication failures of 3 clients"));
+  // The other members may be first: that depends on how many clients A has at the start.
+  CHECK(testbed.version("A") == options.from.version);
+  CHECK(testbed.starts("A", options.from.version) == 2);
+}
+
+TEST_CASE("unresponsive monitoring of a node halts the run: exit 5") {
+  auto options = three_real();
+  options.gate_timeout = "5s";
+  Testbed testbed(options);
+  testbed.up();
+  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
+  wait_for_step(testbed, *running, "B/wait");
+  const auto frozen = testbed.pid_of("D");
+  ::kill(frozen, SIGSTOP);
+  const auto result = running->wait();
+  ::kill(frozen, SIGCONT);
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 5);
+  CHECK(testbed.is_reported(result, "D: "));
+  CHECK(testbed.version("A") == options.to.version);
+  CHECK(testbed.starts("D", options.to.version) == 0);
+}
+
+TEST_CASE("missing disk space for the release is detected before any change: exit 3") {
+  const auto options = rehearsal::quick();
+  Testbed testbed(options);
+  testbed.up();
+  const auto ids = testbed.server_ids();
+  const auto disk = faults::SmallDisk::mount(testbed.path("state/B/releases"), 512UL * 1024);
+  if (!disk) {
+    MESSAGE("not tested: this process may not mount a small disk (root may)");
+    return;
+  }
+  const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 3);
+  CHECK(testbed.is_reported(result, "No space left on device"));
+  CHECK(testbed.is_reported(result, "nothing was changed"));
+  check_untouched(testbed, ids);
+}
+
+TEST_CASE("a binary replaced before its activation is rejected, and the old one serves: exit 5") {
+  auto options = rehearsal::quick();
+  Testbed testbed(options);
+  testbed.up();
+  const auto copy = testbed.path("nats-broker");
+  std::filesystem::copy_file(options.to.binary, copy);
+  testbed.change_plan(options.to.binary, copy);
+  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
+  wait_for_step(testbed, *running, "A/wait");
+  for (const auto& file :
+       {copy, testbed.path("state/A/releases/" + options.to.version) / "nats-broker"}) {
+    std::filesystem::remove(file);
+    std::filesystem::copy_file(options.from.binary, file);
+  }
+  const auto result = running->wait();
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 5);
+  CHECK(testbed.is_reported(result, "sha256"));
+  check_first_recovered(testbed, options, "A");
+}
+
+TEST_CASE("a supervisor that restarts the old binary is reported, and its server is kept: exit 7") {
+  TestbedOptions options = three_real();
+  options.members = {"A", "B"};
+  options.gate_timeout = "4s";
+  Testbed testbed(options);
+  testbed.up();
+  // A server without clients stops immediately.
+  const auto clients = std::array{support::Wire::client(testbed.client_port("A")),
+                                  support::Wire::client(testbed.client_port("B"))};
+  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
+  support::eventually("A was signaled", [&] {
+    const auto log = base::read_file(testbed.path("state/A/server.log"));
+    return log && log->find("Entering lame duck mode") != std::string::npos;
+  });
+  running->signal(SIGSTOP);  // lets the supervisor act first
+  std::unique_ptr<support::ServerProcess> revived;
+  support::eventually("the supervisor has revived A", [&] {
+    support::ServerSettings settings{
+        .release = options.from, .name = "A", .config = *base::read_file(testbed.path("A.conf"))};
+    settings.port = testbed.client_port("A");
+    settings.may_fail = true;
+    if (!testbed.answers("A")) revived = std::make_unique<support::ServerProcess>(settings);
+    return revived && testbed.answers("A");
+  });
+  running->signal(SIGCONT);
+  const auto id = testbed.varz("A")["server_id"].text();
+  const auto result = running->wait();
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 7);
+  CHECK(testbed.is_reported(result, "the server was restarted outside this run"));
+  CHECK(testbed.varz("A")["server_id"].text() == id);
+  CHECK(testbed.version("B") == options.from.version);
+}
+
+TEST_CASE("a second interrupt stops natsctl immediately, and the run can be resumed") {
+  const auto options = rehearsal::quick();
+  Testbed testbed(options);
+  testbed.up();
+  auto client = std::make_unique<support::Wire>(support::Wire::client(testbed.client_port("A")));
+  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
+  wait_for_step(testbed, *running, "A/lame-duck");  // delayed by the connected client
+  running->signal(SIGINT);
+  running->signal(SIGTERM);
+  const auto result = running->wait();
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 130);
+  CHECK(testbed.is_reported(result, "while upgrading A"));
+  CHECK(result.has("natsctl resume 2"));
+  // The client moves to the other server, as a client library does.
+  client = std::make_unique<support::Wire>(support::Wire::client(testbed.client_port("B")));
+  const auto resumed = testbed.natsctl({"resume"});
+  CAPTURE(resumed.text);
+  CHECK(resumed.exit_code == 0);
+  for (const auto& node : options.members)
+    CHECK(testbed.starts(node, options.to.version) == 1);
+}
+
+TEST_CASE("the deadline pauses the run between two nodes: exit 124") {
+  const auto options = rehearsal::quick();
+  Testbed testbed(options);
+  testbed.up();
+  const auto result = testbed.natsctl({"upgrade", "--yes", "--deadline", "1ms", testbed.plan()});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 124);
+  for (const auto& node : options.members)
+    CHECK(testbed.version(node) == options.from.version);
+  CHECK(result.has("natsctl resume 2"));
+}
+
+TEST_CASE("a traffic gap above the plan's limit stops the run: exit 9") {
+  auto options = rehearsal::quick();
+  options.plan = "probe: { rate: 20, subscribers: 1, max_gap: 1ms }\n";
+  Testbed testbed(options);
+  testbed.up();
+  const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 9);
+  CHECK(testbed.is_reported(result, "received nothing for"));
+  CHECK(testbed.natsctl({"report"}).has("max gap"));
+}
+
+TEST_SUITE_END();

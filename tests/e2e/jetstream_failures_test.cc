@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/files.h"
+#include "base/text.h"
+#include "run/journal.h"
+#include "tests/e2e/jetstream_client.h"
+#include "tests/e2e/kills.h"
+#include "tests/e2e/testbed.h"
+#include "tests/project_paths.h"
+#include "tests/support/eventually.h"
+
+#include <algorithm>
+#include <csignal>
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+using rehearsal::CommandOutput;
+using rehearsal::JetStreamClient;
+using rehearsal::NatsctlProcess;
+using rehearsal::Testbed;
+using rehearsal::TestbedOptions;
+using support::Release;
+
+namespace {
+
+// natsctl logs in as `upgrader`, an application as `app`.
+TestbedOptions with_jetstream(const std::string& permissions) {
+  auto options = rehearsal::quick();
+  options.members = {"A", "B", "D"};
+  options.from = Release::real("2.9");
+  options.to = Release::real("2.10");
+  options.jetstream = true;
+  options.gate_timeout = "8s";
+  options.users = fmt::format(
+      "authorization {{ users = [\n  {{ user: app, password: secret }}\n"
+      "  {{ user: upgrader, password: secret{} }}\n] }}",
+      permissions);
+  options.plan = "auth: { user: upgrader, password_file: password }\n";
+  return options;
+}
+
+std::vector<std::string> urls_of(const Testbed& testbed, const TestbedOptions& options) {
+  std::vector<std::string> urls;
+  for (const auto& node : options.members)
+    urls.push_back(fmt::format("nats://app:secret@127.0.0.1:{}", testbed.client_port(node)));
+  return urls;
+}
+
+// Makes each member the leader of one stream, so that the first upgraded node always leads one.
+void spread_leaders(JetStreamClient& client, const TestbedOptions& options) {
+  for (const auto& node : options.members)
+    client.make_stream(node, 3);
+  // Must be stable for a while: on a busy server a step-down request may arrive after it became the
+  // leader.
+  int steady = 0;
+  support::eventually(
+      "each leads a stream",
+      [&] {
+        ++steady;
+        for (const auto& node : options.members) {
+          if (client.leader(node) == node) continue;
+          static_cast<void>(client.api("STREAM.LEADER.STEPDOWN." + node));
+          steady = 0;
+        }
+        return steady == 50;
+      },
+      std::chrono::seconds(60));
+}
+
+// Returns the node that first started a step with this action.
+std::string first_node_at(const Testbed& testbed,
+                          NatsctlProcess& running,
+                          const std::string& action) {
+  std::string node;
+  support::eventually(
+      action + " begins",
+      [&] {
+        const auto run = testbed.newest_run();
+        const auto events = run.empty() ? base::Result<std::vector<run::Event>>({})
+                                        : run::load_journal(run / "journal.jsonl");
+        if (!events) return running.ended();
+        for (const auto& event : *events) {
+          if (event.kind == run::EventKind::step_started && event.step.ends_with("/" + action))
+            node = event.node;
+        }
+        return running.ended() || !node.empty();
+      },
+      std::chrono::seconds(60));
+  REQUIRE_FALSE(node.empty());
+  return node;
+}
+
+}  // namespace
+
+TEST_SUITE("rehearsal: failures") {
+  TEST_CASE("leaders that do not step down halt the run before the stop: exit 5") {
+    const auto options = with_jetstream(
+        R"(, permissions: { publish: { deny: "$JS.API.STREAM.LEADER.STEPDOWN.>" } })");
+    Testbed testbed(options);
+    testbed.file("password", "secret\n");
+    testbed.up();
+    JetStreamClient client(urls_of(testbed, options));
+    spread_leaders(client, options);
+    const auto ids = testbed.server_ids();
+    const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 5);
+    CHECK(testbed.is_reported(result, "still leads 1 stream"));
+    CHECK(testbed.server_ids() == ids);
+  }
+
+  TEST_CASE("JetStream that does not catch up in time halts the run with the server up: exit 5") {
+    const auto options = with_jetstream("");
+    Testbed testbed(options);
+    testbed.file("password", "secret\n");
+    testbed.up();
+    JetStreamClient client(urls_of(testbed, options));
+    client.make_stream("ORDERS", 3);
+    auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
+    const auto first = first_node_at(testbed, *running, "start-node");
+    // Another member is suspended, so its replicas fall behind.
+    const auto other = first == "D" ? "B" : "D";
+    const auto frozen = testbed.pid_of(other);
+    ::kill(frozen, SIGSTOP);
+    const auto result = running->wait();
+    ::kill(frozen, SIGCONT);
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 5);
+    CHECK(testbed.is_reported(result, "jetstream-healthy"));
+    CHECK(testbed.is_reported(result, other));
+    CHECK(testbed.version(first) == options.to.version);
+    CHECK(testbed.starts(first, options.to.version) == 1);
+    // Election and catching up take time; until then the run pauses again.
+    support::eventually(
+        "the run completes",
+        [&] { return testbed.natsctl({"resume"}).exit_code == 0; },
+        std::chrono::seconds(60));
+    for (const auto& node : options.members)
+      CHECK(testbed.starts(node, options.to.version) == 1);
+  }
+
+  TEST_CASE("a release that exits before it opens its store is reverted: exit 5") {
+    const auto options = with_jetstream("");
+    Testbed testbed(options);
+    testbed.file("password", "secret\n");
+    testbed.up();
+    JetStreamClient client(urls_of(testbed, options));
+    client.make_stream("ORDERS", 3);
+    REQUIRE(client.publish("ORDERS.1"));
+    testbed.change_plan("policy: {", "policy: { accept_rules: [duplicate-messages],");
+    const auto dies = rehearsal::fake_server_binary(
+        testbed, options.to.version, "echo 'nats-server: open /logs: no such folder' >&2; exit 1");
+    testbed.change_plan(options.to.binary, dies);
+    testbed.change_plan("use: always,",
+                        "use: always, binary: " + options.from.binary.string() + ",");
+    const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 5);
+    CHECK(testbed.is_reported(result, "no such folder"));
+    int starts = 0;
+    for (const auto& node : options.members) {
+      CHECK(testbed.version(node) == options.from.version);
+      starts += testbed.starts(node, options.from.version);
+    }
+    CHECK(starts == static_cast<int>(options.members.size()) + 1);
+    CHECK(client.state("ORDERS")["messages"].integer() == 1);
+  }
+
+  TEST_CASE("the old release is not started on a store that it cannot read: exit 7") {
+    const auto options = with_jetstream("");
+    Testbed testbed(options);
+    testbed.file("password", "secret\n");
+    testbed.up();
+    JetStreamClient client(urls_of(testbed, options));
+    client.make_stream("ORDERS", 3);
+    for (int i = 0; i < 20; ++i)
+      REQUIRE(client.publish("ORDERS.1"));
+    testbed.change_plan("policy: {", "policy: { accept_rules: [duplicate-messages],");
+    // The new server runs, but the gate never passes.
+    auto playbook = *base::read_file(support::in_project("playbooks/rolling.yaml"));
+    const std::string expected = "on-target-version, identity";
+    playbook.replace(playbook.find(expected), expected.size(), "on-previous-version, identity");
+    const auto result = testbed.natsctl(
+        {"upgrade", "--yes", "--playbook", testbed.file("never.yaml", playbook), testbed.plan()});
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 7);
+    CHECK(testbed.is_reported(result, "was not recovered"));
+    CHECK(testbed.is_reported(result, "2.9.10 cannot read the store that 2.10.27 writes"));
+    int upgraded = 0;
+    for (const auto& node : options.members) {
+      CHECK(testbed.starts(node, options.from.version) == 1);
+      upgraded += testbed.version(node) == options.to.version ? 1 : 0;
+    }
+    CHECK(upgraded == 1);
+    const auto back = testbed.natsctl({"rollback"});
+    CHECK(back.exit_code == 7);
+    CHECK(back.has("cannot roll back"));
+    CHECK(client.state("ORDERS")["messages"].integer() == 20);
+  }
+}

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/e2e/kills.h"
+
+#include "base/files.h"
+#include "base/text.h"
+#include "playbook/step.h"
+#include "run/journal.h"
+#include "run/run_state.h"
+#include "tests/support/eventually.h"
+
+#include <algorithm>
+#include <csignal>
+#include <random>
+
+#include <doctest/doctest.h>
+
+namespace rehearsal {
+
+namespace {
+
+constexpr int kKilled = 128 + SIGKILL;
+
+std::string kind_of(const std::string& place) {
+  return base::split(place, ' ').at(1);
+}
+
+// Returns the command line that continues after natsctl was killed.
+std::vector<std::string> next_words(const Testbed& testbed, const std::vector<std::string>& words) {
+  const auto events = run::load_journal(testbed.newest_run() / "journal.jsonl");
+  if (!events || events->empty()) return words;
+  const bool order = words.front() == "rollback" || words.front() == "abort";
+  return order && !run::fold(*events).request ? words : std::vector<std::string>{"resume"};
+}
+
+// Returns the files that an uninterrupted upgrade keeps for its members; see
+// src/platform/host/release_store.h.
+std::string kept_by_natsctl(const TestbedOptions& options) {
+  std::vector<std::string> lines;
+  for (const auto& node : options.members) {
+    lines.push_back(node);
+    for (const auto* file : {"context", "releases", "server.json", "server.log", "start.sh"})
+      lines.push_back(node + "/" + file);
+    lines.push_back(node + "/current -> releases/" + options.to.version);
+    lines.push_back(node + "/previous -> releases/" + options.from.version);
+    for (const auto& release : {options.from, options.to}) {
+      const auto dir = node + "/releases/" + release.version;
+      lines.push_back(dir);
+      lines.push_back(dir + "/" + release.binary.filename().string());
+    }
+  }
+  std::sort(lines.begin(), lines.end());
+  return base::join(lines, "\n");
+}
+
+}  // namespace
+
+void wait_for_step(const Testbed& testbed, NatsctlProcess& running, const std::string& step) {
+  support::eventually(
+      step + " begins",
+      [&] {
+        const auto text = base::read_file(testbed.newest_run() / "journal.jsonl");
+        return running.ended() || (text && text->find("\"step_started\",\"step\":\"" + step +
+                                                      "\"") != std::string::npos);
+      },
+      std::chrono::seconds(60));
+}
+
+std::vector<std::string> steps_of(const Testbed& testbed) {
+  const auto events = run::load_journal(testbed.newest_run() / "journal.jsonl");
+  REQUIRE(events);
+  std::vector<std::string> ids;
+  for (const auto& step : run::fold(*events).steps.list)
+    ids.push_back(step.id);
+  return ids;
+}
+
+std::vector<std::string> kill_points_of(const std::vector<std::string>& steps,
+                                        const std::vector<std::string>& moments) {
+  std::vector<std::string> places;
+  const auto add = [&](const std::string& event, const std::string& step) {
+    for (const auto& moment : moments)
+      places.push_back(moment + " " + event + (step.empty() ? "" : " " + step));
+  };
+  add("run_started", "");
+  add("baseline_recorded", "");
+  for (const auto& step : steps) {
+    add("step_started", step);
+    if (step.ends_with("/start-node")) add("step_waiting", step);
+    if (step.ends_with("/stop-node")) add("step_skipped", step);
+    add("step_finished", step);
+  }
+  add("run_finished", "");
+  return places;
+}
+
+std::vector<std::string> sample_of(const std::vector<std::string>& places,
+                                   std::size_t count,
+                                   unsigned seed) {
+  std::vector<std::string> sample;
+  std::mt19937 random(seed);
+  std::sample(places.begin(), places.end(), std::back_inserter(sample), count, random);
+  return sample;
+}
+
+CommandOutput killed_at_each(Testbed& testbed,
+                             const std::vector<std::string>& words,
+                             const std::vector<std::string>& places,
+                             std::set<std::string>& kinds) {
+  auto next = words;
+  for (const auto& place : places) {
+    CAPTURE(place);
+    testbed.kill_at(place);
+    const auto result = testbed.natsctl(next);
+    REQUIRE_MESSAGE(result.exit_code == kKilled, result.text);
+    kinds.insert(kind_of(place));
+    next = next_words(testbed, words);
+  }
+  testbed.kill_at("");
+  return testbed.natsctl(next);
+}
+
+TestbedOptions quick() {
+  TestbedOptions options;
+  options.stable_for = "100ms";
+  options.grace = "100ms";
+  return options;
+}
+
+CommandOutput killed_at_any_time(Testbed& testbed, int kills, unsigned seed) {
+  std::mt19937 random(seed);
+  std::uniform_int_distribution<int> milliseconds(20, 1500);
+  std::vector<std::string> words = {"upgrade", "--yes", testbed.plan()};
+  for (int kill = 0; kill < kills; ++kill) {
+    auto running = testbed.start_natsctl(words);
+    const auto until =
+        std::chrono::steady_clock::now() + std::chrono::milliseconds(milliseconds(random));
+    support::eventually("the time to kill it is reached", [&] {
+      return running->ended() || std::chrono::steady_clock::now() >= until;
+    });
+    running->signal(SIGKILL);
+    const auto result = running->wait();
+    if (result.exit_code != kKilled) return result;
+    words = next_words(testbed, words);
+  }
+  return testbed.natsctl(words);
+}
+
+void pause_with_temp_node(Testbed& testbed) {
+  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
+  support::eventually("C has joined", [&] { return testbed.answers("C"); });
+  running->signal(SIGINT);
+  const auto result = running->wait();
+  REQUIRE_MESSAGE(result.exit_code == 130, result.text);
+}
+
+void check_each_upgraded(const Testbed& testbed, const TestbedOptions& options) {
+  for (const auto& node : options.members) {
+    CAPTURE(node);
+    CHECK(testbed.version(node) == options.to.version);
+    CHECK(testbed.starts(node, options.to.version) == 1);
+    CHECK(testbed.varz(node)["routes"].integer() > 0);
+  }
+  CHECK_FALSE(testbed.answers("C"));
+}
+
+void check_same_end(const Testbed& testbed, const TestbedOptions& options) {
+  check_each_upgraded(testbed, options);
+  CHECK(testbed.kept() == kept_by_natsctl(options));
+}
+
+}  // namespace rehearsal

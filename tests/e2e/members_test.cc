@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/files.h"
+#include "base/text.h"
+#include "tests/e2e/kills.h"
+#include "tests/e2e/testbed.h"
+#include "tests/support/eventually.h"
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+using rehearsal::Testbed;
+using support::Release;
+
+namespace {
+
+// Removes the node from the plan.
+void forget(const Testbed& testbed, const std::string& node) {
+  std::string text;
+  for (const auto& line : base::split(*base::read_file(testbed.plan()), '\n')) {
+    if (!line.starts_with("  - { name: " + node + ",")) text += line + "\n";
+  }
+  testbed.file("plan.yaml", text);
+}
+
+std::string url_of(int monitor_port) {
+  return fmt::format("http://127.0.0.1:{}", monitor_port);
+}
+
+}  // namespace
+
+TEST_SUITE_BEGIN("rehearsal: members");
+
+TEST_CASE("servers that the plan lacks are found, excluded by name, and noticed when they join") {
+  auto options = rehearsal::quick();
+  options.members = {"A", "B", "D"};
+  options.from = Release::real("2.9");
+  options.to = Release::real("2.10");
+  Testbed testbed(options);
+  testbed.up();
+
+  // One address is enough to find all servers.
+  const auto found = testbed.natsctl({"discover", url_of(testbed.monitor_port("A"))});
+  CAPTURE(found.text);
+  CHECK(found.exit_code == 0);
+  for (const auto& node : options.members)
+    CHECK(found.has(fmt::format("monitor: 127.0.0.1:{}", testbed.monitor_port(node))));
+
+  forget(testbed, "D");
+  const auto checked = testbed.natsctl({"check", testbed.plan()});
+  CAPTURE(checked.text);
+  CHECK(checked.exit_code == 3);
+  CHECK(checked.has("excluded_servers: [D]"));
+  CHECK(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 3);
+  CHECK(testbed.version("A") == options.from.version);
+
+  // The fix that check proposes is sufficient. Another server joins during the upgrade.
+  testbed.file("plan.yaml", *base::read_file(testbed.plan()) + "excluded_servers: [D]\n");
+  CHECK(testbed.natsctl({"check", testbed.plan()}).exit_code == 0);
+  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
+  support::eventually(
+      "the first member runs the release",
+      [&] {
+        return running->ended() || testbed.version("A") == options.to.version ||
+               testbed.version("B") == options.to.version;
+      },
+      std::chrono::seconds(60));
+  support::ServerSettings settings{.release = options.from, .name = "E", .clustered = true};
+  settings.cluster_name = "demo";
+  settings.routes = {testbed.route_port("D")};
+  {
+    const support::ServerProcess late(settings);
+    const auto upgraded = running->wait();
+    CAPTURE(upgraded.text);
+    CHECK(upgraded.exit_code == 5);
+    CHECK(testbed.is_reported(upgraded, "E (127.0.0.1"));
+  }
+  const auto resumed = testbed.natsctl({"resume"});
+  CAPTURE(resumed.text);
+  CHECK(resumed.exit_code == 0);
+  CHECK(testbed.is_reported(resumed, "excluded by the plan: D"));
+  for (const auto* node : {"A", "B"})
+    CHECK(testbed.version(node) == options.to.version);
+  CHECK(testbed.version("D") == options.from.version);
+}
+
+TEST_CASE("a cluster behind gateways must be in the plan, or excluded as a whole") {
+  auto options = rehearsal::quick();
+  options.members = {"A", "B", "D"};
+  options.clusters = {{"A", "east"}, {"B", "east"}, {"D", "west"}};
+  options.users = rehearsal::two_accounts();
+  const Testbed testbed(options);
+  testbed.up();
+  forget(testbed, "D");
+  const auto checked = testbed.natsctl({"check", testbed.plan()});
+  CAPTURE(checked.text);
+  CHECK(checked.exit_code == 3);
+  const auto at = checked.text.find("excluded_servers: [");
+  REQUIRE(at != std::string::npos);
+  const auto line = checked.text.substr(at, checked.text.find(']', at) + 1 - at);
+  testbed.file("plan.yaml", *base::read_file(testbed.plan()) + line + "\n");
+  const auto excluded = testbed.natsctl({"check", testbed.plan()});
+  CHECK_MESSAGE(excluded.exit_code == 0, excluded.text);
+}
+
+TEST_CASE("servers without reachable monitoring are found, and discover prints what to add") {
+  support::ServerSettings settings{
+      .release = Release::real("2.9"), .name = "n1", .clustered = true};
+  settings.cluster_name = "demo";
+  settings.monitored = true;
+  const support::ServerProcess first(settings);
+  settings.name = "n2";
+  settings.monitored = false;
+  settings.routes = {first.cluster_port()};
+  const support::ServerProcess second(settings);
+  first.wait_for_log("Route connection created");
+
+  const Testbed testbed;
+  const std::string plan = testbed.path("found.yaml");
+  const auto found = testbed.natsctl({"discover", url_of(first.monitor_port()), "-o", plan});
+  CAPTURE(found.text);
+  CHECK(found.exit_code == 0);
+  CHECK(base::read_file(plan)->find(fmt::format("client: 127.0.0.1:{}", second.port())) !=
+        std::string::npos);
+  CHECK(found.has("excluded_servers: [n2]"));
+  const auto checked = testbed.natsctl({"check", plan});
+  CAPTURE(checked.text);
+  CHECK(checked.exit_code == 2);
+  CHECK(checked.has("set a system account login in `system_auth`"));
+  CHECK_FALSE(checked.has("no login specified"));
+}
+
+TEST_SUITE_END();

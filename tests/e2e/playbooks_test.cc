@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The built-in playbooks other than upgrades, and their behavior on failure.
+#include "base/files.h"
+#include "net/certificate.h"
+#include "tests/e2e/kills.h"
+#include "tests/e2e/testbed.h"
+#include "tests/project_paths.h"
+#include "tests/support/certificates.h"
+
+#include <filesystem>
+
+#include <doctest/doctest.h>
+
+using rehearsal::CommandOutput;
+using rehearsal::Testbed;
+using rehearsal::TestbedOptions;
+using support::Release;
+
+namespace {
+
+CommandOutput play(const Testbed& testbed, const std::string& playbook, const std::string& plan) {
+  return testbed.natsctl({"upgrade", "--yes", "--playbook", playbook, plan});
+}
+
+// Writes a copy of a built-in playbook with short gates.
+std::string with_short_soak(const Testbed& testbed, const std::string& name) {
+  auto text = *base::read_file(support::in_project("playbooks/") + name + ".yaml");
+  for (const auto* stable_for : {"stable_for: 2m", "stable_for: 1m"}) {
+    const auto at = text.find(stable_for);
+    if (at != std::string::npos)
+      text.replace(at, std::string(stable_for).size(), "stable_for: 500ms");
+  }
+  return testbed.file(name + "-short.yaml", text);
+}
+
+void change_config(const Testbed& testbed, const std::string& node, const std::string& line) {
+  const auto name = node + ".conf";
+  testbed.file(name, *base::read_file(testbed.path(name)) + line + "\n");
+}
+
+}  // namespace
+
+TEST_SUITE_BEGIN("rehearsal: playbooks");
+
+TEST_CASE("restart: every member is another process of the same release, and nothing is lost") {
+  TestbedOptions options;
+  options.plan = "probe: { rate: 50, max_gap: 5s }\n";
+  Testbed testbed(options);
+  testbed.up();
+  const auto refused = play(testbed, "restart", testbed.plan());  // the plan has a newer release
+  CHECK(refused.exit_code == 3);
+  CHECK(refused.has("this playbook does not change the release"));
+  const auto before = testbed.server_ids();
+  const auto result = play(testbed, "restart", testbed.before());
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 0);
+  for (const auto& [node, id] : testbed.server_ids()) {
+    CHECK(id != before.at(node));
+    CHECK(testbed.version(node) == options.from.version);
+  }
+  const auto back = testbed.natsctl({"rollback"});
+  CHECK(back.exit_code == 2);
+  CHECK(back.has("this run changed no release"));
+}
+
+TEST_CASE("config: reloads if possible, restarts otherwise, and never applies an invalid config") {
+  for (const auto& release : {Release::broker(), Release::real("2.10")}) {
+    CAPTURE(release.version);
+    TestbedOptions options;
+    options.from = release;
+    Testbed testbed(options);
+    testbed.up();
+    const auto first = testbed.server_ids();
+    for (const auto* node : {"A", "B"})
+      change_config(testbed, node, "max_payload: 2000000");
+    const auto read = play(testbed, "config", testbed.before());
+    CAPTURE(read.text);
+    REQUIRE(read.exit_code == 0);
+    CHECK(testbed.server_ids() == first);
+    CHECK(testbed.varz("A")["max_payload"].integer() == 2000000);
+    CHECK(testbed.varz("B")["max_payload"].integer() == 2000000);
+
+    change_config(testbed, "B", "max_pending: 10000000");  // not supported by a reload
+    const auto restarted = play(testbed, "config", testbed.before());
+    CAPTURE(restarted.text);
+    REQUIRE(restarted.exit_code == 0);
+    CHECK(restarted.has("restart required"));
+    CHECK(testbed.server_ids().at("A") == first.at("A"));
+    CHECK(testbed.server_ids().at("B") != first.at("B"));
+    CHECK(testbed.varz("B")["max_pending"].integer() == 10000000);
+
+    const auto ids = testbed.server_ids();
+    change_config(testbed, "B", "max_playload: 1024");
+    const auto refused = play(testbed, "config", testbed.before());
+    CHECK(refused.exit_code == 3);
+    CHECK(refused.has("max_playload"));
+    CHECK(testbed.server_ids() == ids);
+  }
+}
+
+TEST_CASE("a custom playbook that upgrades nothing does not succeed") {
+  auto options = rehearsal::quick();
+  options.gate_timeout = "3s";
+  Testbed testbed(options);
+  testbed.up();
+  const auto playbook = testbed.file(
+      "mine.yaml",
+      "{ apiVersion: natsctl/v1, kind: Playbook, name: mine, steps: [stage-release] }");
+  const auto result = play(testbed, playbook, testbed.plan());
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 3);
+  CHECK(result.has("on-target-version"));
+}
+
+TEST_CASE("a hook that fails or makes the config harmful restarts no server") {
+  Testbed testbed(rehearsal::quick());
+  testbed.up();
+  const auto ids = testbed.server_ids();
+  const auto hook = testbed.file("hook", "exit 1\n");
+  testbed.change_plan("policy:", "hooks: { before_node: 'sh " + hook + "' }\npolicy:");
+  const auto failed = play(testbed, "rolling", testbed.plan());
+  CHECK_MESSAGE(failed.exit_code == 5, failed.text);
+  CHECK(testbed.server_ids() == ids);
+
+  testbed.file("hook", "echo 'max_payload: 64' >>\"${0%/*}/$NATSCTL_NODE.conf\"\n");
+  const auto edited = testbed.natsctl({"resume"});
+  CAPTURE(edited.text);
+  CHECK(edited.exit_code == 5);
+  CHECK(edited.has("the next start changes max_payload"));
+  CHECK(testbed.server_ids() == ids);
+}
+
+TEST_CASE("the result names a temporary node that the playbook does not remove") {
+  Testbed testbed(rehearsal::quick());
+  testbed.up();
+  REQUIRE(testbed.natsctl({"add-temp-node", testbed.plan()}).exit_code == 0);
+  const auto result = play(testbed, "rolling", testbed.plan());
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 0);
+  CHECK(testbed.is_reported(result, "the temporary node C still runs"));
+}
+
+TEST_CASE("canary: the other nodes are upgraded only after a successful soak") {
+  TestbedOptions options;
+  options.members = {"A", "B", "D"};
+  options.gate_timeout = "5s";
+  Testbed testbed(options);
+  testbed.up();
+  const auto playbook = with_short_soak(testbed, "canary");
+  // Another member is killed after the first one is upgraded.
+  const auto hook = testbed.file("lose-d",
+                                 "[ -e \"$0.done\" ] && exit 0\ntouch \"$0.done\"\nkill -9 " +
+                                     std::to_string(testbed.pid_of("D")) + "\n");
+  testbed.change_plan("policy:", "hooks: { after_node: 'sh " + hook + "' }\npolicy:");
+  const auto bad = play(testbed, playbook, testbed.plan());
+  CAPTURE(bad.text);
+  CHECK(bad.exit_code == 5);
+  CHECK(bad.has("canary-healthy"));
+  CHECK(testbed.version("A") == options.to.version);
+  CHECK(testbed.version("B") == options.from.version);
+  testbed.manual_start("D", options.from.binary);
+  const auto good = testbed.natsctl({"resume"});
+  CAPTURE(good.text);
+  CHECK(good.exit_code == 0);
+  for (const auto* node : {"A", "B", "D"})
+    CHECK(testbed.version(node) == options.to.version);
+}
+
+TEST_CASE("downgrade: to an older release and to no other") {
+  TestbedOptions options;
+  std::swap(options.from, options.to);
+  Testbed testbed(options);
+  testbed.up();
+  CHECK(testbed.natsctl({"check", testbed.plan()}).has("--playbook downgrade"));
+  const auto result = play(testbed, with_short_soak(testbed, "downgrade"), testbed.plan());
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 0);
+  rehearsal::check_each_upgraded(testbed, options);
+}
+
+TEST_CASE("tls-rotate: every server shows the new certificate, and none is restarted") {
+  const support::Authority authority;
+  TestbedOptions options;
+  options.users = authority.tls_block(authority.issue("server", "first"));
+  options.plan = "auth: { ca: " + authority.file().string() + " }\n";
+  Testbed testbed(options);
+  testbed.up();
+  const auto first = testbed.server_ids();
+  const plan::Address a{"127.0.0.1", testbed.client_port("A")};
+  const auto old = net::served_tls(a);
+  REQUIRE(old);
+  const auto now = authority.issue("server", "second");  // replaces the first certificate
+  const auto expected = net::certificate_in(*base::read_file(now.cert));
+  REQUIRE(expected);
+  CHECK(old->certificate != *expected);
+  const auto result = play(testbed, "tls-rotate", testbed.before());
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 0);
+  CHECK(result.has("certificate expires on " + expected->expires_at));
+  CHECK(net::served_tls(a)->certificate == *expected);
+  CHECK(testbed.server_ids() == first);
+}
+
+TEST_CASE("a rehearsal with faults: the invariants hold, and the seed and its faults are printed") {
+  Testbed testbed;
+  testbed.up();
+  const auto result =
+      testbed.natsctl({"rehearse", testbed.plan(), "--inject-faults", "--seed", "7"});
+  CAPTURE(result.text);
+  CHECK(result.has("seed 7"));
+  CHECK(result.has("  1. "));
+  CHECK(result.has("all verified invariants hold"));
+  CHECK(result.has("1 run with faults, 0 violated invariants"));
+}
+
+TEST_SUITE_END();

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/files.h"
+#include "base/process.h"
+#include "base/text.h"
+#include "tests/e2e/jetstream_client.h"
+#include "tests/e2e/testbed.h"
+#include "tests/project_paths.h"
+#include "tests/support/environment.h"
+
+#include <doctest/doctest.h>
+#include <elf.h>
+
+using rehearsal::JetStreamClient;
+using rehearsal::Testbed;
+using rehearsal::TestbedOptions;
+using support::Release;
+
+namespace {
+
+// Returns the line of a CI file that runs natsctl.
+std::string command_in(const std::string& file) {
+  const auto text = base::read_file(support::in_project("examples/ci/" + file));
+  REQUIRE(text);
+  const auto at = text->find("natsctl rehearse nats/");
+  REQUIRE(at != std::string::npos);
+  return text->substr(at, text->find('\n', at) - at);
+}
+
+TestbedOptions three_servers_with_jetstream() {
+  TestbedOptions setup;
+  setup.members = {"A", "B", "D"};
+  setup.from = Release::real("2.10");
+  setup.to = Release::real("newest");
+  setup.jetstream = true;
+  setup.users = rehearsal::two_accounts("jetstream: enabled, ");
+  setup.gate_timeout = "60s";
+  return setup;
+}
+
+void fill(const Testbed& testbed) {
+  JetStreamClient client(base::split(testbed.urls(), ','));
+  client.make_stream("ORDERS", 3);
+  client.make_stream("WORK", 3, R"({"retention":"workqueue"})");
+  client.make_stream("SINGLE", 1);
+  client.make_stream("CACHE", 1, R"({"storage":"memory"})");
+  client.make_consumer("CACHE", "READER");
+  client.make_consumer("ORDERS", "READER");
+  client.make_consumer("WORK", "WORKER");
+  client.publish_many("ORDERS.1", 500, 200);
+  client.publish_many("WORK.1", 100, 200);
+}
+
+// Checks that a rehearsal refuses with the words, and leaves nothing behind.
+void check_rehearsal_refused(const Testbed& testbed,
+                             std::vector<std::string> options,
+                             const std::vector<std::string>& words) {
+  std::filesystem::create_directories(testbed.path("tmp"));
+  const support::ScopedVariable temporary("TMPDIR", testbed.path("tmp"));
+  options.insert(options.begin(), {"rehearse", testbed.plan()});
+  const auto result = testbed.natsctl(options);
+  CAPTURE(result.text);
+  CHECK((result.exit_code == 2 || result.exit_code == 3));
+  for (const auto& word : words)
+    CHECK_MESSAGE(result.has(word), word);
+  CHECK(std::filesystem::is_empty(testbed.path("tmp")));
+}
+
+// The same, with access to the cluster and with its snapshot.
+void check_detected(const Testbed& testbed, const std::vector<std::string>& words) {
+  check_rehearsal_refused(testbed, {}, words);
+  const std::string snapshot = testbed.path("cluster.json");
+  REQUIRE(testbed.natsctl({"discover", testbed.plan(), "--snapshot", snapshot}).exit_code == 0);
+  check_rehearsal_refused(
+      testbed,
+      {"--snapshot", snapshot, "--from-binary", testbed.path("state/A/current/nats-server")},
+      words);
+}
+
+}  // namespace
+
+TEST_SUITE("rehearsal: rehearse") {
+  TEST_CASE("a mirror with gaps, and a single replica that the plan does not mention, are found") {
+    const Testbed testbed(three_servers_with_jetstream());
+    testbed.up();
+    testbed.change_plan("use: always", "use: never");
+    JetStreamClient client(base::split(testbed.urls(), ','));
+    client.make_stream("ORDERS", 3);
+    client.make_stream("SINGLE", 1);
+    client.publish_many("ORDERS.1", 10, 20);
+    client.api("STREAM.MSG.DELETE.ORDERS", base::Json::object({{"seq", 5}}));
+    client.make_stream("COPY", 3, R"({"subjects":[],"mirror":{"name":"ORDERS"}})");
+    check_detected(testbed, {"kept online: ", "/SINGLE; 1 stream"});
+    testbed.change_plan("policy: {", "policy: { jetstream: { keep_online: [] },");
+    check_detected(testbed, {"[raft-delete-range:", "COPY", "SINGLE", "accept_offline"});
+  }
+
+  TEST_CASE("a config key that the plan's release rejects is found") {
+    TestbedOptions setup;
+    setup.from = Release::real("2.10");
+    setup.to = Release::real("2.9");
+    setup.users = "logtime_utc: true\n";
+    const Testbed testbed(setup);
+    testbed.up();
+    testbed.change_plan("policy: {", "policy: { playbook: downgrade,");
+    check_detected(testbed, {"logtime_utc"});
+  }
+
+  TEST_CASE("a rehearsal executes no command of the operator, and says what it has not tested") {
+    const Testbed testbed;
+    testbed.up();
+    const auto touch = "touch " + testbed.path("touched").string();
+    testbed.change_plan("policy:", "hooks: { before_node: '" + touch + "' }\npolicy:");
+    auto text = *base::read_file(support::in_project("playbooks/rolling.yaml"));
+    text.insert(text.find("  - stage-release"), "  - run-command: { command: '" + touch + "' }\n");
+    std::vector<std::string> words = {
+        "rehearse", testbed.plan(), "--playbook", testbed.file("mine.yaml", text)};
+    SUBCASE("without faults") {}
+    SUBCASE("with faults") {
+      words.insert(words.end(), {"--seed", "1", "--inject-faults=1"});
+    }
+    const auto result = testbed.natsctl(words);
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 0);
+    CHECK(result.has("not rehearsed: hooks and run-command steps"));
+    CHECK_FALSE(std::filesystem::exists(testbed.path("touched")));
+  }
+
+  TEST_CASE("a rehearsal does not claim to have tested a reload") {
+    const Testbed testbed;
+    testbed.up();
+    const auto result = testbed.natsctl({"rehearse", testbed.before(), "--playbook", "config"});
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 12);
+    CHECK(result.has("not rehearsed: the change of the config"));
+  }
+
+  TEST_CASE("a binary for another CPU, a newer snapshot and a missing include are refused") {
+    const Testbed testbed;
+    testbed.up();
+    auto header = base::read_file(Release::broker().binary)->substr(0, sizeof(Elf64_Ehdr));
+    header[offsetof(Elf64_Ehdr, e_machine)] = EM_386;
+    check_rehearsal_refused(
+        testbed,
+        {"--from-binary", testbed.file("other-cpu", header), "--junit", testbed.path("result.xml")},
+        {"built for 386"});
+    CHECK(base::read_or_empty(testbed.path("result.xml")).find("built for 386") !=
+          std::string::npos);
+    const auto newer =
+        testbed.file("newer.json", R"({"apiVersion":"natsctl/v2","kind":"ClusterSnapshot"})");
+    check_rehearsal_refused(testbed, {"--snapshot", newer}, {"update natsctl"});
+    testbed.file("newer.json",
+                 R"({"apiVersion":"natsctl/v1","kind":"ClusterSnapshot","natsctl":"99.0.0"})");
+    check_rehearsal_refused(testbed, {"--snapshot", newer}, {"update natsctl"});
+    const auto empty =
+        testbed.file("empty.json", R"({"apiVersion":"natsctl/v1","kind":"ClusterSnapshot"})");
+    check_rehearsal_refused(testbed, {"--snapshot", empty}, {"A: not in the snapshot"});
+    testbed.file("A.conf", testbed.config_of("A") + "include absent.conf\n");
+    check_rehearsal_refused(testbed, {}, {"absent.conf", "1 finding must"});
+  }
+
+  TEST_CASE("a rehearsal removes its sandbox although the reader of its output has ended") {
+    const Testbed testbed;
+    testbed.up();
+    std::filesystem::create_directories(testbed.path("tmp"));
+    const auto result = base::run_command({.argv = {"sh",
+                                                    "-c",
+                                                    R"("$0" rehearse "$1" --deadline 1ms | true)",
+                                                    support::in_build("natsctl"),
+                                                    testbed.plan()},
+                                           .timeout = std::chrono::minutes(1),
+                                           .environment = {{"TMPDIR", testbed.path("tmp")}}});
+    REQUIRE(result);
+    CHECK(std::filesystem::is_empty(testbed.path("tmp")));
+  }
+
+  TEST_CASE("the CI examples rehearse a cluster with JetStream without access to it") {
+    const auto setup = three_servers_with_jetstream();
+    const auto dir = [&] {
+      const Testbed testbed(setup);
+      testbed.up();
+      fill(testbed);
+      testbed.change_plan(
+          "policy: {",
+          "policy: { jetstream: { accept_offline: [SINGLE], accept_loss: [CACHE] }, "
+          "accept_rules: [raft-delete-range-possible, expected-sequence],");
+      testbed.change_plan("use: always", "use: never");
+      const auto ids = testbed.server_ids();
+      const auto taken =
+          testbed.natsctl({"discover", testbed.plan(), "--snapshot", testbed.path("cluster.json")});
+      CAPTURE(taken.text);
+      REQUIRE(taken.exit_code == 0);
+      CHECK(testbed.server_ids() == ids);
+      auto kept = std::make_unique<support::TempDir>();
+      std::filesystem::create_directories(*kept / "nats");
+      std::filesystem::create_directories(*kept / "tmp");
+      for (const auto* file : {"plan.yaml", "cluster.json"})
+        std::filesystem::copy(testbed.path(file), *kept / "nats" / file);
+      return kept;
+    }();  // the cluster is gone now
+
+    const auto snapshot = base::read_file(*dir / "nats/cluster.json");
+    REQUIRE(snapshot);
+    CHECK(snapshot->find("sesame") == std::string::npos);  // a password
+    CHECK(command_in("github.yml") == command_in("gitlab.yml"));
+    const auto result = base::run_command(
+        {.argv = {"env", "-C", *dir / "", "sh", "-c", command_in("github.yml")},
+         .timeout = std::chrono::minutes(2),
+         .environment = {{"PATH", support::in_build("") + ":" + ::getenv("PATH")},
+                         {"NATS_SERVERS", setup.from.binary.parent_path().parent_path()},
+                         {"XDG_STATE_HOME", *dir / "state"},
+                         {"GITHUB_STEP_SUMMARY", *dir / "summary.md"},
+                         {"TMPDIR", *dir / "tmp"}}});
+    REQUIRE_MESSAGE(result, (result ? "" : result.error().what));
+    CAPTURE(result->output);
+    CHECK(result->status == 0);
+    CHECK(result->output.find("not checked without access") != std::string::npos);
+    CHECK(result->output.find("4 streams and 3 consumers") != std::string::npos);
+    CHECK(result->output.find("nothing was lost, changed or repeated") != std::string::npos);
+    CHECK(std::filesystem::is_empty(*dir / "tmp"));
+    CHECK(std::filesystem::exists(*dir / "rehearsal.xml"));
+    CHECK(std::filesystem::exists(*dir / "summary.md"));
+  }
+}

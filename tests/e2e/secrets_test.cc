@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/files.h"
+#include "tests/e2e/kills.h"
+#include "tests/support/eventually.h"
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+namespace {
+
+namespace fs = std::filesystem;
+using rehearsal::Testbed;
+
+constexpr auto kPassword = "s3sam3";
+
+// Starts the members with a login in their arguments.
+void start_with_passwords(const Testbed& testbed, const rehearsal::TestbedOptions& options) {
+  const auto program = testbed.file("start",
+                                    fmt::format("#!/bin/sh\nexec {} --user ann --pass {} \"$@\"\n",
+                                                options.from.binary.string(),
+                                                kPassword));
+  fs::permissions(program, fs::perms(0755));
+  for (const auto& node : options.members) {
+    testbed.manual_start(node, program);
+    support::eventually(node + " answers", [&] { return testbed.answers(node); });
+  }
+}
+
+}  // namespace
+
+TEST_SUITE_BEGIN("rehearsal: secrets");
+
+TEST_CASE("passwords in the arguments of servers stay there: no output and no run contains them") {
+  const auto options = rehearsal::quick();
+  Testbed testbed(options);
+  start_with_passwords(testbed, options);
+  const auto output = [&](const std::vector<std::string>& words) {
+    const auto result = testbed.natsctl(words);
+    CAPTURE(words.front());
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 0);
+    CHECK_FALSE(result.has(kPassword));
+    return result;
+  };
+  const auto url = fmt::format("http://127.0.0.1:{}", testbed.monitor_port("A"));
+  const std::string args = "args: [--user, ann, --pass, <secret>]";
+  CHECK(output({"discover", url}).has(args));
+  testbed.change_plan("use: always", "use: never");
+  for (const auto& node : options.members)
+    testbed.change_plan("config: " + node + ".conf", "config: " + node + ".conf, " + args);
+  for (const auto* command : {"check", "plan", "status"})
+    output({command, testbed.plan()});
+  CHECK(output({"runbook", testbed.plan()}).has("--pass \"${SECRET_1:?"));
+  output({"upgrade", "--yes", testbed.plan()});
+  output({"--output", "json", "report"});
+  output({"--output", "jsonl", "journal"});
+  const auto run = testbed.newest_run();
+  const auto is_private = [](const fs::path& path) {
+    return (fs::status(path).permissions() & fs::perms(0077)) == fs::perms::none;
+  };
+  CHECK(is_private(run));
+  for (const auto& entry : fs::directory_iterator(run)) {
+    CAPTURE(entry.path().string());
+    CHECK(base::read_file(entry.path())->find(kPassword) == std::string::npos);
+    CHECK(is_private(entry.path()));
+  }
+  for (const auto& node : options.members) {
+    CHECK(testbed.version(node) == options.to.version);
+    CHECK(testbed.varz(node)["auth_required"].boolean());
+  }
+}
+
+TEST_CASE("a login that the servers refuse is named with its server, and no run begins") {
+  auto options = rehearsal::quick();
+  options.users = "authorization { users: [ { user: ann, password: ann } ] }\n";
+  options.plan = "probe: {}\nauth: { user: eve, password_env: PATH }\n";
+  const Testbed testbed(options);
+  testbed.up();
+  for (const auto* command : {"check", "upgrade"}) {
+    const auto output = command == std::string("check")
+                            ? testbed.natsctl({command, testbed.plan()})
+                            : testbed.natsctl({command, "--yes", testbed.plan()});
+    CAPTURE(output.text);
+    CHECK(output.exit_code == 3);
+    CHECK(output.has(
+        "A, B: natsctl cannot log in with the plan's `auth`: login of user eve rejected"));
+  }
+  CHECK(testbed.newest_run().empty());
+}
+
+TEST_SUITE_END();

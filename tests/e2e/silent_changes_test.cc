@@ -1,0 +1,454 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Changes on disk after which every server is healthy and every gate passes, although clients have
+// lost something. Only `check` can find them.
+#include "base/files.h"
+#include "net/nats_connection.h"
+#include "tests/e2e/jetstream_client.h"
+#include "tests/e2e/testbed.h"
+#include "tests/support/certificates.h"
+#include "tests/support/eventually.h"
+#include "tests/support/ports.h"
+
+#include <csignal>
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+namespace {
+
+namespace fs = std::filesystem;
+
+// Two running servers of a release. The tests edit the config of A.
+struct RunningPair {
+  rehearsal::Testbed testbed;
+
+  explicit RunningPair(const std::string& config, const std::string& release = "2.10")
+      : testbed(options(config, release)) {}
+
+  static rehearsal::TestbedOptions options(const std::string& config, const std::string& release) {
+    rehearsal::TestbedOptions options;
+    options.from = support::Release::real(release);
+    options.to = support::Release::real("newest");
+    options.users = config;
+    return options;
+  }
+
+  void edit(const std::string& from,
+            const std::string& to,
+            const std::string& file = "A.conf") const {
+    auto text = *base::read_file(testbed.path(file));
+    const auto at = text.find(from);
+    REQUIRE(at != std::string::npos);
+    testbed.file(file, text.replace(at, from.size(), to));
+  }
+
+  rehearsal::CommandOutput check() const {
+    return testbed.natsctl({"check", "--playbook", "restart", testbed.before()});
+  }
+
+  void passes() const {
+    const auto result = check();
+    CHECK_MESSAGE(result.exit_code == 0, result.text);
+  }
+
+  void refuses(const std::vector<std::string>& parts) const {
+    const auto result = check();
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 3);
+    for (const auto& part : parts)
+      CHECK_MESSAGE(result.has(part), part);
+  }
+};
+
+}  // namespace
+
+TEST_SUITE_BEGIN("rehearsal: silent changes");
+
+TEST_CASE("a lowered limit is refused, also by a playbook that keeps the release") {
+  const RunningPair pair("max_payload: 4096\n");
+  pair.testbed.up();
+  pair.edit("4096", "1024");
+  pair.refuses({"max_payload", "clients that send larger messages are disconnected"});
+  pair.edit("1024", "4096\nwrite_deadline: '1ms'\nmax_pending: 4096");
+  pair.refuses({"accept_config_changes: [max_pending, write_deadline]"});
+}
+
+TEST_CASE("imports and mappings that the config on disk lacks are refused, and no others") {
+  for (const auto* release : {"2.9", "2.10"}) {
+    CAPTURE(release);
+    const RunningPair pair(R"(no_auth_user: app
+        mappings { g: h, 'r.*': [ { dest: 'r.{{wildcard(1)}}', weight: 70% } ] }
+        accounts {
+          EDGE { exports: [ { stream: 'edge.>' }, { service: 'q.>' } ] }
+          APP {
+            users: [ { user: app } ]
+            imports: [ { stream: { account: EDGE, subject: 'edge.a.>' }, prefix: p }
+                       { stream: { account: EDGE, subject: 'edge.b.*' }, to: 'b.$1' }
+                       { stream: { account: EDGE, subject: edge.c } }
+                       { service: { account: EDGE, subject: q.1 }, to: ask }
+                       { service: { account: EDGE, subject: 'q.2.*' }, to: 'two.*' }
+                       { service: { account: EDGE, subject: 'q.3.*' } } ]
+            mappings { 'old.*': 'new.{{wildcard(1)}}', 'w.*': [ { dest: 'x.$1', weight: 40% } ] }
+          }
+        })",
+                           release);
+    pair.testbed.up();
+    pair.passes();
+    pair.edit("{ stream: { account: EDGE, subject: edge.c } }", "");
+    pair.edit("to: ask", "to: asks");
+    pair.edit("'new.", "'newer.");
+    pair.refuses({"APP imports stream edge.c from EDGE",
+                  "APP imports service q.1 from EDGE as ask",
+                  "APP maps old.* to new.{{wildcard(1)}}",
+                  "accept_config_changes: [imports_and_mappings]"});
+    pair.edit("40% } ]", "10% } ], orders: v2.orders");
+    pair.refuses({"APP maps w.* to x.$1 (40 %)", "APP maps orders to v2.orders"});
+  }
+}
+
+TEST_CASE("an upgrade does not remove authentication, a leaf node remote or the client port") {
+  const auto remote = fmt::format("leafnodes {{ remotes: [ {{ url: 'nats://127.0.0.1:{}' }} ] }}",
+                                  support::free_port());
+  const RunningPair pair("authorization { token: secret }\n" + remote, "2.9");
+  const auto port = pair.testbed.client_port("A");
+  pair.testbed.up();
+  pair.edit("authorization { token: secret }", "log_file: /no/such/directory/log");
+  pair.edit(remote, fmt::format("client_advertise: 'a.example:{}'", port));
+  const auto result = pair.testbed.natsctl({"check", pair.testbed.plan()});
+  CAPTURE(result.text);
+  CHECK(result.has("accept_config_changes: [authorization, client_advertise, leafnodes.remotes]"));
+  CHECK(result.has("the directory of its log_file, /no/such/directory, does not exist"));
+  CHECK_FALSE(result.has("changes listen"));
+
+  // Monitoring shows only the advertised address.
+  pair.edit("a.example", "127.0.0.1");
+  pair.edit(fmt::format("listen: \"127.0.0.1:{}\"", port),
+            fmt::format("listen: \"127.0.0.1:{}\"", support::free_port()));
+  pair.refuses({fmt::format("changes listen: running port {}", port)});
+}
+
+TEST_CASE("permissions and limits do not change unnoticed through a file with an older date") {
+  const RunningPair pair("no_auth_user: app\ninclude current/users.conf");
+  const auto& testbed = pair.testbed;
+  const auto accounts = [](const std::string& limits) {
+    return "accounts { APP { users: [ { user: app } ], " + limits + " } }\n";
+  };
+  testbed.file("first/users.conf", accounts(""));
+  testbed.file("second/users.conf", accounts("limits { max_payload: 1 }"));
+  testbed.file("other.conf", testbed.config_of("A") + "\n" + accounts("limits { max_subs: 1 }"));
+  fs::create_symlink("first", testbed.path("current"));
+  testbed.up();
+  pair.passes();
+  const std::string hint = "add permissions and credentials to policy";
+  SUBCASE("a symbolic link") {
+    fs::remove(testbed.path("current"));
+    fs::create_symlink("second", testbed.path("current"));
+    pair.refuses({hint});
+  }
+  SUBCASE("a directory that is moved into place") {
+    fs::rename(testbed.path("first"), testbed.path("old"));
+    fs::rename(testbed.path("second"), testbed.path("first"));
+    pair.refuses({hint});
+  }
+  SUBCASE("a copy that keeps the modification time") {
+    const auto file = testbed.file("first/users.conf", accounts("limits { max_payload: 1 }"));
+    fs::last_write_time(file, fs::last_write_time(testbed.path("second/users.conf")));
+    pair.refuses({hint});
+  }
+  SUBCASE("a plan that names another config than the server runs") {
+    testbed.change_plan("A.conf", "other.conf");
+    const auto result = testbed.natsctl({"check", testbed.plan()});
+    CHECK_MESSAGE(result.has("other.conf was modified or replaced"), result.text);
+  }
+}
+
+TEST_CASE("a password that is edited just after a reload is found") {
+  const RunningPair pair(
+      "no_auth_user: app\nauthorization { users: [ { user: app, password: old } ] }");
+  pair.testbed.up();
+  const auto loaded = [&] { return pair.testbed.varz("A")["config_load_time"].text(); };
+  const auto before = loaded();
+  ::kill(pair.testbed.pid_of("A"), SIGHUP);
+  support::eventually("the server has reloaded", [&] { return loaded() != before; });
+  const auto time = *base::parse_time(loaded());
+  // File times advance with the kernel's timer.
+  support::eventually("its next tick", [&] {
+    return std::chrono::system_clock::now() > time + std::chrono::milliseconds(20);
+  });
+  pair.edit("password: old", "password: new");
+  pair.refuses({"A.conf was modified or replaced"});
+}
+
+TEST_CASE("a reload does not change the logins of absent clients unless the plan accepts it") {
+  const RunningPair pair(
+      "accounts { APP { users: [ { user: app, password: app }, { user: job, password: old } ] } }");
+  const auto& testbed = pair.testbed;
+  testbed.up();
+  const auto discover = [&] {
+    const auto plan = testbed.natsctl(
+        {"discover", fmt::format("http://127.0.0.1:{}", testbed.monitor_port("A"))});
+    REQUIRE_MESSAGE(plan.exit_code == 0, plan.text);
+    testbed.file("app.password", "app");
+    testbed.file("found.yaml",
+                 plan.text.substr(plan.text.find("apiVersion")) +
+                     "auth: { user: app, password_file: app.password }\n");
+  };
+  discover();
+  const auto check = [&] {
+    return testbed.natsctl({"check", "--playbook", "config", testbed.path("found.yaml")});
+  };
+  const auto passes = [&] {
+    const auto result = check();
+    CHECK_MESSAGE(result.exit_code == 0, result.text);
+  };
+  const auto refuses = [&](const std::string& part) {
+    const auto result = check();
+    CHECK_MESSAGE((result.exit_code == 3 && result.has(part)), result.text);
+  };
+  const auto connect = [&] {
+    auto job = net::NatsConnection::open(
+        {.servers = {fmt::format("nats://job:old@127.0.0.1:{}", testbed.client_port("A"))},
+         .name = "nightly",
+         .auth = {},
+         .events = {}});
+    REQUIRE(job);
+    return *std::move(job);
+  };
+  const auto edit_both = [&](const std::string& from, const std::string& to) {
+    pair.edit(from, to);
+    pair.edit(from, to, "B.conf");
+  };
+  SUBCASE("a password") {
+    edit_both("password: old", "password: new");
+    refuses("no connected client uses the password of job");
+    const auto job = connect();  // the run would notice if the reload locked it out
+    passes();
+  }
+  SUBCASE("a password that is removed") {
+    edit_both(", password: old", "");
+    refuses("no connected client uses the password of job");
+  }
+  SUBCASE("the types of connections") {
+    edit_both("password: app", "password: app, allowed_connection_types: [WEBSOCKET]");
+    refuses("add permissions");
+  }
+  SUBCASE("the access without credentials") {
+    edit_both("accounts {", "no_auth_user: app\naccounts {");
+    refuses("clients without credentials");
+  }
+  SUBCASE("the password of a client that need not return") {
+    const auto job = connect();
+    edit_both("password: old", "password: new");
+    pair.edit("\npolicy:", "\npolicy:\n  accept_missing_clients: [nightly]", "found.yaml");
+    refuses("no connected client uses the password of job");
+  }
+  SUBCASE("a user who has never connected") {
+    edit_both(", { user: job, password: old } ] }", " ] }, NEW { users: [ { user: job } ] }");
+    refuses("it removes job from APP");
+    discover();  // too late
+    refuses("no current loaded_config");
+  }
+  SUBCASE("a user who was added after the plan was written") {
+    const auto job = connect();
+    edit_both("users: [", "users: [ { user: late, password: late },");
+    passes();
+    const auto applied =
+        testbed.natsctl({"upgrade", "--yes", "--playbook", "config", testbed.path("found.yaml")});
+    REQUIRE_MESSAGE(applied.exit_code == 0, applied.text);
+    edit_both(" { user: late, password: late },", "");
+    refuses("no current loaded_config");
+  }
+}
+
+TEST_CASE("an emptied include is an edit") {
+  const RunningPair pair("accounts { APP { users: [ { user: app } ] }, include tenants.conf }");
+  pair.testbed.file("tenants.conf", "JOBS { users: [ { user: job } ] }");
+  pair.testbed.up();
+  pair.testbed.file("tenants.conf", "");
+  pair.refuses({"tenants.conf was modified"});
+}
+
+TEST_CASE("a setting that monitoring does not show is accepted by name, unless it is unchanged") {
+  const RunningPair pair("max_sub_tokens: 20\n");
+  const auto& testbed = pair.testbed;
+  testbed.up();
+  const auto plan = testbed.path("found.yaml");
+  const auto url = fmt::format("http://127.0.0.1:{}", testbed.monitor_port("A"));
+  REQUIRE(testbed.natsctl({"discover", url, "-o", plan}).exit_code == 0);
+  const auto check = [&] { return testbed.natsctl({"check", "--playbook", "restart", plan}); };
+  pair.edit("max_sub_tokens", "debug: true\nmax_sub_tokens");
+  pair.refuses({"accept_config_changes: [max_sub_tokens]"});  // a plan without the record
+  auto result = check();
+  CHECK_MESSAGE(result.exit_code == 0, result.text);
+  pair.edit("max_sub_tokens: 20", "no_header_support: true");
+  result = check();
+  CHECK_MESSAGE(result.has("[max_sub_tokens, no_header_support]"), result.text);
+}
+
+TEST_CASE("a renewed certificate keeps its key usages and a valid chain") {
+  const support::Authority root;
+  const support::Authority intermediate(&root);
+  const auto clients = root.issue("clients", "server");
+  const auto routes = root.issue("routes", "server");
+  const auto install =
+      [](const support::Certificate& at, const support::Authority& issuer, bool with_chain = true) {
+        const auto issued = issuer.issue("next", "server");
+        REQUIRE(base::write_file(
+            at.cert,
+            *base::read_file(issued.cert) + (with_chain ? *base::read_file(issuer.file()) : "")));
+        fs::copy_file(issued.key, at.key, fs::copy_options::overwrite_existing);
+      };
+  install(clients, intermediate);
+  auto options =
+      RunningPair::options(fmt::format("tls {{ certs: [ {{ cert_file: {}, key_file: {} }} ] }}\n",
+                                       clients.cert.string(),
+                                       clients.key.string()),
+                           "2.10");
+  options.cluster = root.tls_block(routes);
+  const rehearsal::Testbed testbed(options);
+  testbed.up();
+  const auto check = [&](int exit_code, const std::string& part) {
+    const auto result = testbed.natsctl({"check", "--playbook", "tls-rotate", testbed.before()});
+    CHECK_MESSAGE((result.exit_code == exit_code && result.has(part)), result.text);
+  };
+  const support::Authority successor(&root, "serverAuth");
+  install(clients, successor);
+  check(0, "preflight passed");
+  install(clients, successor, false);
+  check(3, "or lacks its chain");
+  install(routes, successor);
+  check(3, "routes.pem lacks the key usage clientAuth");
+  root.shorten({successor.file(), successor.key_file()}, std::chrono::seconds(-1));
+  install(clients, successor);
+  check(3, "clients.pem is not valid now");
+}
+
+TEST_CASE("a certificate that clients or other servers would reject is not loaded") {
+  const support::Authority authority;
+  const support::Authority stranger;
+  const auto clients = authority.issue("clients", "server");
+  const auto routes = authority.issue("routes", "server");
+  auto options = RunningPair::options(authority.tls_block(clients), "2.10");
+  options.cluster = authority.tls_block(routes);
+  const rehearsal::Testbed testbed(options);
+  testbed.up();
+  const auto refused = [&](const std::string& part) {
+    const auto result =
+        testbed.natsctl({"upgrade", "--yes", "--playbook", "tls-rotate", testbed.before()});
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 3);
+    CHECK_MESSAGE(result.has(part), part);
+  };
+  const auto replace_by_stranger = [&](const support::Certificate& certificate) {
+    const auto other = stranger.issue("other", "server");
+    fs::copy_file(other.cert, certificate.cert, fs::copy_options::overwrite_existing);
+    fs::copy_file(other.key, certificate.key, fs::copy_options::overwrite_existing);
+  };
+  authority.shorten(clients, std::chrono::seconds(-1));
+  refused("clients.pem is not valid now");
+  authority.issue("clients", "server", {}, "elsewhere");
+  refused("lacks DNS:localhost");
+  replace_by_stranger(clients);
+  replace_by_stranger(routes);
+  testbed.file("before.yaml",
+               *base::read_file(testbed.before()) +
+                   fmt::format("auth: {{ ca: {} }}\n", authority.file().string()));
+  refused("clients.pem is not signed by an authority in");
+  refused("routes.pem is not signed by an authority in");
+}
+
+TEST_CASE("certificates of the other listeners are compared with those in use") {
+  const support::Authority authority;
+  const support::Authority stranger;
+  const auto block = [&](const std::string& key, const std::string& more = {}) {
+    return fmt::format("{} {{ listen: 127.0.0.1:{}\n{}{}}}\n",
+                       key,
+                       support::free_port(),
+                       more,
+                       authority.tls_block(authority.issue(key, "server")));
+  };
+  auto options = RunningPair::options("", "2.10");
+  options.cluster = authority.tls_block(authority.issue("cluster", "server"));
+  const rehearsal::Testbed testbed(options);
+  testbed.file("A.conf", testbed.config_of("A") + block("leafnodes") + block("websocket"));
+  testbed.up();
+  const auto check = [&] {
+    return testbed.natsctl({"check", "--playbook", "tls-rotate", testbed.before()});
+  };
+  for (const std::string key : {"cluster", "leafnodes", "websocket"}) {
+    authority.issue(key, "server", {}, "elsewhere");
+    auto result = check();
+    CHECK_MESSAGE((result.exit_code == 3 && result.has(key + ".pem lacks DNS:localhost")),
+                  result.text);
+    authority.issue(key, "renewed");
+    result = check();
+    CHECK_MESSAGE(result.exit_code == 0, result.text);
+  }
+  const auto own = authority.issue("leafnodes", "server");
+  const auto other = stranger.issue("other", "server");
+  fs::copy_file(other.cert, own.cert, fs::copy_options::overwrite_existing);
+  fs::copy_file(other.key, own.key, fs::copy_options::overwrite_existing);
+  CHECK(check().has("leafnodes.pem is signed by another authority than the present one"));
+  fs::copy_file(stranger.file(), authority.file(), fs::copy_options::overwrite_existing);
+  CHECK_FALSE(check().has("the certificates of the peers are unknown"));  // they need none
+}
+
+TEST_CASE("an authority can be added for clients, but not removed without acceptance") {
+  const support::Authority authority;
+  const support::Authority second;
+  const auto client = authority.issue("client", "client");
+  auto options = RunningPair::options(
+      authority.tls_block(authority.issue("server", "server"), "verify: true"), "2.10");
+  options.plan = fmt::format("auth: {{ ca: {}, cert: {}, key: {} }}\n",
+                             authority.file().string(),
+                             client.cert.string(),
+                             client.key.string());
+  const rehearsal::Testbed testbed(options);
+  testbed.up();
+  const auto rotate_to = [&](const std::string& authorities) {
+    REQUIRE(base::write_file(authority.file(), authorities));
+    return testbed.natsctl({"upgrade", "--yes", "--playbook", "tls-rotate", testbed.before()});
+  };
+  const auto first = *base::read_file(authority.file());
+  auto result = rotate_to(first + *base::read_file(second.file()));
+  CHECK_MESSAGE(result.exit_code == 0, result.text);
+  result = rotate_to(first);
+  CHECK_MESSAGE((result.exit_code == 3 && result.has("may lack one of the present authorities")),
+                result.text);
+}
+
+TEST_CASE("authorities that no longer include that of the clients are not loaded") {
+  const support::Authority authority;
+  const support::Authority of_clients;
+  const auto server = authority.issue("server", "server");
+  const auto client = of_clients.issue("client", "client");
+  auto options = RunningPair::options(of_clients.tls_block(server, "verify: true"), "2.10");
+  options.plan = fmt::format("auth: {{ ca: {}, cert: {}, key: {} }}\n",
+                             authority.file().string(),
+                             client.cert.string(),
+                             client.key.string());
+  const rehearsal::Testbed testbed(options);
+  testbed.up();
+  const std::vector<std::string> check = {"check", "--playbook", "tls-rotate", testbed.before()};
+  CHECK(testbed.natsctl(check).exit_code == 0);
+  fs::copy_file(authority.file(), of_clients.file(), fs::copy_options::overwrite_existing);
+  const auto result = testbed.natsctl(check);
+  CHECK_MESSAGE(result.has("client.pem is not signed by an authority in"), result.text);
+}
+
+TEST_CASE("a store that is no longer at its path is refused") {
+  auto options = RunningPair::options("", "2.10");
+  options.members = {"A"};
+  options.jetstream = true;
+  const rehearsal::Testbed testbed(options);
+  const auto config = testbed.config_of("A");
+  testbed.file("A.conf", config.substr(0, config.find("cluster {")));
+  testbed.up();
+  rehearsal::JetStreamClient({testbed.urls()}).make_stream("ORDERS", 1);
+  fs::rename(testbed.path("jetstream/A"), testbed.path("jetstream/moved"));
+  const auto result = testbed.natsctl({"check", testbed.before()});
+  CHECK_MESSAGE(result.has("the next start will not find its streams"), result.text);
+}
+
+TEST_SUITE_END();

@@ -1,0 +1,310 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/files.h"
+#include "faults/small_disk.h"
+#include "run/journal.h"
+#include "run/run_state.h"
+#include "tests/e2e/kills.h"
+#include "tests/support/eventually.h"
+
+#include <algorithm>
+#include <csignal>
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+using rehearsal::Testbed;
+using rehearsal::TestbedOptions;
+using support::Release;
+
+// Changes to the journal, disk, host and cluster of a run between two natsctl processes.
+TEST_SUITE_BEGIN("rehearsal: crash safety");
+
+TEST_CASE("a truncated last journal line is dropped, and a corrupt earlier line is an error") {
+  const auto options = rehearsal::quick();
+  Testbed testbed(options);
+  testbed.up();
+  pause_with_temp_node(testbed);
+  const auto journal = testbed.newest_run() / "journal.jsonl";
+  const auto whole = *base::read_file(journal);
+  const auto ids = testbed.server_ids();
+
+  auto damaged = whole;
+  const auto third = damaged.find("\"step_started\"");
+  damaged[third + 1] = 'X';
+  REQUIRE(base::write_file(journal, damaged));
+  const auto line = std::count(whole.begin(), whole.begin() + static_cast<long>(third), '\n') + 1;
+  for (const auto* command : {"resume", "abort", "rollback"}) {
+    const auto refused = testbed.natsctl({command});
+    CAPTURE(refused.text);
+    CHECK(refused.exit_code == 7);
+    CHECK(refused.has(fmt::format("journal.jsonl:{}", line)));
+  }
+  CHECK(testbed.server_ids() == ids);
+
+  REQUIRE(base::write_file(journal, whole + whole.substr(0, 40)));
+  const auto result = testbed.natsctl({"resume"});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 0);
+  check_same_end(testbed, options);
+}
+
+TEST_CASE("a repeated upgrade does not replace a run that has yet to verify a node") {
+  const auto options = rehearsal::quick();
+  Testbed testbed(options);
+  testbed.up();
+  testbed.kill_at("after step_finished A/start-node");
+  REQUIRE(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 128 + SIGKILL);
+  testbed.kill_at("");
+  const auto again = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CAPTURE(again.text);
+  CHECK(again.exit_code == 8);
+  CHECK(again.has("has not completed A; continue it with `natsctl resume"));
+  const auto first = testbed.newest_run().filename().string();
+  CHECK(testbed.natsctl({"upgrade", "--yes", "--take-over", testbed.plan()}).exit_code == 0);
+  CHECK(testbed.natsctl({"abort", first}).has("has already finished: taken over by"));
+  CHECK(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 0);
+}
+
+TEST_CASE("a run that ends while a server is down says so in its last line") {
+  Testbed testbed(rehearsal::quick());
+  testbed.up();
+  testbed.kill_at("after step_finished A/stop-node");
+  REQUIRE(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 128 + SIGKILL);
+  testbed.kill_at("");
+  const auto config = testbed.config_of("A");
+  testbed.file("A.conf", "unknown_key: 1\n");
+  const auto result = testbed.natsctl({"resume"});
+  testbed.file("A.conf", config);
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 7);
+  CHECK(result.text.ends_with(fmt::format("A is down; restart it with: natsctl resume {}\n",
+                                          testbed.newest_run().filename().string())));
+}
+
+TEST_CASE("a full journal disk completes the node in progress and starts no other") {
+  const auto options = rehearsal::quick();
+  Testbed testbed(options);
+  const auto disk = faults::SmallDisk::mount(testbed.path("natsctl-state"), 1024UL * 1024);
+  if (!disk) {
+    MESSAGE("not tested: this process may not mount a small disk (root may)");
+    return;
+  }
+  testbed.up();
+  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
+  const auto all_serve = [&] {
+    return std::all_of(options.members.begin(), options.members.end(), [&](const auto& node) {
+      return testbed.answers(node);
+    });
+  };
+  rehearsal::wait_for_step(testbed, *running, "A/stop-node");
+  REQUIRE((*disk)->fill());
+  const auto result = running->wait();
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 5);
+  CHECK(result.has("No space left on device; free disk space"));
+  CHECK(result.has("natsctl resume 2"));
+  CHECK(all_serve());
+  const auto then = testbed.server_ids();
+
+  const auto still_full = testbed.natsctl({"resume"});
+  CAPTURE(still_full.text);
+  CHECK(still_full.exit_code == 5);
+  CHECK(testbed.server_ids() == then);
+  (*disk)->free_space();
+  const auto resumed = testbed.natsctl({"resume"});
+  CAPTURE(resumed.text);
+  CHECK(resumed.exit_code == 0);
+  check_same_end(testbed, options);
+}
+
+TEST_CASE("resume on another host is rejected while leases may be live, and then takes them over") {
+  const auto options = rehearsal::quick();
+  Testbed testbed(options);
+  testbed.up();
+  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
+  support::eventually("the nodes are locked", [&] { return testbed.answers("C"); });
+  running->signal(SIGSTOP);  // or it could finish, and release its leases
+  const auto copy = testbed.path("copied-state").string();
+  std::filesystem::copy(
+      testbed.path("natsctl-state"), copy, std::filesystem::copy_options::recursive);
+  // The first process is still running, even if another one has a copy of its journal.
+  const auto both = testbed.natsctl({"--state-dir", copy, "resume"});
+  CAPTURE(both.text);
+  CHECK(both.exit_code == 8);
+  // Another operator has a plan elsewhere, next to which natsctl keeps its files.
+  std::filesystem::create_directory(testbed.path("other"));
+  auto text = *base::read_file(testbed.plan());
+  for (auto at = text.find("config: "); at != std::string::npos; at = text.find("config: ", at + 1))
+    text.insert(at + std::string("config: ").size(), "../");
+  const auto plan = testbed.file("other/plan.yaml", text);
+  const auto other =
+      testbed.natsctl({"--state-dir", testbed.path("others"), "upgrade", "--yes", plan});
+  CAPTURE(other.text);
+  CHECK(other.exit_code == 8);
+  running->signal(SIGKILL);
+  running->wait();
+
+  std::filesystem::remove_all(copy);
+  std::filesystem::copy(
+      testbed.path("natsctl-state"), copy, std::filesystem::copy_options::recursive);
+  for (const auto* node : {"A", "B", "C"}) {
+    auto lock = *base::Json::parse(*base::read_file(testbed.lease_of(node)));
+    lock.set("host", "another-machine");
+    REQUIRE(base::write_file(testbed.lease_of(node), lock.dump()));
+  }
+  const auto refused = testbed.natsctl({"--state-dir", copy, "resume"});
+  CAPTURE(refused.text);
+  CHECK(refused.exit_code == 8);
+  CHECK(refused.has("another-machine"));
+  CHECK(refused.has("--take-over"));
+  const auto result = testbed.natsctl({"--state-dir", copy, "resume", "--take-over"});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 0);
+  check_same_end(testbed, options);
+}
+
+TEST_CASE("a config edited during a pause is checked before its server stops: exit 5") {
+  const auto options = rehearsal::quick();
+  Testbed testbed(options);
+  testbed.up();
+  pause_with_temp_node(testbed);
+  const auto config = *base::read_file(testbed.path("A.conf"));
+  testbed.file("A.conf", config + "\nno_such_setting: 1\n");
+  const auto result = testbed.natsctl({"resume"});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 5);
+  CHECK(result.has("no_such_setting"));
+  CHECK(testbed.starts("A", options.from.version) == 1);
+  CHECK(testbed.version("A") == options.from.version);
+  testbed.file("A.conf", config);
+  CHECK(testbed.natsctl({"resume"}).exit_code == 0);
+  check_same_end(testbed, options);
+}
+
+TEST_CASE("drift during a pause is reported by node, and nothing is changed: exit 11") {
+  const auto options = rehearsal::quick();
+  Testbed testbed(options);
+  testbed.up();
+  pause_with_temp_node(testbed);
+  // B is stopped and another server is started on its ports, outside the run.
+  const auto stop_b = [&] {
+    ::kill(testbed.pid_of("B"), SIGKILL);
+    support::eventually("B is gone", [&] { return !testbed.answers("B"); });
+  };
+  const auto config = *base::read_file(testbed.path("B.conf"));
+  const auto started_instead =
+      [&](const Release& release, const std::string& name, const std::string& text) {
+        auto settings = support::ServerSettings{.release = release, .name = name, .config = text};
+        settings.port = testbed.client_port("B");
+        settings.may_fail = true;
+        auto server = std::make_unique<support::ServerProcess>(settings);
+        support::eventually("it answers", [&] { return testbed.answers("B"); });
+        return server;
+      };
+  const auto renamed = [&](const std::string& from, const std::string& to) {
+    auto text = config;
+    return text.replace(text.find(from), from.size(), to);
+  };
+  stop_b();
+  const auto expect_11 =
+      [&](const Release& release, const std::string& text, const std::string& words) {
+        const auto name = text.find("server_name: E") == std::string::npos ? "B" : "E";
+        const auto other = started_instead(release, name, text);
+        const auto id = testbed.varz("A")["server_id"].text();
+        const auto result = testbed.natsctl({"resume"});
+        CAPTURE(result.text);
+        CHECK(result.exit_code == 11);
+        CHECK(result.has("cluster drift: B: "));
+        CHECK(result.has(words));
+        CHECK(testbed.varz("A")["server_id"].text() == id);
+        CHECK(testbed.answers("B"));
+      };
+  expect_11(options.from, renamed("server_name: B", "server_name: E"), "responds as server 'E'");
+  expect_11(options.from, renamed("name: demo", "name: test"), "cluster name is 'test'");
+  expect_11(Release::real("2.9"), config, "runs 2.9");
+  // The same member in a new process: the run continues.
+  const auto own = started_instead(options.from, "B", config);
+  const auto result = testbed.natsctl({"abort"});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 10);
+}
+
+// A StatefulSet does this if its template already has the new image.
+TEST_CASE("a pending node that restarts with the new release is not restarted again") {
+  const auto options = rehearsal::quick();
+  Testbed testbed(options);
+  testbed.up();
+  pause_with_temp_node(testbed);
+  ::kill(testbed.pid_of("B"), SIGKILL);
+  support::eventually("B is gone", [&] { return !testbed.answers("B"); });
+  const auto release = "state/B/releases/" + options.to.version;
+  testbed.manual_start("B", testbed.path(release) / options.to.binary.filename());
+  support::eventually("B is back", [&] { return testbed.version("B") == options.to.version; });
+  const auto id = testbed.server_ids().at("B");
+  const auto result = testbed.natsctl({"resume"});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 0);
+  CHECK(testbed.is_reported(result, "B was restarted outside this run and already runs"));
+  CHECK(testbed.version("A") == options.to.version);
+  CHECK(testbed.server_ids().at("B") == id);
+}
+
+TEST_CASE("of two concurrent natsctl processes one runs, and the other reports the lock") {
+  const auto options = rehearsal::quick();
+  Testbed testbed(options);
+  testbed.up();
+  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
+  support::eventually("the first run is active", [&] { return testbed.journal_lines() > 2; });
+  const auto second = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CHECK(second.exit_code == 8);
+  CHECK(second.has("held by natsctl upgrade"));
+  // As from another host: a different state directory and the same nodes.
+  support::eventually("the nodes are locked", [&] { return testbed.journal_lines() > 5; });
+  const auto third = testbed.natsctl(
+      {"--state-dir", testbed.path("elsewhere"), "upgrade", "--yes", testbed.plan()});
+  CAPTURE(third.text);
+  CHECK(third.exit_code == 8);
+}
+
+TEST_CASE("leases of a killed natsctl with another state directory are reported with a remedy") {
+  const auto options = rehearsal::quick();
+  Testbed testbed(options);
+  testbed.up();
+  testbed.kill_at("after step_finished C/add-temp-node");
+  REQUIRE(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 128 + SIGKILL);
+  testbed.kill_at("");
+  const auto ids = testbed.server_ids();
+  const auto elsewhere = testbed.path("elsewhere").string();
+  const auto refused =
+      testbed.natsctl({"--state-dir", elsewhere, "upgrade", "--yes", testbed.plan()});
+  CAPTURE(refused.text);
+  CHECK(refused.exit_code == 8);
+  CHECK(refused.has("natsctl was killed"));
+  CHECK(refused.has("natsctl resume"));
+  CHECK(refused.has("--take-over"));
+  CHECK(testbed.server_ids() == ids);
+  const auto result = testbed.natsctl(
+      {"--state-dir", elsewhere, "upgrade", "--yes", "--take-over", testbed.plan()});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 0);
+  check_same_end(testbed, options);
+}
+
+TEST_CASE("a node that is restarted externally during its upgrade is drained again and upgraded") {
+  const auto options = rehearsal::quick();
+  Testbed testbed(options);
+  testbed.up();
+  testbed.kill_at("before step_started A/activate-release");
+  REQUIRE(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 137);
+  testbed.kill_at("");
+  REQUIRE_FALSE(testbed.answers("A"));
+  testbed.manual_start("A", options.from.binary);  // like after a power loss of the host
+  support::eventually("A serves again", [&] { return testbed.answers("A"); });
+  const auto result = testbed.natsctl({"resume"});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 0);
+  CHECK(result.has("restarting its upgrade"));
+  check_each_upgraded(testbed, options);
+}
+
+TEST_SUITE_END();

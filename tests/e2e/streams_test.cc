@@ -1,0 +1,355 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "actions/backup_streams.h"
+#include "base/files.h"
+#include "base/text.h"
+#include "run/exit_code.h"
+#include "tests/e2e/jetstream_client.h"
+#include "tests/e2e/kills.h"
+#include "tests/e2e/testbed.h"
+#include "tests/support/eventually.h"
+
+#include <csignal>
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+using base::Json;
+using support::Release;
+
+namespace {
+
+constexpr int kFirstMessages = 50;
+constexpr const char* kInMemory = R"({"storage":"memory"})";
+constexpr const char* kOneReplica = R"({"num_replicas":1})";
+
+rehearsal::TestbedOptions three_servers(const std::string& from, const std::string& to) {
+  auto options = rehearsal::quick();
+  options.members = {"A", "B", "D"};
+  options.from = Release::real(from);
+  options.to = Release::real(to);
+  options.jetstream = true;
+  options.gate_timeout = "60s";
+  options.users =
+      "accounts { APP { jetstream: enabled, users: [ { user: app, password: app } ] }\n"
+      "           SHOP { jetstream: { max_file: 100MB }, users: [ { user: shop, password: shop } ] "
+      "} }\n"
+      "no_auth_user: app";
+  return options;
+}
+
+// Three servers with streams in an account for which the plan has no credentials.
+struct Shop {
+  Shop(const std::string& from, const std::string& to) : testbed(three_servers(from, to)) {
+    testbed.change_plan("use: always", "use: auto");
+    testbed.change_plan("policy: {",
+                        "policy: { jetstream: { }, accept_rules: [raft-delete-range-possible, "
+                        "expected-sequence, duplicate-messages],");
+    testbed.up();
+    for (const auto* node : {"A", "B", "D"})
+      urls.push_back(fmt::format("nats://shop:shop@127.0.0.1:{}", testbed.client_port(node)));
+    client.emplace(urls);
+  }
+
+  void set_policy(const std::string& keys) const {
+    testbed.change_plan("jetstream: {", "jetstream: { " + keys + ",");
+  }
+
+  void add_stream(const std::string& name, int replicas, const std::string& more = "") {
+    client->make_stream(name, replicas, more);
+    client->publish_many(name + ".first", kFirstMessages, 100);
+  }
+
+  void add_consumer(const std::string& stream, const std::string& more = "") {
+    client->make_consumer(stream, "READER", more);
+    client->work(stream, "READER", 20, 10);
+  }
+
+  // `name`: STREAM or STREAM.CONSUMER.
+  Json info(const std::string& name) {
+    const std::string kind = name.find('.') == std::string::npos ? "STREAM" : "CONSUMER";
+    Json response;
+    support::eventually(name + " responds", [&] {
+      response = client->api(kind + ".INFO." + name);
+      return response["config"].is_object();
+    });
+    return response;
+  }
+
+  std::int64_t replicas(const std::string& name) {
+    return info(name)["config"]["num_replicas"].integer();
+  }
+
+  void edit(const std::string& stream, const std::string& key, const Json& value) {
+    auto config = info(stream)["config"];
+    config.set(key, value);
+    client->api("STREAM.UPDATE." + stream, config);
+    support::eventually(stream + " is changed",
+                        [&] { return info(stream)["config"][key] == value; });
+  }
+
+  rehearsal::CommandOutput expect(int exit_code, const std::vector<std::string>& words) const {
+    auto result = testbed.natsctl(words);
+    REQUIRE_MESSAGE(result.exit_code == exit_code, result.text);
+    return result;
+  }
+
+  void kill(const std::string& place, const std::vector<std::string>& words) {
+    testbed.kill_at(place);
+    expect(128 + SIGKILL, words);
+    testbed.kill_at("");
+  }
+
+  std::vector<std::string> upgrade() const { return {"upgrade", "--yes", testbed.plan()}; }
+
+  // Checks that the streams accept messages during `change`, and keep them and their replica count.
+  void check_online(const std::vector<std::string>& streams, const std::function<void()>& change) {
+    std::map<std::string, Json> before;
+    std::map<std::string, rehearsal::Traffic> publishers;
+    for (const auto& stream : streams) {
+      before[stream] = info(stream);
+      publishers.try_emplace(stream, urls, stream + ".live");
+    }
+    change();
+    for (const auto& stream : streams) {
+      CAPTURE(stream);
+      auto& publisher = publishers.at(stream);
+      const int confirmed = publisher.finish();
+      MESSAGE("longest gap: ", base::format_duration(publisher.longest_gap()));
+      CHECK(publisher.longest_gap() < std::chrono::seconds(3));
+      const auto after = info(stream);
+      const auto last = after["state"]["last_seq"].integer();
+      CHECK(last >= before[stream]["state"]["last_seq"].integer() + confirmed);
+      CHECK(after["state"]["messages"].integer() == (stream.starts_with("KV_") ? 2 : last));
+      CHECK(after["config"]["num_replicas"] == before[stream]["config"]["num_replicas"]);
+      CHECK(std::ssize(after["cluster"]["replicas"].items()) + 1 == replicas(stream));
+    }
+  }
+
+  rehearsal::Testbed testbed;
+  std::vector<std::string> urls;
+  std::optional<rehearsal::JetStreamClient> client;
+};
+
+// Does what `nats stream restore` does.
+void restore(Shop& shop, const std::filesystem::path& directory) {
+  const auto stream = directory.filename().string();
+  const auto metadata = base::read_file(directory / "backup.json");
+  const auto archive = base::read_file(directory / "stream.tar.s2");
+  REQUIRE((metadata && archive));
+  std::string subject;
+  support::eventually("the restore starts", [&] {
+    subject =
+        shop.client->api("STREAM.RESTORE." + stream, *Json::parse(*metadata))["deliver_subject"]
+            .text();
+    return !subject.empty();
+  });
+  net::ConnectSettings settings;
+  settings.servers = shop.urls;
+  const auto connection = net::NatsConnection::open(settings);
+  REQUIRE(connection);
+  constexpr std::size_t kChunkBytes = 64 * 1024;
+  for (std::size_t at = 0; at < archive->size(); at += kChunkBytes)
+    REQUIRE((*connection)
+                ->request(subject, archive->substr(at, kChunkBytes), std::chrono::seconds(30)));
+  REQUIRE((*connection)->request(subject, "", std::chrono::seconds(30)));
+}
+
+void check_backup_and_restore(const std::string& from, const std::string& to) {
+  Shop shop(from, to);
+  shop.add_stream("FILE", 1);
+  shop.add_stream("MEMORY", 3, kInMemory);
+  shop.add_consumer("FILE");
+  const int messages = kFirstMessages + shop.client->publish_many("FILE.more", 20'000, 100);
+  const auto last = shop.info("FILE")["state"]["last_seq"].integer();
+  REQUIRE(last >= messages);
+  shop.set_policy("backup: backups");
+  if (from == "2.9") shop.set_policy("accept_offline: [FILE]");  // because of its consumer
+  if (from == to) {
+    shop.testbed.change_plan(
+        "policy: {", "auth: { user: shop, password_file: password }\npolicy: { playbook: restart,");
+    shop.testbed.file("password", "shop");
+  }
+  shop.kill("after step_waiting cluster/backup-streams", shop.upgrade());
+  shop.kill("after step_finished cluster/backup-streams", {"resume"});
+  const auto directory = shop.testbed.path("backups") / shop.testbed.newest_run().filename();
+  const auto report = shop.testbed.natsctl({"report"});
+  CHECK(report.has("nats stream restore " + directory.string()));
+  CHECK(report.has("in memory or unhealthy: SHOP > MEMORY") == (from != "newest"));
+  shop.expect(run::kAborted, {"abort"});
+
+  REQUIRE(shop.client->api("STREAM.DELETE.FILE")["success"].boolean());
+  restore(shop, directory / "SHOP/FILE");
+  CHECK(shop.info("FILE")["state"]["messages"].integer() == last);
+  CHECK(shop.info("FILE.READER")["ack_floor"]["stream_seq"].integer() == 10);
+
+  auto archive = *base::read_file(directory / "SHOP/FILE/stream.tar.s2");
+  CHECK_FALSE(actions::verify_backup(
+      shop.testbed.file("truncated", archive.substr(0, archive.size() - 1))));
+  ++archive[archive.size() / 2];
+  CHECK_FALSE(actions::verify_backup(shop.testbed.file("damaged", archive)));
+}
+
+}  // namespace
+
+TEST_SUITE("rehearsal: streams") {
+  TEST_CASE("streams with one replica stay online and return to their server, also after kill -9") {
+    Shop shop("2.10", "newest");
+    shop.add_stream("FILE", 1);
+    shop.add_stream("MEMORY", 1, kInMemory);
+    shop.add_consumer("FILE", kOneReplica);
+    shop.add_consumer("MEMORY");
+    shop.add_stream("IDLE", 3);
+    shop.set_policy("verify_content: [IDLE]");
+    const auto server = shop.client->leader("FILE");
+    CHECK(shop.expect(0, {"check", shop.testbed.plan()})
+              .has("kept online: SHOP/FILE, SHOP/FILE/READER, SHOP/MEMORY"));
+    CHECK(
+        shop.expect(0, {"plan", shop.testbed.plan()}).has("keep online: 2 streams and 1 consumer"));
+    shop.check_online({"FILE", "MEMORY"}, [&] {
+      shop.kill("before step_finished cluster/add-replicas", shop.upgrade());
+      shop.kill("after step_started cluster/restore-replicas", {"resume"});
+      shop.expect(0, {"resume"});
+    });
+    CHECK(shop.testbed.natsctl({"report"}).has("are unchanged and 0 were removed"));
+    CHECK(shop.client->leader("FILE") == server);
+    CHECK(shop.replicas("FILE.READER") == 1);
+    for (const auto* consumer : {"FILE.READER", "MEMORY.READER"})
+      CHECK(shop.info(consumer)["ack_floor"]["stream_seq"].integer() == 10);
+  }
+
+  TEST_CASE("an abort restores the replica counts and keeps the changes of others") {
+    Shop shop("2.10", "newest");
+    for (const auto* stream : {"EDITED", "SCALED", "REPLACED", "DELETED"})
+      shop.add_stream(stream, 1);
+    shop.kill("after step_finished cluster/add-replicas", shop.upgrade());
+    CHECK(shop.replicas("EDITED") == 3);
+    shop.edit("EDITED", "max_msgs", 1000);
+    shop.edit("SCALED", "num_replicas", 2);
+    shop.client->api("STREAM.DELETE.DELETED");
+    shop.client->api("STREAM.DELETE.REPLACED");
+    shop.add_stream("REPLACED", 3);
+    const auto result = shop.expect(run::kAborted, {"abort"});
+    CAPTURE(result.text);
+    CHECK_FALSE(result.has("still have additional replicas"));
+    CHECK(shop.replicas("EDITED") == 1);
+    CHECK(shop.info("EDITED")["config"]["max_msgs"].integer() == 1000);
+    CHECK(shop.replicas("SCALED") == 2);
+    CHECK(shop.replicas("REPLACED") == 3);
+    CHECK_FALSE(shop.testbed.answers("C"));
+  }
+
+  TEST_CASE("a stream and its consumer can be restored from the backup") {
+    check_backup_and_restore("2.10", "newest");
+  }
+
+  TEST_CASE("check names what cannot be kept online, and the plan must accept it") {
+    Shop shop("2.10", "newest");
+    shop.add_stream("SMALL", 1);
+    shop.add_stream("LARGE", 1);
+    shop.client->publish_many("LARGE.more", 100, 1000);
+    shop.set_policy("keep_online: all, keep_online_max_size: 64KiB, verify_content: [SMALL, TYPO]");
+    const std::vector<std::string> check = {"check", shop.testbed.plan()};
+    const auto result = shop.expect(run::kPreflightFailed, check);
+    CHECK(result.has("SHOP/LARGE cannot be kept online: larger than 64"));
+    CHECK(result.has("accept_offline: [SHOP/LARGE]"));
+    CHECK(result.has("verify_content: 'TYPO' applies to no stream"));
+    shop.set_policy("accept_offline: [LARGE]");
+    shop.expect(0, check);
+    shop.testbed.change_plan("use: auto", "use: never");
+    CHECK(shop.expect(run::kPreflightFailed, check)
+              .has("SHOP/SMALL cannot be kept online: natsctl has no access"));
+  }
+}
+
+// Run by `make test-streams`.
+TEST_SUITE("rehearsal: streams, slow" * doctest::skip()) {
+  TEST_CASE("every stream accepts messages from 2.9 to 2.10 to the newest, with natsctl killed") {
+    Shop shop("2.9", "2.10");
+    shop.add_stream("FILE1", 1);
+    shop.add_stream("FILE2", 2);
+    shop.add_stream("FILE3", 3);
+    shop.add_stream("MEMORY1", 1, kInMemory);
+    shop.add_stream("MEMORY3", 3, kInMemory);
+    shop.add_stream(
+        "KV_CONF", 1, R"({"max_msgs_per_subject":1,"allow_direct":true,"deny_delete":true})");
+    shop.add_stream("OBJ_FILES", 1, R"({"allow_rollup_hdrs":true,"discard":"new"})");
+    shop.add_stream("WORK", 1, R"({"retention":"workqueue"})");
+    shop.add_consumer("FILE2");
+    const auto release_line = [](const std::string& line) {
+      const auto release = Release::real(line);
+      return fmt::format("version: {}, binary: {}", release.version, release.binary.string());
+    };
+    shop.check_online({"FILE1", "FILE2", "FILE3", "MEMORY1", "MEMORY3", "KV_CONF", "OBJ_FILES"},
+                      [&] {
+                        shop.kill("after step_waiting cluster/add-replicas", shop.upgrade());
+                        shop.kill("after step_finished B/stop-node", {"resume"});
+                        shop.expect(0, {"resume"});
+                        // 2.9.10 cannot scale up consumers with one replica.
+                        shop.add_consumer("FILE1");
+                        shop.add_consumer("FILE3", kOneReplica);
+                        shop.add_consumer("WORK", kOneReplica);
+                        shop.testbed.change_plan(release_line("2.10"), release_line("newest"));
+                        shop.kill("after step_started A/lame-duck", shop.upgrade());
+                        shop.kill("after step_waiting cluster/restore-replicas", {"resume"});
+                        shop.expect(0, {"resume"});
+                      });
+    for (const auto* node : {"A", "B", "D"})
+      CHECK(shop.testbed.version(node) == Release::real("newest").version);
+    for (const auto* name : {"WORK", "WORK.READER", "FILE3.READER"})
+      CHECK(shop.replicas(name) == 1);
+    for (const auto* consumer : {"FILE1.READER", "FILE2.READER", "FILE3.READER", "WORK.READER"})
+      CHECK(shop.info(consumer)["ack_floor"]["stream_seq"].integer() == 10);
+    CHECK(shop.info("WORK")["state"]["messages"].integer() == kFirstMessages - 10);
+  }
+
+  TEST_CASE("the backups of 2.9 and of the newest release can be restored") {
+    check_backup_and_restore("2.9", "2.10");
+    check_backup_and_restore("newest", "newest");
+  }
+
+  TEST_CASE("verify_content finds a lost message that the counters do not show") {
+    Shop shop("2.9", "2.10");
+    shop.add_stream("ORDERS", 3, R"({"max_msgs":60})");
+    shop.set_policy("verify_content: [ORDERS], verify_rate: 4KiB");
+    shop.kill("after step_finished cluster/verify-content", shop.upgrade());
+    CHECK(shop.testbed.natsctl({"report"}).has("50 messages of 1 stream are identical"));
+    shop.client->api("STREAM.MSG.DELETE.ORDERS", Json::object({{"seq", 7}}));
+    REQUIRE(shop.client->publish("ORDERS.more"));
+    CHECK(shop.expect(run::kHalted, {"resume"}).has("ORDERS: lacks 1 message that it had before"));
+  }
+
+  TEST_CASE("streams stay online during the rollback of a finished upgrade") {
+    Shop shop("2.10", "newest");
+    shop.add_stream("FILE", 1);
+    shop.add_stream("MEMORY", 1, kInMemory);
+    shop.set_policy("verify_content: [MEMORY]");
+    shop.check_online({"FILE", "MEMORY"}, [&] {
+      shop.expect(0, shop.upgrade());
+      shop.kill("after step_finished recover/B/stop-node", {"rollback"});
+      shop.expect(run::kRolledBack, {"resume"});
+    });
+  }
+
+  TEST_CASE("a rehearsal keeps streams online, and its backup stays in the sandbox") {
+    Shop shop("2.10", "newest");
+    shop.add_stream("FILE", 1);
+    shop.add_stream("MEMORY", 1, kInMemory);
+    shop.add_consumer("FILE");
+    shop.set_policy("backup: backups");
+    const auto result = shop.expect(0, {"rehearse", shop.testbed.plan(), "--data", "1MB"});
+    CHECK_MESSAGE(result.has("previous replica count: SHOP > FILE, SHOP > MEMORY"), result.text);
+    CHECK_FALSE(std::filesystem::exists(shop.testbed.path("backups")));
+  }
+
+  TEST_CASE("an abort between 2.10 and 2.15 scales nothing and names what remains") {
+    Shop shop("2.10", "newest");
+    shop.add_stream("FILE", 1);
+    shop.testbed.change_plan("policy: {", "policy: { canary: { nodes: 1, soak: 1m },");
+    shop.kill("after step_started cluster/soak", shop.upgrade());
+    const auto result = shop.expect(run::kAborted, {"abort"});
+    CHECK(shop.testbed.is_reported(result, "`nats stream edit FILE --replicas 1` in account SHOP"));
+    CHECK(shop.replicas("FILE") == 3);
+    shop.expect(run::kRolledBack, {"rollback"});
+    CHECK(shop.replicas("FILE") == 1);
+  }
+}

@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Compatibility rules of `natsctl check` on real servers: supported and unsupported upgrade paths.
+#include "base/files.h"
+#include "base/text.h"
+#include "tests/e2e/jetstream_client.h"
+#include "tests/e2e/testbed.h"
+#include "tests/support/eventually.h"
+
+#include <doctest/doctest.h>
+
+using rehearsal::Testbed;
+using rehearsal::TestbedOptions;
+using support::Release;
+
+namespace {
+
+TestbedOptions options(const std::string& from, const std::string& to) {
+  TestbedOptions options;
+  options.members = {"A", "B", "D"};
+  options.from = Release::real(from);
+  options.to = Release::real(to);
+  options.plan = "";
+  return options;
+}
+
+// Returns the plan with another release.
+std::string replaced(std::string plan, const Release& old, const Release& expected) {
+  const auto binary = plan.find(old.binary.string());
+  plan.replace(binary, old.binary.string().size(), expected.binary.string());
+  return plan.replace(plan.find(old.version), old.version.size(), expected.version);
+}
+
+void add_to_config(const Testbed& testbed, const std::string& node, const std::string& text) {
+  const auto before = base::read_file(testbed.path(node + ".conf"));
+  REQUIRE(before);
+  testbed.file(node + ".conf", *before + text);
+}
+
+void with_jetstream(const Testbed& testbed) {
+  for (const auto* node : {"A", "B", "D"}) {
+    add_to_config(testbed,
+                  node,
+                  "jetstream { store_dir: \"" + (testbed.path("store") / node).string() +
+                      "\", max_file_store: 64MB }\n");
+  }
+}
+
+// Retries a JetStream API request until it succeeds, because electing a leader takes a while.
+void call_api(const Testbed& testbed, const std::string& what, const std::string& request) {
+  support::eventually(
+      "JetStream does " + what,
+      [&] {
+        const auto server = "127.0.0.1:" + std::to_string(testbed.client_port("A"));
+        const auto result = testbed.natsctl({"request", "$JS.API." + what, request, "-s", server});
+        return result.exit_code == 0 && result.has("\"config\"") && !result.has("\"error\"");
+      },
+      std::chrono::seconds(60));
+}
+
+// Runs `check` until its output contains `until`, when all servers report the test's changes.
+rehearsal::CommandOutput check(const Testbed& testbed, const std::string& until) {
+  rehearsal::CommandOutput result;
+  support::eventually(
+      "check says " + until,
+      [&] {
+        result = testbed.natsctl({"check", testbed.plan()});
+        return result.has(until);
+      },
+      std::chrono::seconds(60));
+  CAPTURE(result.text);
+  return result;
+}
+
+}  // namespace
+
+TEST_SUITE_BEGIN("rehearsal: versions");
+
+TEST_CASE("an upgrade with JetStream from 2.10 to 2.15 is rejected with an upgrade path") {
+  Testbed testbed(options("2.10", "newest"));
+  with_jetstream(testbed);
+  testbed.up();
+  call_api(
+      testbed, "STREAM.CREATE.ORDERS", R"({"name":"ORDERS","subjects":["o.>"],"num_replicas":3})");
+  auto result = check(testbed, "raft-delete-range-possible");
+  CHECK(result.exit_code == 3);
+  CHECK(result.has("to 2.14 first"));
+  CHECK(result.has("PR 8520"));
+
+  call_api(testbed,
+           "STREAM.CREATE.COPY",
+           R"({"name":"COPY","num_replicas":3,"mirror":{"name":"ORDERS"}})");
+  result = check(testbed, "$G > COPY (a mirror, R3)");
+  CHECK(result.exit_code == 3);
+  const auto ids = testbed.server_ids();
+  result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 3);
+  CHECK(result.has("raft-delete-range"));
+  CHECK(testbed.server_ids() == ids);
+
+  testbed.change_plan("policy: {", "policy: { accept_rules: [raft-delete-range],");
+  CHECK(testbed.natsctl({"check", testbed.plan()}).has("it cannot be accepted"));
+}
+
+TEST_CASE("publishers that may repeat messages must be accepted from 2.9 to 2.10") {
+  Testbed testbed(options("2.9", "2.10"));
+  with_jetstream(testbed);
+  testbed.up();
+  rehearsal::JetStreamClient client(base::split(testbed.urls(), ','));
+  client.make_stream("ORDERS", 3, R"({"subjects":["orders"],"storage":"memory","max_msgs":10})");
+  const auto idle = check(testbed, "preflight passed");
+  CHECK(idle.has("memory-stream-catch-up"));
+  REQUIRE(testbed.natsctl({"pub", "-s", testbed.urls(), "orders", "x"}).exit_code == 0);
+  CHECK(check(testbed, "accept_rules: [duplicate-messages]").exit_code == 3);
+}
+
+TEST_CASE("such publishers may be connected to an excluded cluster") {
+  Testbed testbed(options("2.9", "2.10"));
+  with_jetstream(testbed);
+  testbed.up();
+  call_api(
+      testbed, "STREAM.CREATE.ORDERS", R"({"name":"ORDERS","subjects":["o.>"],"num_replicas":3})");
+  REQUIRE(rehearsal::JetStreamClient(base::split(testbed.urls(), ',')).publish("o.1"));
+  check(testbed, "preflight passed");
+  testbed.change_plan("policy: {", "excluded_servers: ['WEST/*']\npolicy: {");
+  CHECK(check(testbed, "accept_rules: [duplicate-messages]").exit_code == 3);
+}
+
+TEST_CASE("such publishers fail the run if they appear after the preflight") {
+  Testbed testbed(options("2.9", "2.10"));
+  with_jetstream(testbed);
+  testbed.up();
+  call_api(
+      testbed, "STREAM.CREATE.ORDERS", R"({"name":"ORDERS","subjects":["o.>"],"num_replicas":3})");
+  check(testbed, "preflight passed");
+  const auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
+  support::eventually(
+      "the temporary node runs", [&] { return testbed.answers("C"); }, std::chrono::minutes(1));
+  rehearsal::JetStreamClient client(base::split(testbed.urls(), ','));
+  support::eventually(
+      "a message is stored",
+      [&] { return static_cast<bool>(client.publish("o.1")); },
+      std::chrono::minutes(1));
+  const auto result = running->wait();
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 5);
+  CHECK(result.has("began to apply during the run"));
+  const auto unverified = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CHECK_MESSAGE((unverified.exit_code == 3 && unverified.has("verify_content")), unverified.text);
+  // Follows the hint.
+  testbed.change_plan("policy: {", "policy: { jetstream: { verify_content: [ORDERS] },");
+  const auto repeated = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CHECK_MESSAGE(repeated.exit_code == 0, repeated.text);
+  CHECK(testbed.is_reported(repeated, "of 1 stream are identical on all replicas"));
+}
+
+TEST_CASE("a 2.15 store is not downgraded to 2.9, nor its settings to 2.10") {
+  Testbed testbed(options("newest", "2.9"));
+  with_jetstream(testbed);
+  testbed.up();
+  call_api(testbed,
+           "STREAM.CREATE.SHORT",
+           R"({"name":"SHORT","subjects":["s.>"],"num_replicas":3,"allow_msg_ttl":true})");
+  auto result = check(testbed, "$G > SHORT (API level 1)");
+  CHECK(result.exit_code == 3);
+  CHECK(result.has("store-before-tombstones"));
+  CHECK(result.has("2.9.22 is the oldest release that reads it"));
+
+  const auto nearer = Release::real("2.10");
+  const auto text = *base::read_file(testbed.before());
+  testbed.file("plan.yaml", replaced(text, Release::real("newest"), nearer));
+  result = check(testbed, "settings-vanish");
+  CHECK(result.exit_code == 3);
+  CHECK_FALSE(result.has("store-before-tombstones"));
+  CHECK(result.has("store-index"));
+}
+
+TEST_CASE("a cluster without JetStream can skip releases if the old release accepts its config") {
+  Testbed testbed(options("2.10", "newest"));
+  testbed.up();
+  auto result = check(testbed, "preflight passed");
+  CHECK(result.exit_code == 0);
+  CHECK(result.has("exit-code-of-sigterm"));
+
+  add_to_config(testbed, "B", "feature_flags { js_ack_fc_v2: false }\n");
+  result = check(testbed, "conf-of-2.14");
+  CHECK(result.exit_code == 3);
+  CHECK(result.has("B: feature_flags"));
+  CHECK(result.has("rollback"));
+  testbed.change_plan("policy: {", "policy: { accept_rules: [conf-of-2.14],");
+  CHECK(testbed.natsctl({"check", testbed.plan()}).exit_code == 0);
+}
+
+TEST_SUITE_END();

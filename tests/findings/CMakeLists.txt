@@ -1,0 +1,1 @@
+tests(findings_tests DEPENDS findings)

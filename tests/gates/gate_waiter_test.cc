@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "gates/gate_waiter.h"
+
+#include "tests/support/fake_clock.h"
+#include "tests/support/fake_cluster.h"
+
+#include <doctest/doctest.h>
+
+using namespace std::chrono_literals;
+
+namespace {
+
+using End = gates::GateResult::End;
+
+// A gate that waits for A to become healthy. The state of A is a function of time.
+struct Gate {
+  support::FakeCluster cluster{{"A", "B"}};
+  support::FakeClock clock{support::FakeClock::Waits::jump};
+  base::Time started = clock.now();
+  plan::Plan plan = cluster.plan();
+  playbook::Step step;
+  cluster::Baseline before;
+  std::stop_source stop;
+  std::vector<std::string> reported;
+  std::function<std::string()> find_failure;
+  std::function<bool(base::nanoseconds)> healthy = [](auto) { return true; };
+
+  explicit Gate(base::nanoseconds hold, base::nanoseconds within) {
+    step.id = "A/start-node";
+    step.node = "A";
+    step.gate = playbook::Gate{"node-healthy", {"healthz-ok"}, hold, within};
+  }
+
+  gates::GateResult wait() {
+    gates::GateWaiter waiter(clock, [this] {
+      const bool good = healthy(clock.now() - started);
+      cluster.change("A", [&](auto& a) { a.healthy = good; });
+      return cluster.snapshot(clock.now());
+    });
+    return waiter.wait({.plan = plan,
+                        .step = step,
+                        .before = before,
+                        .stop = stop.get_token(),
+                        .on_results =
+                            [this](const auto& results) {
+                              const auto* now = gates::all_met(results) ? "green" : "red";
+                              if (reported.empty() || reported.back() != now)
+                                reported.emplace_back(now);
+                            },
+                        .find_failure = find_failure});
+  }
+};
+
+}  // namespace
+
+TEST_SUITE("gates: waiter") {
+  TEST_CASE("a gate passes when its conditions have held continuously") {
+    Gate gate(10s, 1min);
+    gate.healthy = [](auto passed) { return passed >= 5s; };
+    const auto waited = gate.wait();
+    CHECK(waited.end == End::passed);
+    CHECK(waited.took == 15s);
+    CHECK(gate.reported == std::vector<std::string>{"red", "green"});
+  }
+
+  TEST_CASE("one bad sample restarts the stable period") {
+    Gate gate(10s, 1min);
+    gate.healthy = [](auto passed) { return passed != 9s; };
+    const auto waited = gate.wait();
+    CHECK(waited.end == End::passed);
+    CHECK(waited.took == 19250ms);
+    CHECK(gate.reported == std::vector<std::string>{"green", "red", "green"});
+  }
+
+  TEST_CASE("a gate that times out names the unmet condition and the node") {
+    Gate gate(1s, 30s);
+    gate.healthy = [](auto) { return false; };
+    const auto waited = gate.wait();
+    CHECK(waited.end == End::timed_out);
+    CHECK(waited.took == 30s);
+    const auto sentence = waited.sentence(*gate.step.gate);
+    CHECK(sentence.find("node-healthy timed out after 30s: healthz-ok: A: healthz unavailable") !=
+          std::string::npos);
+  }
+
+  TEST_CASE("a gate that is met shortly before its timeout can complete its stable period") {
+    Gate gate(10s, 30s);
+    gate.healthy = [](auto passed) { return passed >= 29s; };
+    CHECK(gate.wait().end == End::passed);
+  }
+
+  TEST_CASE("a gate that flaps past its timeout fails") {
+    Gate gate(10s, 30s);
+    gate.healthy = [](auto passed) { return (passed / 1s) % 5 != 0; };
+    CHECK(gate.wait().end == End::timed_out);
+  }
+
+  TEST_CASE("samples taken at the previous gate count toward the stable period") {
+    support::FakeCluster cluster{{"A", "B"}};
+    support::FakeClock clock{support::FakeClock::Waits::jump};
+    const auto plan = cluster.plan();
+    const auto step = [](const std::string& id) {
+      playbook::Step made;
+      made.id = id;
+      made.node = id.substr(0, 1);
+      made.gate = playbook::Gate{"healthy", {"healthz-ok"}, 10s, 1min};
+      return made;
+    };
+    const auto first = step("A/start-node");
+    const auto second = step("A/wait");
+    bool good = true;
+    gates::GateWaiter waiter(clock, [&] {
+      cluster.change("A", [&](auto& a) { a.healthy = good; });
+      return cluster.snapshot(clock.now());
+    });
+    const auto wait = [&](const playbook::Step& at, std::vector<const playbook::Step*> next) {
+      return waiter.wait({.plan = plan, .step = at, .before = {}, .next = std::move(next)}).took;
+    };
+    CHECK(wait(first, {&second}) == 10s);
+    CHECK(wait(second, {}) == 0s);
+    CHECK(wait(first, {&second}) == 10s);
+    clock.advance(plan.policy.gates.max_sample_age + 1ms);  // no samples in the meantime
+    CHECK(wait(second, {}) == 10s);
+    CHECK(wait(first, {&second}) == 10s);
+    good = false;
+    clock.advance(1s);
+    CHECK(wait(second, {}) == 1min);  // earlier samples do not count
+  }
+
+  TEST_CASE("a stop request ends the wait immediately") {
+    Gate gate(10s, 30s);
+    gate.stop.request_stop();
+    CHECK(gate.wait().end == End::canceled);
+  }
+
+  TEST_CASE("a fatal condition ends the wait with its reason") {
+    Gate gate(10s, 30s);
+    gate.healthy = [](auto) { return false; };
+    gate.find_failure = [&] { return gate.clock.now() - gate.started < 3s ? "" : "A has ended"; };
+    const auto waited = gate.wait();
+    CHECK(waited.end == End::failed);
+    CHECK(waited.took == 3s);
+    CHECK(waited.sentence(*gate.step.gate) == "gate node-healthy failed: A has ended");
+  }
+
+  TEST_CASE("a gate without stable_for passes at the first good sample") {
+    Gate gate(0s, 30s);
+    CHECK(gate.wait().took == 0s);
+  }
+}

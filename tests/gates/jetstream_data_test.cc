@@ -1,0 +1,558 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/support/jetstream_fixture.h"
+
+#include <doctest/doctest.h>
+
+using namespace jetstream_fixture;
+
+TEST_SUITE("gates: jetstream data and quorum") {
+  TEST_CASE("a lagging replica is unhealthy although the leader reports it as current") {
+    JetStreamFixture fixture;
+    fixture.stream().last = fixture.stream().messages = 5028;
+    fixture.show();
+    fixture.stream().ends_at["D"] = 1484;
+    fixture.show();
+    CHECK(fixture.is_met({"replicas-current"}));
+    CHECK(has(fixture.unmet("streams-caught-up"),
+              "D: stream APP > ORDERS ends at sequence 1484, but its leader A was at 5028 before"));
+  }
+
+  // 2.10.27 reported this for an empty replica in one of ten restarts, for a few milliseconds.
+  TEST_CASE("a restarted replica that wrongly claims leadership has not caught up") {
+    JetStreamFixture fixture;
+    fixture.stream().last = fixture.stream().messages = 20000;
+    fixture.stream().ends_at["A"] = 0;
+    fixture.stream().leader = "B";
+    fixture.step.node = "A";
+    fixture.show_twice([](const auto& node, auto& jsz) {
+      if (node == "A") jsz.account_details.front().stream_detail.front().cluster->leader = "A";
+    });
+    CHECK(has(fixture.unmet("streams-caught-up"),
+              "A: stream APP > ORDERS ends at sequence 0, but its leader B was at 20000 before"));
+    CHECK(fixture.is_met({"raft-groups-have-leader"}));
+  }
+
+  TEST_CASE("two replicas that both claim leadership count as no leader") {
+    JetStreamFixture fixture;
+    fixture.show_twice([](const auto& node, auto& jsz) {
+      auto& streams = jsz.account_details.front().stream_detail;
+      streams.front().cluster->leader = node == "D" ? "" : node;
+    });
+    CHECK(
+        has(fixture.unmet("raft-groups-have-leader"), "A reports A, B reports B, D reports none"));
+  }
+
+  TEST_CASE("a server that does not report its replica yet has not caught up") {
+    JetStreamFixture fixture;
+    fixture.show_twice([](const auto& node, auto& jsz) {
+      if (node == "D") jsz.account_details.clear();
+    });
+    CHECK(has(fixture.unmet("streams-caught-up"), "D: does not report stream APP > ORDERS yet"));
+  }
+
+  TEST_CASE("under load a replica may lag by the messages since the previous sample") {
+    JetStreamFixture fixture;
+    const auto lags = [](const std::string& node, nats::Jsz& jsz) {
+      if (node != "A") return;
+      auto& peer = support::stream_peer(jsz, "ORDERS", "D");
+      peer.lag = 20;
+      peer.current = false;
+    };
+    fixture.stream().last = fixture.stream().messages = 200;
+    fixture.stream().ends_at["D"] = 180;
+    fixture.show(lags);
+    // The leader was at 100 in the previous sample.
+    CHECK(fixture.is_met({"replicas-current", "streams-caught-up"}));
+    fixture.stream().last = fixture.stream().messages = 300;
+    fixture.stream().ends_at["D"] = 199;
+    fixture.show(lags);
+    CHECK_FALSE(fixture.is_met({"replicas-current"}));
+    CHECK_FALSE(fixture.is_met({"streams-caught-up"}));
+  }
+
+  TEST_CASE("servers with different poll intervals are compared with earlier samples") {
+    JetStreamFixture fixture;
+    const auto started = fixture.clock.now();
+    const auto earlier_sample = [&](const std::string& node, std::uint64_t last, base::Time taken) {
+      fixture.stream().last = fixture.stream().messages = last;
+      auto jsz = fixture.jetstream.reported_by(node);
+      return std::make_shared<const cluster::JetStreamSample>(
+          cluster::JetStreamSample{taken, taken, jsz});
+    };
+    auto seen = fixture.now();
+    auto& leader = seen.nodes["A"];
+    leader.jetstream = earlier_sample("A", 900, started - std::chrono::milliseconds(100));
+    leader.jetstream_before = earlier_sample("A", 800, started - std::chrono::milliseconds(400));
+    leader.jetstream_earlier = {earlier_sample("A", 500, started - std::chrono::seconds(3)),
+                                earlier_sample("A", 100, started - std::chrono::seconds(9))};
+    const auto evaluate = [&](std::uint64_t last) {
+      seen.nodes["D"].jetstream = earlier_sample("D", last, started - std::chrono::seconds(2));
+      seen.nodes["D"].jetstream_interval = std::chrono::seconds(2);
+      return gates::all_met(
+          gates::evaluate({"streams-caught-up"},
+                          {fixture.plan, fixture.step, seen, fixture.before, started, false}));
+    };
+    CHECK(evaluate(500));
+    CHECK_FALSE(evaluate(499));
+  }
+
+  TEST_CASE("an idle replica has the same messages as its leader") {
+    JetStreamFixture fixture;
+    const auto fewer = [](const std::string& node, nats::Jsz& jsz) {
+      if (node == "D") jsz.account_details[0].stream_detail[0].state.messages = 60;
+    };
+    fixture.show(fewer);
+    CHECK(fixture.is_met({"streams-caught-up"}));  // the samples may differ in time
+    fixture.show(fewer);
+    CHECK(has(fixture.unmet("streams-caught-up"), "has 60 messages from sequence 1"));
+  }
+
+  TEST_CASE("the first sequence of an empty stream may differ between releases") {
+    JetStreamFixture fixture;
+    fixture.stream().messages = 0;
+    fixture.show_twice([](const auto& node, auto& jsz) {
+      jsz.account_details[0].stream_detail[0].state.first_seq = node == "D" ? 101 : 0;
+    });
+    CHECK(fixture.is_met({"streams-caught-up"}));
+  }
+
+  TEST_CASE("a stream that is empty after a restart has lost its messages") {
+    JetStreamFixture fixture(
+        FakeStream{.name = "SINGLE", .copies = {"D"}, .leader = "D", .replicas = 1});
+    fixture.stream().first = fixture.stream().last = fixture.stream().messages = 0;
+    fixture.show_twice();
+    CHECK(has(fixture.unmet("no-stream-data-lost"),
+              "stream APP > SINGLE ended at sequence 100 and now ends at 0"));
+    fixture.stream().first = fixture.stream().last = 150;
+    fixture.stream().messages = 1;
+    fixture.show_twice();
+    CHECK(has(fixture.unmet("no-stream-data-lost"), "had 100 messages and now has 1"));
+    fixture.stream().last = 349;  // publishers have refilled it
+    fixture.stream().messages = 200;
+    fixture.show_twice();
+    CHECK(has(fixture.unmet("no-stream-data-lost"), "started at sequence 1 and now starts at 150"));
+    fixture.jetstream.streams.clear();
+    fixture.show_twice();
+    CHECK(has(fixture.unmet("no-stream-data-lost"), "is not available on any server"));
+  }
+
+  TEST_CASE("acknowledged messages that reappear are detected") {
+    JetStreamFixture fixture(FakeStream{.name = "WORK",
+                                        .retention = "workqueue",
+                                        .first = 1,
+                                        .last = 500,
+                                        .messages = 300,
+                                        .consumers = {{.delivered = 220}}});
+    fixture.stream().last = 510;
+    fixture.stream().messages = 310;
+    fixture.show_twice();
+    CHECK(fixture.is_met({"no-stream-data-lost"}));  // ten new messages
+    fixture.stream().messages = 290;
+    fixture.show_twice();
+    CHECK(fixture.is_met({"no-stream-data-lost"}));  // twenty messages were acknowledged
+    fixture.stream().messages = 500;
+    fixture.show_twice();
+    CHECK(has(fixture.unmet("no-stream-data-lost"),
+              "had 300 messages, received 10 since, and now has 500"));
+  }
+
+  TEST_CASE("limits may remove messages, but removed messages must not reappear") {
+    JetStreamFixture fixture(FakeStream{.first = 11, .last = 110});
+    const auto limited = [](const std::string&, nats::Jsz& jsz) {
+      jsz.account_details[0].stream_detail[0].config.max_msgs = 100;
+    };
+    fixture.stream().first = 31;
+    fixture.stream().messages = 80;
+    fixture.show_twice(limited);
+    CHECK(has(fixture.unmet("no-stream-data-lost"), "had 100 messages and now has 80"));
+    fixture.stream().last = 130;
+    fixture.stream().messages = 100;
+    fixture.show_twice(limited);
+    CHECK(fixture.is_met({"no-stream-data-lost"}));
+    fixture.stream().first = 5;
+    fixture.show_twice(limited);
+    CHECK(has(fixture.unmet("no-stream-data-lost"), "started at sequence 11 and now starts at 5"));
+  }
+
+  TEST_CASE("no replica of a stream that rejects messages at its limit may exceed it") {
+    JetStreamFixture fixture;
+    const auto show_with = [&](std::uint64_t messages_on_d) {
+      fixture.show_twice([&](const std::string& node, nats::Jsz& jsz) {
+        auto& stream = jsz.account_details[0].stream_detail[0];
+        stream.config.discard = "new";
+        stream.config.max_msgs = 100;
+        if (node == "D") stream.state.messages = stream.state.last_seq = messages_on_d;
+      });
+    };
+    show_with(100);
+    CHECK(fixture.is_met({"no-stream-data-lost"}));
+    show_with(101);
+    CHECK(has(fixture.unmet("no-stream-data-lost"), "D: stream APP > ORDERS exceeds its limit"));
+  }
+
+  TEST_CASE("limits that are far from being reached do not explain missing messages") {
+    JetStreamFixture fixture;
+    for (auto& [node, before] : fixture.before) {
+      if (before.jetstream)
+        before.jetstream->streams["APP > ORDERS"].first_ts = "2026-01-01T00:00:00Z";
+    }
+    fixture.stream().first = 51;
+    fixture.stream().messages = 50;
+    const auto is_explained_at = [&](const std::string& time) {
+      fixture.show_twice([&](const std::string&, nats::Jsz& jsz) {
+        auto& config = jsz.account_details[0].stream_detail[0].config;
+        config.max_msgs = config.max_bytes = 1'000'000'000;
+        config.max_age = std::chrono::hours(24);
+        jsz.now = *base::parse_time(time);
+      });
+      return fixture.is_met({"no-stream-data-lost"});
+    };
+    CHECK_FALSE(is_explained_at("2026-01-01T12:00:00Z"));
+    CHECK(is_explained_at("2026-01-02T00:00:00Z"));
+  }
+
+  TEST_CASE("limits explain neither a gap nor the loss of recent messages") {
+    JetStreamFixture fixture;
+    for (auto& [node, before] : fixture.before) {
+      if (!before.jetstream) continue;
+      before.jetstream->streams["APP > ORDERS"].first_ts = "2026-01-01T00:00:00Z";
+      before.jetstream->streams["APP > ORDERS"].last_ts = "2026-01-02T00:00:00Z";
+    }
+    const auto unmet_with = [&](std::uint64_t first, std::uint64_t messages) {
+      fixture.stream().first = first;
+      fixture.stream().last = 150;
+      fixture.stream().messages = messages;
+      fixture.show_twice([&](const std::string&, nats::Jsz& jsz) {
+        jsz.account_details[0].stream_detail[0].config.max_age = std::chrono::hours(24);
+        jsz.now = *base::parse_time("2026-01-02T01:00:00Z");
+      });
+      return fixture.unmet("no-stream-data-lost");
+    };
+    CHECK(unmet_with(11, 140) == "");
+    CHECK(has(unmet_with(11, 139), "lacks 1 message between its first and its last one"));
+    CHECK(has(unmet_with(101, 50), "no longer has its recent message 100"));
+  }
+
+  TEST_CASE("a replica has the oldest messages of its leader, also under load") {
+    JetStreamFixture fixture;
+    const auto is_met_with = [&](const std::string& first_time_on_d) {
+      for (int sample = 0; sample < 2; ++sample) {
+        fixture.stream().last = fixture.stream().messages += 10;
+        fixture.show([&](const std::string& node, nats::Jsz& jsz) {
+          auto& stream = jsz.account_details[0].stream_detail[0];
+          stream.config.max_age = std::chrono::hours(24);
+          stream.state.first_ts = node == "D" ? first_time_on_d : "2026-01-01T00:00:00Z";
+          stream.state.first_seq = node == "D" ? 41 : 1;
+          stream.state.messages -= stream.state.first_seq - 1;
+          jsz.now = *base::parse_time("2026-01-02T00:00:00Z");
+        });
+      }
+      return fixture.is_met({"streams-caught-up"});
+    };
+    CHECK(is_met_with("2026-01-01T00:00:02Z"));  // its clock is ahead
+    CHECK_FALSE(is_met_with("2026-01-01T09:00:00Z"));
+  }
+
+  TEST_CASE("a replica that has stored a duplicate is found under load") {
+    JetStreamFixture fixture;
+    const auto is_met_with = [&](const std::string& last_time_on_d) {
+      fixture.stream().last = fixture.stream().messages += 10;
+      fixture.show([&](const std::string& node, nats::Jsz& jsz) {
+        jsz.account_details[0].stream_detail[0].config.max_msgs_per_subject = 1000;
+        auto& state = jsz.account_details[0].stream_detail[0].state;
+        state.last_ts = node == "D" ? last_time_on_d : "2026-01-01T00:00:00.1Z";
+        if (node == "D") state.messages = ++state.last_seq;
+      });
+      return fixture.is_met({"streams-caught-up"});
+    };
+    CHECK(is_met_with("2026-01-01T00:00:00.2Z"));  // it was asked later
+    CHECK_FALSE(is_met_with("2026-01-01T00:00:00.1Z"));
+  }
+
+  TEST_CASE("a work queue or interest stream keeps the messages that no consumer has received") {
+    for (const std::string retention : {"workqueue", "interest"}) {
+      CAPTURE(retention);
+      JetStreamFixture fixture(FakeStream{.retention = retention, .consumers = {{}}});
+      const auto unmet_with = [&](std::uint64_t delivered, std::uint64_t messages) {
+        fixture.stream().consumers[0].delivered = delivered;
+        fixture.stream().first = fixture.stream().last + 1 - messages;
+        fixture.stream().messages = messages;
+        fixture.show_twice();
+        return fixture.unmet("no-stream-data-lost");
+      };
+      CHECK(unmet_with(40, 60) == "");
+      CHECK(has(unmet_with(40, 59), "lacks 1 message that no consumer has received"));
+      fixture.stream().last = 150;
+      CHECK(unmet_with(150, 0) == "");
+      // The new messages may have matched no consumer.
+      CHECK((unmet_with(100, 0) == "") == (retention == "interest"));
+      fixture.stream().consumers.clear();  // it may have received them before it was deleted
+      fixture.show_twice();
+      CHECK(fixture.is_met({"no-stream-data-lost"}));
+    }
+  }
+
+  TEST_CASE("a replica of a work queue removes what its leader has removed, also under load") {
+    JetStreamFixture fixture(FakeStream{.retention = "workqueue"});
+    const auto unmet_with = [&](bool is_stuck) {
+      for (int sample = 0; sample < 2; ++sample) {
+        fixture.stream().first += 10;
+        fixture.stream().last += 10;
+        fixture.show([&](const std::string& node, nats::Jsz& jsz) {
+          auto& state = jsz.account_details[0].stream_detail[0].state;
+          if (node == "D") state.first_seq = is_stuck ? 1 : state.first_seq - 15;
+          state.messages = state.last_seq + 1 - state.first_seq;
+        });
+      }
+      return fixture.unmet("streams-caught-up");
+    };
+    CHECK(has(unmet_with(true), "keeps its message 1, which its leader A has removed"));
+    CHECK(unmet_with(false) == "");
+  }
+
+  TEST_CASE("replicas may differ in messages that have reached max_deliver, but not in new ones") {
+    JetStreamFixture fixture(FakeStream{.retention = "workqueue", .consumers = {{}}});
+    const auto is_met_with = [&](std::int64_t max_deliver, std::uint64_t first_on_d) {
+      fixture.show_twice([&](const std::string& node, nats::Jsz& jsz) {
+        auto& stream = jsz.account_details[0].stream_detail[0];
+        stream.consumer_detail[0].config.max_deliver = max_deliver;
+        if (node == "D") stream.state.first_seq = first_on_d;
+        stream.state.messages = 101 - stream.state.first_seq;
+      });
+      return fixture.is_met({"streams-caught-up"});
+    };
+    CHECK(is_met_with(2, 11));  // ten were delivered
+    CHECK_FALSE(is_met_with(2, 12));
+    CHECK_FALSE(is_met_with(-1, 11));
+  }
+
+  TEST_CASE("a bucket keeps its keys unless they expire") {
+    JetStreamFixture fixture(FakeStream{.name = "KV_CONFIG"});
+    for (auto& [node, before] : fixture.before) {
+      if (before.jetstream) before.jetstream->streams["APP > KV_CONFIG"].subjects = 20;
+    }
+    const auto unmet_with = [&](std::uint64_t keys, base::nanoseconds max_age) {
+      fixture.show_twice([&](const std::string&, nats::Jsz& jsz) {
+        auto& stream = jsz.account_details[0].stream_detail[0];
+        stream.config.max_msgs_per_subject = 5;
+        stream.config.max_age = max_age;
+        stream.state.num_subjects = keys;
+      });
+      return fixture.unmet("no-stream-data-lost");
+    };
+    CHECK(unmet_with(20, {}) == "");
+    CHECK(has(unmet_with(19, {}), "had 20 keys and now has 19"));
+    CHECK(unmet_with(19, std::chrono::seconds(1)) == "");
+  }
+
+  TEST_CASE("small limits do not explain the loss of a few recent messages") {
+    JetStreamFixture fixture;
+    for (auto& [node, before] : fixture.before) {
+      if (before.jetstream)
+        before.jetstream->streams["APP > ORDERS"].first_ts = "2026-01-01T00:00:00Z";
+    }
+    fixture.stream().first = 101;
+    fixture.stream().last = 300;
+    fixture.stream().messages = 200;
+    fixture.show_twice([&](const std::string&, nats::Jsz& jsz) {
+      auto& config = jsz.account_details[0].stream_detail[0].config;
+      config.max_bytes = 10'000'000;
+      config.max_age = std::chrono::minutes(5);
+      jsz.now = *base::parse_time("2026-01-01T00:01:00Z");
+    });
+    CHECK(has(fixture.unmet("no-stream-data-lost"), "now starts at 101"));
+  }
+
+  TEST_CASE("a durable consumer keeps its acknowledgments") {
+    JetStreamFixture fixture(FakeStream{.consumers = {{}}});
+    fixture.stream().consumers[0].ack_floor = 4;
+    fixture.show_twice();
+    CHECK(has(fixture.unmet("no-consumer-state-lost"),
+              "consumer APP > ORDERS > DUR had acknowledgments up to 5 and now has them up to 4"));
+    fixture.stream().consumers.clear();
+    fixture.show_twice();
+    CHECK(has(fixture.unmet("no-consumer-state-lost"), "is not available on any server"));
+  }
+
+  TEST_CASE("a replica that a server does not report is not to be recreated from others") {
+    JetStreamFixture fixture;
+    fixture.show_twice([](const auto& node, auto& jsz) {
+      if (node == "D") jsz.account_details[0].stream_detail.clear();
+    });
+    CHECK(has(fixture.unmet("streams-caught-up"), "does not report stream APP > ORDERS"));
+    CHECK(gates::collect_hints(fixture.evaluate({"streams-caught-up"})) == "");
+  }
+
+  TEST_CASE("a node is compared with the baseline before its change, or else that of the run") {
+    JetStreamFixture fixture;
+    fixture.stream().last = fixture.stream().messages = 200;
+    fixture.show_twice();
+    fixture.before["D"] = cluster::node_baseline("D", fixture.now());
+    fixture.stream().last = fixture.stream().messages = 150;
+    fixture.show_twice();
+    CHECK(has(fixture.unmet("no-stream-data-lost"), "ended at sequence 200"));
+    fixture.step.node.clear();
+    CHECK(fixture.is_met({"no-stream-data-lost"}));  // it was 100 when the run started
+    fixture.before.clear();
+    CHECK(has(fixture.unmet("no-stream-data-lost"), "the state before the change is unknown"));
+  }
+
+  TEST_CASE("a node may stop if every R3 group has two other replicas") {
+    JetStreamFixture fixture(FakeStream{.consumers = {{}}});
+    CHECK(sentences(fixture.evaluate(kStop)) == "");
+    fixture.show([](const auto& node, auto& jsz) {
+      if (node == "A") support::stream_peer(jsz, "ORDERS", "B").offline = true;
+    });
+    CHECK(
+        has(fixture.unmet("raft-quorum-without-node"),
+            "D: without it, stream APP > ORDERS of 3 replicas has A, expected 2 current replicas"));
+    fixture.step.node = "B";  // this replica is already offline
+    CHECK(fixture.is_met({"raft-quorum-without-node"}));
+  }
+
+  TEST_CASE("a stopped node needs no quorum check before its start") {
+    JetStreamFixture fixture;
+    fixture.cluster.change("D", [](auto& d) { d.up = false; });
+    fixture.show([](const auto& node, auto& jsz) {
+      if (node != "A") return;
+      support::meta_peer(jsz, "D").offline = true;
+      support::stream_peer(jsz, "ORDERS", "D").offline = true;
+    });
+    CHECK(sentences(fixture.evaluate(kStop)) == "");
+    fixture.cluster.change("D", [](auto& d) { d.up = d.hangs = true; });
+    CHECK_FALSE(fixture.is_met(kStop));  // a hung server has not exited
+  }
+
+  TEST_CASE("in a cluster of five a group that lost two of its three servers cannot spare one") {
+    support::FakeCluster five({"A", "B", "D", "E", "F"});
+    JetStreamFixture fixture;
+    fixture.jetstream.peers = {"A", "B", "D", "E", "F"};
+    fixture.show_twice([](const auto& node, auto& jsz) {
+      if (node != "A") return;
+      for (const auto* away : {"E", "F"})
+        support::meta_peer(jsz, away).offline = true;
+    });
+    CHECK(has(fixture.unmet("meta-quorum-without-node"),
+              "without it, the meta group of 5 has A, B, expected 3"));
+  }
+
+  TEST_CASE("R1 and R2 streams are reported unless the plan accepts them") {
+    JetStreamFixture fixture(
+        {{.name = "SINGLE", .copies = {"D"}, .leader = "D", .replicas = 1},
+         {.name = "PAIR", .copies = {"B", "D"}, .leader = "B", .replicas = 2},
+         {.name = "ELSEWHERE", .copies = {"B"}, .leader = "B", .replicas = 1}});
+    const auto unmet = fixture.unmet("offline-accepted");
+    CHECK(has(unmet, "stream APP > SINGLE has its only replica there"));
+    CHECK(has(unmet, "accept_offline: [APP/SINGLE]"));
+    CHECK(has(unmet, "stream APP > PAIR has two replicas"));
+    CHECK_FALSE(has(unmet, "ELSEWHERE"));
+    CHECK(fixture.is_met({"raft-quorum-without-node", "loss-accepted"}));
+    fixture.plan.policy.jetstream.accept_offline = {"SINGLE", "APP/PAIR"};
+    CHECK(fixture.is_met(kStop));
+    fixture.plan.policy.jetstream.accept_offline = {"OTHER/*"};
+    CHECK_FALSE(fixture.is_met(kStop));
+    fixture.plan.policy.jetstream.accept_offline = {"*"};
+    CHECK(fixture.is_met(kStop));
+  }
+
+  TEST_CASE("accepting downtime does not accept the loss of an R1 memory stream") {
+    JetStreamFixture fixture(FakeStream{
+        .name = "CACHE", .copies = {"D"}, .leader = "D", .replicas = 1, .storage = "memory"});
+    fixture.plan.policy.jetstream.accept_offline = {"*"};
+    CHECK(has(fixture.unmet("loss-accepted"),
+              "stream APP > CACHE has its 100 messages only in the memory of D"));
+    fixture.plan.policy.jetstream.accept_loss = {"CACHE"};
+    CHECK(fixture.is_met(kStop));
+    fixture.stream().last = fixture.stream().messages = fixture.stream().first = 0;
+    fixture.show_twice();
+    CHECK(fixture.is_met({"no-stream-data-lost"}));
+  }
+
+  TEST_CASE("a consumer with fewer replicas than its stream is reported unless it is ephemeral") {
+    JetStreamFixture fixture(
+        FakeStream{.consumers = {{.name = "ONE", .leader = "D", .replicas = 1}}});
+    CHECK(
+        has(fixture.unmet("offline-accepted"), "consumer APP > ORDERS > ONE has its only replica"));
+    fixture.show([](const auto& node, auto& jsz) {
+      if (node == "D")
+        jsz.account_details[0].stream_detail[0].consumer_detail[0].config = {.num_replicas = 1};
+    });
+    CHECK(fixture.is_met({"offline-accepted"}));
+  }
+
+  TEST_CASE("the loss of an R1 memory consumer's acknowledgments must be accepted") {
+    JetStreamFixture fixture(
+        FakeStream{.consumers = {{.name = "ONE", .leader = "D", .replicas = 1, .in_memory = true},
+                                 {.name = "THREE", .in_memory = true},
+                                 {.name = "FILE", .leader = "D", .replicas = 1}}});
+    fixture.plan.policy.jetstream.accept_offline = {"*"};
+    const auto unmet = fixture.unmet("loss-accepted");
+    CHECK(has(unmet,
+              "consumer APP > ORDERS > ONE keeps its acknowledgments only in the memory of D"));
+    CHECK(has(unmet, "accept_loss: [APP/ORDERS/ONE]"));
+    CHECK_FALSE(has(unmet, "THREE"));
+    CHECK_FALSE(has(unmet, "FILE"));
+    fixture.plan.policy.jetstream.accept_loss = {"APP/ORDERS/ONE"};
+    CHECK(fixture.is_met(kStop));
+
+    // The stream has three replicas; its consumers are now in memory as well.
+    fixture.stream().storage = "memory";
+    fixture.show_twice();
+    CHECK(has(fixture.unmet("loss-accepted"), "consumer APP > ORDERS > FILE keeps"));
+  }
+
+  TEST_CASE("a non-durable memory consumer is reported too, unless it has no acknowledgments") {
+    JetStreamFixture fixture(FakeStream{
+        .consumers = {{.name = "R4nd0m", .leader = "D", .replicas = 1, .in_memory = true}}});
+    const auto with_policy = [&](const std::string& policy) {
+      fixture.show_twice([&](const auto& node, auto& jsz) {
+        if (node != "D") return;
+        auto& config = jsz.account_details[0].stream_detail[0].consumer_detail[0].config;
+        config.durable_name.clear();
+        config.ack_policy = policy;
+      });
+    };
+    with_policy("explicit");
+    CHECK(fixture.is_met({"offline-accepted"}));
+    CHECK(has(fixture.unmet("loss-accepted"), "consumer APP > ORDERS > R4nd0m keeps"));
+    CHECK(has(fixture.unmet("loss-accepted"), "accept_loss: [APP/ORDERS/*]"));
+    fixture.before = support::make_baseline(fixture.plan, fixture.now());
+    fixture.stream().consumers[0].ack_floor = 0;
+    with_policy("explicit");
+    CHECK(has(fixture.unmet("no-consumer-state-lost"), "had acknowledgments up to 5"));
+    with_policy("none");
+    CHECK(fixture.is_met(kStop));
+    fixture.stream().consumers.clear();  // its client has left
+    fixture.show_twice();
+    CHECK(fixture.is_met({"no-consumer-state-lost", "consumers-served"}));
+  }
+
+  TEST_CASE("accepting a consumer reset does not accept the loss of its stream") {
+    JetStreamFixture fixture(FakeStream{.consumers = {{}}});
+    fixture.plan.policy.jetstream.accept_loss = {"APP/ORDERS/DUR"};
+    fixture.stream().consumers[0].ack_floor = 0;
+    fixture.stream().last = fixture.stream().messages = 50;
+    fixture.show_twice();
+    CHECK(fixture.is_met({"no-consumer-state-lost"}));
+    CHECK(has(fixture.unmet("no-stream-data-lost"), "ended at sequence 100 and now ends at 50"));
+  }
+
+  TEST_CASE("a meta group of two cannot spare one, unless the plan accepts that") {
+    JetStreamFixture fixture;
+    fixture.jetstream.peers = {"A", "D"};
+    fixture.show_twice();
+    CHECK(has(fixture.unmet("meta-quorum-without-node"), "accept_api_offline"));
+    fixture.plan.policy.jetstream.accept_api_offline = true;
+    CHECK(fixture.is_met({"meta-quorum-without-node"}));
+  }
+
+  TEST_CASE("many unhealthy groups are shortened to a few names and a count") {
+    std::vector<FakeStream> many;
+    for (int i = 0; i < 12; ++i)
+      many.push_back({.name = "S" + std::to_string(i), .leader = ""});
+    JetStreamFixture fixture(many);
+    const auto results = fixture.evaluate({"raft-groups-have-leader"});
+    CHECK(results.size() == 6);
+    CHECK(results.back().actual == "and 7 more");
+  }
+}

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/support/jetstream_fixture.h"
+
+#include <doctest/doctest.h>
+
+using namespace jetstream_fixture;
+
+TEST_SUITE("gates: jetstream flow") {
+  TEST_CASE("a stalled mirror is unhealthy unless it was stalled before") {
+    JetStreamFixture fixture({FakeStream{}, FakeStream{.name = "COPY"}});
+    const auto mirror = [](const auto&, nats::Jsz& jsz) {
+      jsz.account_details[0].stream_detail[1].mirror = {.name = "ORDERS"};
+    };
+    fixture.show_twice(mirror);
+    CHECK(fixture.is_met({"sources-followed"}));
+    fixture.stream().last = 120;
+    fixture.show_twice(mirror);
+    fixture.show_twice(mirror);
+    CHECK(has(
+        fixture.unmet("sources-followed"),
+        "stream APP > COPY mirrors stream ORDERS: it ends at sequence 100, APP > ORDERS at 120"));
+    fixture.before[cluster::kWholeCluster].jetstream->streams["APP > ORDERS"].last_seq = 110;
+    CHECK(fixture.is_met({"sources-followed"}));
+  }
+
+  TEST_CASE("a stream without contact to its source is unhealthy, also without new messages") {
+    JetStreamFixture fixture;
+    const auto silent = [](const auto&, nats::Jsz& jsz) {
+      jsz.account_details[0].stream_detail[0].sources = {
+          {.name = "ELSEWHERE",
+           .active = std::chrono::seconds(5),
+           .external = *base::Json::parse(R"({"api":"$JS.hub.API"})")}};
+    };
+    fixture.show_twice(silent);
+    CHECK(has(fixture.unmet("sources-followed"), ": no contact"));
+    fixture.before = support::make_baseline(fixture.plan, fixture.now());
+    CHECK(fixture.is_met({"sources-followed"}));  // the source was already inactive before
+  }
+
+  TEST_CASE("a consumer that had a client has one again, or has no pending messages") {
+    JetStreamFixture fixture(FakeStream{.consumers = {{}}});
+    const auto show = [&](std::uint64_t waiting, std::uint64_t pending) {
+      fixture.show_twice([=](const auto&, nats::Jsz& jsz) {
+        auto& consumer = jsz.account_details[0].stream_detail[0].consumer_detail[0];
+        consumer.num_waiting = waiting;
+        consumer.num_pending = pending;
+      });
+    };
+    show(0, 9);
+    CHECK(fixture.is_met({"consumers-served"}));  // it had no clients before
+    show(1, 0);
+    fixture.before = support::make_baseline(fixture.plan, fixture.now());
+    show(0, 0);
+    CHECK(fixture.is_met({"consumers-served"}));
+    show(0, 9);
+    CHECK(has(fixture.unmet("consumers-served"), "lost its subscribers: 9 pending"));
+    fixture.stream().consumers[0].delivered = 12;
+    fixture.show([=](const auto&, nats::Jsz& jsz) {
+      jsz.account_details[0].stream_detail[0].consumer_detail[0].num_pending = 7;
+    });
+    CHECK(fixture.is_met({"consumers-served"}));  // some messages were delivered
+  }
+
+  TEST_CASE("only the assets that the plan accepts as unhealthy are ignored") {
+    JetStreamFixture fixture(FakeStream{.consumers = {{.name = "GHOST"}, {}}});
+    const auto ghost = [](const auto& node, nats::Jsz& jsz) {
+      if (node != "A") return;
+      auto& consumer = jsz.account_details[0].stream_detail[0].consumer_detail[0];
+      for (auto& peer : consumer.cluster->replicas) {
+        peer.current = peer.name != "B";
+        peer.offline = peer.name == "B";
+      }
+    };
+    fixture.show_twice(ghost);
+    const std::vector<std::string> evaluated = {"replicas-current", "raft-quorum-without-node"};
+    CHECK_FALSE(fixture.is_met(evaluated));
+    for (const auto* pattern : {"ORDERS/GHOST", "APP/ORDERS/GHOST", "ORDERS"}) {
+      fixture.plan.policy.jetstream.accept_unhealthy = {pattern};
+      CHECK(fixture.is_met(evaluated));
+    }
+    fixture.plan.policy.jetstream.accept_unhealthy = {"ORDERS/DUR", "GHOST"};
+    CHECK_FALSE(fixture.is_met(evaluated));
+
+    nats::Healthz health{.status = "unavailable",
+                         .error = "JetStream consumer 'APP > ORDERS > GHOST' is not current"};
+    const auto evaluate_health = [&] {
+      auto seen = fixture.now();
+      seen.nodes.at("D").healthz = health;
+      return gates::evaluate(
+          {"healthz-ok"},
+          {fixture.plan, fixture.step, seen, fixture.before, fixture.clock.now(), false});
+    };
+    CHECK(has(gates::collect_hints(evaluate_health()), "accept_unhealthy: [APP/ORDERS/GHOST]"));
+    fixture.plan.policy.jetstream.accept_unhealthy = {"ORDERS/GHOST"};
+    CHECK(gates::all_met(evaluate_health()));
+    health.errors = *base::Json::parse(
+        R"([{"type":"CONSUMER","account":"APP","stream":"ORDERS","consumer":"GHOST"},)"
+        R"({"type":"STREAM","account":"APP","stream":"ORDERS"}])");
+    CHECK_FALSE(gates::all_met(evaluate_health()));
+  }
+}

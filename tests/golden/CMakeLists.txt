@@ -1,1 +1,0 @@
-tests(golden_tests DEPENDS playbook gates test_support)

@@ -1,1 +1,0 @@
-tests(monitor_tests DEPENDS monitor exec test_support)

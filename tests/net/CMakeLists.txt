@@ -1,0 +1,1 @@
+tests(net_tests DEPENDS net cluster test_support)

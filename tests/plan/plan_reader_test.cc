@@ -1,0 +1,385 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "plan/plan_writer.h"
+#include "tests/support/plan_fixture.h"
+
+#include <doctest/doctest.h>
+
+using namespace plan_test;
+using namespace std::chrono_literals;
+
+TEST_SUITE("natsctl: plan reader") {
+  TEST_CASE("a valid plan is read completely") {
+    const auto [plan, problems] = read(kRight);
+    REQUIRE_MESSAGE(plan, problems);
+    CHECK(plan->file == "/cluster/plan.yaml");
+    CHECK(plan->cluster == "demo");
+    CHECK(plan->release == plan::Release{"2.10.28", "/cluster/releases/2.10.28/nats-server", ""});
+    REQUIRE(plan->nodes.size() == 2);
+    CHECK(plan->nodes[1].name == "B");
+    CHECK(plan->nodes[1].client.text() == "127.0.0.1:4333");
+    CHECK(plan->nodes[1].line == 9);
+    CHECK(plan->policy.drain.grace == 10s);
+    CHECK(plan->policy.playbook == "temp-node");
+    CHECK_FALSE(plan->probe);
+  }
+
+  TEST_CASE("nodes can be containers with an image, and the temporary node a process") {
+    const auto text = with("  binary: releases/{release.version}/nats-server\nnodes:",
+                           "  image: nats:{release.version}\n"
+                           "defaults: { executor: { type: docker, container: 'shop-{node}' } }\n"
+                           "nodes:");
+    const auto without_c = with(
+        "temp_node:\n  name: C\n  client: 127.0.0.1:4444\n"
+        "  route: 127.0.0.1:6444\n",
+        "",
+        text);
+    const auto [plan, problems] = read(without_c);
+    REQUIRE_MESSAGE(plan, problems);
+    CHECK(plan->release.image == "nats:2.10.28");
+    CHECK(plan->release.binary.empty());
+    CHECK(plan->nodes[1].executor.is_container());
+    CHECK(plan->nodes[1].executor.container == "shop-B");
+    CHECK(plan->nodes[1].executor.dir == "/cluster/state/B");
+    const auto with_c = read(with("  name: C", "  name: C\n  binary: c/nats-server", text));
+    REQUIRE_MESSAGE(with_c.plan, with_c.problems);
+    CHECK(with_c.plan->temp_node->node.executor.is_plain_process());
+  }
+
+  TEST_CASE("a remote engine has natsctl's directory on its host") {
+    const auto text =
+        with("nodes:",
+             "defaults: { executor: { type: docker, host: 'h-{node}', container: nats, "
+             "update_compose: true } }\nnodes:",
+             with("  version: 2.10.28", "  version: 2.10.28\n  image: 'nats:2'"));
+    const auto [plan, problems] = read(text);
+    REQUIRE_MESSAGE(plan, problems);
+    const auto& executor = plan->nodes[1].executor;
+    CHECK(executor.is_container());
+    CHECK(executor.is_remote());
+    CHECK(executor.host == "h-B");
+    CHECK(executor.update_compose);
+    CHECK(executor.dir == "/var/lib/natsctl/B");
+    CHECK(plan->temp_node->node.executor.is_plain_process());  // on this host
+    CHECK(plan->temp_node->node.executor.dir == "/cluster/state/C");
+  }
+
+  TEST_CASE("a Pod belongs to a StatefulSet and is named after its server by default") {
+    const auto text = with("nodes:",
+                           "defaults: { executor: { type: kubernetes, namespace: shop, pod: "
+                           "'nats-{node}-0' } }\nnodes:",
+                           with("  version: 2.10.28", "  version: 2.10.28\n  image: 'nats:2'"));
+    const auto [plan, problems] = read(text);
+    REQUIRE_MESSAGE(plan, problems);
+    CHECK(plan->nodes[1].executor.is_pod());
+    CHECK(plan->nodes[1].executor.pod == "nats-B-0");
+    CHECK(plan->nodes[1].executor.container == "nats");
+    CHECK(plan->nodes[1].executor.name_space == "shop");
+    CHECK(plan->temp_node->node.executor.is_plain_process());
+  }
+
+  TEST_CASE("a temporary Pod is located with the member that it copies") {
+    const auto image = with("  version: 2.10.28", "  version: 2.10.28\n  image: 'nats:2'");
+    const auto member = with("monitor: 127.0.0.1:8333 }",
+                             "monitor: 127.0.0.1:8333, executor: { type: kubernetes, pod: nats-0, "
+                             "namespace: shop, context: prod, container: server } }",
+                             image);
+    const auto text = with("  name: C", "  name: C\n  executor: { type: kubernetes }", member);
+    const auto [plan, problems] = read(text);
+    REQUIRE_MESSAGE(plan, problems);
+    CHECK(plan->temp_node->copy_from == "B");
+    const auto& own = plan->temp_node->node.executor;
+    CHECK(own.is_temporary_pod());
+    CHECK(own.copy_from == "nats-0");
+    CHECK(own.pod == "natsctl-c");
+    CHECK(own.dir == "/etc/natsctl");
+    CHECK(own.name_space == "shop");
+    CHECK(own.context == "prod");
+    CHECK(own.container == "server");
+    // A StatefulSet would adopt it.
+    CHECK(read(with("{ type: kubernetes }\n", "{ type: kubernetes, pod: nats-7 }\n", text))
+              .problems.find("'nats-7' is a name for Pods of a StatefulSet") != std::string::npos);
+  }
+
+  TEST_CASE("by default a temporary node copies the first member and derives its monitoring port") {
+    const auto [plan, problems] = read(kRight);
+    REQUIRE_MESSAGE(plan, problems);
+    CHECK(plan->temp_node->use == plan::TempNode::Use::automatic);
+    CHECK(plan->temp_node->copy_from == "A");
+    CHECK(plan->temp_node->node.monitor.text() == "127.0.0.1:8444");
+    CHECK(plan->temp_node->node.executor.dir == "/cluster/state/C");
+    CHECK(plan->temp_node->ttl == 4h);
+    CHECK(plan->find("C") == &plan->temp_node->node);
+    CHECK(plan->find("D") == nullptr);
+  }
+
+  TEST_CASE("defaults apply to every node, and a node can override them") {
+    const auto text =
+        with("nodes:\n",
+             "defaults:\n"
+             "  executor: { dir: 'run/{node}' }\n"
+             "  config: conf/{node}.conf\n"
+             "  monitor: { port: 8222 }\n"
+             "nodes:\n"
+             "  - { name: D, client: 10.0.0.4:4222, route: 10.0.0.4:6222, config: d.conf }\n"
+             "  - { name: E, client: 10.0.0.5:4222, route: 10.0.0.5:6222 }\n");
+    const auto [plan, problems] = read(text);
+    REQUIRE_MESSAGE(plan, problems);
+    CHECK(plan->nodes[0].config == "/cluster/d.conf");
+    CHECK(plan->nodes[1].config == "/cluster/conf/E.conf");
+    CHECK(plan->nodes[1].executor.dir == "/cluster/run/E");
+    CHECK(plan->nodes[1].monitor.text() == "10.0.0.5:8222");
+    CHECK(plan->nodes[2].monitor.text() == "127.0.0.1:8222");
+    CHECK(plan->temp_node->node.executor.dir == "/cluster/run/C");
+    CHECK(plan->temp_node->node.config.empty());
+  }
+
+  TEST_CASE("environment variables are expanded, and a missing one is reported with its location") {
+    const auto [plan, problems] = read(with("releases/", "${HOME}/releases/"));
+    REQUIRE_MESSAGE(plan, problems);
+    CHECK(plan->release.binary == "/home/ann/releases/2.10.28/nats-server");
+    CHECK(read(with("releases/", "${RELEASES}/")).problems ==
+          "/cluster/plan.yaml:6:3: release.binary: environment variable RELEASES is not set; "
+          "export it, or replace it by its value\n");
+  }
+
+  TEST_CASE("all further parts of a plan are read") {
+    const auto [plan, problems] =
+        read(kRight + R"(  gates: { stable_for: 3s, timeout: 1m, max_sample_age: 4s }
+  canary: { nodes: 1, soak: 2m }
+  on_failure: rollback
+  playbook: ./mine.yaml
+probe: { rate: 10, max_gap: 1s, subscribers: 4, requests: 0, auth: { creds: probe.creds } }
+auth: { user: ann, password_env: SECRET, ca: ca.pem }
+hooks: { before_node: "echo ${X} {node}" }
+)");
+    REQUIRE_MESSAGE(plan, problems);
+    CHECK(plan->policy.gates.max_sample_age == 4s);
+    CHECK(plan->policy.canary.soak == 2min);
+    CHECK(plan->policy.on_failure == plan::OnFailure::rollback);
+    CHECK(plan->policy.playbook == "/cluster/mine.yaml");
+    CHECK(plan->probe->rate == 10);
+    CHECK(plan->probe->subscribers == 4);
+    CHECK(plan->probe->requests == 0);
+    CHECK(plan->probe->auth.creds == "/cluster/probe.creds");
+    CHECK(plan->auth.password.variable == "SECRET");
+    CHECK(plan->auth.ca == "/cluster/ca.pem");
+    CHECK(plan->hooks.before_node == std::vector<std::string>{"echo ${X} {node}"});
+  }
+
+  TEST_CASE("an excluded server is no member, and is monitored if the plan has its address") {
+    const auto both = read(with("temp_node:", "excluded_servers: [A, E, WEST/*]\ntemp_node:"));
+    REQUIRE_MESSAGE(both.plan, both.problems);
+    const auto& plan = *both.plan;
+    REQUIRE(plan.nodes.size() == 1);
+    CHECK(plan.nodes[0].name == "B");
+    REQUIRE(plan.excluded_nodes.size() == 1);
+    CHECK(plan.excluded_nodes[0].name == "A");
+    CHECK(plan.temp_node->copy_from == "B");
+    CHECK(plan.has_unmonitored_servers());  // because of E
+    const auto again = read(plan::write_plan(plan));
+    REQUIRE_MESSAGE(again.plan, again.problems);
+    CHECK(again.plan->excluded_nodes.size() == 1);
+
+    const auto closed = with(", monitor: 127.0.0.1:8222", "");
+    CHECK(read(closed).problems.find("excluded_servers: [A]") != std::string::npos);
+    const auto apart = read(with("temp_node:", "excluded_servers: [A]\ntemp_node:", closed));
+    REQUIRE_MESSAGE(apart.plan, apart.problems);
+    CHECK(apart.plan->excluded_nodes.empty());
+    CHECK(apart.plan->has_unmonitored_servers());
+    CHECK(read(with("temp_node:", "excluded_servers: [A, B]\ntemp_node:"))
+              .problems.find("every node is excluded") != std::string::npos);
+  }
+
+  TEST_CASE("the line that excludes servers can be copied into a plan, whatever their names are") {
+    const std::vector<std::string> names = {"*", "c", "4222", "a, b", "it's", "#1", "WEST/*"};
+    const auto line = plan::Plan().line_excluding(names);
+    CAPTURE(line);
+    const auto read_back = read(with("temp_node:", line + "\ntemp_node:"));
+    REQUIRE_MESSAGE(read_back.plan, read_back.problems);
+    CHECK(read_back.plan->excluded_servers == names);
+  }
+
+  TEST_CASE("a temporary node cannot copy an excluded server") {
+    const auto excluded = with("temp_node:", "excluded_servers: [A]\ntemp_node:");
+    const auto copies = with("  name: C\n", "  name: C\n  copy_from: A\n", excluded);
+    CAPTURE(copies);
+    CHECK(read(copies).problems.find("'A' is excluded") != std::string::npos);
+  }
+
+  TEST_CASE("a version may carry a v, which no server reports") {
+    CHECK(read(with("2.10.28", "v2.10.28")).plan->release.version == "2.10.28");
+  }
+}
+
+TEST_SUITE("natsctl: plan errors") {
+  TEST_CASE("all errors are reported at once with line, column and a suggestion") {
+    const auto text = with(
+        "  version: 2.10.28\n",
+        "  versoin: 2.10.28\n",
+        with("duration: 30s", "duration: soon", with("client: 127.0.0.1:4333", "client: here")));
+    CHECK(read(text).problems ==
+          "/cluster/plan.yaml:4:1: release: missing key 'version'\n"
+          "/cluster/plan.yaml:5:3: release: unknown key 'versoin'; did you mean 'version'?\n"
+          "/cluster/plan.yaml:6:3: release.binary: unknown variable {release.version}; known "
+          "variables: none; write two braces for a literal one\n"
+          "/cluster/plan.yaml:9:16: nodes[1].client: invalid address 'here'; expected HOST:PORT, "
+          "for example 127.0.0.1:4222\n"
+          "/cluster/plan.yaml:15:12: policy.drain.duration: invalid duration 'soon'; expected a "
+          "value like 30s, 2m30s or 250ms\n");
+  }
+
+  TEST_CASE("each error is reported once with a helpful message") {
+    struct Row {
+      std::string from, to, problem;
+    };
+
+    const std::vector<Row> rows = {
+        {"kind: ClusterPlan",
+         "kind: Playbook",
+         "2:1: kind: this file is a Playbook, expected a ClusterPlan; pass the plan file, and "
+         "specify this file in its policy.playbook"},
+        {"natsctl/v1", "natsctl/v2", "1:1: apiVersion: expected 'natsctl/v1', got 'natsctl/v2'"},
+        {"name: B",
+         "name: A",
+         "9:7: nodes[1].name: duplicate name 'A', already used by nodes[0]; servers with the same "
+         "name close each other's routes; use a unique name for each"},
+        {"name: B",
+         "name: cluster",
+         "9:7: nodes[1].name: the node name 'cluster' is reserved; it identifies steps of the "
+         "whole cluster"},
+        {"name: B",
+         "name: B/2",
+         "9:7: nodes[1].name: invalid node name 'B/2'; allowed are letters, digits, '_', '.' and "
+         "'-'"},
+        {"127.0.0.1:4333",
+         "localhost:6222",
+         "9:16: nodes[1].client: localhost:6222 is already used by A's route port; use a different "
+         "port for each"},
+        {"127.0.0.1:4444",
+         "0.0.0.0:8333",
+         "12:3: temp_node.client: 0.0.0.0:8333 is already used by B's monitor port; use a "
+         "different port for each"},
+        {"route: 127.0.0.1:6333, ",
+         "",
+         "9:5: nodes[1].route: missing; nodes of a cluster connect to each other at this address"},
+        {"client: 127.0.0.1:4333, ", "", "9:5: nodes[1]: missing key 'client'"},
+        {"client: 127.0.0.1:4333",
+         "client: 4333",
+         "9:16: nodes[1].client: expected HOST:PORT, got a port only; for example 127.0.0.1:4222"},
+        {"  name: C",
+         "  name: A",
+         "11:3: temp_node.name: 'A' is already the name of a node; the temporary node is an "
+         "additional server and needs a unique name"},
+        {"  name: C",
+         "  name: C\n  copy_from: AA",
+         "12:3: temp_node.copy_from: unknown node 'AA'; did you mean 'A'?"},
+        {"  name: C",
+         "  name: C\n  use: maybe",
+         "12:3: temp_node.use: invalid value 'maybe'; expected one of auto, always, never"},
+        {"  name: C",
+         "  name: C\n  config: c.conf",
+         "12:3: temp_node: unknown key 'config'; known keys: use, name, client, route, monitor, "
+         "executor, copy_from, binary, ttl"},
+        {"grace: 10s",
+         "grace: 30s",
+         "15:27: policy.drain.grace: the grace period (30s) must be shorter than the duration "
+         "(30s); nats-server rejects such values; they are lame_duck_duration and "
+         "lame_duck_grace_period in its config"},
+        {"  drain:",
+         "  on_failure: panic\n  drain:",
+         "15:3: policy.on_failure: invalid value 'panic'; expected one of pause, rollback"},
+        {"  drain:",
+         "  accept_rules: [strict-ap]\n  drain:",
+         "15:3: policy.accept_rules: unknown rule 'strict-ap'; did you mean 'strict-api'?"},
+        {"  version: 2.10.28",
+         "  version: newest",
+         "5:3: release.version: invalid server version 'newest'; expected a version like 2.10.27"},
+        {"  version: 2.10.28",
+         "  version: 2.10.28\n  sha256: abc",
+         "6:3: release.sha256: expected a SHA-256 of 64 hex digits, got 3 characters; `sha256sum "
+         "FILE` "
+         "prints it"},
+        {"releases/{release.version}",
+         "https://example.com",
+         "6:3: release.binary: expected a path on this host, got the URL "
+         "'https://example.com/nats-server'; download the file and specify its path"},
+        {"monitor: 127.0.0.1:8333 }",
+         "monitor: 127.0.0.1:8333, executor: { type: nomad } }",
+         "9:100: nodes[1].executor.type: unknown executor 'nomad'; expected process (servers on "
+         "this host), ssh (on other hosts), docker or podman (in containers) or kubernetes (in "
+         "Pods of a StatefulSet)"},
+        {"monitor: 127.0.0.1:8333 }",
+         "monitor: 127.0.0.1:8333, executor: { type: kubernetes } }",
+         "9:88: nodes[1].executor: 'B' is not a Pod of a StatefulSet; expected a name like nats-0; "
+         "add pod: NAME-NUMBER to executor"},
+        {"monitor: 127.0.0.1:8333 }",
+         "monitor: 127.0.0.1:8333, executor: { context: prod } }",
+         "9:88: nodes[1].executor: executor.pod, namespace, context, kubeconfig and kubectl "
+         "require type: kubernetes; add type: kubernetes"},
+        {"monitor: 127.0.0.1:8333 }",
+         "monitor: 127.0.0.1:8333, executor: { type: docker } }",
+         "9:88: nodes[1].executor: executor 'docker' requires `container`; add "
+         "container: NAME to executor"},
+        {"  name: C",
+         "  name: C\n  executor: { type: podman, container: c }",
+         "12:3: temp_node.executor: the temporary node must be a process or a Pod, not a "
+         "container; use type: process, on a host that can reach the containers' networks"},
+        {"  name: C",
+         "  name: C\n  executor: { type: kubernetes }",
+         "12:3: temp_node.executor: a temporary node in a Pod requires a node in a Pod to copy; "
+         "specify one in temp_node.copy_from, or use type: process"},
+        {"  binary: releases",
+         "  mirror: https://ann:secret@example.com\n  binary: releases",
+         "6:3: release.mirror: expected an http or https URL without credentials; for example "
+         "https://example.com/nats"},
+        {"  binary: releases",
+         "  image_archive: nats.tar\n  binary: releases",
+         "4:1: release: image_id and image_archive require image; add image: NAME:TAG"},
+        {"monitor: 127.0.0.1:8333 }",
+         "monitor: 127.0.0.1:8333, executor: { type: ssh } }",
+         "9:88: nodes[1].executor: executor 'ssh' requires `host`; add host: user@h1 to "
+         "executor"},
+        {"monitor: 127.0.0.1:8333 }",
+         "monitor: 127.0.0.1:8333, executor: { service: nats-server, start: ./go } }",
+         "9:88: nodes[1].executor: executor.service cannot be combined with start, stop or hold; "
+         "keep one"},
+        {"monitor: 127.0.0.1:8333 }",
+         "monitor: 127.0.0.1:8333, executor: { service: -Hevil } }",
+         "9:100: nodes[1].executor.service: '-Hevil' must not start with '-', or it would be "
+         "parsed as an option"},
+        {"monitor: 127.0.0.1:8333 }",
+         "monitor: 127.0.0.1:8333, executor: { type: ssh, host: -oProxyCommand=id } }",
+         "9:111: nodes[1].executor.host: '-oProxyCommand=id' must not start with '-', or it would "
+         "be parsed as an option"},
+        {"monitor: 127.0.0.1:8333 }",
+         "monitor: 127.0.0.1:8333, executor: { dir: \"a\\nUser=root\" } }",
+         "9:100: nodes[1].executor.dir: values must not contain line breaks, tabs or other control "
+         "characters; use a single line; put longer commands into a script"},
+        {"cluster: demo",
+         "cluster: demo\ncluster: other",
+         "4:1: cluster: duplicate key 'cluster'; first defined in line 3"},
+    };
+    for (const auto& [from, to, problem] : rows) {
+      CAPTURE(to);
+      const auto [plan, problems] = read(with(from, to));
+      CHECK_FALSE(plan);
+      CHECK(problems == "/cluster/plan.yaml:" + problem + "\n");
+    }
+  }
+
+  TEST_CASE("an error in defaults is reported once for all nodes") {
+    const auto text = with("nodes:\n", "defaults: { clint: 1, pid_file: '{nod}.pid' }\nnodes:\n");
+    CHECK(read(text).problems ==
+          "/cluster/plan.yaml:7:13: defaults: unknown key 'clint'; did you mean 'client'?\n"
+          "/cluster/plan.yaml:7:23: defaults.pid_file: unknown variable {nod}; known variables: "
+          "{node}, {release.version}; write two braces for a literal one\n");
+  }
+
+  TEST_CASE("invalid YAML, a non-map or an empty file is a single error") {
+    CHECK(read("nodes: [a, b").problems.find("invalid YAML") != std::string::npos);
+    CHECK(read("just words\n").problems ==
+          "/cluster/plan.yaml:1:1: expected a ClusterPlan: a map that starts with apiVersion "
+          "and kind\n");
+    CHECK(read("").problems == "/cluster/plan.yaml:1:1: the file is empty\n");
+  }
+}

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "actions/manual_commands.h"
+#include "base/digest.h"
+#include "base/files.h"
+#include "base/proc.h"
+#include "platform/make_executor.h"
+#include "tests/support/executor_contract.h"
+#include "tests/support/other_shell.h"
+#include "tests/support/ports.h"
+#include "tests/support/server_process.h"
+#include "tests/support/temp_dir.h"
+
+#include <csignal>
+
+#include <doctest/doctest.h>
+#include <fmt/core.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+namespace {
+
+namespace fs = std::filesystem;
+using support::old_server;
+
+// A node on this host. By default its server is a plain process that natsctl starts.
+struct LocalHost : support::TestHost {
+  support::TempDir dir;
+  std::unique_ptr<support::ServerProcess> foreign;
+
+  explicit LocalHost(int port = support::free_port()) {
+    node.name = "A";
+    node.client = {"127.0.0.1", port};
+    node.executor.dir = dir / "A";
+    again();
+  }
+
+  ~LocalHost() override { end_server(); }
+
+  void start_foreign() override {
+    foreign = std::make_unique<support::ServerProcess>(
+        support::ServerSettings{.release = old_server(), .name = "A", .port = node.client.port});
+  }
+
+  void stop_foreign() override { foreign->stop(); }
+};
+
+// Same, but through the script for hosts reached over ssh, with the operator's start command.
+struct LocalCommandHost : LocalHost {
+  LocalCommandHost() {
+    node.executor.start = fmt::format(
+        "setsid \"$NATSCTL_PROGRAM\" -a 127.0.0.1 -p {} >>{}/server.log 2>&1 </dev/null &",
+        node.client.port,
+        node.executor.dir.string());
+    again();
+  }
+};
+
+}  // namespace
+
+TEST_SUITE("exec: process executor") {
+  TEST_CASE("a local process meets the executor contract") {
+    for (const auto& test : support::executor_contract()) {
+      SUBCASE(test.sentence) {
+        LocalHost host;
+        test.holds(host);
+      }
+    }
+  }
+
+  TEST_CASE("a local start command meets the executor contract") {
+    for (const auto& test : support::executor_contract()) {
+      SUBCASE(test.sentence) {
+        LocalCommandHost host;
+        test.holds(host);
+      }
+    }
+  }
+
+  TEST_CASE(
+      "a new server inherits only basic and referenced variables, and its log follows no link") {
+    LocalHost host;
+    const support::OtherShell with_a_secret;
+    ::setenv("ODD_NAME", "A1", 1);  // NOLINT(concurrency-mt-unsafe)
+    host.node.config = host.dir.file(
+        "a.conf",
+        fmt::format("listen: 127.0.0.1:{}\nserver_name: $ODD_NAME\n", host.node.client.port));
+    host.again();
+    const auto precious = host.dir.file("precious", "as it was");
+    REQUIRE(host.executor->stage(support::to_stage(support::new_server())));
+    REQUIRE(host.executor->activate(support::new_server().version));
+    fs::create_symlink(precious, host.node.executor.dir / "server.log");
+    REQUIRE(host.executor->start({{"-c", host.node.config.string()}}));
+    ::unsetenv("ODD_NAME");  // NOLINT(concurrency-mt-unsafe)
+    host.until_listening();
+    const auto context = host.executor->context();
+    REQUIRE(context);
+    CHECK(context->environment.contains("PATH"));
+    CHECK(context->environment.contains("ODD_NAME"));
+    CHECK_FALSE(context->environment.contains("NATSCTL_TEST_SECRET"));
+    CHECK(*base::read_file(precious) == "as it was");
+  }
+
+  TEST_CASE("a manually started server is found by its port and adopted unchanged") {
+    support::TempDir elsewhere;
+    const auto binary = elsewhere / "my-nats";
+    REQUIRE(base::copy_file(old_server().binary, binary, base::FileMode::executable));
+    support::Release theirs = old_server();
+    theirs.binary = binary;
+    support::ServerProcess server({.release = theirs, .name = "A"});
+    LocalHost host(server.port());
+    auto running = host.facts().running;
+    REQUIRE(running);
+    CHECK(running->id.pid == server.pid());
+    CHECK(running->binary == binary);
+    CHECK(running->release == "");
+    CHECK(host.facts().active_release == "");
+
+    fs::remove(binary);  // like an upgrade by the package manager
+    REQUIRE(host.executor->adopt("2.9.10"));
+    REQUIRE(host.executor->adopt("2.9.10"));
+    host.again();
+    CHECK(host.facts().active_release == "2.9.10");
+    CHECK(host.facts().running->release == "2.9.10");
+    CHECK(*base::sha256_of_file(*host.executor->program("2.9.10")) ==
+          *base::sha256_of_file(old_server().binary));
+
+    server.stop();
+    CHECK_FALSE(host.facts().running);
+    const auto id = host.executor->start({host.args()});
+    REQUIRE(id);
+    host.until_listening();
+    // Same working directory as before.
+    CHECK(base::read_working_directory(id->pid) == fs::current_path());
+  }
+
+  TEST_CASE("an adopted server is still found after lame duck mode has closed its port") {
+    support::ServerProcess server({.release = old_server(), .name = "A"});
+    LocalHost host(server.port());
+    REQUIRE(host.executor->adopt("2.9.10"));
+    server.signal(SIGSTOP);
+    host.again();
+    CHECK(host.facts().running->id.pid == server.pid());
+    server.signal(SIGCONT);
+  }
+
+  TEST_CASE("the runbook signals the server at the node's address, not another one with its port") {
+    const int port = support::free_port();
+    const support::ServerProcess other({.release = old_server(), .port = port});
+    support::ServerProcess own({.release = old_server(),
+                                .may_fail = true,  // does not listen on 127.0.0.1
+                                .arguments = {"-a", "127.0.0.2"},
+                                .port = port});
+    own.wait_for_log("Server is ready");
+    plan::Node node;
+    node.client = {"127.0.0.2", port};
+    REQUIRE(base::run_command({{"sh", "-c", actions::manual_signal(node, "KILL")}}));
+    CHECK(own.wait_for_exit() == 128 + SIGKILL);
+  }
+
+  TEST_CASE("a pid file that is older than its process is ignored") {
+    support::ServerProcess server({.release = old_server(), .name = "A"});
+    LocalHost host;
+    host.node.pid_file = host.dir.file("old.pid", std::to_string(server.pid()) + "\n");
+    host.again();
+    CHECK_FALSE(host.facts().running);  // the process listens on another port
+    host.node.client.port = server.port();
+    host.again();
+    CHECK(host.facts().running->id.pid == server.pid());
+  }
+}

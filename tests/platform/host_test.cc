@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/shell.h"
+#include "base/text.h"
+#include "net/transport.h"
+#include "platform/host/host_executor.h"
+#include "platform/host/systemd_unit.h"
+#include "tests/support/temp_dir.h"
+
+#include <set>
+
+#include <doctest/doctest.h>
+
+namespace {
+
+using base::ErrorCode;
+using platform::HostResponse;
+
+// Output of `systemctl show` for Debian 12's unit of nats-server 2.9.10.
+std::vector<std::string> debians_unit() {
+  return {"LoadState=loaded",
+          "UnitFileState=enabled",
+          "NeedDaemonReload=no",
+          "ExecStop={ path=/bin/kill ; argv[]=/bin/kill -s SIGINT $MAINPID ; pid=0 }",
+          "KillSignal=15",
+          "TimeoutStopUSec=1min 30s",
+          "Restart=no",
+          "LimitNOFILE=524288",
+          "ProtectHome=no",
+          "DropInPaths="};
+}
+
+std::vector<platform::AuditFinding> findings(const std::string& from = "",
+                                             const std::string& to = "",
+                                             const std::string& dir = "/var/lib/natsctl/A") {
+  auto lines = debians_unit();
+  for (auto& line : lines) {
+    if (!from.empty() && line.starts_with(from)) line = to;
+  }
+  return platform::audit(platform::SystemdUnit::read("nats-server.service", lines), dir);
+}
+
+bool has(const std::vector<platform::AuditFinding>& all, const std::string& what, bool stops) {
+  return std::any_of(all.begin(), all.end(), [&](const platform::AuditFinding& finding) {
+    return finding.what.find(what) != std::string::npos && finding.blocks == stops &&
+           (!finding.hint.empty());
+  });
+}
+
+}  // namespace
+
+TEST_SUITE("exec: hosts") {
+  TEST_CASE("quoted arguments reach a shell unchanged") {
+    CHECK(base::shell_word("/etc/nats.conf") == "/etc/nats.conf");
+    CHECK(base::shell_word("") == "''");
+    CHECK(base::shell_line({"echo", "it's $HOME", ";"}) == R"(echo 'it'\''s $HOME' ';')");
+    for (const auto* word : {"a b", "it's", "$(reboot)", "`x`", "\\", "\"", "*", "-n", "\n"}) {
+      const auto outcome = base::run_command({{"sh", "-c", "printf %s " + base::shell_word(word)}});
+      REQUIRE(outcome);
+      CHECK(outcome->output == word);
+    }
+  }
+
+  TEST_CASE("a new server gets every variable of its predecessor, also those no shell can export") {
+    platform::ServerContext context;
+    context.environment = {{"A.B", "$x 'y' \"z\""}, {"a-b", ""}, {"PATH", "/bin"}, {"UID", "7"}};
+    const auto variables = [](const std::string& output) {
+      const auto entries = base::split(output, '\0');
+      return std::set<std::string>(entries.begin(), entries.end());
+    };
+    const std::set<std::string> all = {"", "A.B=$x 'y' \"z\"", "a-b=", "PATH=/bin", "UID=7"};
+    const std::vector<std::string> show = {"/bin/cat", "/proc/self/environ"};
+    base::Command started{{"env", "-i", "sh", "-s"}};
+    started.input = platform::start_script(context, show, platform::Output::inherited);
+    const auto by_natsctl = base::run_command(started);
+    REQUIRE(by_natsctl);
+    CHECK(variables(by_natsctl->output) == all);
+
+    const support::TempDir dir;
+    context.directory = dir / "";
+    std::string saved;
+    for (const auto& [name, value] : context.environment)
+      saved.append(name).append("=").append(value).push_back('\0');
+    const auto launcher = platform::manual_launch_command(context, dir.file("environ", saved), "");
+    const auto by_hand = base::run_command({{"sh", "-c", launcher + " " + base::shell_line(show)}});
+    REQUIRE(by_hand);
+    CHECK(variables(by_hand->output) == all);
+  }
+
+  TEST_CASE("output of the login shell before a host's facts is ignored") {
+    const auto answer = HostResponse::read(
+        "Welcome!\nnatsctl-host\nos Linux\narch x86_64\nfree 1000\nactive 2.9.10\nrelease 2.9.10\n"
+        "release 2.10.27\nlistener 0100007F:107E 11\nlistener 00000000:0016 12\npid 77\nstart "
+        "5000\n"
+        "program /dir/releases/2.9.10/nats-server\nargument nats-server\nargument -c\n"
+        "argument /a b.conf\nsocket 11\nsocket 99\n");
+    REQUIRE(answer);
+    const auto facts = platform::read_facts(*answer, "/dir");
+    CHECK(facts.os == "linux");
+    CHECK(facts.arch == "amd64");
+    CHECK(facts.free_bytes == 1'024'000);
+    CHECK(facts.may_write);
+    CHECK(facts.active_release == "2.9.10");
+    CHECK(facts.releases == std::vector<std::string>{"2.9.10", "2.10.27"});
+    CHECK(facts.busy_ports == std::vector{22, 4222});
+    REQUIRE(facts.running);
+    CHECK(facts.running->id == base::ProcessId{77, 5000});
+    CHECK(facts.running->listens == std::vector{4222});
+    CHECK(facts.running->command == std::vector<std::string>{"nats-server", "-c", "/a b.conf"});
+    CHECK(facts.running->release == "2.9.10");
+    CHECK(platform::read_facts(*answer, "/another").running->release == "");
+  }
+
+  TEST_CASE("a record counts for the process it names only") {
+    const std::string process = "natsctl-host\npid 77\nstart 5000\nprogram /usr/sbin/nats-server\n";
+    const auto same = HostResponse::read(process + "record 77 5000 2.9.10\n");
+    CHECK(platform::read_facts(*same, "/dir").running->release == "2.9.10");
+    const auto older = HostResponse::read(process + "record 77 4000 2.9.10\n");
+    CHECK(platform::read_facts(*older, "/dir").running->release == "");
+  }
+
+  TEST_CASE("foreign output is not parsed as a host response") {
+    CHECK_FALSE(HostResponse::read(""));
+    CHECK_FALSE(HostResponse::read("This account is not available.\n"));
+  }
+
+  TEST_CASE(
+      "an ssh failure has a cause and a remedy, and is classified as transient or permanent") {
+    struct Row {
+      const char* result;
+      const char* part;
+      ErrorCode code;
+    };
+
+    for (const auto& [result, part, code] : std::vector<Row>{
+             {"ssh: connect to host h1 port 22: Connection refused",
+              "start sshd",
+              ErrorCode::timeout},
+             {"@@@\n@ WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED! @\nHost key verification "
+              "failed.",
+              "ssh-keygen -R",
+              ErrorCode::refused},
+             {"Host key verification failed.", "connect once manually", ErrorCode::refused},
+             {"deploy@h1: Permission denied (publickey).", "authorized_keys", ErrorCode::refused},
+             {"client_loop: send disconnect: Broken pipe",
+              "connection lost",
+              ErrorCode::timeout}}) {
+      const auto error = net::ssh_error("h1", result);
+      CAPTURE(error.what);
+      CHECK(error.what.starts_with("h1: "));
+      CHECK(error.what.find(part) != std::string::npos);
+      CHECK(error.code == code);
+    }
+  }
+
+  TEST_CASE("a failed host command has a cause and a remedy") {
+    plan::ExecutorSpec spec{.dir = "/var/lib/natsctl/A", .service = "nats-server.service"};
+    const auto unmet = [&](const std::string& result) {
+      return platform::host_error("h1", spec, {1, "", result});
+    };
+    CHECK(unmet("sudo: a password is required").what.find("sudoers") != std::string::npos);
+    CHECK(unmet("sudo: a password is required").code == ErrorCode::refused);
+    CHECK(unmet("cat: write error: No space left on device")
+              .what.find("free disk space in /var/lib/natsctl/A") != std::string::npos);
+    CHECK(unmet("mkdir: cannot create directory '/var/lib/natsctl': Permission denied")
+              .what.find("must belong to natsctl's user") != std::string::npos);
+    CHECK(unmet("Failed to start: Unit nats-server.service is masked.")
+              .what.find("systemctl unmask nats-server.service") != std::string::npos);
+    CHECK(platform::host_error("h1", spec, {2, "", "x: file not found"}).code ==
+          ErrorCode::not_found);
+  }
+
+  TEST_CASE("the audit of a unit yields errors and warnings") {
+    CHECK(has(findings(), "disconnect all clients", false));  // its ExecStop sends SIGINT
+    const auto drains = "ExecStop={ argv[]=/bin/kill -s SIGUSR2 $MAINPID }";
+    CHECK_FALSE(has(findings("ExecStop", drains), "disconnect all clients", false));
+    // After 90 s.
+    CHECK(has(findings("ExecStop", drains), "during lame duck mode", false));
+    CHECK(has(findings("LoadState", "LoadState=not-found"),
+              "systemd unit nats-server.service not found",
+              true));
+    CHECK(has(findings("LoadState", "LoadState=masked"), "masked", true));
+    CHECK(has(findings("UnitFileState", "UnitFileState=masked-runtime"), "masked", true));
+    CHECK(has(findings("UnitFileState", "UnitFileState=disabled"), "reboot", false));
+    CHECK(has(
+        findings("NeedDaemonReload", "NeedDaemonReload=yes"), "since systemd loaded it", false));
+    CHECK(has(findings("Restart", "Restart=always"), "Restart=always", false));
+    CHECK(has(findings("LimitNOFILE", "LimitNOFILE=1024"), "LimitNOFILE=1024", false));
+    CHECK(has(findings("ProtectHome", "ProtectHome=yes", "/home/me/A"), "cannot access", true));
+    CHECK_FALSE(has(findings("ProtectHome", "ProtectHome=yes"), "cannot access", true));
+    CHECK(has(findings("DropInPaths", "DropInPaths=/etc/systemd/system/x.d/99-mine.conf"),
+              "99-mine.conf",
+              false));
+    CHECK_FALSE(has(findings("DropInPaths", "DropInPaths=/etc/systemd/system/x.d/50-natsctl.conf"),
+                    "drop-ins",
+                    false));
+  }
+
+  TEST_CASE("the drop-in runs the active release, with every argument as it is") {
+    const auto text = platform::drop_in("/var/lib/natsctl/A", {"-c", "/a b.conf", "100%$x\"\\"});
+    REQUIRE(text);
+    CHECK(text->find("\nExecStart=\nExecStart=\"/var/lib/natsctl/A/current/nats-server\" \"-c\" "
+                     "\"/a b.conf\" \"100%%$$x\\\"\\\\\"\n") != std::string::npos);
+  }
+
+  TEST_CASE("arguments and directories cannot inject directives into the drop-in") {
+    const std::string evil = "x\nExecStartPre=/bin/reboot\n#";
+    CHECK_FALSE(platform::drop_in("/var/lib/natsctl/A", {"-c", evil}));
+    CHECK_FALSE(platform::drop_in("/var/lib/" + evil, {}));
+  }
+
+  TEST_CASE("process attributes that a restart by the unit would lose block the upgrade") {
+    auto unit = platform::SystemdUnit::read("nats-server.service",
+                                            {"LoadState=loaded",
+                                             "LimitNOFILE=524288",
+                                             "LimitNOFILESoft=1024",
+                                             "User=nats",
+                                             "UserId=101"});
+    const auto found = [&](const char* present, const std::string& what) {
+      unit.running_context = platform::ServerContext::read(present);
+      return has(platform::audit(unit, "/var/lib/natsctl/A"), what, true);
+    };
+    CHECK(found("limit nofile=800000:800000\n", "from 800000:800000 to 1024:524288"));
+    // nats-server raises its soft limit to the hard one when it starts.
+    CHECK_FALSE(found("limit nofile=524288:524288\n", "a restart changes"));
+    CHECK_FALSE(found("limit nofile=4096:4096\n", "a restart changes"));  // it gets more
+    CHECK(found("user 102\n", "its User from 102 to 101"));
+    CHECK(found("user 101\ndirectory /srv/nats\n", "its WorkingDirectory from /srv/nats to /"));
+    CHECK_FALSE(found("user 101\ndirectory /\n", "a restart changes"));
+
+    unit =
+        platform::SystemdUnit::read("nats.service", {"LoadState=loaded", "UMask=0022", "Nice=0"});
+    CHECK(found("nice -5\n", "its Nice from -5 to 0"));
+    CHECK(found("umask 0077\n", "its UMask from 0077 to 0022"));
+    CHECK(found("user 1000\n", "its User from 1000 to 0"));
+    unit.is_user_unit = true;
+    CHECK_FALSE(found("user 1000\numask 0022\nnice 0\n", "a restart changes"));
+
+    unit = platform::SystemdUnit::read("nats.service",
+                                       {"LoadState=loaded", "GroupId=7", "GroupIds=7 110"});
+    CHECK(found("group 8\n", "its Group from 8 to 7"));
+    CHECK(found("group 7\ngroups 7,11\n", "its SupplementaryGroups from 11 to 7 110"));
+    CHECK_FALSE(found("group 7\ngroups 7,110\n", "a restart changes"));
+  }
+
+  TEST_CASE("variables that a unit's next start changes are reported by name") {
+    auto unit = platform::SystemdUnit::read(
+        "nats.service", {"LoadState=loaded", R"(Environment=A=1 "B=x \"y" C=overridden)"});
+    unit.environment_files = "# D=comment\nC = one two \nD='a\nb\\'\nE=\"\\$\\x\"\nF=a\\\nb\nG=";
+    unit.inherited_variables = {"DISPLAY"};
+    auto& running = unit.running_context.environment;
+    running = {{"A", "1"},
+               {"B", "x \"y"},
+               {"C", "one two"},
+               {"D", "a\nb\\"},
+               {"E", "$\\x"},
+               {"F", "ab"},
+               {"G", ""},
+               {"DISPLAY", ":0"},
+               {"INVOCATION_ID", "1"}};
+    CHECK_FALSE(has(platform::audit(unit, "/srv"), "environment", true));
+    running.erase("A");
+    running["C"] = running["PASSWORD"] = "secret";
+    CHECK(
+        has(platform::audit(unit, "/srv"), "A is added, C is changed, PASSWORD is removed", true));
+    unit.unreadable_files = {"/etc/default/nats"};
+    CHECK(has(platform::audit(unit, "/srv"), "/etc/default/nats", true));
+  }
+}

@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/kubernetes/pod.h"
+
+#include "base/files.h"
+#include "platform/kubernetes/kubectl.h"
+#include "platform/kubernetes/pod_audit.h"
+#include "platform/kubernetes/trial_pod.h"
+#include "tests/project_paths.h"
+
+#include <doctest/doctest.h>
+
+// Uses recorded responses of Kubernetes 1.20.2 for a StatefulSet of the official Helm chart, and
+// for Pods that fail to start: data/kubernetes.
+namespace {
+
+using base::ErrorCode;
+using base::Json;
+
+Json recorded(const std::string& name) {
+  const auto text =
+      base::read_file(support::in_project("tests/platform/data/kubernetes/") + name + ".json");
+  REQUIRE_MESSAGE(text, (text ? "" : text.error().what));
+  return *Json::parse(*text);
+}
+
+Json changed(Json object, const std::vector<std::string>& path, const Json& value) {
+  if (path.empty()) return value;
+  const std::vector<std::string> rest(std::next(path.begin()), path.end());
+  object.set(path.front(), changed(object[path.front()], rest, value));
+  return object;
+}
+
+platform::StatefulSet set_of(const Json& reported = recorded("statefulset")) {
+  return platform::read_stateful_set(reported, "nats");
+}
+
+platform::Pod pod_of(const Json& reported = recorded("pod")) {
+  return platform::read_pod(reported, "nats");
+}
+
+plan::Node node() {
+  plan::Node node;
+  node.name = "nats-0";
+  node.client = {"nats-0.nats-headless.shop.svc.cluster.local", 4222};
+  node.executor.pod = "nats-0";
+  node.executor.container = "nats";
+  return node;
+}
+
+// A context without any findings.
+platform::PodAuditContext healthy_context() {
+  platform::PodAuditContext around;
+  around.pods = {pod_of()};
+  around.pods.front().revision = set_of().revision;
+  around.budgets = Json(Json::Array{recorded("budget")});
+  around.drain.duration = std::chrono::seconds(30);
+  around.has_jetstream = true;
+  return around;
+}
+
+// Returns the Pod with one field of its container changed.
+Json with_container(const Json& pod, const std::string& key, const Json& value) {
+  auto container = platform::container_in(pod["spec"], "nats");
+  container.set(key, value);
+  return changed(pod, {"spec", "containers"}, Json(Json::Array{container}));
+}
+
+std::string result(const std::vector<platform::AuditFinding>& all, bool stops) {
+  std::string text;
+  for (const auto& finding : all) {
+    CHECK_FALSE(finding.hint.empty());
+    if (finding.blocks == stops) text += finding.what + "\n";
+  }
+  return text;
+}
+
+bool has(const std::string& text, const std::string& part) {
+  return text.find(part) != std::string::npos;
+}
+
+}  // namespace
+
+TEST_SUITE("exec: pods") {
+  TEST_CASE("a Pod's server is identified by its container, not by a reusable name") {
+    const auto pod = pod_of();
+    CHECK(pod.running);
+    CHECK(pod.name == "nats-0");
+    CHECK(pod.node_name == "machine-1");
+    CHECK_FALSE(pod.terminating);
+    auto other = pod;
+    other.container_id += "0";
+    CHECK_FALSE(platform::process_of(other) == platform::process_of(pod));
+    CHECK(platform::process_of(pod_of()) == platform::process_of(pod));
+  }
+
+  TEST_CASE("a Pod that does not run is reported with the message from Kubernetes") {
+    const auto missing = platform::read_pod(recorded("pod-missing"), "missing");
+    CHECK(has(missing.message, "Back-off pulling image \"localhost/nats:none\""));
+    CHECK(platform::is_image_error(missing));
+    CHECK_FALSE(missing.exited);
+    const auto nowhere = platform::read_pod(recorded("pod-nowhere"), "nowhere");
+    CHECK(nowhere.reason == "Unschedulable");
+    CHECK(has(nowhere.message, "0/1 nodes are available"));
+    const auto wrong = platform::read_pod(recorded("pod-wrong"), "wrong");
+    CHECK(wrong.exited);
+    CHECK(has(wrong.message, "unable to start container process"));
+  }
+
+  TEST_CASE("natsctl's record on the StatefulSet round-trips") {
+    platform::PodRecord record;
+    record.releases = {{"2.9.10", "nats:2.9.10"}, {"2.10.27", "nats@sha256:5f0c"}};
+    record.active = "2.10.27";
+    record.previous = "2.9.10";
+    const auto reported = changed(recorded("statefulset"),
+                                  {"metadata", "annotations", platform::record_key("nats-7")},
+                                  platform::to_json(record).dump());
+    CHECK(*platform::read_record(set_of(reported), "nats-7") == record);
+    CHECK(*platform::read_record(set_of(reported), "nats-8") == platform::PodRecord());
+    CHECK(platform::release_of(record, "nats@sha256:5f0c") == "2.10.27");
+    CHECK(platform::release_of(record, "nats:edge") == "");
+    CHECK(platform::stateful_set_of("my-nats-12") == "my-nats");
+    CHECK(platform::ordinal_of("my-nats-12") == 12);
+  }
+
+  TEST_CASE("a StatefulSet of the official chart has no findings") {
+    const auto findings = platform::audit(set_of(), pod_of(), node(), healthy_context());
+    CHECK(result(findings, true) == "");
+    CHECK(result(findings, false) == "");
+  }
+
+  TEST_CASE("a grace period that ends in the middle of the lame duck stops an upgrade") {
+    auto around = healthy_context();
+    around.drain.duration = std::chrono::minutes(2);  // the default of nats-server
+    CHECK(has(result(platform::audit(set_of(), pod_of(), node(), around), true),
+              "kills it 1m after"));
+    const auto patient =
+        pod_of(changed(recorded("pod"), {"spec", "terminationGracePeriodSeconds"}, 135));
+    CHECK(result(platform::audit(set_of(), patient, node(), around), true) == "");
+  }
+
+  TEST_CASE("a Pod without lame duck mode in its preStop hook is reported") {
+    auto reported = with_container(recorded("pod"), "lifecycle", nullptr);
+    const auto findings = platform::audit(set_of(), pod_of(reported), node(), healthy_context());
+    CHECK(has(result(findings, false), "disconnects all its clients"));
+    // The containers share a process namespace, and the plan does not identify the server's
+    // process.
+    CHECK(has(result(findings, true), "share a process namespace"));
+    auto named = node();
+    named.pid_file = "/var/run/nats/nats.pid";
+    CHECK(result(platform::audit(set_of(), pod_of(reported), named, healthy_context()), true) ==
+          "");
+  }
+
+  TEST_CASE("probes that would kill a JetStream server during catch-up are reported") {
+    const auto get = Json::object({{"path", "/healthz"}, {"port", 8222}});
+    const auto probe =
+        Json::object({{"httpGet", get}, {"periodSeconds", 10}, {"failureThreshold", 3}});
+    auto pods = recorded("statefulset")["spec"]["template"];
+    for (const auto* kind : {"livenessProbe", "startupProbe"}) {
+      const auto set = set_of(changed(
+          recorded("statefulset"), {"spec", "template"}, with_container(pods, kind, probe)));
+      auto around = healthy_context();
+      CHECK(has(result(platform::audit(set, pod_of(), node(), around), false), kind));
+      around.has_jetstream = false;
+      CHECK(result(platform::audit(set, pod_of(), node(), around), false) == "");
+    }
+  }
+
+  TEST_CASE("a disruption budget must allow exactly one unavailable Pod") {
+    const auto budget = [](const char* key, const Json& value) {
+      return Json::object({{"spec", Json::object({{key, value}})}});
+    };
+    CHECK(platform::allowed_by(budget("maxUnavailable", 1), 3) == 1);
+    CHECK(platform::allowed_by(budget("maxUnavailable", "50%"), 3) == 2);
+    CHECK(platform::allowed_by(budget("minAvailable", 3), 3) == 0);
+    CHECK(platform::allowed_by(budget("minAvailable", "51%"), 3) == 1);
+    CHECK_FALSE(platform::allowed_by(budget("selector", Json::object()), 3));
+    auto around = healthy_context();
+    const auto evaluated = [&](const Json& value) {
+      around.budgets =
+          Json(Json::Array{changed(recorded("budget"), {"spec", "maxUnavailable"}, value)});
+      return result(platform::audit(set_of(), pod_of(), node(), around), false);
+    };
+    CHECK(has(evaluated(0), "allows no evictions"));
+    CHECK(has(evaluated(2), "allows 2 of 3 servers"));
+    around.budgets = Json::array();
+    CHECK(has(result(platform::audit(set_of(), pod_of(), node(), around), false),
+              "no PodDisruption"));
+  }
+
+  TEST_CASE("ordered Pod management, a rollout in progress and an operator are reported") {
+    const auto ordered =
+        set_of(changed(recorded("statefulset"), {"spec", "podManagementPolicy"}, "OrderedReady"));
+    CHECK(has(result(platform::audit(ordered, pod_of(), node(), healthy_context()), false),
+              "OrderedReady"));
+    auto around = healthy_context();
+    around.pods.front().revision = "nats-of-before";
+    CHECK(has(result(platform::audit(set_of(), pod_of(), node(), around), true), "rollout"));
+    const auto owner =
+        Json::object({{"kind", "NatsCluster"}, {"name", "nats"}, {"controller", true}});
+    const auto owned = set_of(changed(
+        recorded("statefulset"), {"metadata", "ownerReferences"}, Json(Json::Array{owner})));
+    CHECK(has(result(platform::audit(owned, pod_of(), node(), healthy_context()), true),
+              "NatsCluster"));
+  }
+
+  TEST_CASE(
+      "an address that the next Pod will not have stops an upgrade, and so does one that "
+      "cannot be reached") {
+    auto by_address = node();
+    by_address.client.host = pod_of().address;
+    CHECK(has(result(platform::audit(set_of(), pod_of(), by_address, healthy_context()), true),
+              "gets a different one"));
+    auto around = healthy_context();
+    around.is_reachable = false;
+    CHECK(has(result(platform::audit(set_of(), pod_of(), node(), around), true), "from this host"));
+  }
+
+  TEST_CASE("missing permissions are named") {
+    const auto rule = [](const char* group, const char* resource, std::vector<std::string> verbs) {
+      return Json::object({{"apiGroups", Json(std::vector<std::string>{group})},
+                           {"resources", Json(std::vector<std::string>{resource})},
+                           {"verbs", Json(std::move(verbs))}});
+    };
+    Json::Array rules = {rule("apps", "statefulsets", {"get", "patch"}),
+                         rule("", "pods", {"get", "list", "create", "patch"}),
+                         rule("", "pods/log", {"get"}),
+                         rule("coordination.k8s.io", "leases", {"*"})};
+    const auto rights = [&] { return Json::object({{"resourceRules", Json(rules)}}); };
+    CHECK(platform::missing_permissions(rights(), false) == "delete pods");
+    CHECK(platform::missing_permissions(rights(), true) == "delete pods, create pods/exec");
+    rules.push_back(rule("*", "*", {"*"}));
+    CHECK(platform::missing_permissions(rights(), true) == "");
+    CHECK(platform::missing_permissions(Json(), true) == "");  // the response has no rules
+  }
+
+  TEST_CASE("a trial has the server's config and variables, none of its storage, and no service") {
+    const auto trial = platform::trial_pod(set_of(),
+                                           {.name = "natsctl-trial-nats-0-7",
+                                            .target_pod = "nats-0",
+                                            .container = "nats",
+                                            .image = "nats:2.10.27",
+                                            .args = {"-v"},
+                                            .node_name = "machine-1"});
+    const auto& container = trial["spec"]["containers"].items().front();
+    CHECK(container["args"].texts() == std::vector<std::string>{"-v"});
+    CHECK(container["volumeMounts"].items().size() == 3);
+    CHECK(container["env"].items().size() == 2);
+    CHECK(trial["spec"]["nodeName"].text() == "machine-1");
+    CHECK(trial["spec"]["restartPolicy"].text() == "Never");
+    CHECK_FALSE(trial["metadata"]["labels"].find("app.kubernetes.io/name"));
+    CHECK(trial["spec"]["volumes"].dump().find("laim") == std::string::npos);
+  }
+
+  TEST_CASE("kubectl errors are classified") {
+    const auto code = [](const char* text) { return platform::kubectl_error(text).code; };
+    CHECK(code("Error from server (NotFound): pods \"nats-0\" not found") == ErrorCode::not_found);
+    CHECK(code("Error from server (Conflict): Operation cannot be fulfilled") ==
+          ErrorCode::protocol);
+    CHECK(code("Error from server (AlreadyExists): leases \"x\" already exists") ==
+          ErrorCode::protocol);
+    CHECK(code("Error from server (Forbidden): pods is forbidden") == ErrorCode::refused);
+    CHECK(code("The connection to the server 127.0.0.1:6443 was refused - did you specify the "
+               "right host or port?") == ErrorCode::timeout);
+    CHECK(platform::is_unavailable("Unable to connect to the server: dial tcp: i/o timeout"));
+    CHECK_FALSE(platform::is_unavailable(
+        "Unable to connect to the server: dial tcp: lookup k: no such host"));
+    CHECK_FALSE(platform::is_unavailable("error: context \"prod\" does not exist"));
+    CHECK(has(platform::kubectl_error("Error from server (Forbidden): x").what, "rbac.yml"));
+  }
+}

@@ -1,0 +1,317 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "playbook/compiler.h"
+
+#include "gates/conditions.h"
+#include "playbook/node_order.h"
+#include "playbook/playbook_reader.h"
+#include "playbook/preview.h"
+
+#include <set>
+
+#include <doctest/doctest.h>
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// A cluster whose members all run the old release, and a plan with a temporary node C.
+struct Cluster {
+  plan::Plan plan;
+  plan::ClusterView view;
+
+  explicit Cluster(const std::map<std::string, int>& clients) {
+    plan.release.version = "2.10.28";
+    for (const auto& [name, count] : clients) {
+      plan.nodes.push_back({.name = name, .client = {"127.0.0.1", 4222}});
+      view.nodes[name] = {
+          .reachable = true, .version = "2.10.27", .clients = count, .healthy = true};
+    }
+    plan.temp_node.emplace();
+    plan.temp_node->node.name = "C";
+    view.nodes["C"] = {};
+  }
+
+  playbook::Preview make_preview(const std::string& name = "temp-node") const {
+    base::Problems problems;
+    const auto playbook = playbook::load_playbook(name, gates::condition_words(), problems);
+    REQUIRE_MESSAGE(playbook, base::to_text(problems));
+    return playbook::make_preview(plan, *playbook, view);
+  }
+
+  std::vector<std::string> order(const std::vector<std::string>& words) const {
+    return playbook::order_nodes(plan, words, view).nodes;
+  }
+};
+
+std::vector<std::string> ids(const playbook::Steps& steps) {
+  std::vector<std::string> result;
+  for (const auto& step : steps.list)
+    result.push_back(step.id);
+  return result;
+}
+
+using Names = std::vector<std::string>;
+
+double max_clients_after(const playbook::Forecast& forecast) {
+  return std::ranges::max_element(forecast.after, {}, &playbook::Load::value_type::second)->second;
+}
+
+}  // namespace
+
+TEST_SUITE("natsctl: compiler") {
+  TEST_CASE("a step that occurs twice for a node has two IDs") {
+    Cluster cluster({{"A", 1}});
+    playbook::Playbook playbook;
+    playbook.phases = {{{{"wait", {}, ""}, {"wait", {}, ""}}, true}};
+    CHECK(ids(playbook::make_preview(cluster.plan, playbook, cluster.view).steps) ==
+          Names{"A/wait", "A/wait-2"});
+  }
+
+  TEST_CASE("clients are rebalanced at the end if possible, unless the plan disables it") {
+    Cluster cluster({{"A", 30}, {"B", 30}, {"D", 30}});
+    const auto last = [&] { return ids(cluster.make_preview().steps).back(); };
+    cluster.plan.temp_node->use = plan::TempNode::Use::never;
+    CHECK(last() == "cluster/verify");
+    CHECK(max_clients_after(cluster.make_preview().chosen) > 33);
+    cluster.plan.system_auth.emplace();
+    CHECK(last() == "cluster/rebalance-clients");
+    CHECK(max_clients_after(cluster.make_preview().chosen) == doctest::Approx(33));
+    cluster.plan.policy.rebalance = false;
+    CHECK(last() == "cluster/verify");
+    cluster.plan.policy.rebalance = true;
+    for (const auto& node : cluster.plan.nodes)
+      cluster.view.nodes[node.name].version = cluster.plan.release.version;
+    CHECK(last() == "cluster/verify");  // every member is up to date
+  }
+
+  TEST_CASE("without a login in the system account, the temporary node gives access to it") {
+    using Use = plan::TempNode::Use;
+    Cluster cluster({{"A", 30}, {"B", 30}, {"D", 30}});
+    const auto steps = [&] { return cluster.make_preview().steps.list; };
+    const auto gives_access = [&] {
+      const auto list = steps();
+      return std::any_of(list.begin(), list.end(), playbook::is_access_only);
+    };
+    const auto list = steps();
+    const auto added = std::find_if(
+        list.begin(), list.end(), [](const auto& step) { return step.action == "add-temp-node"; });
+    REQUIRE(added != list.end());
+    CHECK(playbook::is_access_only(*added));
+    CHECK(std::none_of(
+        list.begin(), added, [](const auto& step) { return step.action == "lame-duck"; }));
+    CHECK(list.back().action == "remove-temp-node");
+    CHECK(std::prev(list.end(), 2)->action == "rebalance-clients");
+
+    cluster.view.nodes["A"].operator_mode = true;
+    CHECK_FALSE(gives_access());
+    cluster.view.nodes["A"].operator_mode = false;
+    for (const auto use : {Use::always, Use::never}) {
+      cluster.plan.temp_node->use = use;
+      CHECK_FALSE(gives_access());
+    }
+    // One that a killed run has left behind stays what it is.
+    cluster.view.nodes["C"] = {.reachable = true, .access_only = true};
+    CHECK(gives_access());
+    cluster.plan.temp_node->use = Use::automatic;
+    cluster.view.nodes["C"].access_only = false;
+    CHECK_FALSE(gives_access());
+    cluster.view.nodes["C"] = {};
+    cluster.plan.system_auth.emplace();
+    CHECK_FALSE(gives_access());
+  }
+
+  TEST_CASE("a gate without durations uses those of the plan") {
+    Cluster cluster({{"A", 1}, {"B", 1}});
+    cluster.plan.policy.gates = {.stable_for = 7s, .timeout = 70s};
+    for (const auto& step : cluster.make_preview().steps.list) {
+      if (step.id == "A/start-node") CHECK(step.gate->stable_for == 7s);
+      if (step.id == "A/start-node") CHECK(step.gate->timeout == 70s);
+    }
+  }
+
+  TEST_CASE("no built-in playbook waits for anything between a server's stop and its start") {
+    Cluster cluster({{"A", 1}, {"B", 1}});
+    cluster.plan.system_auth.emplace();
+    for (auto& [name, node] : cluster.view.nodes)
+      node.jetstream = true;
+    const std::set<std::string> quick = {
+        "lame-duck", "stop-node", "activate-release", "revert-release"};
+    const auto check = [&](const std::vector<playbook::Step>& steps) {
+      bool stopped = false;
+      for (const auto& step : steps) {
+        stopped = step.action != "start-node" &&
+                  (stopped || step.action == "lame-duck" || step.action == "stop-node");
+        if (!stopped) continue;
+        CAPTURE(step.id);
+        CHECK(quick.contains(step.action));
+        CHECK_FALSE(step.gate.has_value());
+      }
+      CHECK_FALSE(stopped);
+    };
+    for (const auto& [name, text] : playbook::built_in_playbooks()) {
+      CAPTURE(name);
+      base::Problems problems;
+      const auto playbook =
+          playbook::load_playbook(std::string(name), gates::condition_words(), problems);
+      REQUIRE(playbook);
+      const auto steps = playbook::make_preview(cluster.plan, *playbook, cluster.view).steps;
+      check(steps.list);
+      for (const auto& [node, recovery] : steps.recovery)
+        check(recovery);
+    }
+  }
+
+  TEST_CASE("exactly the upgraded nodes have recovery steps") {
+    Cluster cluster({{"A", 1}, {"B", 1}});
+    cluster.view.nodes["B"].version = "2.10.28";
+    const auto steps = cluster.make_preview().steps;
+    CHECK(steps.recovery.size() == 1);
+    CHECK(steps.recovery.at("A").front().id == "recover/A/stop-node");
+    CHECK(steps.skipped == std::vector<playbook::Skipped>{{"B", "B already runs 2.10.28"}});
+  }
+
+  TEST_CASE("an unreachable node does not count as upgraded") {
+    Cluster cluster({{"A", 1}});
+    cluster.view.nodes["A"] = {.reachable = false, .version = "2.10.28"};
+    CHECK(cluster.order({}) == Names{"A"});
+  }
+
+  TEST_CASE("a soak comes after the canaries, not after the last node") {
+    Cluster cluster({{"A", 1}, {"B", 2}});
+    cluster.plan.policy.canary = {.nodes = 1, .soak = 90s};
+    const auto first = ids(cluster.make_preview("rolling").steps);
+    CHECK(first[9] == "cluster/soak");
+    cluster.plan.policy.canary.nodes = 2;
+    const auto none = ids(cluster.make_preview("rolling").steps);
+    CHECK(std::find(none.begin(), none.end(), "cluster/soak") == none.end());
+  }
+}
+
+TEST_SUITE("natsctl: built-in playbooks") {
+  TEST_CASE("canary: one node, then the plan's soak, then the others") {
+    Cluster cluster({{"A", 1}, {"B", 2}, {"D", 3}});
+    const auto soak_position = [&] {
+      const auto steps = cluster.make_preview("canary").steps.list;
+      const auto soak = std::find_if(steps.begin(), steps.end(), [](const playbook::Step& step) {
+        return step.gate && step.gate->name == "canary-healthy";
+      });
+      REQUIRE(soak != steps.end());
+      CHECK(soak->gate->timeout > soak->gate->stable_for);
+      return std::pair((soak - 1)->node, soak->gate->stable_for);
+    };
+    CHECK(soak_position() == std::pair<std::string, base::nanoseconds>("A", 2min));
+    for (const auto soak : {20min, 1min, 0min}) {
+      cluster.plan.policy.canary = {.nodes = 2, .soak = soak};
+      CHECK(soak_position() == std::pair<std::string, base::nanoseconds>("B", soak));
+    }
+  }
+
+  TEST_CASE("restart: every node is restarted although it runs the release") {
+    Cluster cluster({{"A", 1}, {"B", 2}});
+    for (auto& [name, node] : cluster.view.nodes)
+      node.version = "2.10.28";
+    CHECK(cluster.make_preview("rolling").steps.skipped.size() == 2);
+    const auto steps = cluster.make_preview("restart").steps;
+    CHECK(steps.skipped.empty());
+    CHECK(playbook::release_change_of(steps) == playbook::ReleaseChange::none);
+    for (const auto* id : {"A/lame-duck", "A/start-node", "B/stop-node"}) {
+      const auto all = ids(steps);
+      CHECK(std::count(all.begin(), all.end(), id) == 1);
+    }
+  }
+
+  TEST_CASE("config: restart steps are skipped once the config is loaded, and move no clients") {
+    Cluster cluster({{"A", 10}, {"B", 20}});
+    const auto preview = cluster.make_preview("config");
+    std::map<std::string, std::string> unless;
+    for (const auto& step : preview.steps.list)
+      unless[step.id] = step.args.contains("unless") ? step.args.at("unless") : "";
+    CHECK(unless.at("A/reload-config") == "");
+    CHECK(unless.at("A/lame-duck") == "config-loaded");
+    CHECK(unless.at("A/stop-node") == "config-loaded");
+    CHECK(unless.at("A/start-node") == "");  // its gate is required in both cases
+    CHECK(preview.chosen.moved == 0);
+    CHECK(*playbook::steps_from_json(playbook::to_json(preview.steps)) == preview.steps);
+  }
+}
+
+TEST_SUITE("natsctl: order of nodes") {
+  TEST_CASE("without criteria the plan order is kept") {
+    CHECK(Cluster({{"A", 3}, {"B", 2}, {"D", 1}}).order({}) == Names{"A", "B", "D"});
+  }
+
+  TEST_CASE("fewest-clients-first starts with the least loaded node") {
+    CHECK(Cluster({{"A", 3}, {"B", 2}, {"D", 1}}).order({"fewest-clients-first"}) ==
+          Names{"D", "B", "A"});
+  }
+
+  TEST_CASE("an earlier order criterion takes precedence") {
+    Cluster cluster({{"A", 3}, {"B", 2}, {"D", 1}});
+    cluster.view.nodes["D"].meta_leader = true;
+    cluster.view.nodes["A"].healthy = false;
+    CHECK(cluster.order({"unhealthy-first", "meta-leader-last", "fewest-clients-first"}) ==
+          Names{"A", "B", "D"});
+  }
+
+  TEST_CASE("criteria after plan-order have no effect") {
+    CHECK(Cluster({{"A", 3}, {"B", 2}}).order({"plan-order", "fewest-clients-first"}) ==
+          Names{"A", "B"});
+  }
+}
+
+TEST_SUITE("natsctl: temporary node") {
+  TEST_CASE("auto uses a temporary node if it clearly lowers the peak load") {
+    const auto preview = Cluster({{"A", 50}, {"B", 50}}).make_preview();
+    CHECK(preview.steps.temp_node.starts_with("C is used: without it only one server is left"));
+    CHECK(max_clients_after(*preview.with_temp) < max_clients_after(*preview.without_temp));
+  }
+
+  TEST_CASE("auto uses no temporary node if no server would advertise it") {
+    Cluster cluster({{"A", 50}, {"B", 50}});
+    cluster.view.nodes["A"].advertises = false;
+    CHECK(cluster.make_preview().steps.temp_node.starts_with("C is used"));
+    cluster.view.nodes["B"].advertises = false;
+    CHECK(cluster.make_preview().steps.temp_node.find("no_advertise") != std::string::npos);
+    cluster.plan.temp_node->use = plan::TempNode::Use::always;
+    CHECK(cluster.make_preview().steps.temp_node.starts_with("C is used: the plan says always"));
+  }
+
+  TEST_CASE("auto uses no temporary node without clients") {
+    const auto steps = Cluster({{"A", 0}, {"B", 0}, {"D", 0}}).make_preview().steps;
+    CHECK(steps.temp_node ==
+          "C is not used: the members can share the clients, which then lose fewer messages");
+    CHECK(ids(steps).size() == 25);
+  }
+
+  TEST_CASE("auto uses a temporary node for two members") {
+    CHECK(Cluster({{"A", 0}, {"B", 0}}).make_preview().steps.temp_node ==
+          "C is used: without it only one server is left while the other is down");
+  }
+
+  TEST_CASE("auto uses a temporary node for a single member") {
+    CHECK(Cluster({{"A", 5}}).make_preview().steps.temp_node ==
+          "C is used: it is the only server while A is down");
+  }
+
+  TEST_CASE("an explicit temp_node.use overrides the automatic choice") {
+    Cluster cluster({{"A", 50}, {"B", 50}});
+    cluster.plan.temp_node->use = plan::TempNode::Use::never;
+    CHECK(cluster.make_preview().steps.temp_node == "C is not used: the plan says never");
+    cluster.plan.temp_node->use = plan::TempNode::Use::always;
+    CHECK(cluster.make_preview().steps.temp_node == "C is used: the plan says always");
+  }
+
+  TEST_CASE("a playbook without a temporary node does not mention one") {
+    CHECK(Cluster({{"A", 50}, {"B", 50}}).make_preview("rolling").steps.temp_node == "");
+  }
+
+  TEST_CASE("a leftover temporary node is removed when all members are upgraded") {
+    Cluster cluster({{"A", 1}, {"B", 1}});
+    for (auto& [name, node] : cluster.view.nodes)
+      node = {.reachable = true, .version = "2.10.28"};
+    CHECK(ids(cluster.make_preview().steps) == Names{"cluster/preflight",
+                                                     "C/remove-temp-node",
+                                                     "cluster/compare-interest",
+                                                     "cluster/verify"});
+  }
+}

@@ -1,0 +1,1 @@
+tests(probe_tests DEPENDS net probe test_support)

@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "release/release_download.h"
+
+#include "base/digest.h"
+#include "base/files.h"
+#include "base/process.h"
+#include "tests/support/eventually.h"
+#include "tests/support/release_server.h"
+
+#include <doctest/doctest.h>
+#include <httplib.h>
+
+namespace {
+
+using base::ErrorCode;
+
+bool contains(const std::string& text, const std::string& part) {
+  INFO(text);
+  CHECK(text.find(part) != std::string::npos);
+  return text.find(part) != std::string::npos;
+}
+
+struct Downloads {
+  support::ReleaseServer server;
+  release::Platform own = release::this_platform();
+  std::vector<std::string> messages;
+  release::DownloadOptions options{
+      .mirror = server.url(),
+      .on_progress = [this](const std::string& text) { messages.push_back(text); }};
+
+  base::Result<release::ReleaseBinary> fetch(const std::string& version) {
+    return release::fetch_release(version, own, options);
+  }
+
+  // Returns the error of a fetch that must fail and leave no file in the cache.
+  base::Error refused(const std::string& version, const release::Platform& platform) {
+    const auto fetched = release::fetch_release(version, platform, options);
+    REQUIRE_FALSE(fetched);
+    const auto dir = server.cached(version);
+    CHECK_FALSE((std::filesystem::exists(dir) && !std::filesystem::is_empty(dir)));
+    return fetched.error();
+  }
+};
+
+}  // namespace
+
+TEST_SUITE("exec: release downloads") {
+  TEST_CASE("a release is downloaded once, verified and kept in the user's cache") {
+    Downloads downloads;
+    downloads.server.publish_script("2.14.7", downloads.own.text());
+    const auto fetched = downloads.fetch("2.14.7");
+    REQUIRE_MESSAGE(fetched, (fetched ? "" : fetched.error().what));
+    CHECK(base::run_command({{fetched->file.string(), "-v"}})->output == "nats-server: v2.14.7\n");
+    CHECK(fetched->sha256 == *base::sha256_of_file(fetched->file));
+    REQUIRE(downloads.messages.size() == 1);
+    contains(downloads.messages.front(), "downloading nats-server 2.14.7");
+    const int before = downloads.server.downloads();
+    CHECK(downloads.fetch("2.14.7"));
+    CHECK(release::cached_release("2.14.7", downloads.own)->file == fetched->file);
+    CHECK(downloads.server.downloads() == before);
+  }
+
+  TEST_CASE("a binary for another platform is provided without being executed") {
+    Downloads downloads;
+    const release::Platform other{"linux", downloads.own.arch == "s390x" ? "arm64" : "s390x"};
+    downloads.server.publish_script("2.14.7", other.text(), "not executed");
+    const auto fetched = release::fetch_release("2.14.7", other, downloads.options);
+    REQUIRE_MESSAGE(fetched, (fetched ? "" : fetched.error().what));
+    CHECK(release::cached_release("2.14.7", other));
+    CHECK_FALSE(release::cached_release("2.14.7", downloads.own));
+  }
+
+  TEST_CASE("a damaged binary in the cache is noticed and replaced") {
+    Downloads downloads;
+    downloads.server.publish_script("2.14.7", downloads.own.text());
+    const auto file = downloads.fetch("2.14.7")->file;
+    const auto whole = *base::read_file(file);
+    REQUIRE(base::write_file(file, whole.substr(0, 10), base::FileMode::executable));
+    CHECK_FALSE(release::cached_release("2.14.7", downloads.own));
+    SUBCASE("from the archive in the cache") {}
+    SUBCASE("from the server, if the archive is damaged, too") {
+      const auto archive = fmt::format("nats-server-v2.14.7-{}.tar.gz", downloads.own.text());
+      REQUIRE(base::write_file(downloads.server.cached("2.14.7") / archive, "damaged"));
+    }
+    REQUIRE(downloads.fetch("2.14.7"));
+    CHECK(*base::read_file(file) == whole);
+  }
+
+  TEST_CASE("the files of the release, copied into the cache by hand, need no network") {
+    Downloads downloads;
+    downloads.server.publish_script("2.14.7", downloads.own.text());
+    std::filesystem::create_directories(downloads.server.cached("2.14.7").parent_path());
+    std::filesystem::copy(downloads.server.file("v2.14.7"), downloads.server.cached("2.14.7"));
+    downloads.options.mirror = "https://127.0.0.1:1";
+    CHECK(downloads.fetch("2.14.7"));
+    CHECK(downloads.server.downloads() == 0);
+  }
+
+  TEST_CASE("a download that fails keeps nothing and names a remedy") {
+    Downloads downloads;
+    const auto own = downloads.own;
+    auto& server = downloads.server;
+    server.publish_script("2.14.7", own.text());
+    const auto archive = fmt::format("v2.14.7/nats-server-v2.14.7-{}.tar.gz", own.text());
+    SUBCASE("the version does not exist") {
+      const auto error = downloads.refused("2.99.0", own);
+      CHECK(error.code == ErrorCode::not_found);
+      contains(error.what, server.url() + "/v2.99.0/SHA256SUMS does not exist");
+      contains(error.what, "correct release.version");
+    }
+    SUBCASE("there is no archive for the platform") {
+      const auto error = downloads.refused("2.14.7", {"linux", "sparc64"});
+      CHECK(error.code == ErrorCode::not_found);
+      contains(error.what, "only for " + own.text());
+      contains(error.what, "release.binary");
+    }
+    SUBCASE("the checksum does not match") {
+      REQUIRE(base::write_file(server.file(archive), "something else"));
+      const auto error = downloads.refused("2.14.7", own);
+      CHECK(error.code == ErrorCode::invalid);
+      contains(error.what, "SHA-256");
+    }
+    SUBCASE("the connection breaks") {
+      server.truncate_responses(true);
+      CHECK(downloads.refused("2.14.7", own).code == ErrorCode::io);
+    }
+    SUBCASE("the server is unreachable") {
+      downloads.options.mirror = "https://127.0.0.1:1/download";
+      const auto error = downloads.refused("2.14.7", own);
+      CHECK(error.code == ErrorCode::io);
+      contains(error.what, "release.binary");
+      contains(error.what, "release.mirror");
+      contains(error.what, server.cached("2.14.7").string());
+    }
+    SUBCASE("its certificate is not trusted") {
+      ::unsetenv("SSL_CERT_FILE");
+      contains(downloads.refused("2.14.7", own).what, "SSL");
+    }
+    SUBCASE("the URL contains a password") {
+      downloads.options.mirror = "https://ann:secret@127.0.0.1/download";
+      const auto error = downloads.refused("2.14.7", own);
+      CHECK(error.what.find("secret") == std::string::npos);
+    }
+    SUBCASE("natsctl is interrupted") {
+      std::stop_source stop;
+      stop.request_stop();
+      downloads.options.stop = stop.get_token();
+      CHECK(downloads.refused("2.14.7", own).code == ErrorCode::canceled);
+    }
+  }
+
+  TEST_CASE("the proxy is chosen with the rules of curl") {
+    Downloads downloads;
+    downloads.server.publish_script("2.14.7", downloads.own.text());
+    httplib::Server proxy;  // refuses every connection
+    const int port = proxy.bind_to_any_port("127.0.0.1");
+    const std::jthread thread([&] { proxy.listen_after_bind(); });
+    support::eventually("the proxy runs", [&] { return proxy.is_running(); });
+    const support::ScopedVariable variable("https_proxy", fmt::format("http://127.0.0.1:{}", port));
+    const support::ScopedVariable upper("NO_PROXY", "*");  // the lower-case name has priority
+    const auto fetch_without_proxy_for = [&](const std::string& hosts) {
+      const support::ScopedVariable no_proxy("no_proxy", hosts);
+      return downloads.fetch("2.14.7");
+    };
+    const auto refused = fetch_without_proxy_for("example.com,host");
+    CHECK(fetch_without_proxy_for("example.com .LOCALHOST,127.0.0.0/8"));
+    proxy.stop();
+    REQUIRE_FALSE(refused);
+    contains(refused.error().what, fmt::format("the proxy 127.0.0.1:{} responded", port));
+  }
+
+  TEST_CASE("a binary that reports another version is not used") {
+    Downloads downloads;
+    downloads.server.publish_script("2.14.7", downloads.own.text(), "2.14.6");
+    for (int i = 0; i < 2; ++i) {
+      const auto fetched = downloads.fetch("2.14.7");
+      REQUIRE_FALSE(fetched);
+      contains(fetched.error().what, "nats-server: v2.14.6");
+      CHECK_FALSE(release::cached_release("2.14.7", downloads.own));
+    }
+  }
+
+  TEST_CASE("a full disk is reported with the cache directory and leaves no partial file") {
+    Downloads downloads;
+    downloads.server.publish_script("2.14.7", downloads.own.text());
+    ::setenv("XDG_CACHE_HOME", "/dev/full", 1);  // no directory can be created there either
+    const auto fetched = downloads.fetch("2.14.7");
+    REQUIRE_FALSE(fetched);
+    contains(fetched.error().what, "/dev/full");
+    contains(fetched.error().what, "XDG_CACHE_HOME");
+  }
+
+  TEST_CASE("concurrent requests for a release download it once") {
+    Downloads downloads;
+    downloads.server.publish_script("2.14.7", downloads.own.text());
+    downloads.options.on_progress = nullptr;
+    std::atomic<int> done{0};
+    {
+      std::vector<std::jthread> threads;
+      for (int i = 0; i < 4; ++i)
+        threads.emplace_back([&] { done += downloads.fetch("2.14.7") ? 1 : 0; });
+    }
+    CHECK(done == 4);
+    CHECK(downloads.server.downloads() == 2);  // SHA256SUMS and the archive
+  }
+
+  TEST_CASE("a version that is no file name is rejected") {
+    CHECK_FALSE(release::fetch_release("../2.14.7", release::this_platform()));
+    CHECK_FALSE(release::fetch_release("", release::this_platform()));
+  }
+}

@@ -1,0 +1,1 @@
+tests(rules_tests DEPENDS rules test_support)
