@@ -28,7 +28,7 @@ base::Command shell(const std::string& script, base::nanoseconds timeout = 20s) 
   return {{"/bin/sh", "-c", script}, timeout};
 }
 
-std::string text_of(const std::filesystem::path& file) {
+std::string contents_of(const std::filesystem::path& file) {
   const auto text = base::read_file(file);
   return text ? *text : "";
 }
@@ -59,7 +59,7 @@ TEST_SUITE("exec: process") {
     CHECK(outcome.error().code == base::ErrorCode::timeout);
     CHECK(outcome.error().what.find("begun") != std::string::npos);
     CHECK(std::chrono::steady_clock::now() - started_at < 15s);
-    const int grandchild = std::stoi(text_of(file));
+    const int grandchild = std::stoi(contents_of(file));
     support::eventually("the grandchild is gone", [&] { return !base::identify(grandchild); });
   }
 
@@ -130,7 +130,7 @@ TEST_SUITE("exec: process") {
     ::close(leaky);
     REQUIRE(pid);
     ::waitpid(*pid, nullptr, 0);
-    const auto result = text_of(dir / "log");
+    const auto result = contents_of(dir / "log");
     CAPTURE(result);
     CHECK(result.find("4\n") == 0);  // 0, 1, 2 and the directory that ls opens
     CHECK(result.find("SigBlk:\t0000000000000000") != std::string::npos);
@@ -180,7 +180,7 @@ TEST_SUITE("exec: process") {
     CHECK(there(bound_only) == bound_only.end());
     REQUIRE(::listen(fd, 1) == 0);
     const auto now = *net::listening_sockets();
-    const auto table = net::parse_listeners(text_of("/proc/net/tcp"));
+    const auto table = net::parse_listeners(contents_of("/proc/net/tcp"));
     REQUIRE(there(now) != now.end());
     REQUIRE(there(table) != table.end());
     CHECK(there(now)->inode == there(table)->inode);

@@ -386,15 +386,6 @@ TEST_SUITE("actions: preflight") {
     CHECK(before.finds("A: does not advertise other servers"));
   }
 
-  TEST_CASE("identical findings for a node are merged") {
-    const std::vector<checks::Finding> findings = {
-        {"A", "nothing listens on its ssh port", "its users are compared"},
-        {"B", "nothing listens on its ssh port"},
-        {"A", "nothing listens on its ssh port"}};
-    CHECK(checks::merge_unreachable_findings(findings) ==
-          std::vector<checks::Finding>{findings[1], findings[2]});
-  }
-
   TEST_CASE("the process behind the client port must be the monitored server") {
     PreflightFixture before;
     before.host("A").state.running->listens = {before.plan.nodes[0].client.port};

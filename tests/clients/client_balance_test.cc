@@ -3,7 +3,7 @@
 
 #include <doctest/doctest.h>
 
-using namespace actions;
+using namespace clients;
 
 TEST_SUITE("actions: client balance") {
   TEST_CASE("clients above the mean are surplus, rounded to whole clients") {

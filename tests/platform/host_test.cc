@@ -29,7 +29,7 @@ std::vector<std::string> debians_unit() {
           "DropInPaths="};
 }
 
-std::vector<platform::AuditFinding> findings(const std::string& from = "",
+std::vector<platform::AuditFinding> audit_of(const std::string& from = "",
                                              const std::string& to = "",
                                              const std::string& dir = "/var/lib/natsctl/A") {
   auto lines = debians_unit();
@@ -170,27 +170,27 @@ TEST_SUITE("exec: hosts") {
   }
 
   TEST_CASE("the audit of a unit yields errors and warnings") {
-    CHECK(has(findings(), "disconnect all clients", false));  // its ExecStop sends SIGINT
+    CHECK(has(audit_of(), "disconnect all clients", false));  // its ExecStop sends SIGINT
     const auto drains = "ExecStop={ argv[]=/bin/kill -s SIGUSR2 $MAINPID }";
-    CHECK_FALSE(has(findings("ExecStop", drains), "disconnect all clients", false));
+    CHECK_FALSE(has(audit_of("ExecStop", drains), "disconnect all clients", false));
     // After 90 s.
-    CHECK(has(findings("ExecStop", drains), "during lame duck mode", false));
-    CHECK(has(findings("LoadState", "LoadState=not-found"),
+    CHECK(has(audit_of("ExecStop", drains), "during lame duck mode", false));
+    CHECK(has(audit_of("LoadState", "LoadState=not-found"),
               "systemd unit nats-server.service not found",
               true));
-    CHECK(has(findings("LoadState", "LoadState=masked"), "masked", true));
-    CHECK(has(findings("UnitFileState", "UnitFileState=masked-runtime"), "masked", true));
-    CHECK(has(findings("UnitFileState", "UnitFileState=disabled"), "reboot", false));
+    CHECK(has(audit_of("LoadState", "LoadState=masked"), "masked", true));
+    CHECK(has(audit_of("UnitFileState", "UnitFileState=masked-runtime"), "masked", true));
+    CHECK(has(audit_of("UnitFileState", "UnitFileState=disabled"), "reboot", false));
     CHECK(has(
-        findings("NeedDaemonReload", "NeedDaemonReload=yes"), "since systemd loaded it", false));
-    CHECK(has(findings("Restart", "Restart=always"), "Restart=always", false));
-    CHECK(has(findings("LimitNOFILE", "LimitNOFILE=1024"), "LimitNOFILE=1024", false));
-    CHECK(has(findings("ProtectHome", "ProtectHome=yes", "/home/me/A"), "cannot access", true));
-    CHECK_FALSE(has(findings("ProtectHome", "ProtectHome=yes"), "cannot access", true));
-    CHECK(has(findings("DropInPaths", "DropInPaths=/etc/systemd/system/x.d/99-mine.conf"),
+        audit_of("NeedDaemonReload", "NeedDaemonReload=yes"), "since systemd loaded it", false));
+    CHECK(has(audit_of("Restart", "Restart=always"), "Restart=always", false));
+    CHECK(has(audit_of("LimitNOFILE", "LimitNOFILE=1024"), "LimitNOFILE=1024", false));
+    CHECK(has(audit_of("ProtectHome", "ProtectHome=yes", "/home/me/A"), "cannot access", true));
+    CHECK_FALSE(has(audit_of("ProtectHome", "ProtectHome=yes"), "cannot access", true));
+    CHECK(has(audit_of("DropInPaths", "DropInPaths=/etc/systemd/system/x.d/99-mine.conf"),
               "99-mine.conf",
               false));
-    CHECK_FALSE(has(findings("DropInPaths", "DropInPaths=/etc/systemd/system/x.d/50-natsctl.conf"),
+    CHECK_FALSE(has(audit_of("DropInPaths", "DropInPaths=/etc/systemd/system/x.d/50-natsctl.conf"),
                     "drop-ins",
                     false));
   }
