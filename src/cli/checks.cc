@@ -32,7 +32,7 @@ findings::Findings run_checks(Session& session, const playbook::Playbook& playbo
                                   preview.steps,
                                   now,
                                   {session.executors, poller, *session.clock},
-                                  download_options(session.globals));
+                                  upgrade::download_options(session.settings));
 }
 
 int report_checks(const Globals& globals,
@@ -44,7 +44,7 @@ int report_checks(const Globals& globals,
     print_line(
         base::Json::object({{"findings", output::findings_json(found, accepted)}}).dump_pretty());
   }
-  if (!findings::blocking(found, accepted).empty()) return run::kPreflightFailed;
+  if (!findings::blocking(found, accepted).empty()) return run::kRefused;
   if (globals.output == output::Output::text) print_line("preflight passed");
   return run::kSuccess;
 }

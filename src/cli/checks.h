@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "cli/session.h"
+#include "cli/command.h"
 #include "findings/acceptances.h"
+#include "upgrade/session.h"
 
 namespace cli {
 

@@ -165,7 +165,7 @@ std::string hint_for(const CLI::App& app, int argc, char** argv) {
 
 }  // namespace
 
-int run_command_line(int argc, char** argv, const AdjustRun& adjust_run) {
+int run_command_line(int argc, char** argv, const upgrade::AdjustRun& adjust_run) {
   const base::Interrupt interrupt;
   Globals globals;
   globals.adjust_run = adjust_run;

@@ -7,6 +7,6 @@ namespace cli {
 
 // Parses the command line, runs the command and returns its exit code. An invalid command line
 // prints a hint and returns 2. `adjust_run`: see Globals.
-int run_command_line(int argc, char** argv, const AdjustRun& adjust_run = nullptr);
+int run_command_line(int argc, char** argv, const upgrade::AdjustRun& adjust_run = nullptr);
 
 }  // namespace cli

@@ -3,10 +3,7 @@
 #include "base/text.h"
 #include "cli/command.h"
 
-#include <cstdio>
-#include <iostream>
-
-#include <unistd.h>
+#include <CLI/CLI.hpp>
 
 namespace cli {
 
@@ -44,22 +41,6 @@ const std::vector<Command>& command_table() {
   return kTable;
 }
 
-void print_line(const std::string& line) {
-  print(line + "\n");
-}
-
-void print(const std::string& text) {
-  const auto shown = output::for_terminal(text);
-  std::fwrite(shown.data(), 1, shown.size(), stdout);
-  std::fflush(stdout);
-}
-
-void print_error(const std::string& line) {
-  const auto text = "natsctl: " + output::for_terminal(line) + "\n";
-  std::fflush(stdout);  // keeps the order of stdout and stderr when both go to one file
-  std::fwrite(text.data(), 1, text.size(), stderr);
-}
-
 std::function<std::string(const std::string&)> one_of(std::vector<std::string> values) {
   return [values = std::move(values)](const std::string& word) -> std::string {
     if (base::contains(values, word)) return {};
@@ -67,24 +48,13 @@ std::function<std::string(const std::string&)> one_of(std::vector<std::string> v
   };
 }
 
-int ask_to_confirm(const std::string& question) {
-  if (::isatty(STDIN_FILENO) != 1) {
-    print_error(
-        "cannot ask for confirmation: stdin is not a terminal; pass --yes, or --dry-run to "
-        "preview");
-    return run::kUsageError;
-  }
-  print(question + " [y/N] ");
-  std::string reply;
-  std::getline(std::cin, reply);
-  if (reply == "y" || reply == "Y" || reply == "yes") return run::kSuccess;
-  print_line("nothing was changed");
-  return run::kAborted;
-}
-
-int fail(const base::Error& error, int exit_code) {
-  print_error(error.what);
-  return exit_code;
+void add_take_over_option(CLI::App& app, upgrade::RunOptions& options) {
+  app.add_flag("--take-over",
+               options.take_over,
+               "Take over from an earlier run: its node leases, pending work, missing clients and "
+               "unverified streams");
+  // Hidden: for natsctl processes that a rehearsal starts.
+  app.add_flag("--await-acknowledgment", options.await_acknowledgment)->group("");
 }
 
 }  // namespace cli

@@ -5,12 +5,13 @@
 
 #include "base/text.h"
 #include "checks/loaded_config.h"
-#include "cli/session.h"
+#include "cli/command.h"
 #include "discover/server_discovery.h"
 #include "net/listeners.h"
 #include "net/nats_connection.h"
 #include "plan/plan_writer.h"
 #include "rehearsal/cluster_snapshot.h"
+#include "upgrade/session.h"
 
 #include <algorithm>
 #include <cerrno>
@@ -67,7 +68,7 @@ int write_snapshot(Session& session, const run::fs::path& file) {
   session.poller->poll_now();
   const auto cluster = rehearsal::read_cluster(
       session.plan, *session.poller, session.poller->latest(), session.executors);
-  if (!cluster) return fail(cluster.error(), run::kPreflightFailed);
+  if (!cluster) return fail(cluster.error(), run::kRefused);
   if (auto written = base::write_file(file, rehearsal::to_text(*cluster)); !written)
     return fail(written.error(), run::kInternalError);
   print_line(fmt::format("{}: {}, {}; next: natsctl rehearse PLAN --snapshot {}",
@@ -98,9 +99,9 @@ int discover_cluster(const Globals& globals, const discover::DiscoverOptions& op
   const auto system = has_two_logins ? with_tls_from(globals.system, globals.auth) : globals.auth;
   const auto discovered = discover::find_running_servers(options, system);
   if (!discovered) {
-    return fail(discovered.error(),
-                discovered.error().code == base::ErrorCode::invalid ? run::kUsageError
-                                                                    : run::kPreflightFailed);
+    return fail(
+        discovered.error(),
+        discovered.error().code == base::ErrorCode::invalid ? run::kUsageError : run::kRefused);
   }
   const auto& servers = *discovered;
   const auto file = run::fs::absolute(options.out.empty() ? "plan.yaml" : options.out);

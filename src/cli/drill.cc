@@ -1,182 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // The drill command: finds the applications that would not survive the restart of their server.
-#include "base/text.h"
-#include "cli/execute_run.h"
-#include "cli/temp_node.h"
-#include "clients/applications.h"
-#include "output/table.h"
-#include "playbook/temp_node_choice.h"
+#include "upgrade/drill.h"
 
-#include <algorithm>
-#include <set>
+#include "cli/command.h"
+
+#include <memory>
 
 #include <CLI/CLI.hpp>
-#include <fmt/format.h>
-#include <fnmatch.h>
 
 namespace cli {
-
-namespace {
-
-struct DrillOptions {
-  std::string plan;
-  std::vector<std::string> exclude;
-  std::string interval = "1s";
-  std::string timeout = "30s";
-  bool yes = false;
-  bool dry_run = false;
-};
-
-const std::map<std::string, std::string> kDrillHints = {
-    {"no-reconnect",
-     "the client is still disconnected and may need a restart now; enable reconnects in the "
-     "application before the upgrade"},
-    {"same-server",
-     "it is offline while that server restarts; give it the URLs of all servers, or let it "
-     "discover them"},
-    {"slow",
-     "it misses messages in the meantime; check its reconnect delay, the cost of its login, and "
-     "that it can reach every advertised address"},
-};
-
-// Returns why natsctl cannot disconnect single clients in this cluster.
-std::vector<std::string> find_drill_obstacles(Session& session, const plan::ClusterView& view) {
-  std::vector<std::string> obstacles;
-  for (const auto& [name, node] : view.nodes) {
-    if (!node.reachable) {
-      obstacles.push_back(fmt::format("{}: {}", name, node.unreachable_reason));
-    } else if (!playbook::can_disconnect_clients(node.version)) {
-      obstacles.push_back(fmt::format(
-          "{}: {} cannot disconnect single clients; requires 2.10 or later", name, node.version));
-    }
-  }
-  if (auto* system = session.poller->system()) {
-    if (const auto access = system->verify(); !access) obstacles.push_back(access.error().what);
-  } else if (!playbook::can_give_access(session.plan, view)) {
-    obstacles.emplace_back(
-        "no access to the system account: add `system_auth` to the plan or, except in operator "
-        "mode (JWT), a `temp_node` that is not in use");
-  }
-  return obstacles;
-}
-
-// Removes the excluded applications. A pattern without a match is an error: the application that
-// was meant would be disconnected.
-base::Result<void> exclude_applications(clients::Applications& applications,
-                                        const std::vector<std::string>& patterns) {
-  const auto all = applications;
-  for (const auto& pattern : patterns) {
-    const auto matches = [&](const auto& entry) {
-      const auto& name = entry.first.name;
-      return name == pattern || ::fnmatch(pattern.c_str(), name.c_str(), 0) == 0;
-    };
-    if (std::none_of(all.begin(), all.end(), matches)) {
-      return base::Error(
-          base::ErrorCode::not_found,
-          fmt::format("--exclude: no application matches '{}'; --dry-run lists them", pattern));
-    }
-    std::erase_if(applications, matches);
-  }
-  return {};
-}
-
-// Returns one step per application, between those of a temporary node if that has to give access.
-playbook::Steps drill_steps(const Session& session,
-                            const clients::Applications& applications,
-                            const DrillOptions& options) {
-  playbook::Steps steps;
-  for (const auto& [application, connections] : applications) {
-    steps.list.push_back({.id = fmt::format("cluster/test-reconnect-{}", steps.list.size() + 1),
-                          .action = "test-reconnect",
-                          .node = {},
-                          .args = {{"application", application.name},
-                                   {"library", application.library},
-                                   {"interval", options.interval},
-                                   {"timeout", options.timeout}}});
-  }
-  if (session.poller->system()) return steps;
-  return with_access_node(session.plan, steps.list);
-}
-
-void print_drill_table(const output::Table& table, const Globals& globals) {
-  if (globals.output != output::Output::text) return;
-  for (const auto& line : output::format_table(table, globals.terminal()))
-    print_line(line);
-}
-
-// Adds the verdicts to the table of applications and prints it. Returns the exit code.
-int report_verdicts(output::Table table, const RunSummary& summary, const Globals& globals) {
-  table.heads.insert(table.heads.end(), {"RESULT", "DETAIL"});
-  auto row = table.rows.begin();
-  std::multiset<std::string> results;
-  for (const auto& event : summary.events) {
-    if (event.kind != run::EventKind::step_finished || !event.data.find("result")) continue;
-    row->insert(row->end(), {event.data["result"].text(), event.data["detail"].text()});
-    results.insert(event.data["result"].text());
-    ++row;
-  }
-  table.rows.erase(row, table.rows.end());
-  if (globals.output == output::Output::text && !results.empty()) {
-    print_line("");
-    print_drill_table(table, globals);
-    print_line(fmt::format(
-        "\n{} of {} passed", results.count("ok"), base::count_of(results.size(), "application")));
-    for (const auto& [result, hint] : kDrillHints) {
-      if (results.contains(result)) print_line(fmt::format("{}: {}", result, hint));
-    }
-  }
-  return summary.exit_code;
-}
-
-int drill(const Globals& globals, const DrillOptions& options) {
-  if (!duration_option("--interval", options.interval) ||
-      !duration_option("--timeout", options.timeout))
-    return run::kUsageError;
-  const auto session = Session::open(globals, options.plan);
-  if (!session) return run::kUsageError;
-  session->plan.probe.reset();  // no server is stopped
-  const auto obstacles = find_drill_obstacles(*session, session->view());
-  for (const auto& obstacle : obstacles)
-    print_error(obstacle);
-  if (!obstacles.empty()) return run::kPreflightFailed;
-  auto applications = clients::list_applications(*session->poller, session->plan);
-  if (!applications) return fail(applications.error(), run::kPreflightFailed);
-  if (const auto excluded = exclude_applications(*applications, options.exclude); !excluded)
-    return fail(excluded.error(), run::kUsageError);
-  if (applications->empty()) {
-    print_error("nothing to test: no application is connected, or all are excluded");
-    return run::kPreflightFailed;
-  }
-  output::Table table{.heads = {"APPLICATION", "LIBRARY", "CONNECTIONS"}, .rows = {}};
-  for (const auto& [application, connections] : *applications)
-    table.rows.push_back(
-        {application.name, application.library, std::to_string(connections.size())});
-  const NewRun new_run{.steps = drill_steps(*session, *applications, options),
-                       .forecast = {},
-                       .playbook = "drill",
-                       .command = "drill",
-                       .verified = "drill completed; each step has the result of one application"};
-  if (options.dry_run || !options.yes) print_drill_table(table, globals);
-  if (options.dry_run) {
-    if (globals.output != output::Output::text) print_line(to_json(new_run.steps).dump());
-    return run::kSuccess;
-  }
-  const auto* question =
-      "A client that does not reconnect stays offline. Disconnect one connection of each?";
-  if (const int code = options.yes ? run::kSuccess : ask_to_confirm(question)) return code;
-  if (!session->poller->system() && !session->complete_releases()) return run::kPreflightFailed;
-  return report_verdicts(std::move(table), execute_run(*session, new_run, {}), globals);
-}
-
-}  // namespace
 
 Command drill_command() {
   return {
       "drill",
       "Disconnect one connection of each application and report how it reconnects",
       [](CLI::App& app) -> Run {
-        auto options = std::make_shared<DrillOptions>();
+        auto options = std::make_shared<upgrade::DrillOptions>();
         app.add_option("PLAN", options->plan, "Path of the plan file")->required()->type_name("");
         app.add_option("--exclude", options->exclude, "Applications to skip, such as 'APP/bill*'")
             ->allow_extra_args(false)
@@ -187,7 +27,7 @@ Command drill_command() {
             ->type_name("DURATION");
         app.add_flag("-y,--yes", options->yes, "Skip the confirmation");
         app.add_flag("--dry-run", options->dry_run, "List the applications without testing them");
-        return [options](const Globals& globals) { return drill(globals, *options); };
+        return [options](const Globals& globals) { return upgrade::run_drill(globals, *options); };
       }};
 }
 

@@ -107,8 +107,8 @@ class Rehearsals {
                            base::count_of(seeds.size(), "run"),
                            failed,
                            static_cast<double>(seeds.size()) / minutes.count()));
-    if (failed > 0) return {run::kHalted, seeds};
-    return {not_started_ ? run::kPreflightFailed : run::kSuccess, seeds};
+    if (failed > 0) return {run::kFailed, seeds};
+    return {not_started_ ? run::kRefused : run::kSuccess, seeds};
   }
 
  private:

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "cli/session.h"
+#include "cli/command.h"
 #include "faults/fault_run.h"
 #include "output/reports.h"
+#include "upgrade/session.h"
 
 #include <cstdint>
 #include <functional>

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // The up and down commands: run the plan's servers as processes on this host.
-#include "cli/session.h"
+#include "cli/command.h"
 #include "rehearsal/local_cluster.h"
+#include "upgrade/session.h"
 
 #include <CLI/CLI.hpp>
 
@@ -15,7 +16,7 @@ using Operation = base::Result<void> (*)(rehearsal::LocalCluster&);
 int local(const Globals& globals, const std::string& plan, Operation operation) {
   const auto session = Session::open(globals, plan);
   if (!session) return run::kUsageError;
-  if (operation == rehearsal::up && !session->complete_releases()) return run::kPreflightFailed;
+  if (operation == rehearsal::up && !session->complete_releases()) return run::kRefused;
   const auto lock = globals.store().lock({.description = "natsctl up or down", .run = ""});
   if (!lock) return fail(lock.error(), run::kLocked);
   rehearsal::LocalCluster cluster{
@@ -27,7 +28,7 @@ int local(const Globals& globals, const std::string& plan, Operation operation) 
       .report_progress = [](const std::string& text) { print_line(text); }};
   if (auto result = operation(cluster); !result) {
     const bool is_canceled = result.error().code == base::ErrorCode::canceled;
-    return fail(result.error(), is_canceled ? run::kInterrupted : run::kHalted);
+    return fail(result.error(), is_canceled ? run::kInterrupted : run::kFailed);
   }
   return run::kSuccess;
 }

@@ -2,10 +2,11 @@
 
 // The sub, pub and request commands: minimal clients, so that the tutorial needs no other tool.
 #include "base/clock.h"
-#include "cli/session.h"
+#include "cli/command.h"
 #include "net/simple_client.h"
 #include "output/event_format.h"
 #include "plan/nats_context.h"
+#include "upgrade/session.h"
 
 #include <algorithm>
 

@@ -38,14 +38,16 @@ std::shared_ptr<PlanOptions> plan_options(CLI::App& app, bool with_playbook) {
 
 int check(const Globals& globals, const PlanOptions& options) {
   const auto session = Session::open(globals, options.plan);
-  const auto playbook = session ? load_playbook(session->plan, options.playbook) : std::nullopt;
+  const auto playbook =
+      session ? upgrade::load_playbook(session->plan, options.playbook) : std::nullopt;
   if (!playbook) return run::kUsageError;
   return report_checks(globals, run_checks(*session, *playbook), session->plan.policy.accept);
 }
 
 int show_plan(const Globals& globals, const PlanOptions& options) {
   const auto session = Session::open(globals, options.plan);
-  const auto playbook = session ? load_playbook(session->plan, options.playbook) : std::nullopt;
+  const auto playbook =
+      session ? upgrade::load_playbook(session->plan, options.playbook) : std::nullopt;
   if (!playbook) return run::kUsageError;
   const auto preview = playbook::make_preview(session->plan, *playbook, session->view());
   const bool json = options.format == "json" ||
@@ -66,14 +68,15 @@ int show_plan(const Globals& globals, const PlanOptions& options) {
 
 int show_runbook(const Globals& globals, const PlanOptions& options) {
   const auto session = Session::open(globals, options.plan);
-  const auto playbook = session ? load_playbook(session->plan, options.playbook) : std::nullopt;
+  const auto playbook =
+      session ? upgrade::load_playbook(session->plan, options.playbook) : std::nullopt;
   if (!playbook) return run::kUsageError;
   const auto manual_commands = [](const plan::Plan& plan, const playbook::Step& step) {
     const auto* action = actions::find_action(step.action);
     return action != nullptr ? action->manual_commands(plan, step) : std::vector<std::string>();
   };
   const auto preview = playbook::make_preview(session->plan, *playbook, session->view());
-  if (!session->complete_releases()) return run::kPreflightFailed;
+  if (!session->complete_releases()) return run::kRefused;
   auto plan = session->plan;
   for (auto& node : plan.nodes) {
     auto& spec = node.executor;

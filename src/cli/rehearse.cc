@@ -3,7 +3,7 @@
 // The rehearse command: runs the compiled steps on a local sandbox cluster under traffic.
 #include "base/text.h"
 #include "cli/checks.h"
-#include "cli/execute_run.h"
+#include "cli/command.h"
 #include "cli/fault_injection.h"
 #include "cluster/snapshot_summary.h"
 #include "nats/version.h"
@@ -17,6 +17,7 @@
 #include "rehearsal/result_tables.h"
 #include "rehearsal/sandbox_plan.h"
 #include "rehearsal/snapshot_checks.h"
+#include "upgrade/execute_run.h"
 
 #include <cerrno>
 #include <csignal>
@@ -46,7 +47,7 @@ struct RehearseOptions {
   std::string summary;
   bool with_faults = false;
   FaultOptions faults;
-  RunOptions run_options;
+  upgrade::RunOptions run_options;
 
   RehearseOptions() { run_options.keeps_run = false; }
 };
@@ -84,9 +85,9 @@ class SandboxDirectory {
   run::fs::path path_;
 };
 
-NewRun make_run(const plan::Plan& after,
-                const playbook::Playbook& playbook,
-                const playbook::Preview& preview) {
+upgrade::NewRun make_run(const plan::Plan& after,
+                         const playbook::Playbook& playbook,
+                         const playbook::Preview& preview) {
   return {.steps = preview.steps,
           .forecast = preview.chosen,
           .playbook = playbook.name,
@@ -104,7 +105,7 @@ struct Model {
 
 // The result of a rehearsal.
 struct Verdict {
-  RunSummary run;
+  upgrade::RunSummary run;
   std::vector<output::ExtraCheck> checks = {};
   std::vector<output::Table> tables = {};
 };
@@ -137,7 +138,8 @@ int fail_to_begin(const RehearseOptions& options,
     print_error("interrupted");
     return run::kInterrupted;
   }
-  const RunSummary failed{.exit_code = fail(error, run::kPreflightFailed), .run = {}, .events = {}};
+  const upgrade::RunSummary failed{
+      .exit_code = fail(error, run::kRefused), .run = {}, .events = {}};
   return write_reports(
       options,
       plan.cluster,
@@ -146,11 +148,11 @@ int fail_to_begin(const RehearseOptions& options,
 
 // Compares the data after the upgrade, and adjusts the exit code.
 void compare_data(Session& session, rehearsal::JetStreamLoad& load, Verdict& verdict) {
-  const auto data = load.finish(*session.poller, session.globals.graceful());
+  const auto data = load.finish(*session.poller, session.settings.graceful());
   const bool passed = data && data->violations.empty();
   auto& code = verdict.run.exit_code;
   if (code == run::kSuccess && !passed)
-    code = session.globals.graceful().stop_requested() ? run::kInterrupted : run::kMessagesLost;
+    code = session.settings.graceful().stop_requested() ? run::kInterrupted : run::kMessagesLost;
   verdict.checks.push_back({.name = "JetStream data",
                             .passed = passed,
                             .details = data ? data->sentence() : data.error().what});
@@ -288,7 +290,7 @@ void verify_data(const Started& started, faults::FaultRunResult& result) {
   Session session(started.globals, started.sandbox->plan);
   const auto data =
       started.load->finish(*session.poller,
-                           session.globals.graceful(),
+                           session.settings.graceful(),
                            periods_of_unreliable_acks(*started.sandbox, result.disturbances));
   for (const auto& lost : data ? data->violations : std::vector<std::string>{data.error().what})
     result.violations.push_back({11, lost, "JetStream clients of the rehearsal"});
@@ -350,11 +352,11 @@ int rehearse_once(const Globals& globals, const RehearseOptions& options, const 
   if (globals.output == output::Output::text) print(playbook::to_text(session.plan, preview));
   auto run_options = options.run_options;
   run_options.step_ledger = &ledger;
-  Verdict verdict{.run =
-                      execute_run(session, make_run(plan, model.playbook, preview), run_options)};
+  Verdict verdict{
+      .run = upgrade::execute_run(session, make_run(plan, model.playbook, preview), run_options)};
   const int exit_code = verdict.run.exit_code;
   // Otherwise the run says nothing about the clients and the data.
-  if (exit_code != run::kInterrupted && exit_code != run::kPreflightFailed) {
+  if (exit_code != run::kInterrupted && exit_code != run::kRefused) {
     verdict.checks.push_back({.name = "clients", .passed = true, .details = (*clients)->finish()});
     verdict.tables.push_back(rehearsal::traffic_table(ledger.result(session.clock->now())));
     if (started.load) compare_data(session, *started.load, verdict);
@@ -409,7 +411,7 @@ int report_findings(const Globals& globals,
   std::vector<output::ExtraCheck> checks;
   for (const auto& finding : blocking)
     checks.push_back({.name = "preflight", .passed = false, .details = to_line(finding)});
-  const RunSummary rejected{
+  const upgrade::RunSummary rejected{
       .exit_code = report_checks(globals, found, plan.policy.accept), .run = {}, .events = {}};
   return write_reports(options, plan.cluster, {.run = rejected, .checks = checks});
 }
@@ -420,7 +422,7 @@ Input read_running_cluster(const Globals& globals, const RehearseOptions& option
   if (!input.session) return input;
   auto& session = *input.session;
   input.plan = session.plan;
-  auto playbook = load_playbook(session.plan, options.playbook);
+  auto playbook = upgrade::load_playbook(session.plan, options.playbook);
   if (!playbook) return input;
   input.playbook = *std::move(playbook);
   input.failed =
@@ -431,7 +433,7 @@ Input read_running_cluster(const Globals& globals, const RehearseOptions& option
   if (cluster)
     input.cluster = *std::move(cluster);
   else
-    input.failed = fail(cluster.error(), run::kPreflightFailed);
+    input.failed = fail(cluster.error(), run::kRefused);
   return input;
 }
 
@@ -449,7 +451,7 @@ Input read_recorded_cluster(const Globals& globals, const RehearseOptions& optio
   for (const auto& problem : problems)
     print_error(problem.text());
   if (!plan) return input;
-  auto playbook = load_playbook(*plan, options.playbook);
+  auto playbook = upgrade::load_playbook(*plan, options.playbook);
   if (!playbook) return input;
   input.plan = *std::move(plan);
   input.playbook = *std::move(playbook);
@@ -465,7 +467,7 @@ int rehearse(const Globals& globals, const RehearseOptions& options) {
   // Ctrl-C also ends the reader in `natsctl rehearse | tee`; the sandbox must still be removed.
   std::signal(SIGPIPE, SIG_IGN);
   if (!options.run_options.deadline.empty() &&
-      !duration_option("--deadline", options.run_options.deadline))
+      !upgrade::duration_option("--deadline", options.run_options.deadline))
     return run::kUsageError;
   auto input = options.snapshot.empty() ? read_running_cluster(globals, options)
                                         : read_recorded_cluster(globals, options);
@@ -481,7 +483,7 @@ int rehearse(const Globals& globals, const RehearseOptions& options) {
                                      input.cluster,
                                      {.given = options.from_binary,
                                       .executors = input.session ? input.session->executors : none,
-                                      .download = download_options(globals),
+                                      .download = upgrade::download_options(globals),
                                       .directory = (*binaries)->path()});
   if (!releases) return fail_to_begin(options, input.plan, releases.error());
   input.session.reset();  // stops polling the real cluster
@@ -568,8 +570,7 @@ Command rehearse_command() {
           options->with_faults = faults->count() > 0;
           const int code = rehearse(globals, *options);
           // Whatever is being prepared fails when it is interrupted.
-          const bool interrupted =
-              code == run::kPreflightFailed && globals.graceful().stop_requested();
+          const bool interrupted = code == run::kRefused && globals.graceful().stop_requested();
           return interrupted ? int{run::kInterrupted} : code;
         };
       }};

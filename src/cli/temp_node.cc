@@ -1,103 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // The add-temp-node and remove-temp-node commands: manage the temporary node for manual upgrades.
-#include "cli/temp_node.h"
+#include "upgrade/temp_node.h"
 
-#include "cli/execute_run.h"
+#include "cli/command.h"
+
+#include <memory>
 
 #include <CLI/CLI.hpp>
-#include <fmt/format.h>
 
 namespace cli {
 
 namespace {
 
-playbook::Step make_step(const plan::Plan& plan, const std::string& action, playbook::Gate gate) {
-  playbook::Step result;
-  result.action = action;
-  result.node = plan.temp_node->node.name;
-  result.id = fmt::format("{}/{}", result.node, action);
-  gate.stable_for = plan.policy.gates.stable_for;
-  gate.timeout = plan.policy.gates.timeout;
-  result.gate = std::move(gate);
-  return result;
-}
-
-playbook::Step removal_step(const plan::Plan& plan) {
-  playbook::Gate gate;
-  gate.name = "cluster-healthy";
-  gate.conditions = {"temp-node-removed", "full-mesh", "gateways-connected", "healthz-ok"};
-  return make_step(plan, "remove-temp-node", std::move(gate));
-}
-
-// Returns the step that adds the node, and its recovery.
-playbook::Steps addition_steps(const plan::Plan& plan) {
-  playbook::Gate gate;
-  gate.name = "temp-node-joined";
-  gate.conditions = {"temp-node-joined",
-                     "temp-node-advertised",
-                     "same-auth-config",
-                     "full-mesh",
-                     "gateways-connected",
-                     "healthz-ok"};
-  playbook::Steps steps;
-  steps.list = {make_step(plan, "add-temp-node", std::move(gate))};
-  auto removal = removal_step(plan);
-  removal.id = "recover/" + removal.id;
-  removal.gate.reset();
-  steps.recovery[removal.node] = {removal};
-  return steps;
-}
-
-struct TempNodeOptions {
-  std::string plan;
-  RunOptions run_options;
-};
-
-int change_temp_node(const Globals& globals, const TempNodeOptions& options, bool add) {
-  const auto session = Session::open(globals, options.plan);
-  if (!session) return run::kUsageError;
-  const auto& plan = session->plan;
-  if (!plan.temp_node) {
-    print_error(fmt::format("{}: no `temp_node` in the plan", options.plan));
-    return run::kUsageError;
-  }
-  if (add && !session->complete_releases()) return run::kPreflightFailed;
-  NewRun new_run;
-  new_run.playbook = add ? "add-temp-node" : "remove-temp-node";
-  new_run.command = new_run.playbook;
-  new_run.verified =
-      fmt::format("{} {}", plan.temp_node->node.name, add ? "joined the cluster" : "removed");
-  if (add) {
-    new_run.steps = addition_steps(plan);
-  } else {
-    new_run.steps.list = {removal_step(plan)};
-  }
-  return execute_run(*session, new_run, options.run_options).exit_code;
-}
-
 Command command(const std::string& name, const std::string& summary, bool add) {
   return {
       name, summary, [add](CLI::App& app) -> Run {
-        auto options = std::make_shared<TempNodeOptions>();
+        auto options = std::make_shared<upgrade::TempNodeOptions>();
         app.add_option("PLAN", options->plan, "Path of the plan file")->required()->type_name("");
         add_take_over_option(app, options->run_options);
         return [options, add](const Globals& globals) {
-          return change_temp_node(globals, *options, add);
+          return upgrade::change_temp_node(globals, *options, add);
         };
       }};
 }
 
 }  // namespace
-
-playbook::Steps with_access_node(const plan::Plan& plan, const std::vector<playbook::Step>& steps) {
-  auto result = addition_steps(plan);
-  result.list.insert(result.list.end(), steps.begin(), steps.end());
-  result.list.push_back(removal_step(plan));
-  playbook::make_access_only(result.list.front());
-  playbook::make_access_only(result.list.back());
-  return result;
-}
 
 Command add_temp_node_command() {
   return command(

@@ -3,11 +3,12 @@
 // The upgrade command: shows the steps, requests confirmation and executes them.
 #include "base/text.h"
 #include "cli/checks.h"
-#include "cli/execute_run.h"
+#include "cli/command.h"
 #include "playbook/compiler.h"
 #include "playbook/render.h"
 #include "run/journal.h"
 #include "run/rollback_steps.h"
+#include "upgrade/execute_run.h"
 
 #include <algorithm>
 
@@ -23,7 +24,7 @@ struct UpgradeOptions {
   std::string playbook;
   bool yes = false;
   bool dry_run = false;
-  RunOptions run_options;
+  upgrade::RunOptions run_options;
 };
 
 bool changes_anything(const playbook::Steps& steps) {
@@ -59,7 +60,7 @@ std::optional<run::RunState> find_previous_run(const run::RunStore& store, const
     if (!events) continue;  // it cannot be resumed
     auto state = run::fold(*events);
     if (state.command != "upgrade" || !has_taken_effect(state)) continue;
-    const auto previous = load_plan_of_run(store, state);
+    const auto previous = upgrade::load_plan_of_run(store, state);
     if (previous && !share_a_server(plan, *previous)) continue;
     return state;
   }
@@ -99,7 +100,7 @@ bool rejects_unverified_streams(Session& session,
 base::Result<void> abandon(const Session& session,
                            const std::string& run,
                            const std::string& successor) {
-  const auto store = session.globals.store();
+  const auto store = session.settings.store();
   const auto lock = TRY(store.lock({.description = "natsctl upgrade", .run = run}));
   auto journal = TRY(run::Journal::reopen(store.journal_of(run), *session.clock));
   TRY(journal.append({.kind = run::EventKind::run_finished,
@@ -110,10 +111,11 @@ base::Result<void> abandon(const Session& session,
 
 int upgrade(const Globals& globals, const UpgradeOptions& options) {
   if (!options.run_options.deadline.empty() &&
-      !duration_option("--deadline", options.run_options.deadline))
+      !upgrade::duration_option("--deadline", options.run_options.deadline))
     return run::kUsageError;
   const auto session = Session::open(globals, options.plan);
-  const auto playbook = session ? load_playbook(session->plan, options.playbook) : std::nullopt;
+  const auto playbook =
+      session ? upgrade::load_playbook(session->plan, options.playbook) : std::nullopt;
   if (!playbook) return run::kUsageError;
   const auto previous =
       options.dry_run ? std::nullopt : find_previous_run(globals.store(), session->plan);
@@ -134,17 +136,16 @@ int upgrade(const Globals& globals, const UpgradeOptions& options) {
   }
   if (options.dry_run) return run::kSuccess;
   if (!options.yes && changes_anything(preview.steps)) {
-    if (const int exit_code = ask_to_confirm("Execute these steps?")) return exit_code;
+    if (const int exit_code = output::ask_to_confirm("Execute these steps?")) return exit_code;
   }
-  if (!session->complete_releases()) return run::kPreflightFailed;
-  NewRun new_run{.steps = preview.steps,
-                 .forecast = preview.chosen,
-                 .playbook = playbook->name,
-                 .command = "upgrade",
-                 .verified = success_message(session->plan)};
+  if (!session->complete_releases()) return run::kRefused;
+  upgrade::NewRun new_run{.steps = preview.steps,
+                          .forecast = preview.chosen,
+                          .playbook = playbook->name,
+                          .command = "upgrade",
+                          .verified = success_message(session->plan)};
   if (previous && repeats_failure(*previous, session->plan) && !options.run_options.take_over) {
-    if (rejects_unverified_streams(*session, preview.steps, *previous))
-      return run::kPreflightFailed;
+    if (rejects_unverified_streams(*session, preview.steps, *previous)) return run::kRefused;
     new_run.repeats = previous->run;
   }
   if (is_unfinished && !previous->scaled.empty()) {
@@ -152,7 +153,7 @@ int upgrade(const Globals& globals, const UpgradeOptions& options) {
                                     previous->run,
                                     actions::restore_commands(previous->scaled));
   }
-  const auto summary = execute_run(*session, new_run, options.run_options);
+  const auto summary = upgrade::execute_run(*session, new_run, options.run_options);
   if (!new_run.repeats.empty() && summary.exit_code == run::kClientsMissing)
     print_error(
         fmt::format("this includes clients that run {} missed; if they are gone on purpose, repeat "

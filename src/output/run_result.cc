@@ -110,11 +110,11 @@ std::string describe_result(const run::RunState& state) {
       return "internal error of natsctl or error of this host";
     case run::kUsageError:
       return "invalid arguments, plan or playbook";
-    case run::kPreflightFailed:
+    case run::kRefused:
       return "preflight failed; nothing was changed";
     case run::kPaused:
       return "paused, waiting for an operator";
-    case run::kHalted:
+    case run::kFailed:
       return "halted; nodes may run different versions";
     case run::kRolledBack:
       return "rolled back";

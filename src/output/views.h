@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "output/console.h"
 #include "output/line_printer.h"
 #include "output/progress_state.h"
 #include "run/observer.h"
@@ -11,8 +12,6 @@
 
 // Observers of a run, one for each output format. They can neither fail nor influence the run.
 namespace output {
-
-enum class Output { text, jsonl, json };
 
 // Live view for users. On a terminal, events are printed as permanent lines above a block with the
 // progress. Otherwise only the lines are printed.

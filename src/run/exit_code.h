@@ -6,10 +6,10 @@ namespace run {
 
 inline constexpr int kSuccess = 0;  // every node runs the target version and the cluster is healthy
 inline constexpr int kInternalError = 1;
-inline constexpr int kUsageError = 2;       // invalid arguments, plan or playbook
-inline constexpr int kPreflightFailed = 3;  // nothing was changed
-inline constexpr int kPaused = 4;           // waits for an operator
-inline constexpr int kHalted = 5;           // a gate failed; the cluster serves, with two versions
+inline constexpr int kUsageError = 2;  // invalid arguments, plan or playbook
+inline constexpr int kRefused = 3;     // nothing was changed
+inline constexpr int kPaused = 4;      // waits for an operator
+inline constexpr int kFailed = 5;      // a gate failed; the cluster serves, with two versions
 inline constexpr int kRolledBack = 6;
 inline constexpr int kManualIntervention = 7;  // recovery failed, too
 inline constexpr int kLocked = 8;              // another run holds the lock

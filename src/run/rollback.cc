@@ -37,7 +37,7 @@ Result<Outcome> Rollback::handle_failure(const Step& step, const Error& error) {
   TRY(run_.recorder.record(std::move(failed)));
   const auto& type = step.type();
   if (type.needs_leases() && !type.changes() && !changed_the_cluster(run_.state())) {
-    return Outcome{EventKind::run_finished, kHalted, error.what + "; no server was changed"};
+    return Outcome{EventKind::run_finished, kFailed, error.what + "; no server was changed"};
   }
   const bool must_recover = !type.removes_temp_node() && !step.node.empty() &&
                             run_.state().has_started(step.node) &&
@@ -64,12 +64,12 @@ Result<Outcome> Rollback::pause_or_roll_back(const std::string& cause) {
     const auto other = run_.leases.held() ? std::string()
                                           : run_.leases.other_owner(run_.options.lease_owner_state);
     return Outcome{EventKind::run_finished,
-                   other.empty() ? kPreflightFailed : kLocked,
+                   other.empty() ? kRefused : kLocked,
                    fmt::format("{}; nothing was changed", other.empty() ? cause : other)};
   }
   if (run_.context.plan.policy.on_failure != plan::OnFailure::rollback ||
       keeps_release(state.steps)) {
-    return Outcome{.exit_code = kHalted, .text = cause};
+    return Outcome{.exit_code = kFailed, .text = cause};
   }
   if (auto early = TRY(roll_back_nodes(cause))) return *std::move(early);
   return Outcome{EventKind::run_finished,
@@ -79,7 +79,7 @@ Result<Outcome> Rollback::pause_or_roll_back(const std::string& cause) {
 
 Outcome Rollback::lease_outcome(const Error& error) const {
   const bool changed = changed_the_cluster(run_.state());
-  const int otherwise = changed ? kHalted : kPreflightFailed;
+  const int otherwise = changed ? kFailed : kRefused;
   return {changed ? EventKind::run_paused : EventKind::run_finished,
           error.code == ErrorCode::refused ? kLocked : otherwise,
           error.what};
@@ -185,7 +185,7 @@ Result<EarlyOutcome> Rollback::add_replicas_again(const std::string& cause) {
   if (done) return EarlyOutcome();
   if (done.error().code == ErrorCode::canceled) return EarlyOutcome(TRY(interrupt()));
   return EarlyOutcome(
-      {.exit_code = kHalted,
+      {.exit_code = kFailed,
        .text = fmt::format("{}; {} failed: {}", cause, add->id, done.error().what)});
 }
 
@@ -233,7 +233,7 @@ Result<EarlyOutcome> Rollback::roll_back_nodes(const std::string& cause) {
     if (TRY(recovery_.recover(node, steps, cause))) continue;
     if (run_.steps.changed_nothing()) {
       return EarlyOutcome(
-          {.exit_code = kHalted,
+          {.exit_code = kFailed,
            .text = fmt::format("{}; {} was not rolled back and keeps running", cause, node)});
     }
     return EarlyOutcome(recovery_failed(node, cause));
@@ -249,7 +249,7 @@ Result<EarlyOutcome> Rollback::prepare_rollback(const Step& first, const std::st
   if (!others && others.error().code == ErrorCode::canceled) return EarlyOutcome(TRY(interrupt()));
   if (!others) {
     return EarlyOutcome(
-        {.exit_code = kHalted,
+        {.exit_code = kFailed,
          .text = fmt::format("{}; {} was not rolled back because another node is unhealthy: {}",
                              cause,
                              first.node,

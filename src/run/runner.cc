@@ -230,18 +230,18 @@ Result<Outcome> Runner::final_outcome() {
     return Outcome{EventKind::run_finished, kMessagesLost, *loss};
   if (state().failed_drills > 0) {
     return Outcome{EventKind::run_finished,
-                   kHalted,
+                   kFailed,
                    base::count_of(state().failed_drills, "application") +
                        " did not pass the drill" + run_.remove_temp_node_files()};
   }
   if (options.find_outdated_servers && state().command == kUpgrade) {
     if (auto servers = options.find_outdated_servers(); !servers.empty())
-      return Outcome{.exit_code = kHalted, .text = std::move(servers)};
+      return Outcome{.exit_code = kFailed, .text = std::move(servers)};
     const auto rule = checks::find_late_incompatibility(
         run_.context.plan, state().steps, run_.context.poller.poll_now(), state().before);
     if (!rule.empty()) {
       return Outcome{EventKind::run_finished,
-                     kHalted,
+                     kFailed,
                      fmt::format("{}, but a known incompatibility began to apply during the run: "
                                  "{}{}",
                                  state().verified,

@@ -249,14 +249,14 @@ TEST_SUITE("rehearsal: streams") {
     shop.client->publish_many("LARGE.more", 100, 1000);
     shop.set_policy("keep_online: all, keep_online_max_size: 64KiB, verify_content: [SMALL, TYPO]");
     const std::vector<std::string> check = {"check", shop.testbed.plan()};
-    const auto result = shop.expect(run::kPreflightFailed, check);
+    const auto result = shop.expect(run::kRefused, check);
     CHECK(result.has("SHOP/LARGE cannot be kept online: larger than 64"));
     CHECK(result.has("accept_offline: [SHOP/LARGE]"));
     CHECK(result.has("verify_content: 'TYPO' applies to no stream"));
     shop.set_policy("accept_offline: [LARGE]");
     shop.expect(0, check);
     shop.testbed.change_plan("use: auto", "use: never");
-    CHECK(shop.expect(run::kPreflightFailed, check)
+    CHECK(shop.expect(run::kRefused, check)
               .has("SHOP/SMALL cannot be kept online: natsctl has no access"));
   }
 }
@@ -315,7 +315,7 @@ TEST_SUITE("rehearsal: streams, slow" * doctest::skip()) {
     CHECK(shop.testbed.natsctl({"report"}).has("50 messages of 1 stream are identical"));
     shop.client->api("STREAM.MSG.DELETE.ORDERS", Json::object({{"seq", 7}}));
     REQUIRE(shop.client->publish("ORDERS.more"));
-    CHECK(shop.expect(run::kHalted, {"resume"}).has("ORDERS: lacks 1 message that it had before"));
+    CHECK(shop.expect(run::kFailed, {"resume"}).has("ORDERS: lacks 1 message that it had before"));
   }
 
   TEST_CASE("streams stay online during the rollback of a finished upgrade") {

@@ -215,7 +215,7 @@ TEST_CASE("a run that leaves servers on the old release fails and can be resumed
   std::string left = "the cluster has E, which runs 1.0";
   fixture.options.find_outdated_servers = [&] { return left; };
   const auto outcome = fixture.upgrade();
-  CHECK(outcome.exit_code == run::kHalted);
+  CHECK(outcome.exit_code == run::kFailed);
   CHECK(outcome.text == left);
   left.clear();
   CHECK(fixture.resume().exit_code == run::kSuccess);

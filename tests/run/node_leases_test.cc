@@ -47,7 +47,7 @@ TEST_CASE("a cluster that another run is changing is reported as locked, not as 
   later.failing_steps = fixture.failing_steps;
   later.executor("B").held = fixture.executor("B").held;
   later.clock.advance(std::chrono::minutes(6));  // the lease has expired
-  CHECK(later.upgrade().exit_code == run::kPreflightFailed);
+  CHECK(later.upgrade().exit_code == run::kRefused);
 }
 
 TEST_CASE("the lease of a dead local run is taken over, a remote one only after its expiry") {

@@ -76,7 +76,7 @@ TEST_CASE("a server whose cluster cannot do without it when its clients have mov
   RunnerFixture fixture;
   fixture.failing_gates = {"A/lame-duck/safe-to-stop"};
   const auto outcome = fixture.upgrade();
-  CHECK(outcome.exit_code == run::kHalted);
+  CHECK(outcome.exit_code == run::kFailed);
   CHECK(outcome.text.find("A was not stopped: safe-to-stop") != std::string::npos);
   for (const auto* node : {"A", "B"}) {
     CHECK(fixture.servers[node].running);
@@ -93,7 +93,7 @@ TEST_CASE("a rollback pauses rather than stop a server that the cluster needs") 
   RunnerFixture fixture;
   REQUIRE(fixture.upgrade().exit_code == run::kSuccess);
   fixture.failing_gates = {"recover/B/lame-duck/safe-to-stop"};
-  CHECK(fixture.handle_request(run::ControlRequest::rollback).exit_code == run::kHalted);
+  CHECK(fixture.handle_request(run::ControlRequest::rollback).exit_code == run::kFailed);
   CHECK(fixture.servers["B"].running);
   CHECK(fixture.servers["B"].version == "2.0");
   fixture.failing_gates.clear();
@@ -106,7 +106,7 @@ TEST_CASE("a server that exits at its gate fails the step immediately, with its 
   fixture.when_waiting = [&](const std::string& step) {
     if (step == "A/start-node") fixture.servers["A"].running = false;
   };
-  CHECK(fixture.upgrade().exit_code == run::kHalted);
+  CHECK(fixture.upgrade().exit_code == run::kFailed);
   check_a_is_back_and_b_untouched(fixture);
   std::string reason;
   for (const auto& event : fixture.events()) {
@@ -142,7 +142,7 @@ TEST_CASE("gate changes are reported within a second, changes of numbers less of
 TEST_CASE("the notes of a step are also reported if it fails") {
   RunnerFixture fixture;
   fixture.failing_steps = {"A/activate-release"};
-  CHECK(fixture.upgrade().exit_code == run::kHalted);
+  CHECK(fixture.upgrade().exit_code == run::kFailed);
   std::string reason;
   for (const auto& event : fixture.events()) {
     if (event.kind == run::EventKind::step_failed) reason = event.text;
@@ -203,7 +203,7 @@ TEST_CASE("a release that never becomes healthy is reverted, and no other node i
   RunnerFixture fixture;
   fixture.unhealthy_release = "2.0";
   const auto outcome = fixture.upgrade();
-  CHECK(outcome.exit_code == run::kHalted);
+  CHECK(outcome.exit_code == run::kFailed);
   CHECK(outcome.text.find("node-healthy stayed shut") != std::string::npos);
   check_a_is_back_and_b_untouched(fixture);
   CHECK_FALSE(has_any_lease(fixture));
@@ -213,14 +213,14 @@ TEST_CASE(
     "killed after any event of a failing upgrade, a resumed run recovers the node and halts") {
   RunnerFixture whole;
   whole.unhealthy_release = "2.0";
-  REQUIRE(whole.upgrade().exit_code == run::kHalted);
+  REQUIRE(whole.upgrade().exit_code == run::kFailed);
   const auto records = static_cast<int>(whole.events().size());
   for (int record = 1; record < records; ++record) {
     CAPTURE(record);
     RunnerFixture fixture;
     fixture.unhealthy_release = "2.0";
     fixture.killed_after_record = record;
-    REQUIRE(upgrade_despite_a_kill(fixture) == run::kHalted);
+    REQUIRE(upgrade_despite_a_kill(fixture) == run::kFailed);
     check_a_is_back_and_b_untouched(fixture);
   }
 }
@@ -238,7 +238,7 @@ TEST_CASE("a check that fails after all changes of a node leaves the node as it 
   list.insert(started + 1, check);
   fixture.failing_gates = {"A/wait-2"};
   const auto outcome = fixture.upgrade();
-  CHECK(outcome.exit_code == run::kHalted);
+  CHECK(outcome.exit_code == run::kFailed);
   CHECK(fixture.servers["A"].version == "2.0");
   CHECK(fixture.servers["A"].starts["2.0"] == 1);
   CHECK(fixture.servers["B"].starts.empty());
@@ -250,7 +250,7 @@ TEST_CASE("a check that fails after all changes of a node leaves the node as it 
 TEST_CASE("a halted run resumes where it stopped once the cause is fixed") {
   RunnerFixture fixture;
   fixture.unhealthy_release = "2.0";
-  REQUIRE(fixture.upgrade().exit_code == run::kHalted);
+  REQUIRE(fixture.upgrade().exit_code == run::kFailed);
   fixture.unhealthy_release.clear();
   CHECK(fixture.resume().exit_code == run::kSuccess);
   CHECK(fixture.servers["A"].version == "2.0");
@@ -260,7 +260,7 @@ TEST_CASE("a halted run resumes where it stopped once the cause is fixed") {
 TEST_CASE("a check that fails before any change ends the run with nothing changed") {
   RunnerFixture fixture;
   fixture.failing_steps = {"cluster/preflight"};
-  CHECK(fixture.upgrade().exit_code == run::kPreflightFailed);
+  CHECK(fixture.upgrade().exit_code == run::kRefused);
   CHECK(fixture.servers["A"].starts.empty());
   CHECK(fixture.servers["C"].starts.empty());
 }
@@ -268,7 +268,7 @@ TEST_CASE("a check that fails before any change ends the run with nothing change
 TEST_CASE("a temporary node that does not join is removed, and nothing else was changed") {
   RunnerFixture fixture;
   fixture.failing_gates = {"C/add-temp-node"};
-  CHECK(fixture.upgrade().exit_code == run::kPreflightFailed);
+  CHECK(fixture.upgrade().exit_code == run::kRefused);
   CHECK_FALSE(fixture.servers["C"].running);
   CHECK(fixture.servers["A"].starts.empty());
 }
@@ -276,7 +276,7 @@ TEST_CASE("a temporary node that does not join is removed, and nothing else was 
 TEST_CASE("a node is not changed while another one is unhealthy") {
   RunnerFixture fixture;
   fixture.failing_gates = {"B/lame-duck/other-nodes-healthy"};
-  CHECK(fixture.upgrade().exit_code == run::kHalted);
+  CHECK(fixture.upgrade().exit_code == run::kFailed);
   CHECK(fixture.servers["A"].version == "2.0");
   CHECK(fixture.servers["B"].starts.empty());
   CHECK(fixture.servers["B"].version == "1.0");
@@ -299,7 +299,7 @@ TEST_CASE("no serving node is rolled back while another one is unhealthy") {
   fixture.plan.policy.on_failure = plan::OnFailure::rollback;
   fixture.failing_gates = {"B/start-node", "recover/A/wait/other-nodes-healthy"};
   const auto outcome = fixture.upgrade();
-  CHECK(outcome.exit_code == run::kHalted);
+  CHECK(outcome.exit_code == run::kFailed);
   CHECK(outcome.text.find("A was not rolled back because another node is unhealthy") !=
         std::string::npos);
   CHECK(fixture.servers["A"].version == "2.0");
@@ -321,7 +321,7 @@ TEST_CASE("a server is not left stopped because its lease cannot be written") {
 TEST_CASE("a resumed recovery starts its server although the lease of another node fails") {
   RunnerFixture whole;
   whole.unhealthy_release = "2.0";
-  REQUIRE(whole.upgrade().exit_code == run::kHalted);
+  REQUIRE(whole.upgrade().exit_code == run::kFailed);
   const auto events = whole.events();
   RunnerFixture fixture;
   fixture.unhealthy_release = "2.0";
@@ -439,10 +439,10 @@ TEST_CASE("a run that lost messages does not succeed by being killed and resumed
 TEST_CASE("a run that is resumed after its verification verifies again") {
   RunnerFixture fixture;
   fixture.options.find_outdated_servers = [] { return "E runs 1.0"; };
-  REQUIRE(fixture.upgrade().exit_code == run::kHalted);
+  REQUIRE(fixture.upgrade().exit_code == run::kFailed);
   fixture.options.find_outdated_servers = nullptr;
   fixture.failing_steps = {"cluster/verify"};
-  CHECK(fixture.resume().exit_code == run::kHalted);
+  CHECK(fixture.resume().exit_code == run::kFailed);
   fixture.failing_steps.clear();
   CHECK(fixture.resume().exit_code == run::kSuccess);
 }
@@ -450,7 +450,7 @@ TEST_CASE("a run that is resumed after its verification verifies again") {
 TEST_CASE("the quorum is checked before a stop although no gate of the playbook has it") {
   RunnerFixture fixture;
   fixture.unmet_condition = "raft-quorum-without-node";
-  CHECK(fixture.upgrade().exit_code == run::kHalted);
+  CHECK(fixture.upgrade().exit_code == run::kFailed);
   CHECK(fixture.servers["A"].running);
   CHECK(fixture.servers["A"].starts.empty());
 }
@@ -467,7 +467,7 @@ TEST_CASE("a server that is not safe to stop after a hook is not restarted by it
   SUBCASE("directly before the stop") {
     fixture.failing_gates = {"A/lame-duck/safe-to-stop"};
   }
-  CHECK(fixture.upgrade().exit_code == run::kHalted);
+  CHECK(fixture.upgrade().exit_code == run::kFailed);
   CHECK(fixture.servers["A"].running);
   CHECK(fixture.servers["A"].starts.empty());
   fixture.failing_gates.clear();
@@ -486,7 +486,7 @@ TEST_CASE("a hook after the start does not cause the stop of a server that the c
   };
   SUBCASE("a check before the hook fails") {
     fixture.failing_steps = {"A/wait-2"};
-    CHECK(fixture.upgrade().exit_code == run::kHalted);
+    CHECK(fixture.upgrade().exit_code == run::kFailed);
   }
   SUBCASE("the hook fails") {
     fixture.failing_steps = {"A/after-1"};

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/live_view.h"
+#include "upgrade/live_view.h"
 
 #include "output/views.h"
 
-namespace cli {
+namespace upgrade {
 
 namespace {
 
 constexpr auto kRefreshInterval = std::chrono::milliseconds(250);  // redraw interval
 
 std::unique_ptr<run::Observer> view_for(Session& session) {
-  switch (session.globals.output) {
+  switch (session.settings.output) {
     case output::Output::jsonl:
       return std::make_unique<output::EventPrinter>(stdout);
     case output::Output::json:
@@ -18,7 +18,8 @@ std::unique_ptr<run::Observer> view_for(Session& session) {
     case output::Output::text:
       break;
   }
-  return std::make_unique<output::ProgressView>(stdout, session.globals.terminal(), *session.clock);
+  return std::make_unique<output::ProgressView>(
+      stdout, session.settings.terminal(), *session.clock);
 }
 
 }  // namespace
@@ -62,11 +63,11 @@ void LiveView::end() {
   if (poll_thread_.joinable()) poll_thread_.join();
 }
 
-StopConditions::StopConditions(const Globals& globals,
+StopConditions::StopConditions(const Settings& settings,
                                base::Clock& clock,
                                std::optional<base::nanoseconds> time_limit,
                                std::function<bool()> has_request)
-    : on_signal_(globals.graceful(), [this] { graceful_.request_stop(); }) {
+    : on_signal_(settings.graceful(), [this] { graceful_.request_stop(); }) {
   if (time_limit) deadline_ = clock.now() + *time_limit;
   wait_thread_ =
       std::jthread([this, &clock, has_request = std::move(has_request), deadline = deadline_](
@@ -81,4 +82,4 @@ StopConditions::StopConditions(const Globals& globals,
 
 StopConditions::~StopConditions() = default;
 
-}  // namespace cli
+}  // namespace upgrade

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "cli/session.h"
 #include "probe/step_ledger.h"
+#include "upgrade/session.h"
 
 #include <functional>
 #include <optional>
@@ -11,7 +11,7 @@
 
 // Executes steps and maps the result to an exit code. Shared by upgrade, resume, rehearse and the
 // temporary node commands.
-namespace cli {
+namespace upgrade {
 
 struct NewRun {
   playbook::Steps steps;
@@ -57,11 +57,8 @@ RunSummary handle_idle_run(Session& session,
 // Returns the plan as it was when the run started. Prints errors.
 std::optional<plan::Plan> load_plan_of_run(const run::RunStore& store, const run::RunState& state);
 
-// Adds --take-over to a command that changes nodes.
-void add_take_over_option(CLI::App& app, RunOptions& options);
-
 // Parses a duration option. Prints an error such as "--deadline: ..." and returns nothing if it is
 // invalid.
 std::optional<base::nanoseconds> duration_option(const std::string& name, const std::string& text);
 
-}  // namespace cli
+}  // namespace upgrade

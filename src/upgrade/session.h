@@ -3,12 +3,12 @@
 
 #include "base/clock.h"
 #include "checks/preflight.h"
-#include "cli/command.h"
 #include "cluster/poller.h"
 #include "platform/executor.h"
 #include "playbook/playbook.h"
 #include "playbook/preview.h"
 #include "run/runner_context.h"
+#include "upgrade/settings.h"
 
 #include <map>
 #include <memory>
@@ -16,21 +16,21 @@
 #include <string>
 #include <vector>
 
-namespace cli {
+namespace upgrade {
 
 // Progress is printed to stderr, and the first SIGINT cancels a download.
-release::DownloadOptions download_options(const Globals& globals);
+release::DownloadOptions download_options(const Settings& settings);
 
 // A plan with executors and a monitoring poller: the context of every command for a cluster.
 struct Session {
-  const Globals& globals;
+  const Settings& settings;
   std::unique_ptr<base::Clock> clock;
   plan::Plan plan;
   std::map<std::string, std::unique_ptr<platform::Executor>>
       executors;                            // members and the temporary node
   std::unique_ptr<cluster::Poller> poller;  // polls all of them
 
-  Session(const Globals& options, plan::Plan initial_plan);
+  Session(const Settings& options, plan::Plan initial_plan);
 
   // Returns the current state of the cluster.
   plan::ClusterView view();
@@ -43,11 +43,11 @@ struct Session {
   std::vector<std::string> servers() const;
 
   // Reads the plan. If it has errors, prints all of them and returns null; the exit code is then 2.
-  static std::unique_ptr<Session> open(const Globals& globals, const std::string& plan_file);
+  static std::unique_ptr<Session> open(const Settings& settings, const std::string& plan_file);
 };
 
 // Loads the playbook `name_override`, or by default the one that the plan names. Prints all errors.
 std::optional<playbook::Playbook> load_playbook(const plan::Plan& plan,
                                                 const std::string& name_override);
 
-}  // namespace cli
+}  // namespace upgrade

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/traffic.h"
+#include "upgrade/traffic.h"
 
 #include "probe/probe_limits.h"
 
 #include <algorithm>
 
-namespace cli {
+namespace upgrade {
 
 namespace {
 
@@ -60,4 +60,4 @@ base::Json Traffic::ledger() {
   return finish().to_json();
 }
 
-}  // namespace cli
+}  // namespace upgrade

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "cli/session.h"
 #include "probe/traffic_probe.h"
+#include "upgrade/session.h"
 
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-namespace cli {
+namespace upgrade {
 
 // The traffic probes of the plan, one in each cluster, active during a run.
 class Traffic {
@@ -39,4 +39,4 @@ class Traffic {
   plan::Probe settings_;
 };
 
-}  // namespace cli
+}  // namespace upgrade

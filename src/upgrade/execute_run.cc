@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/execute_run.h"
+#include "upgrade/execute_run.h"
 
 #include "actions/action_table.h"
 #include "actions/reconnects.h"
@@ -10,23 +10,23 @@
 #include "base/proc.h"
 #include "base/text.h"
 #include "checks/preflight.h"
-#include "cli/live_view.h"
-#include "cli/traffic.h"
 #include "gates/gate_waiter.h"
+#include "output/console.h"
 #include "output/reports.h"
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
 #include "run/control_request.h"
 #include "run/runner.h"
+#include "upgrade/live_view.h"
+#include "upgrade/traffic.h"
 
 #include <array>
 #include <csignal>
 
-#include <CLI/CLI.hpp>
 #include <fmt/format.h>
 #include <unistd.h>
 
-namespace cli {
+namespace upgrade {
 
 namespace {
 
@@ -72,14 +72,14 @@ struct ActiveRun {
 };
 
 // Writes the log next to the journal; the console shows only progress.
-void configure_run_log(const ActiveRun& active_run, const Globals& globals) {
-  base::log::Settings settings;
-  settings.file = (active_run.store.run_directory(active_run.run) / "natsctl.log").string();
-  settings.debug = globals.log_level != "info";
-  settings.trace = globals.log_level == "trace";
-  static_cast<void>(base::AppendFile::open(settings.file));  // readable only by this user
-  if (auto configured = base::log::configure(settings); !configured)
-    print_error(configured.error().what);
+void configure_run_log(const ActiveRun& active_run, const Settings& settings) {
+  base::log::Settings log;
+  log.file = (active_run.store.run_directory(active_run.run) / "natsctl.log").string();
+  log.debug = settings.log_level != "info";
+  log.trace = settings.log_level == "trace";
+  static_cast<void>(base::AppendFile::open(log.file));  // readable only by this user
+  if (auto configured = base::log::configure(log); !configured)
+    output::print_error(configured.error().what);
 }
 
 // Formats a process ID with its start time, "4711.123456", because PIDs are reused.
@@ -106,7 +106,7 @@ run::RunnerOptions runner_options(Session& session,
   run::RunnerOptions result;
   result.graceful = stops.graceful();
   // A run that is not kept cannot be resumed, so there is no safe point to wait for.
-  const auto& interrupt = *session.globals.interrupt;
+  const auto& interrupt = *session.settings.interrupt;
   result.immediate = options.keeps_run ? interrupt.immediate() : interrupt.graceful();
   result.deadline = stops.deadline();
   result.host = base::host_name();
@@ -122,7 +122,7 @@ run::RunnerOptions runner_options(Session& session,
       return run::NodeLeases::Holder::alive;
     return is_known ? run::NodeLeases::Holder::dead_and_resumable : run::NodeLeases::Holder::dead;
   };
-  result.signal = session.globals.graceful();
+  result.signal = session.settings.graceful();
   result.pending_request = [store = active_run.store, run = active_run.run] {
     return store.pending_request(run);
   };
@@ -136,10 +136,11 @@ run::RunnerOptions runner_options(Session& session,
 }
 
 void print_next_steps(const Session& session, const ActiveRun& active_run, run::Phase phase) {
-  if (session.globals.output != output::Output::text) return;
+  if (session.settings.output != output::Output::text) return;
   if (phase != run::Phase::finished)
-    print_line(fmt::format("resume the run with: natsctl resume {}", active_run.run));
-  print_line(fmt::format("report: {}", active_run.store.report_of(active_run.run).string()));
+    output::print_line(fmt::format("resume the run with: natsctl resume {}", active_run.run));
+  output::print_line(
+      fmt::format("report: {}", active_run.store.report_of(active_run.run).string()));
 }
 
 // Reports a server that is down after the run stopped.
@@ -150,7 +151,7 @@ void report_stopped_server(Session& session,
   if (at == session.executors.end()) return;
   const auto facts = at->second->facts();
   if (facts && !facts->running)
-    print_error(
+    output::print_error(
         fmt::format("{} is down; restart it with: natsctl resume {}", at->first, active_run.run));
 }
 
@@ -162,12 +163,12 @@ int report_outcome(Session& session,
                    const RunOptions& options) {
   if (!outcome) {
     // The journal could not be written, so the run stopped.
-    print_error(outcome.error().what);
-    print_error(fmt::format("resume the run with: natsctl resume {}", active_run.run));
+    output::print_error(outcome.error().what);
+    output::print_error(fmt::format("resume the run with: natsctl resume {}", active_run.run));
     report_stopped_server(session, active_run, state);
     return state.node_in_progress().empty() ? run::kInternalError : run::kManualIntervention;
   }
-  if (!outcome->is_recorded) print_error(outcome->text);
+  if (!outcome->is_recorded) output::print_error(outcome->text);
   if (options.keeps_run) {
     print_next_steps(session, active_run, state.phase);
     report_stopped_server(session, active_run, state);
@@ -181,11 +182,11 @@ void write_report(const ActiveRun& active_run,
   const auto page = output::html_report(events);
   const auto file = active_run.store.report_of(active_run.run);
   if (auto written = base::write_file(file, page, base::FileMode::secret); !written) {
-    print_error(written.error().what);
+    output::print_error(written.error().what);
   }
   if (additional_file.empty()) return;
   if (auto written = base::write_file(additional_file, page); !written)
-    print_error(written.error().what);
+    output::print_error(written.error().what);
 }
 
 // Forwards events to the progress view and to the other observers.
@@ -223,7 +224,7 @@ void report_probe_failure(Session& session, const Error& error) {
   std::vector<std::string> login_errors;
   for (const auto& finding : checks::check_logins(session.plan, session.poller->poll_now()))
     login_errors.push_back(finding.sentence());
-  print_error(login_errors.empty() ? error.what : base::join(login_errors, "\n"));
+  output::print_error(login_errors.empty() ? error.what : base::join(login_errors, "\n"));
 }
 
 using Start = std::function<Result<run::Outcome>(run::Runner&)>;
@@ -254,19 +255,19 @@ RunSummary run_steps(Session& session,
     report_probe_failure(session, traffic.error());
     // The probe may need the server that the run has stopped (I7).
     const auto node = state.recovering.value_or(state.node_in_progress());
-    result.exit_code = run::kPreflightFailed;
+    result.exit_code = run::kRefused;
     if (lacks_probe && node.empty()) return result;
     if (lacks_probe)
-      print_error(fmt::format("completing {} without it; then the run pauses", node));
+      output::print_error(fmt::format("completing {} without it; then the run pauses", node));
     traffic = std::make_unique<Traffic>();
   }
   active_run.store.clear_request(active_run.run);
   if (auto updated =
           active_run.store.name_holder({.description = active_run.holder, .run = active_run.run});
       !updated)
-    print_error(updated.error().what);
-  configure_run_log(active_run, session.globals);
-  const StopConditions stops(session.globals, *session.clock, time_limit, [&active_run] {
+    output::print_error(updated.error().what);
+  configure_run_log(active_run, session.settings);
+  const StopConditions stops(session.settings, *session.clock, time_limit, [&active_run] {
     return active_run.store.pending_request(active_run.run).has_value();
   });
   LiveView live(session);
@@ -276,7 +277,7 @@ RunSummary run_steps(Session& session,
   run::WaitAtGate wait_at_gate = [&](const gates::GateRequest& request) {
     return waiter.wait(request).status(*request.step.gate);
   };
-  if (session.globals.adjust_run) session.globals.adjust_run(actions, wait_at_gate);
+  if (session.settings.adjust_run) session.settings.adjust_run(actions, wait_at_gate);
   run::RunnerContext context{.plan = session.plan,
                              .actions = actions,
                              .executors = session.executors,
@@ -284,9 +285,9 @@ RunSummary run_steps(Session& session,
                              .clock = *session.clock,
                              .wait_at_gate = std::move(wait_at_gate)};
   Observers observers(live.observer(), options);
-  auto settings = runner_options(session, active_run, stops, **traffic, options);
-  if (lacks_probe) settings.pending_request = [] { return run::ControlRequest::pause; };
-  run::Runner runner(context, std::move(settings), journal, observers);
+  auto runner_settings = runner_options(session, active_run, stops, **traffic, options);
+  if (lacks_probe) runner_settings.pending_request = [] { return run::ControlRequest::pause; };
+  run::Runner runner(context, std::move(runner_settings), journal, observers);
   const auto outcome = execution.start(runner);
   live.end();
   active_run.store.clear_request(active_run.run);
@@ -296,8 +297,8 @@ RunSummary run_steps(Session& session,
   return result;
 }
 
-Result<ActiveRun> acquire_state_lock(const Globals& globals, const std::string& command) {
-  auto store = globals.store();
+Result<ActiveRun> acquire_state_lock(const Settings& settings, const std::string& command) {
+  auto store = settings.store();
   auto holder = fmt::format("natsctl {}, process {}", command, ::getpid());
   auto lock = TRY(store.lock({.description = holder, .run = ""}));
   return ActiveRun{
@@ -321,36 +322,27 @@ int exit_code_of(const Error& error) {
 std::optional<plan::Plan> load_plan_of_run(const run::RunStore& store, const run::RunState& state) {
   const auto text = base::read_file(store.plan_of(state.run));
   if (!text) {
-    print_error(text.error().what);
+    output::print_error(text.error().what);
     return std::nullopt;
   }
   base::Problems problems;
   auto plan = plan::parse_plan(state.plan_file, *text, problems);
   for (const auto& problem : problems)
-    print_error(problem.text());
+    output::print_error(problem.text());
   return plan;
-}
-
-void add_take_over_option(CLI::App& app, RunOptions& options) {
-  app.add_flag("--take-over",
-               options.take_over,
-               "Take over from an earlier run: its node leases, pending work, missing clients and "
-               "unverified streams");
-  // Hidden: for natsctl processes that a rehearsal starts.
-  app.add_flag("--await-acknowledgment", options.await_acknowledgment)->group("");
 }
 
 std::optional<base::nanoseconds> duration_option(const std::string& name, const std::string& text) {
   const auto duration = base::parse_duration(text);
   if (duration) return *duration;
-  print_error(fmt::format("{}: {}", name, duration.error().what));
+  output::print_error(fmt::format("{}: {}", name, duration.error().what));
   return std::nullopt;
 }
 
 RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions& options) {
-  auto active_run = acquire_state_lock(session.globals, new_run.command);
+  auto active_run = acquire_state_lock(session.settings, new_run.command);
   if (!active_run)
-    return {.exit_code = fail(active_run.error(), exit_code_of(active_run.error())),
+    return {.exit_code = output::fail(active_run.error(), exit_code_of(active_run.error())),
             .run = {},
             .events = {}};
   // Pins the checksum of the binary: the file may be replaced before the last node is upgraded.
@@ -371,7 +363,8 @@ RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions
   auto journal = create_journal();
   if (!journal) {
     remove_run(*active_run);
-    return {.exit_code = fail(journal.error(), run::kInternalError), .run = {}, .events = {}};
+    return {
+        .exit_code = output::fail(journal.error(), run::kInternalError), .run = {}, .events = {}};
   }
   const Start start = [&](run::Runner& runner) {
     return runner.begin(first_event(session, new_run, text));
@@ -392,15 +385,17 @@ RunSummary continue_run(Session& session,
                         const std::string& command,
                         const RunOptions& options,
                         const Start& start) {
-  auto active_run = acquire_state_lock(session.globals, command);
+  auto active_run = acquire_state_lock(session.settings, command);
   if (!active_run)
-    return {.exit_code = fail(active_run.error(), exit_code_of(active_run.error())),
+    return {.exit_code = output::fail(active_run.error(), exit_code_of(active_run.error())),
             .run = {},
             .events = {}};
   active_run->run = run;
   auto journal = run::Journal::reopen(active_run->store.journal_of(run), *session.clock);
   if (!journal)
-    return {.exit_code = fail(journal.error(), run::kManualIntervention), .run = run, .events = {}};
+    return {.exit_code = output::fail(journal.error(), run::kManualIntervention),
+            .run = run,
+            .events = {}};
   const auto steps = run::fold(journal->events()).steps;
   return run_steps(session, *active_run, *journal, {steps, start}, options);
 }
@@ -422,4 +417,4 @@ RunSummary handle_idle_run(Session& session,
   });
 }
 
-}  // namespace cli
+}  // namespace upgrade

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/session.h"
+#include "upgrade/session.h"
 
 #include "cluster/snapshot_summary.h"
 #include "gates/conditions.h"
+#include "output/console.h"
 #include "plan/plan_reader.h"
 #include "platform/make_executor.h"
 #include "playbook/playbook_reader.h"
 #include "release/complete_releases.h"
 
-namespace cli {
+namespace upgrade {
 
 namespace {
 
@@ -36,12 +37,12 @@ void override_auth(plan::Auth& auth, const plan::Auth& options) {
 
 }  // namespace
 
-Session::Session(const Globals& options, plan::Plan initial_plan)
-    : globals(options), clock(base::system_clock()), plan(std::move(initial_plan)) {
-  override_auth(plan.auth, globals.auth);
-  if (!globals.system.empty()) {
+Session::Session(const Settings& options, plan::Plan initial_plan)
+    : settings(options), clock(base::system_clock()), plan(std::move(initial_plan)) {
+  override_auth(plan.auth, settings.auth);
+  if (!settings.system.empty()) {
     if (!plan.system_auth) plan.system_auth.emplace();
-    override_auth(*plan.system_auth, globals.system);
+    override_auth(*plan.system_auth, settings.system);
   }
   poller = std::make_unique<cluster::Poller>(*clock, cluster::system_settings(plan));
   for (const auto& node : plan.nodes) {
@@ -62,15 +63,15 @@ plan::ClusterView Session::view() {
 
 bool Session::complete_releases() {
   const auto findings =
-      release::complete_releases(plan, poller->latest(), executors, download_options(globals));
+      release::complete_releases(plan, poller->latest(), executors, download_options(settings));
   for (const auto& finding : findings)
-    print_error(finding.sentence());
+    output::print_error(finding.sentence());
   return findings.empty();
 }
 
-release::DownloadOptions download_options(const Globals& globals) {
-  return {.on_progress = [](const std::string& text) { print_error(text); },
-          .stop = globals.graceful()};
+release::DownloadOptions download_options(const Settings& settings) {
+  return {.on_progress = [](const std::string& text) { output::print_error(text); },
+          .stop = settings.graceful()};
 }
 
 std::vector<std::string> Session::servers() const {
@@ -81,14 +82,14 @@ std::vector<std::string> Session::servers() const {
   return names;
 }
 
-std::unique_ptr<Session> Session::open(const Globals& globals, const std::string& plan_file) {
+std::unique_ptr<Session> Session::open(const Settings& settings, const std::string& plan_file) {
   base::Problems problems;
   auto plan = plan::read_plan(plan_file, problems);
   if (!plan) {
     print_problems(problems);
     return nullptr;
   }
-  return std::make_unique<Session>(globals, *std::move(plan));
+  return std::make_unique<Session>(settings, *std::move(plan));
 }
 
 std::optional<playbook::Playbook> load_playbook(const plan::Plan& plan,
@@ -102,4 +103,4 @@ std::optional<playbook::Playbook> load_playbook(const plan::Plan& plan,
   return playbook;
 }
 
-}  // namespace cli
+}  // namespace upgrade

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "cli/session.h"
+#include "upgrade/session.h"
 
 #include <functional>
 #include <memory>
@@ -11,7 +11,7 @@
 #include <thread>
 #include <vector>
 
-namespace cli {
+namespace upgrade {
 
 // The progress view that --output selects. Samples the cluster four times a second during its
 // lifetime.
@@ -43,7 +43,7 @@ class LiveView {
 // Threads: runs its own thread.
 class StopConditions {
  public:
-  StopConditions(const Globals& globals,
+  StopConditions(const Settings& settings,
                  base::Clock& clock,
                  std::optional<base::nanoseconds> time_limit,
                  std::function<bool()> has_request);
@@ -63,4 +63,4 @@ class StopConditions {
   std::jthread wait_thread_;
 };
 
-}  // namespace cli
+}  // namespace upgrade

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/result.h"
+
+#include <string>
+
+// The standard streams of natsctl.
+namespace output {
+
+// The formats of --output.
+enum class Output { text, jsonl, json };
+
+// Write one line to stdout or stderr; print() adds no newline. Terminal control characters are
+// escaped.
+void print_line(const std::string& line);
+void print_error(const std::string& line);
+void print(const std::string& text);
+
+// Prompts on the terminal. Returns 0 to continue, otherwise the exit code.
+int ask_to_confirm(const std::string& question);
+
+// Prints the error and returns `exit_code`.
+int fail(const base::Error& error, int exit_code);
+
+}  // namespace output

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "upgrade/control.h"
+
+#include "output/console.h"
+#include "plan/plan_reader.h"
+#include "run/control_request.h"
+#include "run/journal.h"
+#include "run/run_state.h"
+#include "upgrade/execute_run.h"
+
+#include <fmt/format.h>
+
+namespace upgrade {
+
+namespace {
+
+// Sends a control request to the natsctl process that executes the run.
+int send_request(const run::RunStore& store, const std::string& run, run::ControlRequest request) {
+  if (auto sent = store.send_request(run, request); !sent)
+    return output::fail(sent.error(), run::kInternalError);
+  switch (request) {
+    case run::ControlRequest::pause:
+      output::print_line(fmt::format(
+          "run {} will pause before the next node; resume it with: natsctl resume {}", run, run));
+      break;
+    case run::ControlRequest::abort:
+      output::print_line(fmt::format("run {} will abort before the next node", run));
+      break;
+    case run::ControlRequest::rollback:
+      output::print_line(fmt::format(
+          "run {} will roll back all upgraded nodes before it changes another one", run));
+      break;
+  }
+  return run::kSuccess;
+}
+
+}  // namespace
+
+int resume_run(const Settings& settings, const ControlOptions& options) {
+  if (!options.run_options.deadline.empty() &&
+      !duration_option("--deadline", options.run_options.deadline))
+    return run::kUsageError;
+  const auto store = settings.store();
+  const auto run = store.find(options.run);
+  if (!run) return output::fail(run.error(), run::kUsageError);
+  const auto events = run::load_journal(store.journal_of(*run));
+  if (!events) return output::fail(events.error(), run::kManualIntervention);
+  const auto state = run::fold(*events);
+  if (events->empty()) {
+    output::print_error(fmt::format(
+        "run {} stopped before its first step; start a new one with: natsctl upgrade", *run));
+    return run::kUsageError;
+  }
+  if (state.phase == run::Phase::finished) {
+    output::print_error(fmt::format("run {} has already finished: {}", *run, state.reason));
+    return state.exit_code == run::kSuccess ? run::kSuccess : run::kUsageError;
+  }
+  auto plan = load_plan_of_run(store, state);
+  if (!plan) return run::kUsageError;
+  Session session(settings, *std::move(plan));
+  session.complete_releases();  // if this fails, the releases that are staged already suffice
+  return resume(session, *run, options.run_options).exit_code;
+}
+
+int send_or_execute(const Settings& settings,
+                    const ControlOptions& options,
+                    run::ControlRequest request) {
+  const auto store = settings.store();
+  const auto run = store.find(options.run);
+  if (!run) return output::fail(run.error(), run::kUsageError);
+  const auto events = run::load_journal(store.journal_of(*run));
+  if (!events) return output::fail(events.error(), run::kManualIntervention);
+  const auto state = run::fold(*events);
+  const auto holder = store.holder();
+  const bool is_running = holder && holder->run == *run;
+  auto rejection = run::rejection_reason(request, state, is_running);
+  if (events->empty()) rejection = fmt::format("run {} stopped before its first step", *run);
+  if (rejection) {
+    output::print_error(*rejection);
+    return run::kUsageError;
+  }
+  if (is_running) return send_request(store, *run, request);
+  auto plan = load_plan_of_run(store, state);
+  if (!plan) return run::kUsageError;
+  Session session(settings, *std::move(plan));
+  session.complete_releases();  // needed only if the temporary node was removed
+  return handle_idle_run(session, *run, request, options.run_options).exit_code;
+}
+
+}  // namespace upgrade

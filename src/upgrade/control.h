@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "upgrade/execute_run.h"
+#include "upgrade/settings.h"
+
+#include <string>
+
+// Controls an existing run. The functions print their errors and return the exit code.
+namespace upgrade {
+
+struct ControlOptions {
+  std::string run;
+  RunOptions run_options;
+};
+
+// Continues a run that was paused, halted, interrupted or killed.
+int resume_run(const Settings& settings, const ControlOptions& options);
+
+// Sends the request to the natsctl process that executes the run. If there is none, this process
+// executes the request.
+int send_or_execute(const Settings& settings,
+                    const ControlOptions& options,
+                    run::ControlRequest request);
+
+}  // namespace upgrade

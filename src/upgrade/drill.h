@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "upgrade/settings.h"
+
+#include <string>
+#include <vector>
+
+// Finds the applications that would not survive the restart of their server.
+namespace upgrade {
+
+struct DrillOptions {
+  std::string plan;
+  std::vector<std::string> exclude;
+  std::string interval = "1s";
+  std::string timeout = "30s";
+  bool yes = false;
+  bool dry_run = false;
+};
+
+// Disconnects one connection of each application and prints how it came back. Returns the exit code.
+int run_drill(const Settings& settings, const DrillOptions& options);
+
+}  // namespace upgrade

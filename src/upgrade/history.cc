@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "upgrade/history.h"
+
+#include "output/console.h"
+#include "output/event_format.h"
+#include "output/reports.h"
+#include "output/table.h"
+#include "output/views.h"
+#include "run/journal.h"
+#include "run/run_state.h"
+#include "upgrade/settings.h"
+
+#include <variant>
+
+#include <fmt/format.h>
+
+namespace upgrade {
+
+namespace {
+
+using Events = std::vector<run::Event>;
+
+// Returns the events of the requested run, or an exit code.
+std::variant<Events, int> events_of(const Settings& settings, const std::string& run_id) {
+  const auto store = settings.store();
+  const auto run = store.find(run_id);
+  if (!run) return output::fail(run.error(), run::kUsageError);
+  auto events = run::load_journal(store.journal_of(*run));
+  if (!events) return output::fail(events.error(), run::kInternalError);
+  return *std::move(events);
+}
+
+std::vector<std::string> make_row(const run::RunStore& store, const std::string& run) {
+  const auto events = run::load_journal(store.journal_of(run));
+  if (!events) return {run, "", "", "", events.error().what};
+  if (events->empty()) return {run, "", "", "-", "stopped before its first step"};
+  const auto state = run::fold(*events);
+  const auto holder = state.exit_code ? std::nullopt : store.holder();
+  const bool is_running = holder && holder->run == run;
+  const auto done = fmt::format(
+      "{}/{}", state.steps.list.size() - state.remaining_steps().size(), state.steps.list.size());
+  return {run,
+          state.command,
+          done,
+          state.exit_code ? std::to_string(*state.exit_code) : "-",
+          state.exit_code ? output::describe_result(state)
+          : is_running    ? "running: " + holder->description
+                          : "natsctl was killed; resume the run with: natsctl resume " + run};
+}
+
+int write_to(const std::string& file, const std::string& text) {
+  if (auto written = base::write_file(file, text); !written)
+    return output::fail(written.error(), run::kInternalError);
+  return run::kSuccess;
+}
+
+}  // namespace
+
+int list_runs(const Settings& settings) {
+  const auto store = settings.store();
+  output::Table table;
+  table.heads = {"RUN", "COMMAND", "STEPS", "EXIT", "RESULT"};
+  for (const auto& run : store.runs())
+    table.rows.push_back(make_row(store, run));
+  if (settings.output == output::Output::text) {
+    const auto terminal = settings.terminal();
+    for (const auto& line : format_table(table, terminal))
+      output::print_line(line);
+    return run::kSuccess;
+  }
+  auto list = base::Json::array();
+  for (const auto& row : table.rows) {
+    auto json = base::Json::object();
+    for (std::size_t column = 0; column < row.size(); ++column)
+      json.set(table.heads[column], row[column]);
+    list.push(std::move(json));
+  }
+  output::print_line(base::Json::object({{"runs", std::move(list)}}).dump_pretty());
+  return run::kSuccess;
+}
+
+int show_report(const Settings& settings, const ReportOptions& options) {
+  const auto found = events_of(settings, options.run);
+  if (const auto* code = std::get_if<int>(&found)) return *code;
+  const auto& events = std::get<Events>(found);
+  int written = run::kSuccess;
+  if (!options.html.empty()) written = write_to(options.html, output::html_report(events));
+  if (!options.junit.empty()) {
+    const auto title = "upgrade of " + run::fold(events).cluster;
+    written = std::max(written, write_to(options.junit, output::junit_report(events, title)));
+  }
+  if (!options.html.empty() || !options.junit.empty()) return written;
+  if (settings.output == output::Output::text) {
+    output::print(output::text_report(events));
+  } else {
+    output::print_line(output::events_to_json(events).dump_pretty());
+  }
+  return run::kSuccess;
+}
+
+int show_journal(const Settings& settings, const ReportOptions& options) {
+  const auto found = events_of(settings, options.run);
+  if (const auto* code = std::get_if<int>(&found)) return *code;
+  const auto terminal = settings.terminal();
+  for (const auto& event : std::get<Events>(found)) {
+    if (settings.output != output::Output::text) {
+      output::print_line(to_json(event).dump());
+    } else if (const auto line = output::format_event(event, terminal)) {
+      output::print_line(*line);
+    }
+  }
+  return run::kSuccess;
+}
+
+}  // namespace upgrade

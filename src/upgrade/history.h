@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "upgrade/settings.h"
+
+#include <string>
+
+// Shows the runs of the state directory. The functions print their errors and return the exit code.
+namespace upgrade {
+
+struct ReportOptions {
+  std::string run;
+  std::string html;
+  std::string junit;
+};
+
+int list_runs(const Settings& settings);
+int show_report(const Settings& settings, const ReportOptions& options);
+int show_journal(const Settings& settings, const ReportOptions& options);
+
+}  // namespace upgrade

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "upgrade/move_clients.h"
+
+#include "base/text.h"
+#include "clients/client_balance.h"
+#include "output/console.h"
+#include "upgrade/execute_run.h"
+
+#include <fmt/format.h>
+
+namespace upgrade {
+
+namespace {
+
+int run_step(Session& session, playbook::Step step, const std::string& verified) {
+  NewRun new_run;
+  new_run.playbook = step.action;
+  new_run.command = step.action;
+  new_run.verified = verified;
+  new_run.steps.list = {std::move(step)};
+  return execute_run(session, new_run, {}).exit_code;
+}
+
+bool has_system_account(Session& session) {
+  session.poller->poll_now();
+  if (session.poller->system()) return true;
+  output::print_error(
+      "no system account access: set `system_auth` in the plan, or use --system-user or "
+      "--system-creds");
+  return false;
+}
+
+}  // namespace
+
+int drain_node(const Settings& settings, const MoveOptions& options) {
+  const auto session = Session::open(settings, options.plan);
+  if (!session) return run::kUsageError;
+  if (!session->plan.find(options.node)) {
+    output::print_error(fmt::format("node '{}' not found in {}; known nodes: {}",
+                                    options.node,
+                                    options.plan,
+                                    base::join(session->servers(), ", ")));
+    return run::kUsageError;
+  }
+  if (!has_system_account(*session)) return run::kRefused;
+  playbook::Step step{.id = options.node + "/drain",
+                      .action = "drain",
+                      .node = options.node,
+                      .args = {},
+                      .gate = {}};
+  return run_step(
+      *session, std::move(step), options.node + " drained; it still accepts new clients");
+}
+
+int rebalance_clients(const Settings& settings, const MoveOptions& options) {
+  const auto session = Session::open(settings, options.plan);
+  if (!session) return run::kUsageError;
+  if (!has_system_account(*session)) return run::kRefused;
+  playbook::Step step{.id = "cluster/rebalance-clients",
+                      .action = "rebalance-clients",
+                      .node = {},
+                      .args = {{"max_over_mean", fmt::format("{}", options.max_over_mean)}},
+                      .gate = {}};
+  const int code = run_step(*session, std::move(step), "clients rebalanced");
+  if (code != run::kSuccess) return code;
+  session->poller->poll_now();
+  bool all_balanced = true;
+  for (const auto& cluster : session->plan.clusters()) {
+    const auto load = clients::clients_by_node(*session->poller, session->plan, cluster);
+    if (!load) return output::fail(load.error(), run::kFailed);
+    output::print_line(clients::describe_load(*load));
+    const bool is_balanced =
+        clients::summarize_load(*load).max_over_mean() <= options.max_over_mean ||
+        !clients::imbalance_reason(*load, options.max_over_mean).empty();
+    all_balanced = all_balanced && is_balanced;
+  }
+  return all_balanced ? run::kSuccess : run::kFailed;
+}
+
+}  // namespace upgrade

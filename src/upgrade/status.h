@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "upgrade/settings.h"
+
+#include <string>
+
+// Prints the table of the servers, once or continuously.
+namespace upgrade {
+
+struct StatusOptions {
+  std::string plan;
+  bool watch = false;
+  std::string interval = "1s";
+};
+
+// Returns the exit code, which tells whether all nodes are healthy.
+int show_status(const Settings& settings, const StatusOptions& options);
+
+}  // namespace upgrade

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "plan/plan.h"
+#include "playbook/step.h"
+#include "upgrade/execute_run.h"
+#include "upgrade/settings.h"
+
+#include <string>
+#include <vector>
+
+// Manages the temporary node outside of an upgrade.
+namespace upgrade {
+
+struct TempNodeOptions {
+  std::string plan;
+  RunOptions run_options;
+};
+
+// Adds or removes the temporary node in a run of its own. Returns the exit code.
+int change_temp_node(const Settings& settings, const TempNodeOptions& options, bool add);
+
+// Returns the steps, between those that add and remove a temporary node which gives natsctl access
+// to the system account. The plan must have a temporary node.
+playbook::Steps with_access_node(const plan::Plan& plan, const std::vector<playbook::Step>& steps);
+
+}  // namespace upgrade
