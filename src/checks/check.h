@@ -12,6 +12,7 @@
 #include "playbook/step.h"
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,15 @@ enum class Occasion {
   before_run,       // `check`, `plan`, `upgrade` and `rehearse`
   before_node,      // directly before a node is changed, which may be days later
   before_rollback,  // `rollback`
+};
+
+// The last upgrade that has changed the plan's servers.
+struct PreviousRun {
+  std::string id;
+  std::string pending_work;  // "has not completed A"; empty: none
+  std::string node_in_progress;
+  bool is_repeated = false;  // it failed, and the plan has the same release
+  cluster::Baseline before;
 };
 
 // All that a check may look at. It is collected once for all checks.
@@ -49,6 +59,7 @@ struct Input {
   platform::Executors& executors;
   cluster::Poller* poller;
   base::Clock& clock;
+  std::optional<PreviousRun> previous_run = {};
 
   // Returns the state of the node's host; nullptr if it cannot be reached.
   const platform::Facts* host(const std::string& node) const {

@@ -2,6 +2,7 @@
 #include "checks/check_table.h"
 
 #include "base/contains.h"
+#include "checks/check_previous_run.h"
 #include "checks/check_streams.h"
 #include "checks/preflight.h"
 #include "platform/for_each_node_parallel.h"
@@ -54,6 +55,9 @@ const std::vector<Check>& check_table() {
       {[](const Input& in) { return legacy(check_hosts(in.plan, in.now, in.executors, in.configs, in.reloads_config() ? in.poller : nullptr)); }, live_cluster, {before_run}},
       {[](const Input& in) { return legacy(check_release(in.plan, in.executors)); }, live_cluster, {before_run}},
       {[](const Input& in) { return legacy(check_temp_node(in.plan, in.executors, in.configs)); }, live_cluster, {before_run}},
+
+      // Earlier runs
+      {check_previous_run, live_cluster, {before_run}},
   };
   return table;
 }
@@ -111,7 +115,8 @@ findings::Findings check_live_cluster(const CheckRequest& request, const LiveClu
                      .hosts = hosts,
                      .executors = live.executors,
                      .poller = &live.poller,
-                     .clock = live.clock});
+                     .clock = live.clock,
+                     .previous_run = live.previous_run});
 }
 
 }  // namespace

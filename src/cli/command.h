@@ -4,6 +4,7 @@
 #include "output/console.h"
 #include "run/exit_code.h"
 #include "upgrade/execute_run.h"
+#include "upgrade/review.h"
 #include "upgrade/session.h"
 #include "upgrade/settings.h"
 
@@ -34,12 +35,14 @@ struct Command {
   std::string summary;
   // Registers the options; the returned function outlives the call.
   std::function<Run(CLI::App&)> define;
+  bool has_accept_option = false;
 };
 
 const std::vector<Command>& command_table();
 
 // One function per command, grouped by source file.
 Command check_command();
+Command explain_command();
 Command plan_command();
 Command runbook_command();
 Command upgrade_command();
@@ -69,6 +72,9 @@ Command version_command();
 
 // Returns a check for CLI11 that accepts only these values.
 std::function<std::string(const std::string&)> one_of(std::vector<std::string> values);
+
+// Adds the argument PLAN and --playbook.
+void add_plan_options(CLI::App& app, upgrade::PlanFiles& files);
 
 // Adds --take-over to a command that changes nodes.
 void add_take_over_option(CLI::App& app, upgrade::RunOptions& options);

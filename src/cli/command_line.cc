@@ -3,8 +3,10 @@
 
 #include "base/build_info.h"
 #include "base/contains.h"
+#include "base/environment.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "upgrade/acceptance.h"
 
 #include <map>
 
@@ -129,6 +131,26 @@ void complete_globals(Globals& globals, const char* program) {
   base::log::set_trace(globals.log_level == "trace");
 }
 
+void add_accept_option(CLI::App& command, std::vector<std::string>& lists) {
+  command.add_option("--accept", lists, "Accept these risks, in addition to $NATSCTL_ACCEPT")
+      ->allow_extra_args(false)
+      ->type_name("ID[:SUBJECT],...");
+}
+
+// Adds the entries of comma-separated lists. Returns whether all their IDs are known.
+bool add_acceptances(Globals& globals,
+                     const std::vector<std::string>& lists,
+                     const std::string& origin) {
+  findings::Acceptances given;
+  for (const auto& item : base::split(base::join(lists, ","), ',')) {
+    const std::string entry(base::trim(item));
+    if (entry.empty()) continue;
+    given.add(entry);
+    globals.accept.add(entry);
+  }
+  return upgrade::has_known_ids(given, origin);
+}
+
 // Returns "natsctl drain NODE PLAN".
 std::string usage_of(const CLI::App& command) {
   auto usage = "natsctl " + command.get_name();
@@ -185,9 +207,11 @@ int run_command_line(int argc, char** argv, const upgrade::AdjustRun& adjust_run
   add_globals(app, globals);
   add_auth_options(app, globals);
   std::map<const CLI::App*, Run> handlers;
+  std::vector<std::string> accept_lists;
   for (const auto& command : command_table()) {
     auto* sub = app.add_subcommand(command.name, command.summary)->footer("");
     handlers[sub] = command.define(*sub);
+    if (command.has_accept_option) add_accept_option(*sub, accept_lists);
   }
   try {
     std::vector<const char*> words(argv, argv + argc);
@@ -205,7 +229,14 @@ int run_command_line(int argc, char** argv, const upgrade::AdjustRun& adjust_run
     return run::kUsageError;
   }
   complete_globals(globals, argv[0]);
-  return handlers.at(app.get_subcommands().front())(globals);
+  const auto* command = app.get_subcommands().front();
+  if (command->get_option_no_throw("--accept") != nullptr) {
+    const auto variable = base::environment_variable("NATSCTL_ACCEPT");
+    const bool is_variable_valid = add_acceptances(globals, {variable}, "NATSCTL_ACCEPT");
+    if (!add_acceptances(globals, accept_lists, "--accept") || !is_variable_valid)
+      return run::kUsageError;
+  }
+  return handlers.at(command)(globals);
 }
 
 }  // namespace cli

@@ -7,28 +7,39 @@
 
 namespace cli {
 
+namespace {
+
+// Marks a command that runs checks or gates, and so can meet a risk.
+Command with_accept(Command command) {
+  command.has_accept_option = true;
+  return command;
+}
+
+}  // namespace
+
 const std::vector<Command>& command_table() {
   // In the order in which help lists them.
   static const std::vector<Command> kTable = {
       discover_command(),
-      check_command(),
-      plan_command(),
-      rehearse_command(),
-      drill_command(),
-      upgrade_command(),
+      with_accept(check_command()),
+      explain_command(),
+      with_accept(plan_command()),
+      with_accept(rehearse_command()),
+      with_accept(drill_command()),
+      with_accept(upgrade_command()),
       status_command(),
       pause_command(),
-      resume_command(),
-      abort_command(),
-      rollback_command(),
+      with_accept(resume_command()),
+      with_accept(abort_command()),
+      with_accept(rollback_command()),
       runs_command(),
       report_command(),
       journal_command(),
       runbook_command(),
-      add_temp_node_command(),
-      remove_temp_node_command(),
-      drain_command(),
-      rebalance_command(),
+      with_accept(add_temp_node_command()),
+      with_accept(remove_temp_node_command()),
+      with_accept(drain_command()),
+      with_accept(rebalance_command()),
       up_command(),
       down_command(),
       sub_command(),
@@ -48,11 +59,17 @@ std::function<std::string(const std::string&)> one_of(std::vector<std::string> v
   };
 }
 
+void add_plan_options(CLI::App& app, upgrade::PlanFiles& files) {
+  app.add_option("PLAN", files.plan, "Path of the plan file")->required()->type_name("");
+  app.add_option(
+         "--playbook", files.playbook, "Name of a built-in playbook, or path of a playbook file")
+      ->type_name("NAME");
+}
+
 void add_take_over_option(CLI::App& app, upgrade::RunOptions& options) {
   app.add_flag("--take-over",
                options.take_over,
-               "Take over from an earlier run: its node leases, pending work, missing clients and "
-               "unverified streams");
+               "Take over the node leases of a natsctl that no longer runs");
   // Hidden: for natsctl processes that a rehearsal starts.
   app.add_flag("--await-acknowledgment", options.await_acknowledgment)->group("");
 }

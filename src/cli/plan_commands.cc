@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The check, plan and runbook commands. Read-only.
+// The check, explain, plan and runbook commands. Read-only.
 #include "actions/action_table.h"
 #include "base/text.h"
-#include "cli/checks.h"
+#include "cli/command.h"
 #include "gates/conditions.h"
-#include "playbook/render.h"
 #include "playbook/runbook.h"
+#include "upgrade/acceptance.h"
 
 #include <algorithm>
 
@@ -18,55 +18,7 @@ namespace cli {
 
 namespace {
 
-struct PlanOptions {
-  std::string plan;
-  std::string playbook;
-  std::string format = "text";
-};
-
-std::shared_ptr<PlanOptions> plan_options(CLI::App& app, bool with_playbook) {
-  auto options = std::make_shared<PlanOptions>();
-  app.add_option("PLAN", options->plan, "Path of the plan file")->required()->type_name("");
-  if (with_playbook) {
-    app.add_option("--playbook",
-                   options->playbook,
-                   "Name of a built-in playbook, or path of a playbook file")
-        ->type_name("NAME");
-  }
-  return options;
-}
-
-int check(const Globals& globals, const PlanOptions& options) {
-  const auto session = Session::open(globals, options.plan);
-  const auto playbook =
-      session ? upgrade::load_playbook(session->plan, options.playbook) : std::nullopt;
-  if (!playbook) return run::kUsageError;
-  return report_checks(globals, run_checks(*session, *playbook), session->plan.policy.accept);
-}
-
-int show_plan(const Globals& globals, const PlanOptions& options) {
-  const auto session = Session::open(globals, options.plan);
-  const auto playbook =
-      session ? upgrade::load_playbook(session->plan, options.playbook) : std::nullopt;
-  if (!playbook) return run::kUsageError;
-  const auto preview = playbook::make_preview(session->plan, *playbook, session->view());
-  const bool json = options.format == "json" ||
-                    (options.format == "text" && globals.output != output::Output::text);
-  std::string text;
-  if (json) {
-    text = playbook::to_json(session->plan, preview).dump_pretty() + "\n";
-  } else if (options.format == "markdown") {
-    text = playbook::to_markdown(session->plan, preview);
-  } else if (options.format == "dot") {
-    text = playbook::to_dot(session->plan, preview);
-  } else {
-    text = playbook::to_text(session->plan, preview);
-  }
-  print(text);
-  return run::kSuccess;
-}
-
-int show_runbook(const Globals& globals, const PlanOptions& options) {
+int show_runbook(const Globals& globals, const upgrade::PlanFiles& options) {
   const auto session = Session::open(globals, options.plan);
   const auto playbook =
       session ? upgrade::load_playbook(session->plan, options.playbook) : std::nullopt;
@@ -92,32 +44,39 @@ int show_runbook(const Globals& globals, const PlanOptions& options) {
   return run::kSuccess;
 }
 
+using PlanFunction = int (*)(const Globals&, const upgrade::PlanFiles&);
+
+Command command_for_plan(std::string name, std::string summary, PlanFunction function) {
+  return {std::move(name), std::move(summary), [function](CLI::App& app) -> Run {
+            auto files = std::make_shared<upgrade::PlanFiles>();
+            add_plan_options(app, *files);
+            return [function, files](const Globals& globals) { return function(globals, *files); };
+          }};
+}
+
 }  // namespace
 
 Command check_command() {
-  return {"check", "Run all preflight checks", [](CLI::App& app) -> Run {
-            auto options = plan_options(app, true);
-            return [options](const Globals& globals) { return check(globals, *options); };
-          }};
+  return command_for_plan("check", "Run all preflight checks", upgrade::check_plan);
 }
 
 Command plan_command() {
-  return {"plan",
-          "Preview the steps of an upgrade, their duration and the clients per server",
-          [](CLI::App& app) -> Run {
-            auto options = plan_options(app, true);
-            app.add_option(
-                   "-o,--format", options->format, "Output format: text, json, markdown or dot")
-                ->check(one_of({"text", "json", "markdown", "dot"}))
-                ->type_name("FORMAT");
-            return [options](const Globals& globals) { return show_plan(globals, *options); };
-          }};
+  return command_for_plan("plan",
+                          "Preview the steps of an upgrade, their duration and the findings",
+                          upgrade::show_plan);
 }
 
 Command runbook_command() {
-  return {"runbook", "Print the steps as Markdown, for manual execution", [](CLI::App& app) -> Run {
-            auto options = plan_options(app, true);
-            return [options](const Globals& globals) { return show_runbook(globals, *options); };
+  return command_for_plan(
+      "runbook", "Print the steps as Markdown, for manual execution", show_runbook);
+}
+
+Command explain_command() {
+  return {"explain", "Explain a finding", [](CLI::App& app) -> Run {
+            auto id = std::make_shared<std::string>();
+            app.add_option("ID", *id, "ID of the finding; without it, all IDs are listed")
+                ->type_name("");
+            return [id](const Globals& globals) { return upgrade::explain_finding(globals, *id); };
           }};
 }
 

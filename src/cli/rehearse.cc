@@ -2,7 +2,6 @@
 
 // The rehearse command: runs the compiled steps on a local sandbox cluster under traffic.
 #include "base/text.h"
-#include "cli/checks.h"
 #include "cli/command.h"
 #include "cli/fault_injection.h"
 #include "cluster/snapshot_summary.h"
@@ -412,7 +411,9 @@ int report_findings(const Globals& globals,
   for (const auto& finding : blocking)
     checks.push_back({.name = "preflight", .passed = false, .details = to_line(finding)});
   const upgrade::RunSummary rejected{
-      .exit_code = report_checks(globals, found, plan.policy.accept), .run = {}, .events = {}};
+      .exit_code = upgrade::print_verdict(globals, found, plan.policy.accept),
+      .run = {},
+      .events = {}};
   return write_reports(options, plan.cluster, {.run = rejected, .checks = checks});
 }
 
@@ -425,8 +426,8 @@ Input read_running_cluster(const Globals& globals, const RehearseOptions& option
   auto playbook = upgrade::load_playbook(session.plan, options.playbook);
   if (!playbook) return input;
   input.playbook = *std::move(playbook);
-  input.failed =
-      report_findings(globals, options, session.plan, run_checks(session, input.playbook));
+  input.failed = report_findings(
+      globals, options, session.plan, upgrade::review_cluster(session, input.playbook).findings);
   if (input.failed != run::kSuccess) return input;
   auto cluster = rehearsal::read_cluster(
       session.plan, *session.poller, session.poller->latest(), session.executors);

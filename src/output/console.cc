@@ -27,8 +27,12 @@ void print_error(const std::string& line) {
   std::fwrite(text.data(), 1, text.size(), stderr);
 }
 
+bool can_ask() {
+  return ::isatty(STDIN_FILENO) == 1;
+}
+
 int ask_to_confirm(const std::string& question) {
-  if (::isatty(STDIN_FILENO) != 1) {
+  if (!can_ask()) {
     print_error(
         "cannot ask for confirmation: stdin is not a terminal; pass --yes, or --dry-run to "
         "preview");

@@ -17,6 +17,9 @@ void print_line(const std::string& line);
 void print_error(const std::string& line);
 void print(const std::string& text);
 
+// Returns whether stdin is a terminal, at which an operator can answer.
+bool can_ask();
+
 // Prompts on the terminal. Returns 0 to continue, otherwise the exit code.
 int ask_to_confirm(const std::string& question);
 

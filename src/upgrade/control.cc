@@ -6,6 +6,7 @@
 #include "run/control_request.h"
 #include "run/journal.h"
 #include "run/run_state.h"
+#include "upgrade/acceptance.h"
 #include "upgrade/execute_run.h"
 
 #include <fmt/format.h>
@@ -56,7 +57,7 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
     return state.exit_code == run::kSuccess ? run::kSuccess : run::kUsageError;
   }
   auto plan = load_plan_of_run(store, state);
-  if (!plan) return run::kUsageError;
+  if (!plan || !add_acceptances_of_file(*plan, state)) return run::kUsageError;
   Session session(settings, *std::move(plan));
   session.complete_releases();  // if this fails, the releases that are staged already suffice
   return resume(session, *run, options.run_options).exit_code;
@@ -81,7 +82,7 @@ int send_or_execute(const Settings& settings,
   }
   if (is_running) return send_request(store, *run, request);
   auto plan = load_plan_of_run(store, state);
-  if (!plan) return run::kUsageError;
+  if (!plan || !add_acceptances_of_file(*plan, state)) return run::kUsageError;
   Session session(settings, *std::move(plan));
   session.complete_releases();  // needed only if the temporary node was removed
   return handle_idle_run(session, *run, request, options.run_options).exit_code;

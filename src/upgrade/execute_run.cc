@@ -219,6 +219,11 @@ void skip_commands(std::vector<actions::Action>& actions) {
   }
 }
 
+void skip_preflight(std::vector<actions::Action>& actions) {
+  std::ranges::find(actions, playbook::kPreflight, &actions::Action::name)->apply =
+      [](actions::Context&) { return Result<void>(); };
+}
+
 // The probe tries all servers and reports only the last one, so logins are checked separately.
 void report_probe_failure(Session& session, const Error& error) {
   std::vector<std::string> login_errors;
@@ -274,6 +279,7 @@ RunSummary run_steps(Session& session,
   gates::GateWaiter waiter(*session.clock, [&] { return session.poller->poll_now(); });
   auto actions = actions::action_table();
   if (options.is_rehearsal()) skip_commands(actions);
+  if (options.is_checked) skip_preflight(actions);
   run::WaitAtGate wait_at_gate = [&](const gates::GateRequest& request) {
     return waiter.wait(request).status(*request.step.gate);
   };

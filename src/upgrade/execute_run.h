@@ -24,10 +24,11 @@ struct NewRun {
 
 // Options of commands that execute steps.
 struct RunOptions {
-  std::string deadline;    // a duration; empty: none
-  bool take_over = false;  // take over the node leases of a natsctl that no longer runs
-  bool keeps_run = true;   // keep the run in the state directory after natsctl exits
-  std::string html;        // additional path of the HTML report; empty: only next to the journal
+  std::string deadline;     // a duration; empty: none
+  bool take_over = false;   // take over the node leases of a natsctl that no longer runs
+  bool is_checked = false;  // the checks have just passed, so the step `preflight` is skipped
+  bool keeps_run = true;    // keep the run in the state directory after natsctl exits
+  std::string html;         // additional path of the HTML report; empty: only next to the journal
   // Whether the run requires the plan's traffic probe. Abort and rollback continue without it,
   // so that a failing cluster can still be restored.
   enum class Traffic { required, optional } traffic = Traffic::required;

@@ -8,6 +8,7 @@
 #include "platform/make_executor.h"
 #include "playbook/playbook_reader.h"
 #include "release/complete_releases.h"
+#include "upgrade/acceptance.h"
 
 namespace upgrade {
 
@@ -44,6 +45,8 @@ Session::Session(const Settings& options, plan::Plan initial_plan)
     if (!plan.system_auth) plan.system_auth.emplace();
     override_auth(*plan.system_auth, settings.system);
   }
+  for (const auto& entry : settings.accept.entries)
+    plan.policy.accept.add(entry);
   poller = std::make_unique<cluster::Poller>(*clock, cluster::system_settings(plan));
   for (const auto& node : plan.nodes) {
     executors[node.name] = platform::make_executor(node);
@@ -89,6 +92,7 @@ std::unique_ptr<Session> Session::open(const Settings& settings, const std::stri
     print_problems(problems);
     return nullptr;
   }
+  if (!has_known_ids(plan->policy.accept, plan_file + ": policy.accept")) return nullptr;
   return std::make_unique<Session>(settings, *std::move(plan));
 }
 

@@ -26,8 +26,9 @@ struct Settings {
   run::fs::path state_dir;  // never empty
   // Path of the running natsctl binary, to find files installed next to it.
   run::fs::path program;
-  plan::Auth auth;    // from the command line; overrides the plan
-  plan::Auth system;  // same, for the system account
+  plan::Auth auth;               // from the command line; overrides the plan
+  plan::Auth system;             // same, for the system account
+  findings::Acceptances accept;  // from --accept and NATSCTL_ACCEPT
   const base::Interrupt* interrupt = nullptr;
   AdjustRun adjust_run = nullptr;  // never set in natsctl itself
 

@@ -1,1 +1,1 @@
-tests(base_tests DEPENDS base)
+tests(base_tests DEPENDS base net test_support)

@@ -5,6 +5,7 @@
 #include "run/run_state.h"
 #include "tests/e2e/kills.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 
 #include <algorithm>
 #include <csignal>
@@ -57,10 +58,12 @@ TEST_CASE("a repeated upgrade does not replace a run that has yet to verify a no
   testbed.kill_at("");
   const auto again = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CAPTURE(again.text);
-  CHECK(again.exit_code == 8);
-  CHECK(again.has("has not completed A; continue it with `natsctl resume"));
+  CHECK(again.exit_code == 3);
   const auto first = testbed.newest_run().filename().string();
-  CHECK(testbed.natsctl({"upgrade", "--yes", "--take-over", testbed.plan()}).exit_code == 0);
+  CHECK(support::finds(again.text, "unfinished-run", first));
+  CHECK(testbed.natsctl({"upgrade", "--yes", "--take-over", testbed.plan()}).exit_code == 3);
+  CHECK(testbed.natsctl({"upgrade", "--yes", "--accept", "unfinished-run", testbed.plan()})
+            .exit_code == 0);
   CHECK(testbed.natsctl({"abort", first}).has("has already finished: taken over by"));
   CHECK(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 0);
 }

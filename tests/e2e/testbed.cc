@@ -242,6 +242,12 @@ CommandOutput Testbed::natsctl(const std::vector<std::string>& words) const {
   return start_natsctl(words)->wait();
 }
 
+support::TerminalProcess Testbed::natsctl_on_terminal(std::vector<std::string> words) const {
+  words.insert(words.begin(),
+               {support::in_build("natsctl"), "--state-dir", dir_ / "natsctl-state"});
+  return support::TerminalProcess(std::move(words));
+}
+
 void Testbed::up() const {
   const auto output = natsctl({"up", before()});
   if (output.exit_code != 0) throw std::runtime_error("natsctl up: " + output.text);

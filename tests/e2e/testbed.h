@@ -5,6 +5,7 @@
 #include "platform/node_lease.h"
 #include "tests/support/server_process.h"
 #include "tests/support/temp_dir.h"
+#include "tests/support/terminal_process.h"
 
 #include <filesystem>
 #include <functional>
@@ -85,6 +86,7 @@ class Testbed {
 
   CommandOutput natsctl(const std::vector<std::string>& words) const;
   std::unique_ptr<NatsctlProcess> start_natsctl(const std::vector<std::string>& words) const;
+  support::TerminalProcess natsctl_on_terminal(std::vector<std::string> words) const;
 
   // Returns whether both the output and the report of the newest run contain the words.
   bool is_reported(const CommandOutput& result, const std::string& words) const {

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "upgrade/previous_run.h"
+
+#include "run/journal.h"
+#include "run/rollback_steps.h"
+#include "upgrade/execute_run.h"
+
+#include <algorithm>
+
+namespace upgrade {
+
+namespace {
+
+bool share_a_server(const plan::Plan& one, const plan::Plan& other) {
+  return std::ranges::any_of(one.nodes, [&](const plan::Node& node) {
+    const auto* same = other.find(node.name);
+    return same != nullptr && same->client == node.client;
+  });
+}
+
+}  // namespace
+
+bool has_taken_effect(const run::RunState& state) {
+  return run::changed_the_cluster(state) || state.exit_code == run::kSuccess;
+}
+
+std::optional<run::RunState> find_previous_run(const run::RunStore& store, const plan::Plan& plan) {
+  const auto runs = store.runs();
+  if (runs.empty() || store.holder()) return {};
+  for (auto id = runs.rbegin(); id != runs.rend(); ++id) {
+    const auto events = run::load_journal(store.journal_of(*id));
+    if (!events) continue;  // it cannot be resumed
+    auto state = run::fold(*events);
+    if (state.command != "upgrade" || !has_taken_effect(state)) continue;
+    const auto previous = load_plan_of_run(store, state);
+    if (previous && !share_a_server(plan, *previous)) continue;
+    return state;
+  }
+  return {};
+}
+
+checks::PreviousRun describe_for_checks(const run::RunState& previous, const plan::Plan& plan) {
+  return {.id = previous.run,
+          .pending_work = run::pending_work(previous),
+          .node_in_progress = previous.node_in_progress(),
+          .is_repeated =
+              previous.exit_code != run::kSuccess && previous.release == plan.release.version,
+          .before = previous.before};
+}
+
+base::Result<void> abandon_run(const Session& session,
+                               const std::string& run,
+                               const std::string& successor) {
+  const auto store = session.settings.store();
+  const auto lock = TRY(store.lock({.description = "natsctl upgrade", .run = run}));
+  auto journal = TRY(run::Journal::reopen(store.journal_of(run), *session.clock));
+  TRY(journal.append({.kind = run::EventKind::run_finished,
+                      .text = "taken over by run " + successor,
+                      .data = base::Json::object({{"exit_code", run::kAborted}})}));
+  return {};
+}
+
+}  // namespace upgrade
