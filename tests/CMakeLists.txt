@@ -57,6 +57,6 @@ foreach(directory base nats findings rules plan playbook net platform cluster pr
 endforeach()
 
 # Tests of whole programs.
-foreach(directory fuzz protocol faults e2e bench lab containers kubernetes)
+foreach(directory docs fuzz protocol faults e2e bench lab containers kubernetes)
   add_subdirectory(${directory})
 endforeach()
