@@ -4,8 +4,6 @@
 #include "actions/server.h"
 #include "release/complete_releases.h"
 
-#include <fmt/core.h>
-
 // activate-release and its recovery: selects the staged binary for the node's next start. Atomic.
 namespace actions {
 
@@ -40,25 +38,12 @@ base::Result<void> revert(Context& context) {
 
 std::vector<std::string> activation_commands(const plan::Plan& plan, const playbook::Step& step) {
   const auto* node = manual_node(plan, step);
-  if (!node) return {};
-  if (node->executor.is_pod())
-    return {manual_image_query(*node) + "   # " + plan.release_of(*node).image};
-  return {manual_activate(plan.release.version, *node)};
+  return node ? runbook_of(plan, *node)->activate() : Lines();
 }
 
 std::vector<std::string> revert_commands(const plan::Plan& plan, const playbook::Step& step) {
   const auto* node = manual_node(plan, step);
-  if (!node) return {};
-  if (node->executor.is_pod())
-    return {manual_template_change(*node, "THE FORMER IMAGE"), manual_signal(*node, "USR2")};
-  if (const auto& spec = node->executor; spec.is_container()) {
-    const auto name = quoted(spec.container);
-    if (!spec.service.empty()) return {manual_activate("version to upgrade from", *node)};
-    return {fmt::format(
-        "{0} rm {1} && {0} rename {1}.natsctl-previous {1}", engine_command(spec), name)};
-  }
-  return {manual_activate(
-      "$(basename $(readlink " + quoted((node->executor.dir / "previous").string()) + "))", *node)};
+  return node ? runbook_of(plan, *node)->revert() : Lines();
 }
 
 }  // namespace

@@ -155,11 +155,7 @@ base::Result<void> apply(Context& context) {
 std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook::Step& step) {
   const auto* node = manual_node(plan, step);
   if (!node) return {};
-  Lines lines;
-  // A deleted Pod is recreated immediately, so its template must have the new release before.
-  if (node->executor.is_pod())
-    lines.push_back(manual_template_change(*node, plan.release_of(*node).image));
-  lines.push_back(manual_signal(*node, "USR2"));
+  auto lines = runbook_of(plan, *node)->drain();
   lines.push_back(fmt::format("{}   # until the connection is refused; at most {}",
                               curl(*node, "/connz"),
                               base::format_duration(drain_limit(plan, *node))));

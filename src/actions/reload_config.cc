@@ -104,7 +104,7 @@ Result<void> apply(Context& context) {
 std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook::Step& step) {
   const auto* node = manual_node(plan, step);
   if (!node) return {};
-  return {manual_signal(*node, "HUP"),
+  return {runbook_of(plan, *node)->signal(platform::Signal::reload),
           curl(*node, "/varz") +
               "   # config_load_time is updated, or the log names what requires a restart"};
 }

@@ -27,7 +27,7 @@ Lines manual_preflight(const plan::Plan& plan, const playbook::Step&) {
   for (const auto& node : plan.nodes) {
     lines.push_back(curl(node, "/varz") + "   # server_name " + node.name);
     lines.push_back(curl(node, "/routez") + "   # a route to every other node");
-    if (!node.config.empty()) lines.push_back(manual_config_test(plan.release_of(node), node));
+    if (!node.config.empty()) lines.push_back(runbook_of(plan, node)->test_config());
   }
   return lines;
 }

@@ -6,6 +6,7 @@
 #include "config/server_config.h"
 #include "plan/lame_duck_settings.h"
 #include "platform/last_output.h"
+#include "platform/platform.h"
 
 #include <fmt/core.h>
 
@@ -125,15 +126,6 @@ Result<void> wait_for_exit(Context& context,
   }
 }
 
-bool refuses_clients(const plan::Node& node, const nats::Varz& varz, const platform::Facts& facts) {
-  const bool is_image = node.executor.runs_image();
-  if (is_image && !facts.running) return false;
-  // A server that natsctl has not adopted is found by its client port only.
-  const auto& ports = facts.running ? facts.running->listens : facts.busy_ports;
-  const auto port = is_image ? node.client.port : varz.port;
-  return std::find(ports.begin(), ports.end(), port) == ports.end();
-}
-
 Result<void> confirm_stop(Context& context) {
   auto confirmed = context.wait_until_dispensable();
   context.changed_nothing = !confirmed;
@@ -142,7 +134,7 @@ Result<void> confirm_stop(Context& context) {
 
 Result<void> start_and_wait(Context& context, const plan::Node& node) {
   auto* executor = TRY(executor_of(context, node.name));
-  const auto id = TRY(executor->start({server_args(node)}));
+  const auto id = TRY(executor->start(platform::start_spec(node)));
   context.report_progress(fmt::format("{}: started (process {})", node.name, id.pid));
   context.poller.add(node);
   const auto started = context.clock.now();
@@ -207,13 +199,6 @@ Result<void> adopt(Context& context, const plan::Node& node) {
   }
   context.facts.reset();
   return executor->adopt(sample->varz->version);
-}
-
-std::vector<std::string> server_args(const plan::Node& node) {
-  std::vector<std::string> args;
-  if (!node.config.empty()) args = {"-c", node.config.string()};
-  args.insert(args.end(), node.args.begin(), node.args.end());
-  return args;
 }
 
 base::nanoseconds drain_limit(const plan::Plan& plan, const plan::Node& node) {

@@ -25,10 +25,6 @@ base::Result<platform::Facts> facts_of(Context& context, const plan::Node& node)
 // ErrorCode::refused: a mismatch, which the message describes.
 base::Result<platform::RunningServer> verified_server(Context& context, const plan::Node& node);
 
-// Returns whether the server that reported `varz` does not accept clients: it is in lame duck mode
-// or starting.
-bool refuses_clients(const plan::Node& node, const nats::Varz& varz, const platform::Facts& facts);
-
 // Checks again that the cluster can do without the node's server. Must be called directly before
 // the first signal that stops it: since the gate before the step, another server may have failed,
 // or a stream may have been created on this one. After an error the server must keep running.
@@ -60,9 +56,6 @@ base::Result<void> restart(Context& context, const plan::Node& node);
 // Puts the running server under natsctl's management, so that its release can be restored. Does
 // nothing if no server is running.
 base::Result<void> adopt(Context& context, const plan::Node& node);
-
-// "-c", "conf/a.conf", and the additional arguments of the plan.
-std::vector<std::string> server_args(const plan::Node& node);
 
 // Returns the max duration of the node's lame duck mode: the larger of the plan's duration and the
 // server's own. The latter is nats-server's default if the config does not set it or cannot be

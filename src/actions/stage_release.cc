@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "checks/preflight.h"
 #include "platform/for_each_node_parallel.h"
+#include "platform/platform.h"
 #include "release/complete_releases.h"
 
 #include <mutex>
@@ -56,7 +57,7 @@ base::Result<void> stage_and_test(Context& context, const plan::Node& node) {
   const auto& release = context.plan.release_of(node);
   if (auto staged = release::stage(*executor, release, node); !staged)
     return std::move(staged).error().in(node.name);
-  if (!node.executor.has_own_files()) return {};  // tested by preflight
+  if (!platform::traits_of(node.executor).has_foreign_paths) return {};  // tested by preflight
   const auto binary = TRY(executor->program(release.version));
   const auto config_problem = checks::config_error(executor, node, binary, release.version);
   if (config_problem.empty()) return {};
@@ -88,7 +89,7 @@ base::Result<void> apply(Context& context) {
 std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook::Step& step) {
   Lines lines;
   for (const auto* node : nodes_of(plan, step)) {
-    for (auto& line : manual_stage(plan.release_of(*node), *node))
+    for (auto& line : runbook_of(plan, *node)->stage())
       lines.push_back(std::move(line));
   }
   return lines;

@@ -33,9 +33,10 @@ void report_follow_ups(Context& context) {
 std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook::Step& step) {
   const auto* node = manual_node(plan, step);
   if (!node) return {};
-  return {manual_start(plan, *node),
-          curl(*node, "/varz") + "   # version " + plan.release.version,
-          curl(*node, "/healthz") + "   # {\"status\":\"ok\"}"};
+  auto lines = runbook_of(plan, *node)->start();
+  lines.push_back(curl(*node, "/varz") + "   # version " + plan.release.version);
+  lines.push_back(curl(*node, "/healthz") + "   # {\"status\":\"ok\"}");
+  return lines;
 }
 
 }  // namespace

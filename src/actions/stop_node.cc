@@ -40,7 +40,8 @@ base::Result<void> apply(Context& context) {
 std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook::Step& step) {
   const auto* node = manual_node(plan, step);
   if (!node) return {};
-  return {manual_signal(*node, "INT") + "   # not needed if it has already exited"};
+  return {runbook_of(plan, *node)->signal(platform::Signal::interrupt) +
+          "   # not needed if it has already exited"};
 }
 
 }  // namespace

@@ -5,12 +5,13 @@
 #include "actions/reconnects.h"
 #include "actions/server.h"
 #include "base/text.h"
-#include "checks/binary_version.h"
 #include "checks/preflight.h"
 #include "cluster/temp_node_access.h"
 #include "config/server_config.h"
 #include "config/temp_node_config.h"
+#include "platform/platform.h"
 #include "playbook/playbook.h"
+#include "release/binary_version.h"
 #include "release/complete_releases.h"
 
 #include <fmt/core.h>
@@ -73,7 +74,7 @@ Result<void> run_on_host(platform::Executor& executor, const std::vector<std::st
 Result<void> write_config(platform::Executor& executor,
                           const plan::Node& node,
                           const std::string& config) {
-  if (!node.executor.is_pod())
+  if (!platform::traits_of(node.executor).has_read_only_directory)
     TRY(run_on_host(executor, {"chmod", "700", node.executor.dir.string()}));
   return executor.write_file(node.config, config, true);
 }
@@ -98,11 +99,12 @@ Result<void> add(Context& context) {
   const auto config = TRY(playbook::is_access_only(context.step)
                               ? config::write_access_config(context.plan, configs)
                               : config::write_temp_config(context.plan, configs));
-  const auto release = TRY(checks::release_of_temp(context.plan));
+  const auto release = TRY(release::release_of_temp(context.plan));
   TRY(stage_replacing_other(*executor, release, node));
   TRY(executor->activate(release.version));
-  // Removes leftovers. The Secret of a Pod also has its active release, and is only overwritten.
-  if (!node.executor.is_pod()) TRY(config::remove_temp_config(*executor, *temp));
+  // Removes leftovers. A mounted directory also holds the active release, and is only overwritten.
+  if (!platform::traits_of(node.executor).has_read_only_directory)
+    TRY(config::remove_temp_config(*executor, *temp));
   TRY(write_config(*executor, node, config));
   TRY(start_and_wait(context, node));
   if (playbook::is_access_only(context.step)) note_missing_access(context);
@@ -157,31 +159,36 @@ Lines config_commands(const plan::Plan& plan, const plan::Node& node) {
   std::string routes;
   for (const auto* member : plan.nodes_of_cluster(plan.cluster_of(node.name)))
     routes += (routes.empty() ? "" : ", ") + ("nats-route://" + member->route.text());
-  const bool in_pod = node.executor.is_pod();
-  const auto file = quoted(in_pod ? node.config.filename().string() : node.config.string());
+  const auto traits = platform::traits_of(node.executor);
+  // The file for a read-only directory is edited on this host first.
+  const bool is_uploaded = traits.has_read_only_directory;
+  const auto file = quoted(is_uploaded ? node.config.filename().string() : node.config.string());
   const auto listen_address = [&](const plan::Address& address) {
-    return in_pod ? plan::Address{"0.0.0.0", address.port}.text() : address.text();
+    return traits.has_ephemeral_address ? plan::Address{"0.0.0.0", address.port}.text()
+                                        : address.text();
   };
   const auto advertise_setting = [&](const char* key, const plan::Address& address) {
-    return in_pod ? fmt::format(", {}: {}", key, address.text()) : std::string();
+    return traits.has_ephemeral_address ? fmt::format(", {}: {}", key, address.text())
+                                        : std::string();
   };
-  return {fmt::format("install -m 0600 {} {}",
-                      quoted(model && !model->config.empty() && !in_pod ? model->config.string()
-                                                                        : "/dev/null"),
-                      file),
-          fmt::format("$EDITOR {}   # {}server_name: {}, listen: {}{}{}; cluster: listen: {}{}, "
-                      "routes: [ {} ];",
-                      file,
-                      in_pod ? fmt::format("the config of {}; ", plan.temp_node->copy_from) : "",
-                      node.name,
-                      listen_address(node.client),
-                      advertise_setting("client_advertise", node.client),
-                      node.monitor ? ", http: " + listen_address(node.monitor) : "",
-                      listen_address(node.route),
-                      advertise_setting("advertise", node.route),
-                      routes),
-          "              # no jetstream, store_dir, pid_file, log_file, leafnodes, websocket, "
-          "mqtt; a gateway block needs its own listen, a resolver its own dir"};
+  return {
+      fmt::format("install -m 0600 {} {}",
+                  quoted(model && !model->config.empty() && !is_uploaded ? model->config.string()
+                                                                         : "/dev/null"),
+                  file),
+      fmt::format("$EDITOR {}   # {}server_name: {}, listen: {}{}{}; cluster: listen: {}{}, "
+                  "routes: [ {} ];",
+                  file,
+                  is_uploaded ? fmt::format("the config of {}; ", plan.temp_node->copy_from) : "",
+                  node.name,
+                  listen_address(node.client),
+                  advertise_setting("client_advertise", node.client),
+                  node.monitor ? ", http: " + listen_address(node.monitor) : "",
+                  listen_address(node.route),
+                  advertise_setting("advertise", node.route),
+                  routes),
+      "              # no jetstream, store_dir, pid_file, log_file, leafnodes, websocket, "
+      "mqtt; a gateway block needs its own listen, a resolver its own dir"};
 }
 
 constexpr const char* kAccessNote =
@@ -190,18 +197,18 @@ constexpr const char* kAccessNote =
 std::vector<std::string> add_commands(const plan::Plan& plan, const playbook::Step& step) {
   if (!plan.temp_node) return {};
   const auto node = as_started(*plan.temp_node);
-  const bool in_pod = node.executor.is_pod();
-  const auto release = checks::release_of_temp(plan);
+  const auto release = release::release_of_temp(plan);
+  const auto runbook = platform::make_runbook(
+      node, release ? *release : plan::Release{"VERSION", plan.temp_node->binary, ""});
   Lines lines;
   const auto append = [&](const Lines& more) {
     lines.insert(lines.end(), more.begin(), more.end());
   };
-  if (release) append(manual_stage(*release, node));
-  if (release && !in_pod) lines.push_back(manual_activate(release->version, node));
+  append(runbook->stage());
+  append(runbook->activate());
   append(config_commands(plan, node));
   if (playbook::is_access_only(step)) lines.emplace_back(kAccessNote);
-  if (in_pod && release) append(manual_temporary_pod(*release, node));
-  if (!in_pod) lines.push_back(manual_start(plan, node));
+  append(runbook->start());
   lines.push_back(curl(node, "/routez") +
                   fmt::format("   # {} distinct remote_id",
                               plan.nodes_of_cluster(plan.cluster_of(node.name)).size()));
@@ -210,11 +217,7 @@ std::vector<std::string> add_commands(const plan::Plan& plan, const playbook::St
 
 std::vector<std::string> remove_commands(const plan::Plan& plan, const playbook::Step&) {
   if (!plan.temp_node) return {};
-  const auto node = as_started(*plan.temp_node);
-  if (node.executor.is_pod()) return manual_temporary_pod_removal(node);
-  return {manual_signal(node, "USR2"),
-          curl(node, "/connz") + "   # until the connection is refused",
-          "rm -rf " + quoted(node.executor.dir.string())};
+  return runbook_of(plan, as_started(*plan.temp_node))->remove();
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include "checks/config_digest.h"
 #include "config/server_config.h"
 #include "config/server_settings.h"
+#include "platform/platform.h"
 
 #include <algorithm>
 
@@ -174,7 +175,7 @@ class CertificateCheck {
       return net::served_tls(node_.client, client_handshake(listener.tls));
     const auto bound =
         nats::HostPort::parse(config::settings_in(config_)[listener.key + ".listen"], 0);
-    if (!bound || bound->port == 0 || node_.executor.runs_image())
+    if (!bound || bound->port == 0 || platform::traits_of(node_.executor).has_own_network)
       return base::Error(base::ErrorCode::not_found,
                          fmt::format("the address of its {} port is unknown", listener.key));
     const bool is_wildcard = bound->host == "0.0.0.0" || bound->host == "::";

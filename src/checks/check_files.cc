@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "config/server_config.h"
+#include "platform/platform.h"
 
 #include <fmt/core.h>
 
@@ -45,8 +46,7 @@ std::vector<Finding> check_directories(const plan::Node& node,
                                        const nats::ConfigValue& config) {
   std::vector<Finding> findings;
   // Engines, units and start commands may mount or create directories.
-  const auto& settings = node.executor;
-  if (settings.runs_image() || !settings.service.empty() || !settings.start.empty()) return {};
+  if (platform::traits_of(node.executor).is_supervised) return {};
   for (const auto* key : {"log_file", "logfile", "pid_file", "pidfile"}) {
     const auto file = text_at(config, key);
     if (file.empty()) continue;

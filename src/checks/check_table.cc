@@ -4,6 +4,7 @@
 #include "base/contains.h"
 #include "checks/check_previous_run.h"
 #include "checks/check_streams.h"
+#include "checks/host_checks.h"
 #include "checks/preflight.h"
 #include "platform/for_each_node_parallel.h"
 #include "release/complete_releases.h"
@@ -52,9 +53,16 @@ const std::vector<Check>& check_table() {
       {[](const Input& in) { return legacy(check_next_config(in.plan, in.nodes.front()->name, in.executors, in.steps, *in.poller)); }, live_cluster, {before_node}},
 
       // Hosts
+      {check_host_access, live_cluster, {before_run, before_node}},
+      {check_processes, live_cluster, {before_run}},
+      {check_disk_space, live_cluster, {before_run}},
+      {check_platforms, live_cluster, {before_run}},
+      {check_drain_time, live_cluster, {before_run}},
+      {check_new_addresses, live_cluster, {before_run}},
+      {check_binary, live_cluster, {before_run}},
+      {check_temp_node, live_cluster, {before_run}},
       {[](const Input& in) { return legacy(check_hosts(in.plan, in.now, in.executors, in.configs, in.reloads_config() ? in.poller : nullptr)); }, live_cluster, {before_run}},
       {[](const Input& in) { return legacy(check_release(in.plan, in.executors)); }, live_cluster, {before_run}},
-      {[](const Input& in) { return legacy(check_temp_node(in.plan, in.executors, in.configs)); }, live_cluster, {before_run}},
 
       // Earlier runs
       {check_previous_run, live_cluster, {before_run}},
@@ -126,7 +134,7 @@ findings::Findings check_before_run(plan::Plan& plan,
                                     const cluster::Snapshot& now,
                                     const LiveCluster& live,
                                     const release::DownloadOptions& download) {
-  auto found = legacy(release::complete_releases(plan, now, live.executors, download));
+  auto found = release::complete_releases(plan, now, live.executors, download);
   std::vector<const plan::Node*> members;
   for (const auto& node : plan.nodes)
     members.push_back(&node);

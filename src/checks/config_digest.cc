@@ -5,6 +5,7 @@
 #include "checks/loaded_config.h"
 #include "config/server_args.h"
 #include "config/server_config.h"
+#include "platform/platform.h"
 
 #include <optional>
 #include <set>
@@ -70,7 +71,8 @@ std::optional<std::set<std::string>> find_modified_files(platform::Executor& exe
   if (const auto digests = digests_of(executor, node, varz))
     return digests->file == digests->server ? std::set<std::string>() : files;
   if (varz.config_load_time == base::WallTime()) return std::nullopt;
-  if (!node.executor.runs_image() && runs_other_file(executor, node)) return files;
+  if (!platform::traits_of(node.executor).uses_images && runs_other_file(executor, node))
+    return files;
   std::optional<std::set<std::string>> modified;
   for (const auto& file : files) {
     const auto time = executor.change_time(file);

@@ -117,11 +117,6 @@ std::vector<Finding> check_hosts(const plan::Plan& plan,
                                  const config::ServerConfigs& configs,
                                  const cluster::Poller* poller = nullptr);
 
-// Checks that the disk of the node's directory has room for the releases.
-std::optional<Finding> check_free_space(const plan::Plan& plan,
-                                        const plan::Node& node,
-                                        std::uint64_t free_bytes);
-
 // Checks that the node's JetStream data is stored outside its container or Pod. Pure.
 std::vector<Finding> check_store(const plan::Plan& plan,
                                  const plan::Node& node,
@@ -181,11 +176,5 @@ std::string find_late_incompatibility(const plan::Plan& plan,
                                       const playbook::Steps& steps,
                                       const cluster::Snapshot& now,
                                       const cluster::Baseline& before);
-
-// Checks that the temporary node's ports are free, that its binary runs, and that its config can be
-// created.
-std::vector<Finding> check_temp_node(const plan::Plan& plan,
-                                     Executors& executors,
-                                     const config::ServerConfigs& configs);
 
 }  // namespace checks

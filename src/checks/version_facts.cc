@@ -5,6 +5,7 @@
 #include "config/server_config.h"
 #include "nats/version.h"
 #include "platform/for_each_node_parallel.h"
+#include "platform/platform.h"
 
 #include <algorithm>
 #include <iterator>
@@ -117,7 +118,8 @@ bool may_have_clients(const plan::Plan& plan, const cluster::Snapshot& now) {
 rules::ServerFacts server_of(const plan::Node& node,
                              const cluster::Sample* sample,
                              const config::ServerConfigs& configs) {
-  rules::ServerFacts server{.name = node.name, .has_unit = !node.executor.service.empty()};
+  rules::ServerFacts server{.name = node.name,
+                            .has_unit = platform::traits_of(node.executor).has_unit};
   if (const auto at = configs.find(node.name); at != configs.end() && at->second)
     server.config = *at->second;
   if (!sample || !sample->varz) return server;

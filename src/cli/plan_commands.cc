@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "cli/command.h"
 #include "gates/conditions.h"
+#include "platform/runbook.h"
 #include "playbook/runbook.h"
 #include "upgrade/acceptance.h"
 
@@ -12,7 +13,6 @@
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
-#include <unistd.h>
 
 namespace cli {
 
@@ -30,16 +30,8 @@ int show_runbook(const Globals& globals, const upgrade::PlanFiles& options) {
   const auto preview = playbook::make_preview(session->plan, *playbook, session->view());
   if (!session->complete_releases()) return run::kRefused;
   auto plan = session->plan;
-  for (auto& node : plan.nodes) {
-    auto& spec = node.executor;
-    if (spec.runs_image() || !spec.service.empty() || !spec.start.empty()) continue;
-    const auto context = session->executors.at(node.name)->context();
-    if (!context) continue;  // reported by the cluster check
-    const auto remote_user = spec.sudo ? "" : context->attribute("user");
-    const auto user = spec.is_remote() ? remote_user : std::to_string(::geteuid());
-    spec.launcher = platform::manual_launch_command(*context, spec.dir / "environ", user);
-    if (const auto file = context->output_file(1)) spec.log = file->path;
-  }
+  for (auto& node : plan.nodes)
+    platform::add_launcher(node, *session->executors.at(node.name));
   print(playbook::to_runbook(plan, *playbook, preview, gates::condition_words(), manual_commands));
   return run::kSuccess;
 }

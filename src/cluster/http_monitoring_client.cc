@@ -2,6 +2,7 @@
 #include "cluster/http_monitoring_client.h"
 
 #include "net/http_client.h"
+#include "platform/platform.h"
 
 #include <fmt/format.h>
 
@@ -94,7 +95,8 @@ struct HttpMonitoringClient::Connection {
 
 HttpMonitoringClient::HttpMonitoringClient(const plan::Address& address,
                                            const plan::ExecutorSpec& executor)
-    : route_(address, executor), is_ephemeral_address_(executor.is_pod()) {}
+    : route_(address, executor),
+      is_ephemeral_address_(platform::traits_of(executor).has_ephemeral_address) {}
 
 HttpMonitoringClient::~HttpMonitoringClient() = default;
 

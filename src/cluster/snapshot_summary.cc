@@ -6,6 +6,7 @@
 #include "cluster/raft_groups.h"
 #include "cluster/replication.h"
 #include "cluster/temp_node_access.h"
+#include "platform/platform.h"
 #include "probe/probe_connection.h"
 
 #include <utility>
@@ -155,7 +156,8 @@ std::string mismatch(const plan::Plan& plan, const plan::Node& node, const nats:
     return fmt::format("cluster name is '{}', expected '{}'", varz.cluster.name, cluster);
   }
   // A container's port may be published as another one, and a Pod's port is that of a Service.
-  if (varz.port != node.client.port && !node.executor.runs_image() && !accepts("listen")) {
+  if (varz.port != node.client.port && !platform::traits_of(node.executor).has_own_network &&
+      !accepts("listen")) {
     return fmt::format("the server at {} has client port {}, expected {}",
                        describe_monitoring(node),
                        varz.port,

@@ -3,7 +3,7 @@
 
 #include "base/contains.h"
 #include "nats/config_parser.h"
-#include "platform/make_executor.h"
+#include "platform/platform.h"
 
 namespace cluster {
 

@@ -7,7 +7,7 @@
 #include "nats/config_parser.h"
 #include "plan/secret_arguments.h"
 #include "platform/for_each_node_parallel.h"
-#include "platform/make_executor.h"
+#include "platform/platform.h"
 
 #include <array>
 #include <mutex>

@@ -9,7 +9,8 @@
 #include "nats/nkey.h"
 #include "nats/protocol.h"
 #include "nats/url.h"
-#include "platform/container/container_names.h"
+#include "net/host_names.h"
+#include "platform/platform.h"
 
 #include <algorithm>
 #include <array>
@@ -97,7 +98,7 @@ std::string ipv6_notation(const std::string& host) {
 ConfigValue routes_to(const std::vector<const plan::Node*>& members, const ConfigValue* login) {
   std::vector<ConfigValue> routes;
   for (const auto* member : members) {
-    const auto route = platform::resolved(member->route);
+    const auto route = net::resolved(member->route);
     nats::Url url{.scheme = "nats-route", .host = ipv6_notation(route.host), .port = route.port};
     url.user = text_of(login, "user", "username");
     url.password = text_of(login, "password", "pass");
@@ -110,9 +111,9 @@ ConfigValue routes_to(const std::vector<const plan::Node*>& members, const Confi
 
 constexpr const char* kAllInterfaces = "0.0.0.0";
 
-// A Pod has no address before it runs, so it listens on all interfaces and advertises its name.
+// A node without an address before it runs listens on all interfaces and advertises its name.
 bool advertises_name(const plan::Node& node) {
-  return node.executor.is_pod();
+  return platform::traits_of(node.executor).has_ephemeral_address;
 }
 
 ConfigValue listening(const plan::Node& node, const plan::Address& address) {
@@ -217,7 +218,8 @@ void restrict_to_natsctl_users(ConfigValue& config) {
 
 plan::fs::path accounts_directory(const plan::Node& node) {
   // The config's directory is read-only in a Pod.
-  return (node.executor.is_pod() ? plan::fs::path("/tmp/natsctl") : node.executor.dir) / "accounts";
+  const bool is_read_only = platform::traits_of(node.executor).has_read_only_directory;
+  return (is_read_only ? plan::fs::path("/tmp/natsctl") : node.executor.dir) / "accounts";
 }
 
 Result<ConfigValue> make_temp_config(const plan::Plan& plan, const ConfigValue& model_config) {
@@ -285,7 +287,7 @@ Result<std::string> write_access_config(const plan::Plan& plan, const ServerConf
 }
 
 base::Result<void> remove_temp_config(platform::Executor& executor, const plan::TempNode& temp) {
-  if (!temp.node.executor.is_pod()) {
+  if (!platform::traits_of(temp.node.executor).has_read_only_directory) {
     const auto directory = accounts_directory(temp.node).string();
     const auto removed = TRY(executor.run({{"rm", "-rf", directory}}));
     if (!removed.ok())

@@ -1,1 +1,1 @@
-module(discover DEPENDS base nats plan net platform cluster config cli)
+module(discover DEPENDS base nats plan net platform cluster config)

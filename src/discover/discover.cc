@@ -5,6 +5,7 @@
 #include "plan/image_reference.h"
 #include "plan/lame_duck_settings.h"
 #include "plan/secret_arguments.h"
+#include "platform/platform.h"
 
 #include <algorithm>
 #include <set>
@@ -30,17 +31,18 @@ bool is_generated_name(const std::string& name) {
 // Returns the address of a port. A server that listens on all interfaces is reached at the host
 // where it was queried; one in a container at the published port or at the container's own address.
 plan::Address reachable(const std::string& host, int port, const DiscoveredServer& server) {
-  const auto& own = server.host.empty() ? server.monitor.host : server.host;
-  if (const auto at = server.published.find(port); at != server.published.end()) {
+  const auto& place = server.installation;
+  const auto& own = place.host.empty() ? server.monitor.host : place.host;
+  if (const auto at = place.published.find(port); at != place.published.end()) {
     const bool is_wildcard = at->second.host == "0.0.0.0" || at->second.host == "::";
     return {is_wildcard ? own : at->second.host, at->second.port};
   }
   // A server with a client_advertise address reports that address to natsctl and to clients.
   const bool is_outside =
-      std::any_of(server.published.begin(), server.published.end(), [&](const auto& published) {
+      std::any_of(place.published.begin(), place.published.end(), [&](const auto& published) {
         return published.second.port == port;
       });
-  if (!server.address.empty() && !is_outside) return {server.address, port};
+  if (!place.address.empty() && !is_outside) return {place.address, port};
   const bool is_wildcard = host.empty() || host == "0.0.0.0" || host == "::";
   return {is_wildcard ? own : host, port};
 }
@@ -88,23 +90,24 @@ class Discovery {
           "This plan calls it {}. Set server_name in its config, or -n in its arguments.",
           node.name);
     }
-    node.client = reachable(varz.host, varz.port, server);
+    node.client = client_address(server);
     if (varz.cluster.cluster_port > 0) {
       node.route = reachable(varz.cluster.addr, varz.cluster.cluster_port, server);
     }
     node.monitor = server.monitor;
-    auto line = read_command_line(server.command, server.working_directory);
+    auto line =
+        read_command_line(server.installation.command, server.installation.working_directory);
     node.config = line.config;
     node.args = plan::without_secrets(std::move(line.args));
     node.pid_file = line.pid_file;
-    node.executor = server.executor;
+    node.executor = server.installation.executor;
     node.executor.dir = state_directory_for(node);
     if (plan::has_secret_marks(node.args)) {
       result_.comments[path + ".args"] = fmt::format(
           "{}: natsctl reads the value from the arguments of the running server.", plan::kSecret);
     }
     if (server.is_reported_only) unmonitored_nodes_.push_back(node.name);
-    if (server.command.empty()) {
+    if (server.installation.command.empty()) {
       result_.notes.emplace_back(fmt::format(
           "{}: server process not found on this host; add its config file or arguments to the plan",
           node.name));
@@ -114,13 +117,7 @@ class Discovery {
 
   // Returns natsctl's directory for the node.
   fs::path state_directory_for(const plan::Node& node) const {
-    const auto& spec = node.executor;
-    if (!spec.dir.empty()) return spec.dir / node.name;
-    // A system unit may have no access to home directories, where plans are often kept.
-    const bool uses_system_directory =
-        spec.is_remote() || (!spec.service.empty() && !spec.user_unit);
-    return (uses_system_directory ? fs::path("/var/lib/natsctl")
-                                  : options_.file.parent_path() / "state") /
+    return platform::default_state_directory(node.executor, options_.file.parent_path()) /
            node.name;
   }
 
@@ -148,11 +145,11 @@ class Discovery {
   void choose_release() {
     auto& release = result_.plan.release;
     release.version = options_.version.empty() ? servers_.front()->varz.version : options_.version;
-    const auto is_container = [](const DiscoveredServer* server) {
-      return server->executor.runs_image();
+    const auto uses_images = [](const DiscoveredServer* server) {
+      return platform::traits_of(server->installation.executor).uses_images;
     };
-    const auto image = std::find_if(servers_.begin(), servers_.end(), is_container);
-    const auto program = std::find_if_not(servers_.begin(), servers_.end(), is_container);
+    const auto image = std::find_if(servers_.begin(), servers_.end(), uses_images);
+    const auto program = std::find_if_not(servers_.begin(), servers_.end(), uses_images);
     if (options_.version.empty()) {
       result_.comments["release"] =
           image == servers_.end()
@@ -173,22 +170,23 @@ class Discovery {
     auto& release = result_.plan.release;
     release.image = !options_.image.empty() ? options_.image
                     : options_.version.empty()
-                        ? first.image
-                        : plan::image_with_version(first.image, release.version);
+                        ? first.installation.image
+                        : plan::image_with_version(first.installation.image, release.version);
     if (options_.image.empty() && !options_.version.empty())
       result_.comments["release.image"] =
           fmt::format("The server runs {}. Correct this if the target image has a different name.",
-                      first.image);
+                      first.installation.image);
   }
 
   // The official binary of a target version needs no path, because it is downloaded.
   void choose_binary(const DiscoveredServer& first) {
     auto& release = result_.plan.release;
-    const auto program = first.binary.filename();
+    const auto program = first.installation.binary.filename();
     release.binary = options_.binary;
     if (!release.binary.empty()) return;
     if (options_.version.empty()) {
-      if (!first.executor.is_remote()) release.binary = first.binary;
+      if (!platform::traits_of(first.installation.executor).is_behind_ssh)
+        release.binary = first.installation.binary;
     } else if (!program.empty() && program != "nats-server") {
       release.binary = options_.file.parent_path() / "releases" / release.version / program;
       result_.comments["release.binary"] = "Copy the binary to this path, or change the path.";
@@ -206,16 +204,16 @@ class Discovery {
 
   // Returns whether the port is free on the temporary node's host.
   bool is_free(int port) const {
-    if (result_.plan.temp_node->node.executor.is_remote())
-      return !servers_.front()->busy.contains(port);
+    if (platform::traits_of(result_.plan.temp_node->node.executor).is_behind_ssh)
+      return !servers_.front()->installation.busy.contains(port);
     return !options_.is_free || options_.is_free(port);
   }
 
   // Returns an address for the temporary node: the host of the member it copies, and a free port.
   plan::Address temp_address(const plan::Address& model) const {
-    const auto& server = *servers_.front();
-    const bool is_containers_own = !server.address.empty() && model.host == server.address;
-    const auto& host = is_containers_own && !server.gateway.empty() ? server.gateway : model.host;
+    const auto& place = servers_.front()->installation;
+    const bool is_containers_own = !place.address.empty() && model.host == place.address;
+    const auto& host = is_containers_own && !place.gateway.empty() ? place.gateway : model.host;
     int port = model.port + kTempPortOffset;
     while (port < kFirstEphemeralPort && (is_used_by_plan(port) || !is_free(port)))
       ++port;
@@ -239,14 +237,8 @@ class Discovery {
     temp.copy_from = model.name;
     // Runs on the host of the member it copies, as a plain process.
     auto& executor = temp.node.executor;
-    const auto& model_executor = model.executor;
-    if (model_executor.is_remote()) {
-      executor = {.type = "ssh",
-                  .host = model_executor.host,
-                  .ssh_config = model_executor.ssh_config,
-                  .sudo = model_executor.sudo};
-    }
-    executor.dir = servers_.front()->executor.dir;
+    executor = platform::process_on_host_of(model.executor);
+    executor.dir = servers_.front()->installation.executor.dir;
     temp.node.executor.dir = state_directory_for(temp.node);
     temp.node.client = temp_address(model.client);
     temp.node.route = temp_address(model.route);
@@ -314,6 +306,10 @@ class Discovery {
 };
 
 }  // namespace
+
+plan::Address client_address(const DiscoveredServer& server) {
+  return reachable(server.varz.host, server.varz.port, server);
+}
 
 DiscoveredPlan discover(const std::vector<DiscoveredServer>& servers,
                         const DiscoveryOptions& options) {

@@ -5,11 +5,11 @@
 #include "nats/links.h"
 #include "nats/monitoring.h"
 #include "plan/plan.h"
+#include "platform/discovery.h"
 
 #include <functional>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -28,24 +28,12 @@ struct DiscoveredServer {
   // Known only from other servers; its monitoring was not found.
   bool is_reported_only = false;
 
-  // Process data, if the server runs on this host or on one that is reached over ssh.
-  std::vector<std::string> command = {};  // complete command line
-  fs::path binary = {};                   // path of the binary, symlinks resolved
-  // Working directory; relative paths of the server start here.
-  fs::path working_directory = {};
+  platform::Installation installation = {};
   std::optional<nats::ConfigValue> server_config = {};  // its config file; absent if not readable
-  // Access to its host. `dir` is the parent of the nodes' directories; empty: the default.
-  plan::ExecutorSpec executor = {};
-  std::string host = {};    // address of its host; empty: same as `monitor`
-  std::set<int> busy = {};  // TCP ports in use on its host, if that is a remote one
-
-  // For a container or a Pod: published addresses by container port, its own address or DNS name if
-  // it has one, and its image.
-  std::map<int, plan::Address> published = {};
-  std::string address = {};
-  std::string image = {};
-  std::string gateway = {};  // address of the engine's host in the container's network
 };
+
+// Returns the address at which natsctl reaches the server's client port.
+plan::Address client_address(const DiscoveredServer& server);
 
 // Options given by the operator.
 struct DiscoveryOptions {

@@ -7,7 +7,7 @@
 #include "base/proc.h"
 #include "faults/route_cut.h"
 #include "net/listeners.h"
-#include "platform/make_executor.h"
+#include "platform/platform.h"
 
 #include <algorithm>
 #include <csignal>
@@ -54,7 +54,7 @@ class Killed final : public NodeFault {
     const auto executor = platform::make_executor(node_);
     const auto facts = executor->facts();
     if (!facts || facts->running) return;
-    if (const auto started = executor->start({actions::server_args(node_)}); !started)
+    if (const auto started = executor->start(platform::start_spec(node_)); !started)
       base::log::warn("{}", started.error().what);
     const auto until = Clock::now() + kStartTimeout;
     while (!net::listener_on(node_.client) && Clock::now() < until)

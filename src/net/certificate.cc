@@ -2,8 +2,8 @@
 #include "net/certificate.h"
 
 #include "base/text.h"
+#include "net/host_names.h"
 #include "net/reachability.h"
-#include "platform/container/container_names.h"
 
 #include <algorithm>
 #include <array>
@@ -121,7 +121,7 @@ class Socket {
   explicit Socket(base::nanoseconds timeout) : deadline_(Steady::now() + timeout) {}
 
   Result<void> connect(const plan::Address& client) {
-    const auto address = platform::resolved(client);
+    const auto address = resolved(client);
     const auto found = socket_addresses(address);
     if (!found) return Error(ErrorCode::not_found, address.host + ": no such host");
     auto attempt = connect_socket(*found, deadline_ - Steady::now());

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/monitoring_route.h"
 
+#include "net/host_names.h"
 #include "net/listeners.h"
 #include "net/transport.h"
-#include "platform/container/container_names.h"
 
 #include <algorithm>
 
@@ -27,9 +27,9 @@ MonitoringRoute::MonitoringRoute(plan::Address address, plan::ExecutorSpec execu
     : address_(std::move(address)), executor_(std::move(executor)) {}
 
 Result<Endpoint> MonitoringRoute::open() {
-  const auto resolved_host = TRY(platform::resolve_host(address_.host));
+  const auto resolved_host = TRY(resolve_host(address_.host));
   pid_ = resolved_host.pid;
-  if (!executor_.is_remote() || (pid_ == 0 && !address_.is_loopback()))
+  if (executor_.host.empty() || (pid_ == 0 && !address_.is_loopback()))
     return Endpoint{resolved_host.host, address_.port};
   TRY(open_ssh(plan::Address{resolved_host.host, address_.port}.text()));
   return Endpoint{ssh_->local_path().string()};
@@ -56,7 +56,7 @@ Result<void> MonitoringRoute::open_ssh(const std::string& destination) {
 }
 
 bool MonitoringRoute::is_refused(bool was_closed) {
-  if (const auto resolved_host = platform::resolve_host(address_.host); !resolved_host)
+  if (const auto resolved_host = resolve_host(address_.host); !resolved_host)
     return resolved_host.error().code == ErrorCode::refused;
   if (!ssh_ || !was_closed) return false;
   const auto network = fmt::format("/proc/{}/net/", pid_ == 0 ? "self" : std::to_string(pid_));

@@ -11,7 +11,7 @@
 
 // Determines how to reach a server's monitoring port. Connects to the plan's address directly, with
 // two exceptions:
-//   - a container name is resolved to its current address (container_names.h);
+//   - a container name is resolved to its current address (host_names.h);
 //   - loopback addresses and containers of a remote host are reached through the user's ssh.
 //
 // Not thread-safe.

@@ -4,10 +4,10 @@
 #include "base/text.h"
 #include "nats/nkey.h"
 #include "nats/url.h"
+#include "net/host_names.h"
 #include "net/nats_connection_error.h"
 #include "net/secret.h"
 #include "plan/nats_context.h"
-#include "platform/container/container_names.h"
 
 #include <condition_variable>
 #include <map>
@@ -53,7 +53,7 @@ std::string redacted(const std::vector<std::string>& urls) {
 std::string with_address(const std::string& server) {
   auto url = nats::Url::parse(server);
   if (!url) return server;
-  const auto address = platform::resolved({url->host, url->port});
+  const auto address = resolved({url->host, url->port});
   if (address.host == url->host) return server;
   url->host = address.host;
   return url->text();

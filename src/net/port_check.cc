@@ -2,8 +2,8 @@
 #include "net/port_check.h"
 
 #include "base/descriptor.h"
+#include "net/host_names.h"
 #include "net/reachability.h"
-#include "platform/container/container_names.h"
 
 #include <array>
 #include <cerrno>
@@ -45,7 +45,7 @@ Result<std::string> first_line(int socket, base::nanoseconds timeout) {
 }  // namespace
 
 bool refuses_connections(const plan::Address& address, base::nanoseconds timeout) {
-  const auto host = platform::resolve_host(address.host);
+  const auto host = resolve_host(address.host);
   if (!host) return host.error().code == ErrorCode::refused;
   const auto list = socket_addresses({host->host, address.port});
   if (!list) return false;
@@ -57,7 +57,7 @@ bool refuses_connections(const plan::Address& address, base::nanoseconds timeout
 
 Result<nats::ServerInfo> fetch_server_info(const plan::Address& address,
                                            base::nanoseconds timeout) {
-  const auto list = socket_addresses(platform::resolved(address));
+  const auto list = socket_addresses(resolved(address));
   for (const auto* at = list.get(); at != nullptr; at = at->ai_next) {
     const auto attempt = connect_socket(*at, timeout);
     if (attempt.error != 0) continue;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/reachability.h"
 
-#include "platform/container/container_names.h"
+#include "net/host_names.h"
 
 #include <algorithm>
 #include <array>
@@ -44,7 +44,7 @@ int to_poll_timeout(base::nanoseconds time) {
 }
 
 OpenConnection::OpenConnection(const plan::Address& address) {
-  const auto all = socket_addresses(platform::resolved(address));
+  const auto all = socket_addresses(resolved(address));
   for (const auto* at = all.get(); at != nullptr && !socket_; at = at->ai_next) {
     auto attempt = connect_socket(*at, std::chrono::seconds(1));
     if (attempt.error == 0) socket_ = std::move(attempt.socket);

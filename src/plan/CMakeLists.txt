@@ -1,1 +1,1 @@
-module(plan DEPENDS base nats findings rules discover)
+module(plan DEPENDS base nats findings rules)

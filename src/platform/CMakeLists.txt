@@ -1,4 +1,4 @@
-module(platform DEPENDS base nats plan net)
+module(platform DEPENDS base nats findings plan net)
 
 # Embeds the host scripts in the binary; a change reruns CMake.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS host/launch.sh host/host_script.sh)

@@ -5,6 +5,7 @@
 #include "base/process.h"
 #include "base/result.h"
 #include "base/units.h"
+#include "findings/finding.h"
 #include "plan/plan.h"
 #include "platform/resources.h"
 #include "platform/server_context.h"
@@ -47,18 +48,9 @@ struct Facts {
   std::string active_release;         // version; empty if natsctl has not activated one yet
   std::vector<std::string> releases;  // versions of the staged releases
   std::vector<int> busy_ports;        // TCP ports with a listener on the host
-  std::string about = {};             // further information for display
   // Directories that outlive the server's container or Pod; absent for a server without one, whose
   // files all persist.
   std::optional<std::vector<std::string>> persistent_directories = {};
-};
-
-// A condition on the host that affects an upgrade or that the operator should know.
-struct AuditFinding {
-  std::string what;
-  std::string hint;              // suggested remedy; may be empty
-  bool blocks = true;            // blocks the upgrade
-  std::string accepted_by = {};  // the key in policy.accept_config_changes that unblocks it, if any
 };
 
 enum class Signal { interrupt, terminate, kill, lame_duck, reload, reopen_log };
@@ -104,7 +96,7 @@ class Executor {
   virtual base::Result<ServerContext> context() { return ServerContext(); }
 
   // Checks the configuration of the host beyond facts(). Read-only.
-  virtual base::Result<std::vector<AuditFinding>> audit() { return std::vector<AuditFinding>(); }
+  virtual base::Result<findings::Findings> audit() { return findings::Findings(); }
 
   // Returns the resources for the next start of the running server, whose files are in `directory`.
   // Read-only.
@@ -115,8 +107,8 @@ class Executor {
   }
 
   // Checks whether a release can be staged, as far as this is known in advance. Leaves no changes.
-  virtual base::Result<std::vector<AuditFinding>> audit_release(const plan::Release& /*release*/) {
-    return std::vector<AuditFinding>();
+  virtual base::Result<findings::Findings> audit_release(const plan::Release& /*release*/) {
+    return findings::Findings();
   }
 
   // Installs a release next to the active one and verifies its sha256. Does not affect the active

@@ -9,7 +9,7 @@
 #include "nats/config_parser.h"
 #include "nats/config_writer.h"
 #include "nats/version.h"
-#include "platform/make_executor.h"
+#include "platform/platform.h"
 #include "rehearsal/config_secrets.h"
 
 #include <array>

@@ -3,7 +3,7 @@
 
 #include "base/files.h"
 #include "base/text.h"
-#include "platform/host/host_response.h"
+#include "platform/go_arch.h"
 #include "platform/resources.h"
 
 #include <algorithm>

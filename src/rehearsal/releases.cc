@@ -3,10 +3,10 @@
 
 #include "base/files.h"
 #include "base/text.h"
-#include "checks/binary_version.h"
 #include "nats/version.h"
-#include "platform/server_binary.h"
+#include "platform/platform.h"
 #include "rehearsal/host_capacity.h"
+#include "release/binary_version.h"
 
 #include <fmt/format.h>
 
@@ -35,7 +35,7 @@ Result<plan::Release> release_in(const fs::path& file, const std::string& versio
   if (!fs::exists(file, failure))
     return Error(ErrorCode::not_found, file.string() + ": file not found");
   TRY(check_architecture(file));
-  const auto found = TRY(checks::version_of(file));
+  const auto found = TRY(release::version_of(file));
   if (found == version) return plan::Release{.version = version, .binary = file, .sha256 = {}};
   return Error(ErrorCode::invalid,
                fmt::format("{} has version {}, expected {}", file.string(), found, version));
@@ -92,7 +92,7 @@ Result<Releases> find_releases(const plan::Plan& plan,
   }
   if (!sources.given.empty()) {
     TRY(check_architecture(sources.given));
-    const auto given = TRY(checks::version_of(fs::absolute(sources.given)));
+    const auto given = TRY(release::version_of(fs::absolute(sources.given)));
     if (!nodes.contains(given)) {
       return Error(ErrorCode::invalid,
                    fmt::format("{} has version {}, but the nodes run {}",

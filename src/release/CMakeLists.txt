@@ -1,1 +1,1 @@
-module(release DEPENDS base plan net platform config checks ZLIB::ZLIB)
+module(release DEPENDS base findings plan net platform cluster ZLIB::ZLIB)

@@ -3,6 +3,7 @@
 
 #include "plan/image_reference.h"
 #include "platform/for_each_node_parallel.h"
+#include "platform/platform.h"
 
 #include <algorithm>
 #include <map>
@@ -17,6 +18,16 @@ namespace {
 using base::Error;
 using base::ErrorCode;
 using base::Result;
+
+const findings::Kind kReleaseUnavailable(
+    {.id = "release-unavailable",
+     .severity = findings::Severity::error,
+     .why = "natsctl has no binary or image to upgrade to.",
+     .explanation =
+         "If the plan has no release.binary, natsctl downloads the official binary of the version "
+         "for each host's platform. release.mirror names another place to download it from. If the "
+         "plan has no release.image, natsctl replaces the version in the name of the running "
+         "image."});
 
 // Returns all nodes, including the temporary node if it runs the plan's release.
 std::vector<plan::Node*> nodes_with_release(plan::Plan& plan) {
@@ -33,14 +44,15 @@ std::vector<plan::Node*> nodes_with_release(plan::Plan& plan) {
 void complete_image(plan::Node& node,
                     plan::Release release,
                     const platform::Facts& facts,
-                    std::vector<checks::Finding>& findings) {
+                    findings::Findings& found) {
   if (!facts.running) return;
   const auto& image = facts.running->image;
   release.image = plan::image_with_version(image, release.version);
   if (release.image.empty()) {
-    findings.push_back({node.name,
-                        fmt::format("the name of its image {} contains no version", image),
-                        "set release.image to the image of the new release"});
+    found.push_back(
+        kReleaseUnavailable.at(node.name,
+                               fmt::format("The name of the image {} contains no version.", image),
+                               "Set release.image to the image of the new release."));
     return;
   }
   node.release = std::move(release);
@@ -75,13 +87,14 @@ Result<plan::Release> fetch(plan::Release release,
 }  // namespace
 
 bool is_complete(const plan::Release& release, const plan::Node& node) {
-  return node.executor.runs_image() ? !release.image.empty() : !release.binary.empty();
+  return platform::traits_of(node.executor).uses_images ? !release.image.empty()
+                                                        : !release.binary.empty();
 }
 
-std::vector<checks::Finding> complete_releases(plan::Plan& plan,
-                                               const cluster::Snapshot& now,
-                                               checks::Executors& executors,
-                                               DownloadOptions options) {
+findings::Findings complete_releases(plan::Plan& plan,
+                                     const cluster::Snapshot& now,
+                                     platform::Executors& executors,
+                                     DownloadOptions options) {
   std::map<std::string, plan::Node*> incomplete;
   std::vector<const plan::Node*> inspected;
   for (auto* node : nodes_with_release(plan)) {
@@ -90,10 +103,10 @@ std::vector<checks::Finding> complete_releases(plan::Plan& plan,
     if (runs_it || is_complete(plan.release_of(*node), *node) || !executors.contains(node->name))
       continue;
     incomplete[node->name] = node;
-    // The Pod of the temporary node is a copy of a member's, which is queried instead.
-    if (!node->executor.is_temporary_pod()) inspected.push_back(node);
+
+    if (!platform::traits_of(node->executor).inherits_release) inspected.push_back(node);
   }
-  std::vector<checks::Finding> findings;
+  findings::Findings found;
   std::map<Platform, Download> downloads;
   std::mutex mutex;
   platform::for_each_node_parallel(inspected, [&](const plan::Node& node) {
@@ -101,8 +114,8 @@ std::vector<checks::Finding> complete_releases(plan::Plan& plan,
     if (!facts) return;
     const std::lock_guard guard(mutex);
     auto& own = *incomplete.at(node.name);
-    if (node.executor.runs_image()) {
-      complete_image(own, plan.release, *facts, findings);
+    if (platform::traits_of(node.executor).uses_images) {
+      complete_image(own, plan.release, *facts, found);
       return;
     }
     auto& download = downloads[{facts->os, facts->arch}];
@@ -110,18 +123,21 @@ std::vector<checks::Finding> complete_releases(plan::Plan& plan,
     download.is_needed |= !is_staged(*facts, plan.release.version);
   });
   for (auto& [name, node] : incomplete) {
-    if (!node->executor.is_temporary_pod()) continue;
+    if (!platform::traits_of(node->executor).inherits_release) continue;
     if (const auto* model = plan.find(plan.temp_node->copy_from)) node->release = model->release;
   }
   options.mirror = plan.release.mirror;
-  for (const auto& [platform, download] : downloads) {
-    const auto release = fetch(plan.release, platform, options);
+  for (const auto& [target, download] : downloads) {
+    const auto release = fetch(plan.release, target, options);
     for (auto* node : download.nodes) {
       if (release) node->release = *release;
     }
-    if (!release && download.is_needed) findings.push_back({"", release.error().what});
+    if (!release && download.is_needed) {
+      found.push_back(kReleaseUnavailable.at(
+          "", fmt::format("The download failed: {}.", release.error().what)));
+    }
   }
-  return findings;
+  return found;
 }
 
 Result<void> stage(platform::Executor& executor,

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "checks/preflight.h"
+#include "cluster/sample.h"
+#include "findings/finding.h"
+#include "plan/plan.h"
+#include "platform/executor.h"
 #include "release/release_download.h"
-
-#include <vector>
 
 namespace release {
 
@@ -15,10 +16,10 @@ namespace release {
 // Skips nodes that already run the version or whose release is complete, so repeated calls are
 // cheap. Does not change the cluster. Returns an error for each binary or image that is needed and
 // cannot be determined; unreachable hosts are skipped, because other checks report them.
-std::vector<checks::Finding> complete_releases(plan::Plan& plan,
-                                               const cluster::Snapshot& now,
-                                               checks::Executors& executors,
-                                               DownloadOptions options = {});
+findings::Findings complete_releases(plan::Plan& plan,
+                                     const cluster::Snapshot& now,
+                                     platform::Executors& executors,
+                                     DownloadOptions options = {});
 
 // Returns whether the release has the binary or the image that the node needs.
 bool is_complete(const plan::Release& release, const plan::Node& node);

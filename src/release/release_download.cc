@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "base/units.h"
 #include "net/http_client.h"
-#include "platform/host/host_response.h"
+#include "platform/go_arch.h"
 #include "platform/version_line.h"
 
 #include <algorithm>

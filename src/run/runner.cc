@@ -8,6 +8,7 @@
 #include "checks/preflight.h"
 #include "cluster/raft_groups.h"
 #include "cluster/snapshot_summary.h"
+#include "platform/platform.h"
 #include "playbook/playbook.h"
 #include "playbook/reorder_nodes.h"
 #include "run/baseline.h"
@@ -158,7 +159,7 @@ Result<void> Runner::check_accepts_clients(const std::string& node) const {
   const auto executor = context.executors.find(node);
   if (sample == nullptr || !sample->varz || executor == context.executors.end()) return {};
   const auto facts = TRY(executor->second->facts());
-  if (!actions::refuses_clients(*context.plan.find(node), *sample->varz, facts)) return {};
+  if (!platform::refuses_clients(*context.plan.find(node), sample->varz->port, facts)) return {};
   return Error(ErrorCode::refused,
                fmt::format("{}: the server does not accept clients: it is starting, or in lame "
                            "duck mode, which this run did not request; another operator or tool "

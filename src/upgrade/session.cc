@@ -5,7 +5,7 @@
 #include "gates/conditions.h"
 #include "output/console.h"
 #include "plan/plan_reader.h"
-#include "platform/make_executor.h"
+#include "platform/platform.h"
 #include "playbook/playbook_reader.h"
 #include "release/complete_releases.h"
 #include "upgrade/acceptance.h"
@@ -65,11 +65,11 @@ plan::ClusterView Session::view() {
 }
 
 bool Session::complete_releases() {
-  const auto findings =
+  const auto found =
       release::complete_releases(plan, poller->latest(), executors, download_options(settings));
-  for (const auto& finding : findings)
-    output::print_error(finding.sentence());
-  return findings.empty();
+  for (const auto& finding : found)
+    output::print_error(findings::to_line(finding));
+  return found.empty();
 }
 
 release::DownloadOptions download_options(const Settings& settings) {

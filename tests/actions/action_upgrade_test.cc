@@ -6,7 +6,7 @@
 #include "config/server_config.h"
 #include "gates/gate_waiter.h"
 #include "net/listeners.h"
-#include "platform/make_executor.h"
+#include "platform/platform.h"
 #include "probe/traffic_probe.h"
 #include "rehearsal/local_cluster.h"
 #include "release/complete_releases.h"

@@ -2,15 +2,12 @@
 #include "checks/preflight.h"
 
 #include "actions/action_table.h"
-#include "actions/server.h"
-#include "release/complete_releases.h"
 #include "tests/checks/check_fixture.h"
 #include "tests/support/eventually.h"
 #include "tests/support/fake_clock.h"
 #include "tests/support/fake_cluster.h"
 #include "tests/support/fake_executor.h"
 #include "tests/support/fake_jetstream.h"
-#include "tests/support/release_server.h"
 #include "tests/support/server_process.h"
 #include "tests/support/temp_dir.h"
 
@@ -67,61 +64,6 @@ TEST_SUITE("actions: preflight") {
     const auto program = before.host("A").state.running->binary.string();
     CHECK(std::set<std::string>(before.calls->begin(), before.calls->end()) ==
           std::set<std::string>{"A run " + program, "B run " + program});
-  }
-
-  TEST_CASE("a release without a binary is downloaded for the platform of each node") {
-    PreflightFixture before;
-    support::ReleaseServer downloads;
-    const auto now = before.cluster.snapshot(before.clock.now());
-    const auto version = before.plan.release.version;
-    before.plan.release = {.version = version, .binary = {}, .sha256 = {}};
-    before.plan.release.mirror = downloads.url();
-    before.host("B").state.arch = "s390x";
-    CHECK(before.finds("nats-server " + version + " for linux-s390x"));
-    downloads.publish_script(version, "linux-amd64");
-    downloads.publish_script(version, "linux-s390x");
-    CHECK(release::complete_releases(before.plan, now, before.executors).empty());
-    const auto binary_of = [&](std::size_t node) {
-      return before.plan.release_of(before.plan.nodes[node]).binary.string();
-    };
-    CHECK(binary_of(0).ends_with("-linux-amd64/nats-server"));
-    CHECK(binary_of(1).ends_with("-linux-s390x/nats-server"));
-  }
-
-  TEST_CASE("a node needs no download if it runs the release, or if that is staged already") {
-    PreflightFixture before;
-    support::ReleaseServer downloads;  // has no releases
-    before.plan.temp_node.reset();
-    before.plan.release = {.version = "2.10.27", .binary = {}, .sha256 = {}};
-    before.plan.release.mirror = downloads.url();
-    const auto errors = [&] {
-      const auto now = before.cluster.snapshot(before.clock.now());
-      return release::complete_releases(before.plan, now, before.executors).size();
-    };
-    CHECK(errors() == 1);
-    before.host("A").state.releases = {"2.10.27"};
-    before.cluster.change("B", [](auto& server) { server.version = "2.10.27"; });
-    CHECK(errors() == 0);
-    CHECK(release::stage(before.host("A"), before.plan.release, before.plan.nodes[0]));
-    CHECK(before.calls->empty());  // nothing was copied
-  }
-
-  TEST_CASE("a container without a planned image gets the one that it runs, in the new version") {
-    PreflightFixture before;
-    before.plan.temp_node.reset();
-    before.plan.release = {.version = "2.10.27", .binary = {}, .sha256 = {}};
-    const char* const images[] = {"example.com:5000/nats:2.9.10-alpine3.17", "nats:production"};
-    for (std::size_t i = 0; i < 2; ++i) {
-      auto& node = before.plan.nodes[i];
-      node.executor.type = "docker";
-      before.host(node.name).state.running->image = images[i];
-    }
-    const auto now = before.cluster.snapshot(before.clock.now());
-    const auto findings = release::complete_releases(before.plan, now, before.executors);
-    CHECK(before.plan.release_of(before.plan.nodes[0]).image ==
-          "example.com:5000/nats:2.10.27-alpine");
-    REQUIRE(findings.size() == 1);
-    CHECK(findings[0].sentence().starts_with("B: the name of its image nats:production"));
   }
 
   TEST_CASE("a rule finding has its ID and source, and a plan can accept it") {
@@ -211,21 +153,6 @@ TEST_SUITE("actions: preflight") {
     CHECK_FALSE(checks::exited_before_opening_store("panic: runtime error\n", 41));
   }
 
-  TEST_CASE("a lame duck duration above the plan's is reported and waited for") {
-    PreflightFixture before;
-    before.plan.policy.drain = {.duration = 30s, .grace = 1s};
-    // A key that is missing from the config has the server's default.
-    CHECK(before.warns(
-        "A: its lame duck mode takes up to 2m, 10s of it before the first client is disconnected"));
-    CHECK(actions::drain_limit(before.plan, before.plan.nodes[0]) > 2min);
-    before.plan.nodes[0].config = before.dir.file(
-        "A.conf", "server_name: A\nlame_duck_duration: \"30s\"\nlame_duck_grace_period: \"1s\"\n");
-    CHECK_FALSE(before.warns("A: its lame duck"));
-    CHECK(actions::drain_limit(before.plan, before.plan.nodes[0]) < 1min);
-    before.plan.nodes[0].config = before.dir / "no-such.conf";
-    CHECK(actions::drain_limit(before.plan, before.plan.nodes[0]) > 2min);
-  }
-
   TEST_CASE("an upgrade prints every warning and keeps it in the report") {
     PreflightFixture before;
     before.cluster.serve();
@@ -254,8 +181,8 @@ TEST_SUITE("actions: preflight") {
                              .add_note = [&](const auto& sentence) { notes += sentence + "\n"; }};
     const auto done = actions::find_action("preflight")->apply(context);
     CHECK_MESSAGE(done, done.error().what);
-    CHECK(notes.find("warning: A: its lame duck mode takes up to 2m") != std::string::npos);
-    CHECK(notes.find("warning: B: its lame duck mode takes up to 2m") != std::string::npos);
+    CHECK(notes.find("A: The server's lame duck mode") != std::string::npos);
+    CHECK(notes.find("B: The server's lame duck mode") != std::string::npos);
   }
 
   TEST_CASE("a node that is visible only through the system account is reported once") {
@@ -280,7 +207,7 @@ TEST_SUITE("actions: preflight") {
     before.plan.release.version = "2.10.99";
     CHECK(before.finds("A: no response from its monitoring"));
     CHECK(before.finds("B: cluster name is 'other', expected 'demo'"));
-    CHECK(before.finds("has version 2.10.27, expected 2.10.99"));
+    CHECK(support::finds(before.CheckFixture::findings(), "wrong-release"));
   }
 
   TEST_CASE("JetStream downtime and data loss are reported before any change") {
@@ -386,18 +313,6 @@ TEST_SUITE("actions: preflight") {
     CHECK(before.finds("A: does not advertise other servers"));
   }
 
-  TEST_CASE("the process behind the client port must be the monitored server") {
-    PreflightFixture before;
-    before.host("A").state.running->listens = {before.plan.nodes[0].client.port};
-    CHECK(before.finds("but another process on 127.0.0.1"));
-    before.host("A").state.running.reset();
-    CHECK(before.finds("in lame duck mode because another operator or tool is restarting it"));
-    before.host("A").state.busy_ports = {before.plan.nodes[0].client.port};
-    CHECK(before.finds("no process found on this host that listens"));
-    before.host("B").state.free_bytes = 1024;
-    CHECK(before.finds("B: 1 KiB free"));
-  }
-
   TEST_CASE("different users and a config that the release rejects are detected") {
     PreflightFixture before;
     before.dir.file("B.conf", "server_name: B\nauthorization { user: u, password: p }\n");
@@ -408,18 +323,6 @@ TEST_SUITE("actions: preflight") {
     CHECK(before.finds(
         "2.10.27 does not start with config keys introduced in 2.14: B: feature_flags"));
     CHECK_FALSE(before.finds("B: 2.10.27 rejects its config"));  // reported only once
-  }
-
-  TEST_CASE("a busy port of the temporary node is reported only if the node is used") {
-    PreflightFixture before;
-    const int port = before.plan.nodes[0].monitor.port;
-    before.cluster.serve();
-    before.plan.temp_node->node.client.port = port;
-    for (int tries = 0; tries < 500 && !checks::any_error(before.findings()); ++tries) {
-    }
-    CHECK(before.finds("is in use by another process"));
-    before.plan.temp_node->use = plan::TempNode::Use::never;
-    CHECK_FALSE(checks::any_error(before.findings()));
   }
 }
 

@@ -7,6 +7,7 @@
 #include "probe/probe_connection.h"
 #include "tests/containers/compose_cluster.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 #include "tests/support/wire.h"
 
 #include <cstdlib>
@@ -64,7 +65,7 @@ void upgrade_and_be_killed(const std::string& type) {
   const auto check = cluster.natsctl.run({"check", cluster.plan()});
   CHECK_MESSAGE(check.exit_code == 0, check.text);
   const bool by_natsctl = type == "docker";  // only if the plan requests it
-  CHECK(check.has(cluster.compose_file()) != by_natsctl);
+  CHECK(support::finds(check.text, "compose-image") != by_natsctl);
   cluster.natsctl.start({"upgrade", cluster.plan(), "--yes"});
   support::eventually(
       "the first member is drained and has ended",

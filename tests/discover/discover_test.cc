@@ -20,9 +20,10 @@ discover::DiscoveredServer server(const std::string& name, int offset) {
   seen.varz.cluster.name = "shop";
   seen.varz.cluster.addr = "0.0.0.0";
   seen.varz.cluster.cluster_port = 6222 + offset;
-  seen.binary = "/opt/nats/nats-server";
-  seen.command = {"nats-server", "-c", name + ".conf", "--pid=/run/" + name + ".pid", "-D"};
-  seen.working_directory = "/etc/nats";
+  seen.installation.binary = "/opt/nats/nats-server";
+  seen.installation.command = {
+      "nats-server", "-c", name + ".conf", "--pid=/run/" + name + ".pid", "-D"};
+  seen.installation.working_directory = "/etc/nats";
   return seen;
 }
 
@@ -71,9 +72,9 @@ TEST_SUITE("natsctl: discover") {
 
   TEST_CASE("a server with local-only monitoring has its host's client address") {
     auto a = server("a", 0);
-    a.executor.type = "ssh";
-    a.executor.host = "h1";
-    a.host = "10.0.0.1";
+    a.installation.executor.type = "ssh";
+    a.installation.executor.host = "h1";
+    a.installation.host = "10.0.0.1";
     const auto found = discover::discover({a}, to());
     CHECK(found.plan.nodes[0].monitor.text() == "127.0.0.1:8222");
     CHECK(found.plan.nodes[0].client.text() == "10.0.0.1:4222");
@@ -83,11 +84,11 @@ TEST_SUITE("natsctl: discover") {
   TEST_CASE(
       "a container without published ports is reached by name, the temporary node by the host") {
     auto a = server("a", 0);
-    a.executor.type = "docker";
-    a.executor.container = a.address = "shop-a-1";
+    a.installation.executor.type = "docker";
+    a.installation.executor.container = a.installation.address = "shop-a-1";
     a.monitor = {"shop-a-1", 8222};
-    a.host = "127.0.0.1";
-    a.gateway = "172.20.0.1";
+    a.installation.host = "127.0.0.1";
+    a.installation.gateway = "172.20.0.1";
     auto discovery_options = to("2.10.28");
     discovery_options.binary = "/cluster/nats-server";
     const auto plan = discover::discover({a}, discovery_options).plan;
@@ -100,10 +101,10 @@ TEST_SUITE("natsctl: discover") {
 
   TEST_CASE("servers found over ssh use ssh, and the temporary node does not inherit their unit") {
     auto a = server("a", 0);
-    a.executor.type = "ssh";
-    a.executor.host = "h1";
-    a.executor.sudo = true;
-    a.executor.service = "nats.service";
+    a.installation.executor.type = "ssh";
+    a.installation.executor.host = "h1";
+    a.installation.executor.sudo = true;
+    a.installation.executor.service = "nats.service";
     const auto found = discover::discover({a}, to("2.10.28"));
     const auto text = plan::write_plan(found.plan, found.comments);
     base::Problems problems;
@@ -123,13 +124,13 @@ TEST_SUITE("natsctl: discover") {
 
   TEST_CASE("containers are reached where their ports are published, else at their own address") {
     auto a = server("a", 0);
-    a.command = {"/nats-server", "-c", "/etc/nats/nats.conf", "-D"};
-    a.executor.type = "docker";
-    a.executor.container = "shop-a-1";
+    a.installation.command = {"/nats-server", "-c", "/etc/nats/nats.conf", "-D"};
+    a.installation.executor.type = "docker";
+    a.installation.executor.container = "shop-a-1";
     a.monitor = {"127.0.0.1", 18222};
-    a.published = {{4222, {"0.0.0.0", 14222}}, {8222, {"127.0.0.1", 18222}}};
-    a.address = "172.20.0.11";
-    a.image = "registry.example:5000/nats:2.9.10-alpine";
+    a.installation.published = {{4222, {"0.0.0.0", 14222}}, {8222, {"127.0.0.1", 18222}}};
+    a.installation.address = "172.20.0.11";
+    a.installation.image = "registry.example:5000/nats:2.9.10-alpine";
     const auto found = discover::discover({a}, to("2.10.28"));
     const auto text = plan::write_plan(found.plan, found.comments);
     base::Problems problems;
@@ -195,12 +196,12 @@ TEST_SUITE("natsctl: discover") {
 
   TEST_CASE("a remote process is noted, and passwords in arguments are not written") {
     auto remote = server("a", 0);
-    remote.command.clear();
+    remote.installation.command.clear();
     CHECK(discover::discover({remote}, to())
               .notes.front()
               .starts_with("a: server process not found"));
     auto loud = server("a", 0);
-    loud.command = {"nats-server", "--user", "ann", "--pass", "secret"};
+    loud.installation.command = {"nats-server", "--user", "ann", "--pass", "secret"};
     const auto found = discover::discover({loud}, to());
     CHECK(found.plan.nodes[0].args ==
           std::vector<std::string>{"--user", "ann", "--pass", "<secret>"});

@@ -6,6 +6,7 @@
 #include "tests/e2e/testbed.h"
 #include "tests/project_paths.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 #include "tests/support/other_shell.h"
 
 #include <doctest/doctest.h>
@@ -121,7 +122,8 @@ TEST_CASE("a process context that cannot be reproduced fails check") {
   REQUIRE(result);
   CAPTURE(result->output);
   CHECK(result->status == 3);
-  CHECK(result->output.find("prlimit --pid $$ --nofile=3000:") != std::string::npos);
+  CHECK(support::finds(result->output, "process-changes"));
+  CHECK(result->output.find("--nofile=3000:") != std::string::npos);
   CHECK(testbed.server_ids() == ids);
 }
 

@@ -161,7 +161,7 @@ TEST_SUITE("rehearsal: next start") {
                                          "policy.accept_config_changes: [server_name]",
                                          "jetstream.store_dir: running",
                                          "other/B",
-                                         "another process listens there"};
+                                         "port-in-use"};
     if (disk) {
       REQUIRE((*disk)->fill());
       expected.insert(expected.end(), {"without max_file_store", "$G/ORDERS reserve"});

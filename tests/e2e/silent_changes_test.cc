@@ -119,13 +119,13 @@ TEST_CASE("an upgrade does not remove authentication, a leaf node remote or the 
   CAPTURE(result.text);
   CHECK(result.has("accept_config_changes: [authorization, client_advertise, leafnodes.remotes]"));
   CHECK(result.has("the directory of its log_file, /no/such/directory, does not exist"));
-  CHECK_FALSE(result.has("changes listen"));
+  CHECK_FALSE(result.has("client-port-changes"));
 
   // Monitoring shows only the advertised address.
   pair.edit("a.example", "127.0.0.1");
   pair.edit(fmt::format("listen: \"127.0.0.1:{}\"", port),
             fmt::format("listen: \"127.0.0.1:{}\"", support::free_port()));
-  pair.refuses({fmt::format("changes listen: running port {}", port)});
+  pair.refuses({"client-port-changes"});
 }
 
 TEST_CASE("permissions and limits do not change unnoticed through a file with an older date") {

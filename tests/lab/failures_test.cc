@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/files.h"
-#include "platform/make_executor.h"
+#include "platform/platform.h"
 #include "tests/lab/lab.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 
 #include <filesystem>
 #include <thread>
@@ -96,12 +97,9 @@ TEST_SUITE("exec: host failures") {
     }
     SUBCASE("a masked unit") {
       const auto stops = [&] {
-        const auto findings = host.executor->audit();
-        REQUIRE(findings);
-        return std::any_of(
-            findings->begin(), findings->end(), [](const platform::AuditFinding& finding) {
-              return finding.blocks && finding.what.find("masked") != std::string::npos;
-            });
+        const auto found = host.executor->audit();
+        REQUIRE(found);
+        return support::problem_ids(*found).contains("unit-unusable");
       };
       CHECK_FALSE(stops());
       hosts.on("h1", "systemctl mask nats-server");
@@ -142,11 +140,12 @@ TEST_SUITE("exec: host failures") {
                    variables + "\nEND\nsystemctl daemon-reload");
     };
     const auto errors = [&] {
-      const auto findings = host.executor->audit();
-      REQUIRE(findings);
+      const auto found = host.executor->audit();
+      REQUIRE(found);
       std::string text;
-      for (const auto& finding : *findings)
-        text += finding.blocks ? finding.what + "\n" : "";
+      for (const auto& finding : *found) {
+        if (finding.severity != findings::Severity::note) text += findings::to_line(finding) + "\n";
+      }
       return text;
     };
     const std::string files = "EnvironmentFile=/etc/nats.e*\nEnvironmentFile=-/etc/missing\n";
@@ -158,8 +157,10 @@ TEST_SUITE("exec: host failures") {
     const auto text = errors();
     INFO(text);
     for (const auto* change :
-         {"its Group", "its SupplementaryGroups", "PASSWORD is changed", "B is removed"})
+         {" Group ", "SupplementaryGroups", "PASSWORD is changed", "B is removed"})
       CHECK(text.find(change) != std::string::npos);
+    CHECK(support::finds(text, "process-changes"));
+    CHECK(support::finds(text, "environment-changes"));
     CHECK(text.find("sesame") == std::string::npos);
   }
 

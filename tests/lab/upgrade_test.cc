@@ -6,6 +6,7 @@
 #include "tests/lab/cluster.h"
 #include "tests/support/environment.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 
 #include <csignal>
 #include <cstdlib>
@@ -33,7 +34,7 @@ TEST_SUITE("rehearsal: hosts behind ssh") {
     cluster.write_plan();
     const auto check = cluster.natsctl({"check", cluster.plan()});
     CHECK_MESSAGE(check.exit_code == 0, check.text);
-    CHECK(check.has("ExecStop does not send SIGUSR2"));  // Debian's unit of 2.9
+    CHECK(support::finds(check.text, "abrupt-stop"));  // Debian's unit of 2.9
 
     // One monitoring URL is enough; the hosts are inspected over ssh as well.
     const auto by_url = cluster.plan() + ".by-url.yaml";

@@ -6,11 +6,12 @@
 
 #include "base/files.h"
 #include "platform/container/container_audit.h"
-#include "platform/container/container_executor.h"
 #include "platform/container/container_ports.h"
 #include "platform/container/container_set.h"
 #include "platform/container/container_spec.h"
+#include "tests/platform/audit_findings.h"
 #include "tests/project_paths.h"
+#include "tests/support/findings.h"
 
 #include <doctest/doctest.h>
 
@@ -53,13 +54,6 @@ plan::Node node(const std::string& engine) {
   node.executor.type = engine;
   node.executor.container = "shop-a";
   return node;
-}
-
-bool has(const std::vector<platform::AuditFinding>& all, const std::string& what, bool stops) {
-  return std::any_of(all.begin(), all.end(), [&](const platform::AuditFinding& finding) {
-    return finding.what.find(what) != std::string::npos && finding.blocks == stops &&
-           !finding.hint.empty();
-  });
 }
 
 platform::ContainerSpec copied(const std::string& engine,
@@ -295,27 +289,30 @@ TEST_SUITE("exec: container audit") {
   TEST_CASE("a well-configured container has no findings except its Compose file") {
     for (const auto& engine : kEngines) {
       CAPTURE(engine);
-      const auto findings = platform::audit(container(engine), node(engine), {});
-      REQUIRE(findings.size() == 1);
-      CHECK(has(findings, "does not update its image in /srv/shop/compose.yaml", false));
-      CHECK(platform::audit(container(engine), node(engine), {.compose_error = ""}).empty());
+      const auto found = platform::audit_container(container(engine), node(engine), {});
+      REQUIRE(found.size() == 1);
+      CHECK(reports(found, "compose-image", "/srv/shop/compose.yaml"));
+      CHECK(platform::audit_container(container(engine), node(engine), {.compose_error = ""})
+                .empty());
       const auto shut =
-          platform::audit(container(engine), node(engine), {.compose_error = "no way"});
-      CHECK(has(shut, "no way", false));
+          platform::audit_container(container(engine), node(engine), {.compose_error = "no way"});
+      CHECK(reports(shut, "compose-image", "no way"));
     }
   }
 
   TEST_CASE("container settings that prevent a safe upgrade are errors") {
-    const auto stops = [](const Container& reported, const std::string& what) {
-      return has(platform::audit(reported, node("docker"), {}), what, true);
+    const auto stops = [](const Container& reported, const std::string& id) {
+      return support::problem_ids(platform::audit_container(reported, node("docker"), {})) ==
+             support::Ids{id};
     };
-    CHECK(stops(changed("docker", {"HostConfig", "AutoRemove"}, true), "--rm"));
-    CHECK(stops(changed("docker", {"HostConfig", "NetworkMode"}, "container:5f0c"), "network of"));
-    CHECK(stops(changed("docker", {"State", "Status"}, "paused"), "is paused"));
+    CHECK(stops(changed("docker", {"HostConfig", "AutoRemove"}, true), "container-unsupported"));
+    CHECK(stops(changed("docker", {"HostConfig", "NetworkMode"}, "container:5f0c"),
+                "container-unsupported"));
+    CHECK(stops(changed("docker", {"State", "Status"}, "paused"), "container-paused"));
     CHECK(stops(changed("podman",
                         {"Config", "Labels"},
                         Json::object({{"PODMAN_SYSTEMD_UNIT", "nats.service"}})),
-                "nats.service"));
+                "executor-mismatch"));
   }
 
   TEST_CASE("a dynamic address is reported if the plan depends on it") {
@@ -327,12 +324,12 @@ TEST_SUITE("exec: container audit") {
     settings.set("Networks", networks);
     const auto reported = changed("docker", {"NetworkSettings"}, settings);
     CHECK_FALSE(
-        has(platform::audit(reported, node("docker"), {}), "which the engine assigned", true));
+        reports(platform::audit_container(reported, node("docker"), {}), "unstable-address"));
     auto by_address = node("docker");
     by_address.monitor = {"10.98.7.11", 8222};
-    CHECK(has(platform::audit(reported, by_address, {}), "which the engine assigned", true));
-    CHECK_FALSE(has(
-        platform::audit(container("docker"), by_address, {}), "which the engine assigned", true));
+    CHECK(reports(platform::audit_container(reported, by_address, {}), "unstable-address"));
+    CHECK_FALSE(reports(platform::audit_container(container("docker"), by_address, {}),
+                        "unstable-address"));
   }
 
   TEST_CASE("a stop signal that drops clients is reported, as an error if Podman cannot drain") {
@@ -341,28 +338,32 @@ TEST_SUITE("exec: container audit") {
       for (const auto* signal : {"SIGTERM", "SIGINT"}) {
         const auto reported = changed(engine, {"Config", "StopSignal"}, signal);
         const bool stops = engine == "podman" && std::string(signal) == "SIGINT";
-        CHECK(has(platform::audit(reported, node(engine), {}), signal, stops));
+        const auto found = platform::audit_container(reported, node(engine), {});
+        CHECK(reports(found, stops ? "container-unsupported" : "abrupt-stop", signal));
+        CHECK(support::problem_ids(found).empty() != stops);
       }
     }
     const auto hurried = changed("docker", {"Config", "StopTimeout"}, 10);
-    CHECK(has(platform::audit(hurried, node("docker"), {}), "kills it after 10s", false));
+    CHECK(reports(platform::audit_container(hurried, node("docker"), {}), "abrupt-stop", "10s"));
   }
 
   TEST_CASE("a missing restart policy, a custom command and a shared network are reported") {
     const auto none = Json::object({{"Name", ""}, {"MaximumRetryCount", 0}});
-    CHECK(has(platform::audit(
-                  changed("docker", {"HostConfig", "RestartPolicy"}, none), node("docker"), {}),
-              "stays down after a reboot",
-              false));
+    CHECK(reports(platform::audit_container(
+                      changed("docker", {"HostConfig", "RestartPolicy"}, none), node("docker"), {}),
+                  "no-autostart"));
     auto other = node("docker");
     other.config = "/etc/other.conf";
-    CHECK(has(platform::audit(container("docker"), other, {}), "/etc/other.conf", false));
+    CHECK(reports(platform::audit_container(container("docker"), other, {}),
+                  "container-arguments",
+                  "/etc/other.conf"));
     const auto reported = container("docker");
     const auto guest =
         Json::object({{"Names", Json(std::vector<std::string>{"/exporter"})},
                       {"HostConfig", Json::object({{"NetworkMode", "container:" + reported.id}})}});
-    CHECK(has(platform::audit(reported, node("docker"), {.containers = Json(Json::Array{guest})}),
-              "/exporter shares its network",
-              false));
+    CHECK(reports(platform::audit_container(
+                      reported, node("docker"), {.containers = Json(Json::Array{guest})}),
+                  "shared-network",
+                  "/exporter"));
   }
 }

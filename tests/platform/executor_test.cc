@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/manual_commands.h"
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/proc.h"
-#include "platform/make_executor.h"
+#include "platform/platform.h"
+#include "platform/runbook.h"
 #include "tests/support/executor_contract.h"
 #include "tests/support/other_shell.h"
 #include "tests/support/ports.h"
@@ -153,7 +153,8 @@ TEST_SUITE("exec: process executor") {
     own.wait_for_log("Server is ready");
     plan::Node node;
     node.client = {"127.0.0.2", port};
-    REQUIRE(base::run_command({{"sh", "-c", actions::manual_signal(node, "KILL")}}));
+    const auto kill = platform::make_runbook(node, {})->signal(platform::Signal::kill);
+    REQUIRE(base::run_command({{"sh", "-c", kill}}));
     CHECK(own.wait_for_exit() == 128 + SIGKILL);
   }
 

@@ -3,7 +3,10 @@
 #include "base/text.h"
 #include "net/transport.h"
 #include "platform/host/host_executor.h"
+#include "platform/host/process_audit.h"
 #include "platform/host/systemd_unit.h"
+#include "tests/platform/audit_findings.h"
+#include "tests/support/findings.h"
 #include "tests/support/temp_dir.h"
 
 #include <set>
@@ -29,21 +32,15 @@ std::vector<std::string> debians_unit() {
           "DropInPaths="};
 }
 
-std::vector<platform::AuditFinding> audit_of(const std::string& from = "",
-                                             const std::string& to = "",
-                                             const std::string& dir = "/var/lib/natsctl/A") {
+findings::Findings audit_of(const std::string& from = "",
+                            const std::string& to = "",
+                            const std::string& dir = "/var/lib/natsctl/A") {
   auto lines = debians_unit();
   for (auto& line : lines) {
     if (!from.empty() && line.starts_with(from)) line = to;
   }
-  return platform::audit(platform::SystemdUnit::read("nats-server.service", lines), dir);
-}
-
-bool has(const std::vector<platform::AuditFinding>& all, const std::string& what, bool stops) {
-  return std::any_of(all.begin(), all.end(), [&](const platform::AuditFinding& finding) {
-    return finding.what.find(what) != std::string::npos && finding.blocks == stops &&
-           (!finding.hint.empty());
-  });
+  return platform::audit_unit(platform::SystemdUnit::read("nats-server.service", lines),
+                              {.name = "A", .executor = {.dir = dir}});
 }
 
 }  // namespace
@@ -169,30 +166,44 @@ TEST_SUITE("exec: hosts") {
           ErrorCode::not_found);
   }
 
-  TEST_CASE("the audit of a unit yields errors and warnings") {
-    CHECK(has(audit_of(), "disconnect all clients", false));  // its ExecStop sends SIGINT
-    const auto drains = "ExecStop={ argv[]=/bin/kill -s SIGUSR2 $MAINPID }";
-    CHECK_FALSE(has(audit_of("ExecStop", drains), "disconnect all clients", false));
-    // After 90 s.
-    CHECK(has(audit_of("ExecStop", drains), "during lame duck mode", false));
-    CHECK(has(audit_of("LoadState", "LoadState=not-found"),
-              "systemd unit nats-server.service not found",
-              true));
-    CHECK(has(audit_of("LoadState", "LoadState=masked"), "masked", true));
-    CHECK(has(audit_of("UnitFileState", "UnitFileState=masked-runtime"), "masked", true));
-    CHECK(has(audit_of("UnitFileState", "UnitFileState=disabled"), "reboot", false));
-    CHECK(has(
-        audit_of("NeedDaemonReload", "NeedDaemonReload=yes"), "since systemd loaded it", false));
-    CHECK(has(audit_of("Restart", "Restart=always"), "Restart=always", false));
-    CHECK(has(audit_of("LimitNOFILE", "LimitNOFILE=1024"), "LimitNOFILE=1024", false));
-    CHECK(has(audit_of("ProtectHome", "ProtectHome=yes", "/home/me/A"), "cannot access", true));
-    CHECK_FALSE(has(audit_of("ProtectHome", "ProtectHome=yes"), "cannot access", true));
-    CHECK(has(audit_of("DropInPaths", "DropInPaths=/etc/systemd/system/x.d/99-mine.conf"),
-              "99-mine.conf",
-              false));
-    CHECK_FALSE(has(audit_of("DropInPaths", "DropInPaths=/etc/systemd/system/x.d/50-natsctl.conf"),
-                    "drop-ins",
-                    false));
+  TEST_CASE("the audit of a unit yields errors and notes") {
+    using support::Ids;
+    using support::problem_ids;
+    CHECK(problem_ids(audit_of()).empty());
+    CHECK(reports(audit_of(), "abrupt-stop", "ExecStop"));  // it sends SIGINT
+    const auto drains = audit_of("ExecStop", "ExecStop={ argv[]=/bin/kill -s SIGUSR2 $MAINPID }");
+    CHECK_FALSE(reports(drains, "abrupt-stop", "ExecStop"));
+    CHECK(reports(drains, "abrupt-stop", "1m30s"));
+    CHECK(problem_ids(audit_of("LoadState", "LoadState=not-found")) == Ids{"executor-mismatch"});
+    CHECK(problem_ids(audit_of("LoadState", "LoadState=masked")) == Ids{"unit-unusable"});
+    CHECK(problem_ids(audit_of("UnitFileState", "UnitFileState=masked-runtime")) ==
+          Ids{"unit-unusable"});
+    CHECK(problem_ids(audit_of("ProtectHome", "ProtectHome=yes", "/home/me/A")) ==
+          Ids{"directory-inaccessible"});
+    CHECK(problem_ids(audit_of("ProtectHome", "ProtectHome=yes")).empty());
+    const auto notes = [](const std::string& property, const std::string& value, const char* id) {
+      const auto found = audit_of(property, property + "=" + value);
+      return reports(found, id) && problem_ids(found).empty();
+    };
+    CHECK(notes("UnitFileState", "disabled", "no-autostart"));
+    CHECK(notes("NeedDaemonReload", "yes", "unit-settings"));
+    CHECK(notes("Restart", "always", "unit-settings"));
+    CHECK(notes("LimitNOFILE", "1024", "unit-file-limit"));
+    CHECK(notes("DropInPaths", "/etc/systemd/system/x.d/99-mine.conf", "unit-settings"));
+    CHECK_FALSE(notes("DropInPaths", "/etc/systemd/system/x.d/50-natsctl.conf", "unit-settings"));
+  }
+
+  TEST_CASE("a limit that the next process cannot get is an error unless a command starts it") {
+    const auto audit = [](const std::string& output, const std::string& start) {
+      const auto trial = HostResponse::read("natsctl-host\n" + output + "status 0\n");
+      REQUIRE(trial);
+      return platform::audit_process(*trial, {.name = "A", .executor = {.start = start}}, {});
+    };
+    const std::string lost = "lost limit nofile=3000:4000\n";
+    CHECK(audit("", "").empty());
+    CHECK(support::problem_ids(audit(lost, "")) == support::Ids{"process-changes"});
+    CHECK(support::problem_ids(audit(lost, "./start")).empty());
+    CHECK(reports(audit(lost, "./start"), "process-may-change", "nofile=3000:4000"));
   }
 
   TEST_CASE("the drop-in runs the active release, with every argument as it is") {
@@ -217,29 +228,29 @@ TEST_SUITE("exec: hosts") {
                                              "UserId=101"});
     const auto found = [&](const char* present, const std::string& what) {
       unit.running_context = platform::ServerContext::read(present);
-      return has(platform::audit(unit, "/var/lib/natsctl/A"), what, true);
+      return reports(platform::audit_unit(unit, {}), "process-changes", what);
     };
     CHECK(found("limit nofile=800000:800000\n", "from 800000:800000 to 1024:524288"));
     // nats-server raises its soft limit to the hard one when it starts.
-    CHECK_FALSE(found("limit nofile=524288:524288\n", "a restart changes"));
-    CHECK_FALSE(found("limit nofile=4096:4096\n", "a restart changes"));  // it gets more
-    CHECK(found("user 102\n", "its User from 102 to 101"));
-    CHECK(found("user 101\ndirectory /srv/nats\n", "its WorkingDirectory from /srv/nats to /"));
-    CHECK_FALSE(found("user 101\ndirectory /\n", "a restart changes"));
+    CHECK_FALSE(found("limit nofile=524288:524288\n", ""));
+    CHECK_FALSE(found("limit nofile=4096:4096\n", ""));  // it gets more
+    CHECK(found("user 102\n", "User from 102 to 101"));
+    CHECK(found("user 101\ndirectory /srv/nats\n", "WorkingDirectory from /srv/nats to /"));
+    CHECK_FALSE(found("user 101\ndirectory /\n", ""));
 
     unit =
         platform::SystemdUnit::read("nats.service", {"LoadState=loaded", "UMask=0022", "Nice=0"});
-    CHECK(found("nice -5\n", "its Nice from -5 to 0"));
-    CHECK(found("umask 0077\n", "its UMask from 0077 to 0022"));
-    CHECK(found("user 1000\n", "its User from 1000 to 0"));
+    CHECK(found("nice -5\n", "Nice from -5 to 0"));
+    CHECK(found("umask 0077\n", "UMask from 0077 to 0022"));
+    CHECK(found("user 1000\n", "User from 1000 to 0"));
     unit.is_user_unit = true;
-    CHECK_FALSE(found("user 1000\numask 0022\nnice 0\n", "a restart changes"));
+    CHECK_FALSE(found("user 1000\numask 0022\nnice 0\n", ""));
 
     unit = platform::SystemdUnit::read("nats.service",
                                        {"LoadState=loaded", "GroupId=7", "GroupIds=7 110"});
-    CHECK(found("group 8\n", "its Group from 8 to 7"));
-    CHECK(found("group 7\ngroups 7,11\n", "its SupplementaryGroups from 11 to 7 110"));
-    CHECK_FALSE(found("group 7\ngroups 7,110\n", "a restart changes"));
+    CHECK(found("group 8\n", "Group from 8 to 7"));
+    CHECK(found("group 7\ngroups 7,11\n", "SupplementaryGroups from 11 to 7 110"));
+    CHECK_FALSE(found("group 7\ngroups 7,110\n", ""));
   }
 
   TEST_CASE("variables that a unit's next start changes are reported by name") {
@@ -257,12 +268,13 @@ TEST_SUITE("exec: hosts") {
                {"G", ""},
                {"DISPLAY", ":0"},
                {"INVOCATION_ID", "1"}};
-    CHECK_FALSE(has(platform::audit(unit, "/srv"), "environment", true));
+    CHECK(support::problem_ids(platform::audit_unit(unit, {})).empty());
     running.erase("A");
     running["C"] = running["PASSWORD"] = "secret";
-    CHECK(
-        has(platform::audit(unit, "/srv"), "A is added, C is changed, PASSWORD is removed", true));
+    CHECK(reports(platform::audit_unit(unit, {}),
+                  "environment-changes",
+                  "A is added, C is changed, PASSWORD is removed"));
     unit.unreadable_files = {"/etc/default/nats"};
-    CHECK(has(platform::audit(unit, "/srv"), "/etc/default/nats", true));
+    CHECK(reports(platform::audit_unit(unit, {}), "environment-changes", "/etc/default/nats"));
   }
 }

@@ -2,7 +2,7 @@
 #include "base/files.h"
 #include "base/json.h"
 #include "platform/kubernetes/kubectl.h"
-#include "platform/make_executor.h"
+#include "platform/platform.h"
 #include "tests/project_paths.h"
 #include "tests/support/eventually.h"
 #include "tests/support/executor_contract.h"

@@ -5,7 +5,9 @@
 #include "platform/kubernetes/kubectl.h"
 #include "platform/kubernetes/pod_audit.h"
 #include "platform/kubernetes/trial_pod.h"
+#include "tests/platform/audit_findings.h"
 #include "tests/project_paths.h"
+#include "tests/support/findings.h"
 
 #include <doctest/doctest.h>
 
@@ -15,6 +17,9 @@ namespace {
 
 using base::ErrorCode;
 using base::Json;
+using platform::audit_pod;
+using support::Ids;
+using support::problem_ids;
 
 Json recorded(const std::string& name) {
   const auto text =
@@ -63,15 +68,6 @@ Json with_container(const Json& pod, const std::string& key, const Json& value) 
   auto container = platform::container_in(pod["spec"], "nats");
   container.set(key, value);
   return changed(pod, {"spec", "containers"}, Json(Json::Array{container}));
-}
-
-std::string result(const std::vector<platform::AuditFinding>& all, bool stops) {
-  std::string text;
-  for (const auto& finding : all) {
-    CHECK_FALSE(finding.hint.empty());
-    if (finding.blocks == stops) text += finding.what + "\n";
-  }
-  return text;
 }
 
 bool has(const std::string& text, const std::string& part) {
@@ -123,32 +119,45 @@ TEST_SUITE("exec: pods") {
   }
 
   TEST_CASE("a StatefulSet of the official chart has no findings") {
-    const auto findings = platform::audit(set_of(), pod_of(), node(), healthy_context());
-    CHECK(result(findings, true) == "");
-    CHECK(result(findings, false) == "");
+    CHECK(audit_pod(set_of(), pod_of(), node(), healthy_context()).empty());
+  }
+
+  TEST_CASE("the Pods of one StatefulSet have equal findings, which can be merged") {
+    auto around = healthy_context();
+    around.budgets = Json::array();
+    around.drain.duration = std::chrono::minutes(2);
+    auto other = node();
+    other.name = other.executor.pod = "nats-1";
+    auto other_pod = pod_of();
+    other_pod.name = "nats-1";
+    auto found = audit_pod(set_of(), other_pod, other, around);
+    REQUIRE(found.size() == 2);
+    for (auto& finding : found) {
+      CHECK(finding.subject == "nats-1");
+      finding.subject = node().name;
+    }
+    CHECK(found == audit_pod(set_of(), pod_of(), node(), around));
   }
 
   TEST_CASE("a grace period that ends in the middle of the lame duck stops an upgrade") {
     auto around = healthy_context();
     around.drain.duration = std::chrono::minutes(2);  // the default of nats-server
-    CHECK(has(result(platform::audit(set_of(), pod_of(), node(), around), true),
-              "kills it 1m after"));
+    CHECK(problem_ids(audit_pod(set_of(), pod_of(), node(), around)) == Ids{"pod-grace-period"});
     const auto patient =
         pod_of(changed(recorded("pod"), {"spec", "terminationGracePeriodSeconds"}, 135));
-    CHECK(result(platform::audit(set_of(), patient, node(), around), true) == "");
+    CHECK(audit_pod(set_of(), patient, node(), around).empty());
   }
 
   TEST_CASE("a Pod without lame duck mode in its preStop hook is reported") {
     auto reported = with_container(recorded("pod"), "lifecycle", nullptr);
-    const auto findings = platform::audit(set_of(), pod_of(reported), node(), healthy_context());
-    CHECK(has(result(findings, false), "disconnects all its clients"));
+    const auto found = audit_pod(set_of(), pod_of(reported), node(), healthy_context());
+    CHECK(reports(found, "abrupt-stop"));
     // The containers share a process namespace, and the plan does not identify the server's
     // process.
-    CHECK(has(result(findings, true), "share a process namespace"));
+    CHECK(problem_ids(found) == Ids{"executor-mismatch"});
     auto named = node();
     named.pid_file = "/var/run/nats/nats.pid";
-    CHECK(result(platform::audit(set_of(), pod_of(reported), named, healthy_context()), true) ==
-          "");
+    CHECK(problem_ids(audit_pod(set_of(), pod_of(reported), named, healthy_context())).empty());
   }
 
   TEST_CASE("probes that would kill a JetStream server during catch-up are reported") {
@@ -160,9 +169,9 @@ TEST_SUITE("exec: pods") {
       const auto set = set_of(changed(
           recorded("statefulset"), {"spec", "template"}, with_container(pods, kind, probe)));
       auto around = healthy_context();
-      CHECK(has(result(platform::audit(set, pod_of(), node(), around), false), kind));
+      CHECK(reports(audit_pod(set, pod_of(), node(), around), "pod-probes", kind));
       around.has_jetstream = false;
-      CHECK(result(platform::audit(set, pod_of(), node(), around), false) == "");
+      CHECK(audit_pod(set, pod_of(), node(), around).empty());
     }
   }
 
@@ -179,29 +188,28 @@ TEST_SUITE("exec: pods") {
     const auto evaluated = [&](const Json& value) {
       around.budgets =
           Json(Json::Array{changed(recorded("budget"), {"spec", "maxUnavailable"}, value)});
-      return result(platform::audit(set_of(), pod_of(), node(), around), false);
+      return audit_pod(set_of(), pod_of(), node(), around);
     };
-    CHECK(has(evaluated(0), "allows no evictions"));
-    CHECK(has(evaluated(2), "allows 2 of 3 servers"));
+    CHECK(reports(evaluated(0), "disruption-budget"));
+    CHECK(evaluated(1).empty());
+    CHECK(reports(evaluated(2), "disruption-budget", "2 of 3"));
     around.budgets = Json::array();
-    CHECK(has(result(platform::audit(set_of(), pod_of(), node(), around), false),
-              "no PodDisruption"));
+    CHECK(reports(audit_pod(set_of(), pod_of(), node(), around), "disruption-budget"));
   }
 
   TEST_CASE("ordered Pod management, a rollout in progress and an operator are reported") {
     const auto ordered =
         set_of(changed(recorded("statefulset"), {"spec", "podManagementPolicy"}, "OrderedReady"));
-    CHECK(has(result(platform::audit(ordered, pod_of(), node(), healthy_context()), false),
-              "OrderedReady"));
+    CHECK(reports(audit_pod(ordered, pod_of(), node(), healthy_context()), "ordered-pods"));
     auto around = healthy_context();
     around.pods.front().revision = "nats-of-before";
-    CHECK(has(result(platform::audit(set_of(), pod_of(), node(), around), true), "rollout"));
+    CHECK(problem_ids(audit_pod(set_of(), pod_of(), node(), around)) == Ids{"rollout-in-progress"});
     const auto owner =
         Json::object({{"kind", "NatsCluster"}, {"name", "nats"}, {"controller", true}});
     const auto owned = set_of(changed(
         recorded("statefulset"), {"metadata", "ownerReferences"}, Json(Json::Array{owner})));
-    CHECK(has(result(platform::audit(owned, pod_of(), node(), healthy_context()), true),
-              "NatsCluster"));
+    CHECK(problem_ids(audit_pod(owned, pod_of(), node(), healthy_context())) ==
+          Ids{"managed-statefulset"});
   }
 
   TEST_CASE(
@@ -209,11 +217,11 @@ TEST_SUITE("exec: pods") {
       "cannot be reached") {
     auto by_address = node();
     by_address.client.host = pod_of().address;
-    CHECK(has(result(platform::audit(set_of(), pod_of(), by_address, healthy_context()), true),
-              "gets a different one"));
+    CHECK(problem_ids(audit_pod(set_of(), pod_of(), by_address, healthy_context())) ==
+          Ids{"unstable-address"});
     auto around = healthy_context();
     around.is_reachable = false;
-    CHECK(has(result(platform::audit(set_of(), pod_of(), node(), around), true), "from this host"));
+    CHECK(problem_ids(audit_pod(set_of(), pod_of(), node(), around)) == Ids{"pod-unreachable"});
   }
 
   TEST_CASE("missing permissions are named") {
@@ -226,12 +234,19 @@ TEST_SUITE("exec: pods") {
                          rule("", "pods", {"get", "list", "create", "patch"}),
                          rule("", "pods/log", {"get"}),
                          rule("coordination.k8s.io", "leases", {"*"})};
-    const auto rights = [&] { return Json::object({{"resourceRules", Json(rules)}}); };
-    CHECK(platform::missing_permissions(rights(), false) == "delete pods");
-    CHECK(platform::missing_permissions(rights(), true) == "delete pods, create pods/exec");
+    auto around = healthy_context();
+    const auto lacks = [&](const platform::Pod& pod, const std::string& permissions) {
+      return reports(
+          audit_pod(set_of(), pod, node(), around), "kubernetes-permissions", permissions);
+    };
+    const auto without_hook = pod_of(with_container(recorded("pod"), "lifecycle", nullptr));
+    CHECK_FALSE(lacks(without_hook, ""));  // the response has no rules
+    around.permissions = Json::object({{"resourceRules", Json(rules)}});
+    CHECK(lacks(pod_of(), ": delete pods."));
+    CHECK(lacks(without_hook, ": delete pods, create pods/exec."));
     rules.push_back(rule("*", "*", {"*"}));
-    CHECK(platform::missing_permissions(rights(), true) == "");
-    CHECK(platform::missing_permissions(Json(), true) == "");  // the response has no rules
+    around.permissions = Json::object({{"resourceRules", Json(rules)}});
+    CHECK_FALSE(lacks(without_hook, ""));
   }
 
   TEST_CASE("a trial has the server's config and variables, none of its storage, and no service") {

@@ -3,8 +3,7 @@
 
 #include "base/digest.h"
 #include "base/text.h"
-#include "platform/make_executor.h"
-#include "platform/server_binary.h"
+#include "platform/platform.h"
 #include "tests/support/eventually.h"
 #include "tests/support/other_shell.h"
 #include "tests/support/temp_dir.h"

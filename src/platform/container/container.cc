@@ -170,4 +170,21 @@ std::optional<ComposeService> compose_of(const Container& container) {
   return service;
 }
 
+std::string text_of_logs(const std::string& raw) {
+  constexpr std::size_t kFrameHeaderBytes = 8;
+  std::string text;
+  for (std::size_t at = 0; at + kFrameHeaderBytes <= raw.size();) {
+    const auto byte = [&](std::size_t index) {
+      return static_cast<std::size_t>(static_cast<unsigned char>(raw[at + index]));
+    };
+    const bool has_header = byte(0) <= 2 && byte(1) == 0 && byte(2) == 0 && byte(3) == 0;
+    // the output of a terminal has no frames
+    if (!has_header) return at == 0 ? raw : text + raw.substr(at);
+    const auto size = byte(4) << 24 | byte(5) << 16 | byte(6) << 8 | byte(7);
+    text += raw.substr(at + kFrameHeaderBytes, size);
+    at += kFrameHeaderBytes + size;
+  }
+  return text;
+}
+
 }  // namespace platform

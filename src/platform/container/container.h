@@ -98,4 +98,8 @@ std::string image_id(const std::string& id);
 // Returns the first twelve digits of an ID, for display.
 std::string short_id(const std::string& id);
 
+// Decodes the log stream of an engine, like `docker logs`: removes the eight-byte frame headers.
+// Source: Docker Engine API, "Attach to a container", stream format.
+std::string text_of_logs(const std::string& raw);
+
 }  // namespace platform

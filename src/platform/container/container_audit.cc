@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "plan/secret_arguments.h"
+#include "platform/audit.h"
 
 #include <algorithm>
 
@@ -15,55 +16,87 @@ namespace {
 constexpr base::nanoseconds kStopTimeout =
     std::chrono::seconds(10);  // default. Source: docker stop --help
 
-// `compose up` recreates changed containers immediately.
-constexpr const char* kComposeStopHint =
-    "set stop_signal: SIGUSR2 and stop_grace_period: 150s in its Compose file, then recreate one "
-    "service at a time: `docker compose up -d --no-deps SERVICE` (disconnects its clients)";
-constexpr const char* kEngineStopHint = "recreate it with --stop-signal SIGUSR2 --stop-timeout 150";
+const findings::Kind kContainerUnsupported(
+    {.id = "container-unsupported",
+     .severity = findings::Severity::error,
+     .why = "natsctl cannot drain this container and replace it safely.",
+     .explanation =
+         "natsctl drains the server, keeps its stopped container for a rollback, and creates a "
+         "copy with the new image. The container must therefore outlive its process, and have a "
+         "network of its own or that of the host. Podman restarts a container that has a restart "
+         "policy unless Podman itself stops it, so its stop signal must be SIGUSR2 or SIGTERM. "
+         "Recreating a container by hand disconnects its clients, so do that one server at a "
+         "time."});
+
+const findings::Kind kContainerPaused(
+    {.id = "container-paused",
+     .severity = findings::Severity::error,
+     .why = "Its server can neither serve clients nor be drained.",
+     .explanation = "The processes of a paused container are frozen. natsctl does not unpause it, "
+                    "because somebody may have paused it on purpose."});
+
+const findings::Kind kSharedNetwork(
+    {.id = "shared-network",
+     .severity = findings::Severity::note,
+     .why = "They lose their network when the container is replaced.",
+     .explanation = "A container that was started with --network container:NAME stays attached to "
+                    "the old container. Exporters and other sidecars are often run in this way."});
+
+const findings::Kind kContainerArguments(
+    {.id = "container-arguments",
+     .severity = findings::Severity::note,
+     .why = "A container keeps its own command, so the plan's arguments have no effect.",
+     .explanation =
+         "natsctl changes only the image of a container. It uses `config` and `args` of "
+         "the plan for its checks, which are meaningful only if both match the container."});
+
+const findings::Kind kComposeImage(
+    {.id = "compose-image",
+     .severity = findings::Severity::note,
+     .why = "The next `compose up` restores the old image.",
+     .explanation = "natsctl replaces containers through the engine, without Compose. With "
+                    "`update_compose: true` in executor, it also changes the image in the Compose "
+                    "file, and nothing else in that file."});
 
 std::string network_mode(const Container& container) {
   return container.response["HostConfig"]["NetworkMode"].text();
 }
 
 // Reports settings with which natsctl cannot guarantee a safe upgrade.
-void check_lifecycle(std::vector<AuditFinding>& findings,
+void check_lifecycle(AuditReport& report,
                      const Container& container,
                      const plan::ExecutorSpec& executor) {
   const auto unit = unit_of(container);
   if (container.response["HostConfig"]["AutoRemove"].boolean() && unit.empty()) {
-    findings.push_back({fmt::format("{} was started with --rm: it is deleted with all its settings "
-                                    "when the server exits, so a rollback is impossible",
-                                    container.name),
-                        "restart it without --rm (disconnects its clients)"});
+    report.add(kContainerUnsupported,
+               "The container was started with --rm, so it is deleted when the server exits.",
+               "Recreate it without --rm.");
   }
   const auto mode = network_mode(container);
   if (mode.starts_with("container:") || mode.starts_with("ns:")) {
-    findings.push_back({fmt::format("{} shares the network of another container or pod ({})",
-                                    container.name,
-                                    mode.substr(0, 30)),
-                        "natsctl supports containers with their own network or host networking"});
+    report.add(kContainerUnsupported,
+               "The container uses the network of another container or pod.",
+               "Recreate it with a network of its own, or with host networking.");
   }
-  const auto state = container.response["State"]["Status"].text();
-  if (state == "paused")
-    findings.push_back(
-        {container.name + " is paused", executor.type + " unpause " + container.name});
-  if (unit != executor.service) {
-    findings.push_back(
-        {unit.empty()
-             ? fmt::format("no systemd unit creates {}", container.name)
-             : fmt::format(
-                   "the systemd unit {} creates {} and would recreate it with the old image",
-                   unit,
-                   container.name),
-         unit.empty() ? "remove service from executor" : "add service: " + unit + " to executor"});
+  if (container.response["State"]["Status"].text() == "paused")
+    report.add(kContainerPaused,
+               "The container is paused.",
+               fmt::format("Run `{} unpause CONTAINER`.", executor.type));
+  if (unit == executor.service) return;
+  if (unit.empty()) {
+    report.add(
+        kExecutorMismatch, "No systemd unit creates the container.", "Remove executor.service.");
+  } else {
+    report.add(
+        kExecutorMismatch,
+        fmt::format("The systemd unit {} would recreate the container with the old image.", unit),
+        fmt::format("Add `service: {}` to executor.", unit));
   }
 }
 
 // Reports addresses that may change: engines assign a new address to a new container unless a fixed
 // one is requested.
-void check_address(std::vector<AuditFinding>& findings,
-                   const Container& container,
-                   const plan::Node& node) {
+void check_address(AuditReport& report, const Container& container, const plan::Node& node) {
   const bool is_podman = node.executor.type == "podman";  // assigns the same address on request
   for (const auto& [name, network] : container.response["NetworkSettings"]["Networks"].fields()) {
     const auto address = network["IPAddress"].text();
@@ -78,16 +111,14 @@ void check_address(std::vector<AuditFinding>& findings,
     if (suggestions.empty() || requested.text() == address ||
         (is_podman && is_user_defined_network(name)))
       continue;
-    findings.push_back(
-        {fmt::format("the plan uses the address {}, which the engine assigned: a new container may "
-                     "get a different one",
-                     address),
-         "use its name; natsctl resolves it through the engine: " + base::join(suggestions, ", ")});
+    report.add(kUnstableAddress,
+               fmt::format("The plan uses the address {}, which the engine has assigned.", address),
+               fmt::format("Use the container's name: {}.", base::join(suggestions, ", ")));
   }
 }
 
 // Reports containers that share the network of this one and lose it when this one is replaced.
-void check_dependent_containers(std::vector<AuditFinding>& findings,
+void check_dependent_containers(AuditReport& report,
                                 const Container& container,
                                 const base::Json& containers) {
   std::vector<std::string> names;
@@ -98,36 +129,29 @@ void check_dependent_containers(std::vector<AuditFinding>& findings,
                                             : container_names.front());
   }
   if (names.empty()) return;
-  findings.push_back(
-      {fmt::format("{} shares its network and loses it when the container is replaced",
-                   base::join(names, ", ")),
-       "restart it after the upgrade",
-       false});
+  report.add(kSharedNetwork,
+             fmt::format("Other containers use the server's network: {}.", base::join(names, ", ")),
+             "Restart them after the upgrade.");
 }
 
-void check_stop(std::vector<AuditFinding>& findings,
-                const Container& container,
-                const plan::Node& node) {
+void check_stop(AuditReport& report, const Container& container, const plan::Node& node) {
   const auto signal = stop_signal_of(container);
-  // see start_lame_duck() in container_executor.cc
+  // see podman_stop.h
   const bool is_supported = signal == "SIGUSR2" || signal == "SIGTERM";
   if (!is_supported && node.executor.type == "podman" && has_restart_policy(container)) {
-    findings.push_back(
-        {fmt::format("{} cannot be drained: Podman restarts it as soon as it exits, unless Podman "
-                     "itself stops it, which sends {}",
-                     container.name,
-                     signal),
-         "recreate it with --stop-signal SIGUSR2 (stop_signal in its Compose file), one server at "
-         "a time: this disconnects its clients"});
+    report.add(kContainerUnsupported,
+               fmt::format("The container has a restart policy in Podman, and the stop signal {}.",
+                           signal),
+               "Recreate it with --stop-signal SIGUSR2, or with stop_signal in its Compose file.");
     return;
   }
+  // A plain `compose up` would recreate all changed containers at once.
+  const auto* remedy = compose_of(container)
+                           ? "Set stop_signal: SIGUSR2 and stop_grace_period: 150s in the Compose "
+                             "file, and recreate one service at a time."
+                           : "Recreate it with --stop-signal SIGUSR2 --stop-timeout 150.";
   if (signal != "SIGUSR2") {
-    findings.push_back({fmt::format("a stop by the engine or a reboot disconnects all clients at "
-                                    "once: the stop signal is {}",
-                                    signal),
-                        std::string("natsctl drains it during an upgrade; for other stops: ") +
-                            (compose_of(container) ? kComposeStopHint : kEngineStopHint),
-                        false});
+    report.add(kAbruptStop, fmt::format("The container's stop signal is {}.", signal), remedy);
     return;
   }
   const auto configured = container.response["Config"].find("StopTimeout");
@@ -136,36 +160,30 @@ void check_stop(std::vector<AuditFinding>& findings,
                                              : kStopTimeout;
   const plan::Policy::Drain defaults;
   if (stop_timeout >= defaults.duration) return;
-  findings.push_back(
-      {fmt::format("a stop by the engine kills it after {}, during lame duck mode",
-                   base::format_duration(stop_timeout)),
-       fmt::format("stop_grace_period must be longer than lame_duck_duration (default: {})",
-                   base::format_duration(defaults.duration)),
-       false});
+  report.add(kAbruptStop,
+             fmt::format("The engine kills the server after {} of lame duck mode.",
+                         base::format_duration(stop_timeout)),
+             remedy);
 }
 
-void check_restart(std::vector<AuditFinding>& findings,
+void check_restart(AuditReport& report,
                    const Container& container,
                    const plan::ExecutorSpec& executor,
                    bool is_held) {
   if (is_held) {
-    findings.push_back(
-        {fmt::format("{} is held by an interrupted natsctl run: the engine does not restart it",
-                     container.name),
-         "natsctl resume",
-         false});
+    report.add(kInterruptedRun,
+               "An interrupted run has disabled the container's restart policy.",
+               "Run `natsctl resume`.");
   } else if (!has_restart_policy(container) && executor.service.empty()) {
-    findings.push_back(
-        {fmt::format("{} stays down after a reboot: it has no restart policy", container.name),
-         executor.type == "podman" ? "recreate it with --restart always, or use a systemd unit"
-                                   : "docker update --restart unless-stopped " + container.name,
-         false});
+    report.add(kNoAutostart,
+               "The container has no restart policy.",
+               executor.type == "podman"
+                   ? "Recreate it with --restart always, or use a systemd unit."
+                   : "Run `docker update --restart unless-stopped CONTAINER`.");
   }
 }
 
-void check_command(std::vector<AuditFinding>& findings,
-                   const Container& container,
-                   const plan::Node& node) {
+void check_command(AuditReport& report, const Container& container, const plan::Node& node) {
   const auto words = plan::without_secrets(container.command);
   std::vector<std::string> missing;
   const auto require = [&](const std::string& word) {
@@ -179,62 +197,43 @@ void check_command(std::vector<AuditFinding>& findings,
   for (const auto& argument : plan::without_secrets(node.args))
     require(argument);
   if (missing.empty()) return;
-  findings.push_back({fmt::format("the plan has {}, but the container runs {}",
-                                  base::join(missing, " "),
-                                  base::join(words, " ")),
-                      "a container keeps its own command; use the same arguments in the plan, as "
-                      "natsctl discover does",
-                      false});
+  report.add(kContainerArguments,
+             fmt::format("The plan has `{}`, but the container runs `{}`.",
+                         base::join(missing, " "),
+                         base::join(words, " ")),
+             "Use the container's arguments in the plan.");
 }
 
-void check_compose(std::vector<AuditFinding>& findings,
+void check_compose(AuditReport& report,
                    const Container& container,
                    const std::optional<std::string>& error) {
   const auto compose = compose_of(container);
   if (!compose || error == "") return;
   if (error) {
-    findings.push_back({*error, "update image: in that file after the upgrade", false});
+    report.add(kComposeImage,
+               fmt::format("The Compose file cannot be updated: {}.", *error),
+               "Change the image there after the upgrade.");
     return;
   }
-  findings.push_back(
-      {fmt::format(
-           "{} is service {} of the Compose project {}: natsctl does not update its image in {}",
-           container.name,
-           compose->service,
-           compose->project,
-           compose->file),
-       "update image: in that file after the upgrade, or let natsctl do it (update_compose: true "
-       "in executor); until then, `compose up` restores the old image",
-       false});
+  report.add(kComposeImage,
+             fmt::format("natsctl does not change the image in {}.", compose->file),
+             "Change it after the upgrade, or set `update_compose: true` in executor.");
 }
 
 }  // namespace
 
-std::vector<AuditFinding> audit(const Container& container,
-                                const plan::Node& node,
-                                const AuditContext& context) {
-  std::vector<AuditFinding> findings;
-  check_lifecycle(findings, container, node.executor);
-  check_address(findings, container, node);
-  check_dependent_containers(findings, container, context.containers);
-  check_stop(findings, container, node);
-  check_restart(findings, container, node.executor, context.is_held);
-  check_command(findings, container, node);
-  check_compose(findings, container, context.compose_error);
-  return findings;
-}
-
-std::string describe(const Container& container, const std::string& engine) {
-  auto text = fmt::format("{}: container {} ({}), image {} ({})",
-                          engine,
-                          container.name,
-                          short_id(container.id),
-                          container.response["Config"]["Image"].text(),
-                          short_id(container.image));
-  if (container.running) text += ", since " + container.started_text.substr(0, 19);
-  text += ", restart " + restart_policy_of(container)["Name"].text();
-  if (const auto compose = compose_of(container)) text += ", Compose project " + compose->project;
-  return text;
+findings::Findings audit_container(const Container& container,
+                                   const plan::Node& node,
+                                   const AuditContext& context) {
+  AuditReport report{node.name};
+  check_lifecycle(report, container, node.executor);
+  check_address(report, container, node);
+  check_dependent_containers(report, container, context.containers);
+  check_stop(report, container, node);
+  check_restart(report, container, node.executor, context.is_held);
+  check_command(report, container, node);
+  check_compose(report, container, context.compose_error);
+  return report.found;
 }
 
 }  // namespace platform

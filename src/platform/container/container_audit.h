@@ -18,11 +18,8 @@ struct AuditContext {
   std::optional<std::string> compose_error = {};
 };
 
-std::vector<AuditFinding> audit(const Container& container,
-                                const plan::Node& node,
-                                const AuditContext& context);
-
-// Returns a one-line description: engine, container, image, start time and restart policy.
-std::string describe(const Container& container, const std::string& engine);
+findings::Findings audit_container(const Container& container,
+                                   const plan::Node& node,
+                                   const AuditContext& context);
 
 }  // namespace platform

@@ -2,9 +2,13 @@
 #include "platform/container/container_discovery.h"
 
 #include "base/contains.h"
+#include "base/environment.h"
 #include "base/text.h"
 #include "platform/container/container_executor.h"
+#include "platform/container/container_names.h"
 #include "platform/container/container_ports.h"
+#include "platform/container/engine.h"
+#include "platform/host/host_discovery.h"
 
 #include <algorithm>
 #include <set>
@@ -19,6 +23,15 @@ using base::Error;
 using base::ErrorCode;
 using base::Json;
 using base::Result;
+
+// Returns the engine socket from DOCKER_HOST (unix:///run/user/1000/docker.sock), like the engine's
+// own CLI. The plan records it because natsctl may later run in another environment.
+std::string socket_in_environment(const plan::ExecutorSpec& spec) {
+  constexpr std::string_view kUnix = "unix://";
+  const char* name = spec.type == "podman" ? "CONTAINER_HOST" : "DOCKER_HOST";
+  const auto text = base::environment_variable(name);
+  return text.starts_with(kUnix) ? text.substr(kUnix.size()) : std::string();
+}
 
 // Returns the TCP ports that a container declares, with or without a listener.
 std::vector<int> exposed_ports(const Container& container) {
@@ -62,45 +75,91 @@ std::vector<plan::Address> reachable_addresses(const Container& container,
   return result;
 }
 
-DiscoveredContainer make_discovered_container(const Container& container,
-                                              const std::string& host,
-                                              const plan::ExecutorSpec& spec) {
-  return {.container = container,
-          .image = container.response["Config"]["Image"].text(),
-          .directory = container.response["Config"]["WorkingDir"].text("/"),
-          .listens = reachable_addresses(container, host, spec)};
+bool runs_nats_server(const Container& container) {
+  return std::any_of(
+      container.command.begin(), container.command.end(), [](const std::string& word) {
+        const auto program = plan::fs::path(word).filename();
+        return program == "nats-server" || program == "nats-broker";
+      });
+}
+
+// `host` is the address of the engine's host as reached from here.
+Candidate candidate_of(const Container& container,
+                       plan::ExecutorSpec spec,
+                       const std::string& host) {
+  auto listens = reachable_addresses(container, host, spec);
+  spec.container = container.name;
+  add_container_name(spec);
+  spec.service = unit_of(container);
+  // Rootless Podman uses a socket and systemd units of the user.
+  spec.user_unit =
+      !spec.service.empty() && engine_socket(spec).string().find("/run/user/") != std::string::npos;
+  const auto& config = container.response["Config"];
+  Installation installation{.executor = spec,
+                            .command = container.command,
+                            .working_directory = config["WorkingDir"].text("/"),
+                            .host = host,
+                            .address = addresses_of(container).empty() ? "" : container.name,
+                            .image = config["Image"].text(),
+                            .gateway = gateway_of(container)};
+  for (const auto& port : published_ports(container))
+    installation.published.emplace(port.container_port, port.host_address);
+  return {.name = "container " + container.name,
+          .installation = std::move(installation),
+          .listens = std::move(listens),
+          .is_server = runs_nats_server(container),
+          .remedy = "add `http: 8222` to its config and restart it"};
+}
+
+Result<Container> find_running_container(Engine& engine, const std::string& name) {
+  auto container = read_container(TRY(engine.get(container_path(name) + "/json")));
+  if (container.running) return container;
+  return Error(ErrorCode::refused, fmt::format("container {} is not running", name));
+}
+
+Result<std::vector<Container>> find_compose_containers(Engine& engine, const std::string& project) {
+  const auto filter = Json::object(
+      {{"label", Json(std::vector<std::string>{"com.docker.compose.project=" + project})}});
+  const auto all = TRY(engine.get("/containers/json?filters=" + base::url_encode(filter.dump())));
+  std::vector<Container> result;
+  for (const auto& item : all.items())
+    result.push_back(TRY(find_running_container(engine, item["Id"].text())));
+  std::ranges::sort(result, {}, &Container::name);
+  if (!result.empty()) return result;
+  return Error(ErrorCode::not_found,
+               fmt::format("Compose project {} has no running containers", project));
+}
+
+// Adds the containers of the engine that `spec` names.
+Result<void> search_engine(std::vector<Candidate>& candidates,
+                           const Search& search,
+                           plan::ExecutorSpec spec) {
+  spec.type = search.podman ? "podman" : "docker";
+  spec.update_compose = search.update_compose;
+  const auto socket =
+      search.socket.empty() && !spec.is_remote() ? socket_in_environment(spec) : search.socket;
+  if (!socket.empty()) spec.socket = plan::fs::absolute(socket);
+  const auto engine = make_engine(spec);
+  const auto host = spec.is_remote() ? TRY(ssh_address(spec)) : std::string("127.0.0.1");
+  std::vector<Container> containers;
+  if (!search.project.empty()) containers = TRY(find_compose_containers(*engine, search.project));
+  for (const auto& name : search.containers)
+    containers.push_back(TRY(find_running_container(*engine, name)));
+  for (const auto& container : containers)
+    candidates.push_back(candidate_of(container, spec, host));
+  return {};
 }
 
 }  // namespace
 
-Result<DiscoveredContainer> find_container(Engine& engine,
-                                           const std::string& name,
-                                           const std::string& host,
-                                           const plan::ExecutorSpec& spec) {
-  const auto response = TRY(engine.get("/containers/" + base::url_encode(name) + "/json"));
-  const auto container = read_container(response);
-  if (!container.running)
-    return Error(ErrorCode::refused, fmt::format("container {} is not running", name));
-  return make_discovered_container(container, host, spec);
-}
-
-Result<std::vector<DiscoveredContainer>> find_compose_containers(Engine& engine,
-                                                                 const std::string& project,
-                                                                 const std::string& host,
-                                                                 const plan::ExecutorSpec& spec) {
-  const auto filter = Json::object(
-      {{"label", Json(std::vector<std::string>{"com.docker.compose.project=" + project})}});
-  const auto all = TRY(engine.get("/containers/json?filters=" + base::url_encode(filter.dump())));
-  std::vector<DiscoveredContainer> result;
-  for (const auto& item : all.items())
-    result.push_back(TRY(find_container(engine, item["Id"].text(), host, spec)));
-  std::sort(
-      result.begin(), result.end(), [](const DiscoveredContainer& a, const DiscoveredContainer& b) {
-        return a.container.name < b.container.name;
-      });
-  if (!result.empty()) return result;
-  return Error(ErrorCode::not_found,
-               fmt::format("Compose project {} has no running containers", project));
+Result<std::vector<Candidate>> find_containers(const Search& search) {
+  std::vector<Candidate> candidates;
+  if (search.hosts.empty()) TRY(search_engine(candidates, search, {}));
+  for (const auto& host : search.hosts) {
+    auto searched = search_engine(candidates, search, ssh_access(search, host));
+    if (!searched) return std::move(searched).error().in(host);
+  }
+  return candidates;
 }
 
 }  // namespace platform

@@ -1,31 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/container/container_executor.h"
 
-#include "base/contains.h"
 #include "base/files.h"
-#include "base/tar.h"
 #include "base/text.h"
-#include "net/listeners.h"
-#include "net/reachability.h"
-#include "platform/container/compose_file.h"
+#include "platform/audit.h"
+#include "platform/container/compose_update.h"
 #include "platform/container/container_audit.h"
 #include "platform/container/container_names.h"
 #include "platform/container/container_ports.h"
-#include "platform/host/host_executor.h"
-#include "platform/host/host_response.h"
-#include "platform/host/process_executor.h"
+#include "platform/container/podman_stop.h"
+#include "platform/go_arch.h"
 #include "platform/last_output.h"
-#include "platform/version_line.h"
+#include "platform/platform.h"
 
-#include <algorithm>
-#include <cerrno>
-#include <csignal>
 #include <thread>
 
 #include <fmt/core.h>
-#include <netdb.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 namespace platform {
 
@@ -42,124 +32,13 @@ constexpr base::nanoseconds kRemoveRetryInterval = std::chrono::milliseconds(500
 constexpr base::nanoseconds kContainerStartTimeout =
     std::chrono::seconds(15);  // usually takes one second
 
-constexpr base::nanoseconds kImagePullTimeout =
-    std::chrono::minutes(10);  // an image of 20 MiB over a slow connection
-constexpr base::nanoseconds kImageTrialTimeout = std::chrono::seconds(30);
-constexpr std::string_view kTrialSuffix = ".natsctl-trial-";
-
-constexpr std::chrono::seconds kDrainTimeout{3600};  // longer than any lame duck mode
-constexpr base::nanoseconds kStopStartTimeout = std::chrono::seconds(1);
-constexpr base::nanoseconds kLameDuckStartTimeout = std::chrono::seconds(5);
-constexpr base::nanoseconds kLameDuckPollInterval = std::chrono::milliseconds(20);
-constexpr timeval kIdleClientTimeout{2, 0};
-
-// Arguments: FILE CHANGE. Atomically replaces the file with stdin; preserves symbolic links, owner
-// and mode. If CHANGE is "no", only checks whether this is possible.
-constexpr const char* kReplaceFileScript =
-    "file=$(readlink -f \"$1\") && part=$file.natsctl-$$ || exit 1\n[ -w \"$file\" ] && [ -w "
-    "\"$(dirname \"$file\")\" ] || { echo \"cannot be written\"; exit 1; }\n[ \"$2\" = no ] && "
-    "exit 0\ncp -p \"$file\" \"$part\" && cat >\"$part\" && sync \"$part\" && mv -f \"$part\" "
-    "\"$file\" && exit 0\nrm -f \"$part\"; exit 1";
-
-constexpr int kMaxLinks = 8;  // max number of symbolic links to follow, to detect cycles
-constexpr std::size_t kFrameHeaderBytes = 8;
-constexpr unsigned kSecretMode = 0600;
-constexpr unsigned kSharedMode = 0644;
-
-std::string image_path(const std::string& name) {
-  // Slashes in the name are part of the path: library/nats.
-  return "/images/" + name + "/json";
-}
-
-// Adds the default tag. Without a tag or digest, engines pull all tags.
-std::string with_tag(const std::string& image) {
-  const auto last = image.rfind('/');
-  const auto tag = image.find_first_of(":@", last == std::string::npos ? 0 : last);
-  return tag == std::string::npos ? image + ":latest" : image;
-}
-
-// Returns the error in the progress output of an engine, which has one JSON object per line.
-std::string find_engine_error(const std::string& progress) {
-  for (const auto& line : base::split(progress, '\n')) {
-    const auto json = Json::parse(base::trim(line));
-    if (json && (*json)["error"].is_text()) return (*json)["error"].text();
-  }
-  return {};
-}
-
-// An idle client connection. Without clients, a server in lame duck mode exits immediately; with
-// one, it waits at least for the grace period. An unauthenticated client counts too, until the
-// authentication timeout of two seconds.
-// Source: nats-server server/server.go lameDuckMode, auth_timeout.
-class IdleClient {
- public:
-  // Connects to the server. Returns whether the server has sent its greeting.
-  bool connect(const plan::Address& server) {
-    const auto found = net::socket_addresses(server);
-    if (!found) return false;
-    socket_.reset(::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
-    ::setsockopt(*socket_, SOL_SOCKET, SO_RCVTIMEO, &kIdleClientTimeout, sizeof kIdleClientTimeout);
-    ::setsockopt(*socket_, SOL_SOCKET, SO_SNDTIMEO, &kIdleClientTimeout, sizeof kIdleClientTimeout);
-    char first = 0;
-    return ::connect(*socket_, found->ai_addr, found->ai_addrlen) == 0 &&
-           ::recv(*socket_, &first, 1, 0) == 1;
-  }
-
- private:
-  base::Descriptor socket_;
-};
-
-std::string archive_path(const Container& container, const plan::fs::path& file) {
-  return "/containers/" + container.id + "/archive?path=" + base::url_encode(file.string());
-}
-
-Result<base::TarFile> read_archived_file(Engine& engine,
-                                         const Container& container,
-                                         plan::fs::path file) {
-  for (int links = 0; links <= kMaxLinks; ++links) {
-    const auto archive = TRY(engine.request({.path = archive_path(container, file)}));
-    auto found = base::read_tar(archive);
-    if (!found) return std::move(found).error().in(file.string());
-    found->name = file.string();
-    if (found->link.empty()) return found;
-    file = (file.parent_path() / found->link).lexically_normal();
-  }
-  return Error(ErrorCode::invalid, file.string() + ": too many symbolic links");
-}
-
-// Returns the path on the engine's host of a container's file in a mount of this type.
-plan::fs::path host_path(const Container& container,
-                         const plan::fs::path& file,
-                         std::string_view type = "bind") {
-  for (const auto& mount : container.response["Mounts"].items()) {
-    const plan::fs::path destination = mount["Destination"].text();
-    if (mount["Type"].text() != type || (file != destination && !base::is_below(file, destination)))
-      continue;
-    const plan::fs::path source = mount["Source"].text();
-    return file == destination ? source : source / file.lexically_relative(destination);
-  }
-  return {};
-}
-
-bool is_mount_point(const Container& container, const std::string& path) {
-  return std::ranges::any_of(container.response["Mounts"].items(), [&](const auto& mount) {
-    return mount["Destination"].text() == path;
-  });
-}
-
 }  // namespace
 
 std::unique_ptr<Executor> engine_host_executor(const plan::Node& node) {
-  plan::Node host_node{.name = node.name};
-  const auto& spec = node.executor;
-  host_node.executor.dir = spec.dir;
-  host_node.executor.container = spec.container;  // names the lease
-  if (!spec.is_remote()) return std::make_unique<ProcessExecutor>(host_node);
-  host_node.executor.type = "ssh";
-  host_node.executor.host = spec.host;
-  host_node.executor.ssh_config = spec.ssh_config;
-  host_node.executor.sudo = spec.sudo;
-  return std::make_unique<HostExecutor>(host_node, net::ssh_transport(host_node.executor));
+  plan::Node host{.name = node.name, .executor = process_on_host_of(node.executor)};
+  host.executor.dir = node.executor.dir;
+  host.executor.container = node.executor.container;  // names the lease
+  return make_executor(host);
 }
 
 ContainerExecutor::ContainerExecutor(const plan::Node& node,
@@ -170,6 +49,7 @@ ContainerExecutor::ContainerExecutor(const plan::Node& node,
       name_(node.executor.container),
       engine_(std::move(engine)),
       host_(std::move(host)),
+      images_(*engine_, node),
       unit_(node.executor.service.empty() ? nullptr
                                           : std::make_unique<ContainerUnit>(node.executor)) {}
 
@@ -240,9 +120,8 @@ Result<Facts> ContainerExecutor::facts() {
   facts.busy_ports = host.busy_ports;
   facts.active_release = record.active;
   facts.persistent_directories = persistent_directories(current);
-  facts.about = describe(current, node_.executor.type + " " + version["Version"].text());
   for (const auto& [release, staged] : record.releases) {
-    const auto found_image = image(staged.id);
+    const auto found_image = images_.inspect(staged.id);
     if (found_image) facts.releases.push_back(release);
     if (!found_image && found_image.error().code != ErrorCode::not_found)
       return found_image.error();
@@ -269,17 +148,18 @@ Result<Facts> ContainerExecutor::facts() {
   return facts;
 }
 
-Result<std::vector<AuditFinding>> ContainerExecutor::audit() {
+Result<findings::Findings> ContainerExecutor::audit() {
   AuditContext audit_context;
   audit_context.containers = TRY(engine_->get("/containers/json?all=1"));
   const auto record = TRY(this->record());
   const auto current = TRY(container());
   audit_context.is_held = record.restart.contains(current.id);
   if (node_.executor.update_compose) {
-    const auto updated = update_compose(current, current.response["Config"]["Image"].text(), false);
+    const auto updated = update_compose(
+        *host_, current, current.response["Config"]["Image"].text(), ComposeUpdate::dry_run);
     audit_context.compose_error = updated ? "" : updated.error().what;
   }
-  return platform::audit(current, node_, audit_context);
+  return audit_container(current, node_, audit_context);
 }
 
 Result<void> ContainerExecutor::adopt(const std::string& running_version) {
@@ -319,9 +199,10 @@ Result<void> ContainerExecutor::revert() {
 Result<void> ContainerExecutor::create(const Container& model, const ContainerRecord& record) {
   const auto& staged = record.releases.at(record.active);
   // Prefer the image name, which users and Compose know, if it still refers to this image.
-  const auto named_image = staged.image.empty() ? Result<Json>(Json()) : image(staged.image);
+  const auto named_image =
+      staged.image.empty() ? Result<Json>(Json()) : images_.inspect(staged.image);
   const bool same = named_image && image_id((*named_image)["Id"].text()) == staged.id;
-  const auto old_image = image(model.image);
+  const auto old_image = images_.inspect(model.image);
   if (!old_image && old_image.error().code != ErrorCode::not_found) return old_image.error();
   const auto held_policy = record.restart.find(model.id);
   const auto spec = copy_container_spec(
@@ -329,7 +210,7 @@ Result<void> ContainerExecutor::create(const Container& model, const ContainerRe
       old_image ? *old_image : Json(),
       {.image = same ? staged.image : staged.id,
        .image_id = staged.id,
-       .defaults = TRY(image(staged.id))["Config"],
+       .defaults = TRY(images_.inspect(staged.id))["Config"],
        .restart =
            held_policy == record.restart.end() ? restart_policy_of(model) : held_policy->second,
        .addresses = is_podman() ? record.addresses : decltype(record.addresses)()});
@@ -473,7 +354,8 @@ Result<base::ProcessId> ContainerExecutor::start(const StartSpec&) {
     TRY(write_record(record));
     // An error is ignored here, because manual_follow_ups() reports the remaining manual steps.
     if (node_.executor.update_compose)
-      static_cast<void>(update_compose(created, display_name(staged->second), true));
+      static_cast<void>(
+          update_compose(*host_, created, display_name(staged->second), ComposeUpdate::write));
     return process_of(*started);
   }
   const auto lines = last_output(5);
@@ -492,7 +374,10 @@ Result<void> ContainerExecutor::signal(Signal signal, const base::ProcessId& exp
   if (would_restart && !is_podman()) TRY(hold(*found));
   if (unit_ && stops_server(signal)) TRY(unit_->hold());
   const auto send = [&]() -> Result<void> {
-    if (would_restart && is_podman()) return signal_through_podman(signal, *found);
+    if (would_restart && is_podman()) {
+      const auto read_ports = [&] { return listening_ports(*found); };
+      return PodmanStop(*engine_, *found, node_.client, read_ports).send(signal);
+    }
     TRY(engine_->post(container_path(found->id) + "/kill?signal=SIG" + shell_signal_name(signal)));
     return {};
   };
@@ -508,8 +393,6 @@ Result<bool> ContainerExecutor::runs(const base::ProcessId& id) {
   return found && process_of(*found) == id;
 }
 
-// ---- images: staging, the output of their binaries, and the settings of their containers
-
 Result<ServerContext> ContainerExecutor::context() {
   const auto current = TRY(container());
   const auto config = current.response["Config"];
@@ -524,87 +407,22 @@ Result<ServerContext> ContainerExecutor::context() {
   return context;
 }
 
-Result<Json> ContainerExecutor::image(const std::string& name) {
-  return engine_->get(image_path(name));
-}
-
-Result<void> ContainerExecutor::fetch(const plan::Release& release) {
-  EngineRequest request{.method = "POST", .timeout = kImagePullTimeout};
-  if (release.image_archive.empty()) {
-    request.path = "/images/create?fromImage=" + base::url_encode(with_tag(release.image));
-  } else {
-    request.path = "/images/load";
-    request.file = release.image_archive;
-    request.type = "application/x-tar";
-  }
-  const auto from =
-      release.image_archive.empty() ? std::string("its registry") : release.image_archive.string();
-  const auto response = engine_->request(request);
-  if (!response) return Error(response.error()).in(fmt::format("{} from {}", release.image, from));
-  const auto failure = find_engine_error(*response);
-  if (failure.empty()) return {};
-  return Error(
-      ErrorCode::not_found,
-      fmt::format(
-          "{} from {}: {}; pull it manually, or set release.image_archive to a file from `{} save`",
-          release.image,
-          from,
-          failure,
-          node_.executor.type));
-}
-
-Result<std::vector<AuditFinding>> ContainerExecutor::check_image(const Json& response,
-                                                                 const plan::Release& release) {
-  std::vector<AuditFinding> findings;
-  const auto id = image_id(response["Id"].text());
-  if (!release.image_id.empty() && id != "sha256:" + release.image_id) {
-    findings.push_back(
-        {fmt::format("{} has the ID {}, expected sha256:{}", release.image, id, release.image_id),
-         "correct release.image or release.image_id"});
-  }
-  const auto engine = TRY(engine_->version());
-  const auto engine_platform = engine["Os"].text() + "/" + go_arch(engine["Arch"].text());
-  const auto image_platform =
-      response["Os"].text() + "/" + go_arch(response["Architecture"].text());
-  if (image_platform != engine_platform) {
-    findings.push_back({fmt::format("{} is built for {}, but the engine runs on {}",
-                                    release.image,
-                                    image_platform,
-                                    engine_platform),
-                        "use an image for this platform"});
-    return findings;
-  }
-  const auto trial = try_image({{id, "-v"}, kImageTrialTimeout}, nullptr);
-  const auto version = trial ? version_in(trial->output) : std::string();
-  if (version == release.version) return findings;
-  findings.push_back({trial
-                          ? fmt::format("{} reports the version '{}', expected {}",
-                                        release.image,
-                                        base::trim(trial->output).substr(0, 100),
-                                        release.version)
-                          : fmt::format("{} cannot be run: {}", release.image, trial.error().what),
-                      "correct release.version or release.image"});
-  return findings;
-}
-
-Result<std::vector<AuditFinding>> ContainerExecutor::audit_release(const plan::Release& release) {
-  const auto response = image(release.image);
-  if (response) return check_image(*response, release);
+Result<findings::Findings> ContainerExecutor::audit_release(const plan::Release& release) {
+  const auto response = images_.inspect(release.image);
+  if (response) return images_.audit(*response, release);
   if (response.error().code != ErrorCode::not_found) return response.error();
-  return std::vector<AuditFinding>{
-      {fmt::format("{} has not been pulled yet", release.image),
-       "it is pulled at the start of the run, before any server is changed",
-       false}};
+  return findings::Findings{
+      kImageUntested.at(node_.name, fmt::format("{} has not been pulled yet.", release.image))};
 }
 
 Result<void> ContainerExecutor::stage(const plan::Release& release) {
   if (release.image.empty()) {
     return Error(ErrorCode::invalid, "release.image is missing: a container needs an image");
   }
-  auto response = image(release.image);
+  auto response = images_.inspect(release.image);
   if (!response && response.error().code == ErrorCode::not_found) {
-    TRY(fetch(release));
-    response = image(release.image);
+    TRY(images_.fetch(release));
+    response = images_.inspect(release.image);
   }
   if (!response) return Error(response.error()).in(release.image);
   const ContainerRecord::Staged staged{image_id((*response)["Id"].text()), release.image};
@@ -623,9 +441,8 @@ Result<void> ContainerExecutor::stage(const plan::Release& release) {
                     release.image,
                     short_id(staged.id)));
   }
-  const auto findings = TRY(check_image(*response, release));
-  if (!findings.empty())
-    return Error(ErrorCode::refused, findings.front().what + " (" + findings.front().hint + ")");
+  const auto found = TRY(images_.audit(*response, release));
+  if (!found.empty()) return Error(ErrorCode::refused, findings::to_line(found.front()));
   record.releases[release.version] = staged;
   return write_record(record);
 }
@@ -633,7 +450,7 @@ Result<void> ContainerExecutor::stage(const plan::Release& release) {
 Result<plan::fs::path> ContainerExecutor::program(const std::string& version) {
   const auto record = TRY(this->record());
   const auto staged = record.releases.find(version);
-  if (staged == record.releases.end() || !image(staged->second.id)) {
+  if (staged == record.releases.end() || !images_.inspect(staged->second.id)) {
     return Error(ErrorCode::not_found,
                  fmt::format("{}: release {} is not staged", dir_.string(), version));
   }
@@ -644,134 +461,7 @@ Result<base::CommandResult> ContainerExecutor::run(const base::Command& command)
   if (command.argv.empty() || !command.argv.front().starts_with("sha256:"))
     return host_->run(command);
   const auto model = TRY(container());
-  return try_image(command, &model);
-}
-
-// Removes trial containers of killed natsctl processes. Their names contain the PID.
-Result<void> ContainerExecutor::remove_abandoned_trials() {
-  const auto all = TRY(engine_->get("/containers/json?all=1"));
-  for (const auto& container : all.items()) {
-    for (const auto& name : container["Names"].texts()) {
-      const auto at = name.find(name_ + std::string(kTrialSuffix));
-      if (at == std::string::npos) continue;
-      const auto pid = base::parse_int(name.substr(at + name_.size() + kTrialSuffix.size()));
-      const bool has_exited = pid && ::kill(static_cast<pid_t>(*pid), 0) != 0 && errno == ESRCH;
-      if (has_exited) TRY(engine_->remove("/containers/" + container["Id"].text() + "?force=1"));
-    }
-  }
-  return {};
-}
-
-Result<base::CommandResult> ContainerExecutor::try_image(const base::Command& command,
-                                                         const Container* model) {
-  TRY(remove_abandoned_trials());
-  const auto image_info = TRY(image(command.argv.front()));
-  const std::vector<std::string> args(std::next(command.argv.begin()), command.argv.end());
-  const auto name = fmt::format("{}{}{}", name_, kTrialSuffix, ::getpid());
-  const auto path = "/containers/" + base::url_encode(name);
-  TRY(engine_->remove(path + "?force=1"));
-  TRY(engine_->post("/containers/create?name=" + base::url_encode(name),
-                    trial_container_spec(model, image_info, args)));
-  auto result = [&]() -> Result<base::CommandResult> {
-    TRY(engine_->post(path + "/start"));
-    const auto wait_response = TRY(
-        engine_->request({.method = "POST", .path = path + "/wait", .timeout = command.timeout}));
-    const auto status = Json::parse(wait_response);
-    if (!status) return status.error();
-    const auto logs = TRY(engine_->request({.path = path + "/logs?stdout=1&stderr=1"}));
-    return base::CommandResult{.status = static_cast<int>((*status)["StatusCode"].integer()),
-                               .output = text_of_logs(logs)};
-  }();
-  const auto removed = engine_->remove(path + "?force=1");
-  if (result && !removed) return removed.error();
-  return result;
-}
-
-// ---- stopping servers that Podman would otherwise restart
-
-// Sends the signal, and stops the container through Podman once lame duck mode has started, because
-// the server then ignores the SIGTERM.
-// Source: nats-server server/signal.go, "unless graceful shutdown already in progress"; observed on
-// 2.9.10 and 2.10.27.
-Result<void> ContainerExecutor::start_lame_duck(const Container& container) {
-  IdleClient client;
-  if (!client.connect(resolved(node_.client))) {
-    return Error(ErrorCode::refused,
-                 fmt::format("{} accepts no clients at {}: without clients, the server exits "
-                             "before Podman can be kept from restarting the container",
-                             container.name,
-                             node_.client.text()));
-  }
-  TRY(engine_->post("/containers/" + container.id + "/kill?signal=SIGUSR2"));
-  const auto start_time = std::chrono::steady_clock::now();
-  while (std::chrono::steady_clock::now() - start_time < kLameDuckStartTimeout) {
-    const auto container_ports = listening_ports(container);
-    if (!container_ports) break;
-    const auto ports = to_plan_ports(container, *container_ports, node_.client.host);
-    if (!base::contains(ports, node_.client.port)) return stop_through_podman(kDrainTimeout);
-    std::this_thread::sleep_for(kLameDuckPollInterval);
-  }
-  return Error(ErrorCode::timeout, container.name + " did not enter lame duck mode");
-}
-
-Result<void> ContainerExecutor::stop_through_podman(std::chrono::seconds timeout) {
-  const auto found = TRY(running());
-  if (!found) return {};
-  // The engine responds only after the container has exited, so the start of the stop is detected
-  // by polling.
-  const auto requested =
-      engine_->request({.method = "POST",
-                        .path = fmt::format("/containers/{}/stop?t={}", found->id, timeout.count()),
-                        .timeout = kStopStartTimeout});
-  if (!requested && requested.error().code != ErrorCode::timeout) return requested.error();
-  const auto after = TRY(find(found->id));
-  if (!after || !after->running || after->stopping) return {};
-  return Error(ErrorCode::io, "Podman does not stop " + found->name);
-}
-
-Result<void> ContainerExecutor::signal_through_podman(Signal signal, const Container& container) {
-  const auto stop = stop_signal_of(container);
-  const bool is_drain = signal == Signal::lame_duck;
-  if (!container.stopping) {
-    if (is_drain && stop == "SIGTERM") return start_lame_duck(container);
-    if (is_drain && stop != "SIGUSR2") {
-      return Error(ErrorCode::refused,
-                   fmt::format("Podman would restart {} during the drain: its stop signal is {}",
-                               container.name,
-                               stop));
-    }
-    TRY(stop_through_podman(signal == Signal::kill ? std::chrono::seconds(0) : kDrainTimeout));
-  }
-  const auto after = TRY(find(container.id));
-  if (is_drain || !after || !after->running) return {};
-  TRY(engine_->post(
-      fmt::format("/containers/{}/kill?signal=SIG{}", container.id, shell_signal_name(signal))));
-  return {};
-}
-
-// ---- the Compose file on the engine's host
-
-Result<void> ContainerExecutor::update_compose(const Container& current,
-                                               const std::string& image,
-                                               bool change) {
-  const auto compose = compose_of(current);
-  if (!compose) return {};
-  auto files = base::split(compose->file, ',');
-  std::reverse(files.begin(), files.end());  // the last file that names the image takes precedence
-  for (const auto& file : files) {
-    const auto text = TRY(host_->read_file(file));
-    const auto updated_text = replace_image(file, text, compose->service, image);
-    if (!updated_text && updated_text.error().code == ErrorCode::not_found && file != files.back())
-      continue;
-    if (!updated_text) return updated_text.error();
-    if (change && *updated_text == text) return {};
-    const auto result = TRY(host_->run(
-        {.argv = {"sh", "-c", kReplaceFileScript, "natsctl", file, change ? "yes" : "no"},
-         .input = *updated_text}));
-    if (result.ok()) return {};
-    return Error(ErrorCode::io, fmt::format("{}: {}", file, base::trim(result.output)));
-  }
-  return {};
+  return images_.run(command, &model);
 }
 
 std::vector<std::string> ContainerExecutor::manual_follow_ups() {
@@ -788,8 +478,9 @@ std::vector<std::string> ContainerExecutor::manual_follow_ups() {
       current->labels.contains(kSourceLabel);  // otherwise it was created by Compose
   if (!is_created_by_natsctl || !compose || staged == record->releases.end()) return {};
   const auto image = display_name(staged->second);
-  const auto updated = node_.executor.update_compose ? update_compose(*current, image, true)
-                                                     : Result<void>(Error(ErrorCode::refused, ""));
+  const auto updated = node_.executor.update_compose
+                           ? update_compose(*host_, *current, image, ComposeUpdate::write)
+                           : Result<void>(Error(ErrorCode::refused, ""));
   if (updated) {
     return {
         fmt::format("{}: Compose project {}: {} now has {} for service {}; the next `compose up` "
@@ -813,23 +504,9 @@ std::vector<std::string> ContainerExecutor::manual_follow_ups() {
 }
 
 // ---- files and the lease
-//
-// Uses the engine's archive API for files in the container, and its host for files below DIR.
 
-std::string text_of_logs(const std::string& raw) {
-  std::string text;
-  for (std::size_t at = 0; at + kFrameHeaderBytes <= raw.size();) {
-    const auto byte = [&](std::size_t index) {
-      return static_cast<std::size_t>(static_cast<unsigned char>(raw[at + index]));
-    };
-    const bool has_header = byte(0) <= 2 && byte(1) == 0 && byte(2) == 0 && byte(3) == 0;
-    // the output of a terminal has no frames
-    if (!has_header) return at == 0 ? raw : text + raw.substr(at);
-    const auto size = byte(4) << 24 | byte(5) << 16 | byte(6) << 8 | byte(7);
-    text += raw.substr(at + kFrameHeaderBytes, size);
-    at += kFrameHeaderBytes + size;
-  }
-  return text;
+Result<ContainerFiles> ContainerExecutor::files() {
+  return ContainerFiles(*engine_, *host_, TRY(container()));
 }
 
 bool ContainerExecutor::is_host_file(const plan::fs::path& file) const {
@@ -838,73 +515,24 @@ bool ContainerExecutor::is_host_file(const plan::fs::path& file) const {
 
 Result<std::string> ContainerExecutor::read_file(const plan::fs::path& file) {
   if (is_host_file(file)) return host_->read_file(file);
-  const auto current = TRY(container());
-  auto found = read_archived_file(*engine_, current, file);
-  if (!found) return std::move(found).error().in(current.name);
-  return std::move(found->text);
+  return TRY(files()).read(file);
 }
 
 Result<base::WallTime> ContainerExecutor::change_time(const plan::fs::path& file) {
   if (is_host_file(file)) return host_->change_time(file);
-  const auto current = TRY(container());
-  const auto found = TRY(read_archived_file(*engine_, current, file));
-  // The engine reports the modification time only, which a replaced file can have kept.
-  const Error unknown(ErrorCode::io, file.string() + ": the time of its last change is unknown");
-  for (const auto& path : {file.string(), found.name}) {
-    for (const auto* type : {"bind", "volume"}) {
-      const auto mounted = host_path(current, path, type);
-      if (mounted.empty()) continue;
-      auto time = host_->change_time(mounted);
-      if (!time) return unknown;
-      if (!is_mount_point(current, path) || !current.running ||
-          time->time_since_epoch() <= base::nanoseconds(current.started))
-        return time;
-      // A mount keeps the file that was replaced, so a later reload does not load the new one.
-      const auto inside = fmt::format("/proc/{}/root{}", current.pid, path);
-      const auto is_same = host_->run({{"test", mounted.string(), "-ef", inside}});
-      return is_same && is_same->ok() ? time : unknown;
-    }
-  }
-  const auto changes = TRY(engine_->get(container_path(current.name) + "/changes"));
-  for (const auto& change : changes.items()) {
-    if (change["Path"].text() == file.string() || change["Path"].text() == found.name)
-      return unknown;
-  }
-  return base::WallTime();  // it is the file of the image
+  return TRY(files()).change_time(file);
 }
 
 Result<void> ContainerExecutor::write_file(const plan::fs::path& file,
                                            const std::string& text,
                                            bool secret) {
   if (is_host_file(file)) return host_->write_file(file, text, secret);
-  const auto current = TRY(container());
-  // Preserve owner and mode of an existing file.
-  const auto before = read_archived_file(*engine_, current, file);
-  if (!before && before.error().code != ErrorCode::not_found)
-    return Error(before.error()).in(current.name);
-  base::TarFile entry = before ? *before : base::TarFile();
-  if (!before) entry.mode = secret ? kSecretMode : kSharedMode;
-  entry.name = file.filename().string();
-  entry.text = text;
-  auto written = engine_->request({.method = "PUT",
-                                   .path = archive_path(current, file.parent_path()),
-                                   .body = base::write_tar(entry),
-                                   .type = "application/x-tar"});
-  if (!written) return std::move(written).error().in(current.name + ": " + file.string());
-  return {};
+  return TRY(files()).write(file, text, secret);
 }
 
 Result<void> ContainerExecutor::remove_file(const plan::fs::path& file) {
   if (is_host_file(file)) return host_->remove_file(file);
-  const auto current = TRY(container());
-  if (const auto mounted_file = host_path(current, file); !mounted_file.empty())
-    return host_->remove_file(mounted_file);
-  const auto existing = read_archived_file(*engine_, current, file);
-  if (!existing && existing.error().code == ErrorCode::not_found) return {};
-  return Error(ErrorCode::refused,
-               fmt::format("{}: {}: cannot be removed: the file is not in a bind mount",
-                           current.name,
-                           file.string()));
+  return TRY(files()).remove(file);
 }
 
 std::string ContainerExecutor::last_output(int lines) {

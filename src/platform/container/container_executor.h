@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "platform/container/container_files.h"
+#include "platform/container/container_images.h"
 #include "platform/container/container_record.h"
 #include "platform/container/container_set.h"
 #include "platform/container/container_spec.h"
@@ -21,10 +23,7 @@
 // (audit()).
 //
 // The engine must not restart a server that natsctl stops. With Docker, signal() disables the
-// container's restart policy and start() restores it. Podman (4.3) cannot change a policy and
-// restarts containers whose process exits after a signal, but not those that it stops itself, so
-// natsctl stops them through Podman. This sends the container's own stop signal, which must be
-// SIGUSR2 for a drain; audit() checks this.
+// container's restart policy and start() restores it. Podman needs another way (podman_stop.h).
 //
 // If a systemd unit creates a Podman container, natsctl works through the unit: it starts the
 // container, selects the image of another release, and is held while the server drains
@@ -52,8 +51,8 @@ class ContainerExecutor final : public Executor {
 
   base::Result<Facts> facts() override;
   base::Result<ServerContext> context() override;
-  base::Result<std::vector<AuditFinding>> audit() override;
-  base::Result<std::vector<AuditFinding>> audit_release(const plan::Release& release) override;
+  base::Result<findings::Findings> audit() override;
+  base::Result<findings::Findings> audit_release(const plan::Release& release) override;
   base::Result<void> stage(const plan::Release& release) override;
   base::Result<void> adopt(const std::string& running_version) override;
   base::Result<void> activate(const std::string& version) override;
@@ -82,17 +81,9 @@ class ContainerExecutor final : public Executor {
   base::Result<std::optional<Container>> running();  // under any of its names
   // the node's container; between two renames, the one it is derived from
   base::Result<Container> container();
-  base::Result<void> update_compose(const Container& current,
-                                    const std::string& image,
-                                    bool change);
   base::Result<ContainerRecord> record();
   base::Result<void> write_record(const ContainerRecord& record);
   std::optional<std::vector<int>> listening_ports(const Container& container);
-  base::Result<base::Json> image(const std::string& name);
-  // pulls the image, or loads it from its archive
-  base::Result<void> fetch(const plan::Release& release);
-  base::Result<std::vector<AuditFinding>> check_image(const base::Json& response,
-                                                      const plan::Release& release);
   base::Result<void> force_remove(const std::string& name);
   base::Result<void> apply_changes(const std::vector<ContainerChange>& changes,
                                    const ContainerRecord& record);
@@ -102,12 +93,8 @@ class ContainerExecutor final : public Executor {
 
   base::Result<base::ProcessId> start_through_unit(ContainerRecord record);
   base::Result<void> hold(const Container& container);
-  base::Result<void> signal_through_podman(Signal signal, const Container& container);
-  base::Result<void> start_lame_duck(const Container& container);
-  base::Result<void> stop_through_podman(std::chrono::seconds timeout);
   base::Result<void> restore(const Container& container, ContainerRecord& record);
-  base::Result<base::CommandResult> try_image(const base::Command& command, const Container* model);
-  base::Result<void> remove_abandoned_trials();
+  base::Result<ContainerFiles> files();
   bool is_host_file(const plan::fs::path& file) const;
 
   plan::Node node_;
@@ -115,16 +102,12 @@ class ContainerExecutor final : public Executor {
   std::string name_;
   std::unique_ptr<Engine> engine_;
   std::unique_ptr<Executor> host_;
+  ContainerImages images_;
   std::unique_ptr<ContainerUnit> unit_;  // nullptr if the engine starts the container itself
 };
 
 // Returns an executor for the host of a container engine. It provides files, ports and commands,
 // but no server.
 std::unique_ptr<Executor> engine_host_executor(const plan::Node& node);
-
-// Decodes the log stream of an engine, like `docker logs`: removes the eight-byte frame headers.
-// Pure.
-// Source: Docker Engine API, "Attach to a container", stream format.
-std::string text_of_logs(const std::string& raw);
 
 }  // namespace platform

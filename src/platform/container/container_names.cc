@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/container/container_names.h"
 
+#include "net/host_names.h"
 #include "platform/container/container.h"
 #include "platform/container/engine.h"
 
-#include <chrono>
 #include <map>
 #include <mutex>
+#include <utility>
 
 namespace platform {
 
@@ -16,40 +17,13 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-constexpr base::nanoseconds kMaxAge = std::chrono::seconds(1);
-
-struct Entry {
-  explicit Entry(plan::ExecutorSpec executor) : spec(std::move(executor)) {}
-
-  const plan::ExecutorSpec spec;
-  std::mutex mutex;  // protects the following fields
-  std::chrono::steady_clock::time_point resolved_at{};
-  Result<ResolvedHost> host_address = Error(ErrorCode::io, "");
-};
-
-struct Names {
-  std::mutex mutex;
-  std::map<std::string, std::shared_ptr<Entry>> entries;
-
-  std::shared_ptr<Entry> find(const std::string& name) {
-    const std::lock_guard guard(mutex);
-    const auto at = entries.find(name);
-    return at == entries.end() ? nullptr : at->second;
-  }
-};
-
-Names& names() {
-  static Names all;
-  return all;
-}
-
-Result<ResolvedHost> query_engine(const plan::ExecutorSpec& spec) {
+Result<net::ResolvedHost> query_engine(const plan::ExecutorSpec& spec) {
   const auto engine = make_engine(spec);
   const auto container = TRY(inspect_container(*engine, spec.container)).value_or(Container());
   const auto addresses = addresses_of(container);
   if (!container.running)
     return Error(ErrorCode::refused, "container " + spec.container + " is not running");
-  if (!addresses.empty()) return ResolvedHost{addresses.front(), container.pid};
+  if (!addresses.empty()) return net::ResolvedHost{addresses.front(), container.pid};
   return Error(ErrorCode::invalid,
                "container " + spec.container +
                    " has no address that this host can reach; publish its ports");
@@ -58,28 +32,12 @@ Result<ResolvedHost> query_engine(const plan::ExecutorSpec& spec) {
 }  // namespace
 
 void add_container_name(const plan::ExecutorSpec& spec) {
-  auto& all = names();
-  const std::lock_guard guard(all.mutex);
-  auto& entry = all.entries[spec.container];
-  if (!entry || !(entry->spec == spec)) entry = std::make_shared<Entry>(spec);
-}
-
-Result<ResolvedHost> resolve_host(const std::string& host) {
-  const auto entry = names().find(host);
-  if (!entry) return ResolvedHost{host};
-  const std::lock_guard guard(entry->mutex);
-  const auto now = std::chrono::steady_clock::now();
-  if (now - entry->resolved_at < kMaxAge) return entry->host_address;
-  auto host_address = query_engine(entry->spec);
-  const bool is_unavailable = !host_address && host_address.error().code != ErrorCode::refused;
-  if (!is_unavailable || !entry->host_address) entry->host_address = std::move(host_address);
-  entry->resolved_at = now;
-  return entry->host_address;
-}
-
-plan::Address resolved(const plan::Address& address) {
-  const auto host_address = resolve_host(address.host);
-  return host_address ? plan::Address{host_address->host, address.port} : address;
+  // A resolver is replaced only by a different one, which keeps its last result.
+  static std::mutex mutex;
+  static std::map<std::string, plan::ExecutorSpec> registered;
+  const std::lock_guard guard(mutex);
+  if (std::exchange(registered[spec.container], spec) == spec) return;
+  net::add_host_name(spec.container, [spec] { return query_engine(spec); });
 }
 
 Result<std::optional<Container>> inspect_container(Engine& engine, const std::string& name) {

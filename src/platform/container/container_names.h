@@ -16,21 +16,9 @@
 // Thread-safe.
 namespace platform {
 
-// Registers the container that `spec` names, so that its name resolves to its address. Idempotent.
+// Registers the container that `spec` names, so that its name resolves to its address
+// (net/host_names.h). Idempotent.
 void add_container_name(const plan::ExecutorSpec& spec);
-
-struct ResolvedHost {
-  std::string host;  // the container's address, or the given host
-  // first process of the container on the engine's host; 0 if the host is not a container name
-  int pid = 0;
-};
-
-// Resolves a host. Queries the engine at most once per second and name, and uses the last result
-// while the engine does not respond. Returns ErrorCode::refused if the container is not running.
-base::Result<ResolvedHost> resolve_host(const std::string& host);
-
-// Resolves the host of an address. Returns the address unchanged on failure.
-plan::Address resolved(const plan::Address& address);
 
 // Returns the container with exactly this name or ID; nothing if there is none. Engines also accept
 // a prefix of an ID, so while "a" or "db" is being replaced they may respond with any other container.

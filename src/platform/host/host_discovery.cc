@@ -1,23 +1,101 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "platform/host/host_discovery.h"
 
-// Discovers the servers of a host before a plan exists.
+#include "base/contains.h"
+#include "base/proc.h"
 #include "base/text.h"
+#include "net/listeners.h"
+#include "net/transport.h"
 #include "platform/host/host_executor.h"
+#include "platform/host/host_response.h"
+
+#include <fmt/core.h>
 
 namespace platform {
+
+namespace {
 
 using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-Result<std::vector<DiscoveredProcess>> find_servers(const plan::ExecutorSpec& spec) {
-  return read_servers(TRY(run_host_script(*net::ssh_transport(spec), spec, {"servers"})));
+// Fails for a unit of another user's service manager, which natsctl's user cannot control.
+Result<void> set_service_unit(plan::ExecutorSpec& spec, const FoundUnit& unit) {
+  if (!unit.other_user.empty()) {
+    const auto host = spec.host.substr(spec.host.find('@') + 1);
+    return Error(
+        ErrorCode::refused,
+        fmt::format("{}: the server runs as unit {} of the service manager of user {}; {}",
+                    host.empty() ? "this host" : host,
+                    unit.name,
+                    unit.other_user,
+                    host.empty()
+                        ? "run natsctl as " + unit.other_user
+                        : fmt::format("log in as {0}: --ssh {0}@{1}", unit.other_user, host)));
+  }
+  spec.service = unit.name;
+  spec.user_unit = unit.is_user_unit;
+  if (spec.user_unit) spec.sudo = false;
+  return {};
 }
 
-FoundUnit find_unit(int pid) {
-  const auto text = std::to_string(pid);
-  const auto response = run_host_script(*net::local_transport(), {}, {"unit-of", text});
-  return response ? read_unit(*response, text) : FoundUnit();
+// Returns the ports reachable from here, followed by those reachable only from the server's host.
+std::vector<plan::Address> listening_addresses(const DiscoveredProcess& server,
+                                               const std::string& host) {
+  std::vector<plan::Address> result;
+  for (const auto* wildcard_host : {host.c_str(), "127.0.0.1"}) {
+    for (const auto& listener : server.listens) {
+      const bool is_wildcard = listener.host.empty() || listener.host == "0.0.0.0";
+      const plan::Address address{is_wildcard ? wildcard_host : listener.host, listener.port};
+      if (!base::contains(result, address)) result.push_back(address);
+    }
+  }
+  return result;
+}
+
+Result<Candidate> candidate_of(const DiscoveredProcess& server,
+                               plan::ExecutorSpec spec,
+                               const std::string& address) {
+  TRY(set_service_unit(spec, server.unit));
+  if (spec.user_unit) spec.dir = server.home / ".local/state/natsctl";
+  return Candidate{.name = fmt::format("{}: {}", spec.host, server.binary.string()),
+                   .installation = {.executor = spec,
+                                    .command = server.command,
+                                    .binary = server.binary,
+                                    .working_directory = server.directory,
+                                    .host = address,
+                                    .busy = server.busy_ports},
+                   .listens = listening_addresses(server, address),
+                   .remedy = "add `http: 127.0.0.1:8222` to its config and restart it"};
+}
+
+}  // namespace
+
+Result<std::vector<Candidate>> find_remote_processes(const Search& search) {
+  std::vector<Candidate> candidates;
+  for (const auto& host : search.hosts) {
+    const auto spec = ssh_access(search, host);
+    const auto address = TRY(ssh_address(spec));
+    const auto servers =
+        read_servers(TRY(run_host_script(*net::ssh_transport(spec), spec, {"servers"})));
+    if (servers.empty())
+      return Error(ErrorCode::not_found, host + ": no running NATS server found");
+    for (const auto& server : servers)
+      candidates.push_back(TRY(candidate_of(server, spec, address)));
+  }
+  return candidates;
+}
+
+Result<Installation> inspect_local_server(const plan::Address& listens) {
+  const auto pid = listens.is_loopback() ? net::listener_on(listens) : std::nullopt;
+  if (!pid) return Installation();
+  Installation installation{.command = base::read_command_line(*pid),
+                            .binary = base::read_binary_path(*pid),
+                            .working_directory = base::read_working_directory(*pid)};
+  const auto text = std::to_string(*pid);
+  if (const auto response = run_host_script(*net::local_transport(), {}, {"unit-of", text}))
+    TRY(set_service_unit(installation.executor, read_unit(*response, text)));
+  return installation;
 }
 
 Result<std::string> ssh_address(const plan::ExecutorSpec& spec) {

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "plan/secret_arguments.h"
 #include "platform/host/host_script.h"
+#include "platform/host/process_audit.h"
 #include "platform/host/release_store.h"
 #include "platform/last_output.h"
 #include "platform/node_lease.h"
@@ -206,29 +207,22 @@ Result<base::CommandResult> HostExecutor::run_with(ServerContext context,
 }
 
 // Starts an idle process with the context of the running server, and reports what it could not get.
-Result<std::vector<AuditFinding>> HostExecutor::audit_context(ServerContext running_context) {
-  const bool has_start_command = !node_.executor.start.empty();
-  if (has_start_command) running_context.remove_supervisor_attributes();
+Result<findings::Findings> HostExecutor::audit_context(ServerContext running_context) {
+  if (!node_.executor.start.empty()) running_context.remove_supervisor_attributes();
   constexpr auto kCheckAccessScript =
       "at=$1; until [ -e \"$at\" ]; do at=$(dirname \"$at\"); done; [ -x \"$at\" ] || echo "
       "\"closed $at\"";
   const auto script = start_script(
       running_context, {"sh", "-c", kCheckAccessScript, "sh", dir_.string()}, Output::inherited);
-  auto findings = parse_lost_attributes(
-      TRY(run_script({"become", running_context.attribute("user")}, with_input(script))),
-      node_,
-      running_context);
-  for (auto& finding : findings)
-    finding.blocks =
-        finding.blocks &&
-        !has_start_command;  // the command may delegate to a supervisor with more permissions
-  return findings;
+  const auto trial =
+      TRY(run_script({"become", running_context.attribute("user")}, with_input(script)));
+  return audit_process(trial, node_, running_context);
 }
 
-Result<std::vector<AuditFinding>> HostExecutor::audit() {
+Result<findings::Findings> HostExecutor::audit() {
   if (node_.executor.service.empty()) {
     const auto current = TRY(facts());
-    if (!current.running) return std::vector<AuditFinding>();
+    if (!current.running) return findings::Findings();
     return audit_context(TRY(context_of(current.running->id)));
   }
   const auto response = TRY(run_script({"unit", node_.executor.service}));
@@ -240,7 +234,7 @@ Result<std::vector<AuditFinding>> HostExecutor::audit() {
   unit.unreadable_files = response.values("unreadable");
   unit.inherited_variables = response.values("inherited");
   if (const auto server = response.process()) unit.running_context = TRY(context_of(*server));
-  return platform::audit(unit, dir_);
+  return audit_unit(unit, node_);
 }
 
 Result<void> HostExecutor::adopt(const std::string& running_version) {

@@ -34,7 +34,7 @@ class HostExecutor final : public Executor {
 
   base::Result<Facts> facts() override;
   base::Result<ServerContext> context() override;
-  base::Result<std::vector<AuditFinding>> audit() override;
+  base::Result<findings::Findings> audit() override;
   base::Result<void> stage(const plan::Release& release) override;
   base::Result<void> adopt(const std::string& running_version) override;
   base::Result<void> activate(const std::string& version) override;
@@ -58,7 +58,7 @@ class HostExecutor final : public Executor {
   // For servers without a service manager: the context of a process, the parts of it that the next
   // server could not get, and the context of a server without a predecessor.
   base::Result<ServerContext> context_of(const base::ProcessId& id);
-  base::Result<std::vector<AuditFinding>> audit_context(ServerContext running_context);
+  base::Result<findings::Findings> audit_context(ServerContext running_context);
   base::Result<ServerContext> new_context();
   base::Result<base::CommandResult> run_with(ServerContext context, const base::Command& command);
 
@@ -99,16 +99,6 @@ base::Result<HostResponse> run_host_script(net::Transport& transport,
                                            const plan::ExecutorSpec& spec,
                                            const std::vector<std::string>& arguments,
                                            base::Command command_options = {});
-
-// Returns all NATS servers on the host of `spec`. Read-only.
-base::Result<std::vector<DiscoveredProcess>> find_servers(const plan::ExecutorSpec& spec);
-
-// Returns the systemd unit of a local process.
-FoundUnit find_unit(int pid);
-
-// Returns the address that ssh connects to according to the user's configuration: "10.0.0.1" for
-// the alias h1.
-base::Result<std::string> ssh_address(const plan::ExecutorSpec& spec);
 
 // Explains a failure of the script on the host and suggests a remedy. Pure.
 base::Error host_error(const std::string& host,

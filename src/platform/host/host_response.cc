@@ -3,6 +3,7 @@
 
 #include "base/contains.h"
 #include "base/text.h"
+#include "platform/go_arch.h"
 
 #include <algorithm>
 #include <charconv>
@@ -60,69 +61,6 @@ std::string release_of(const plan::fs::path& program, const plan::fs::path& dir)
 std::string recorded_release(const std::string& record, const base::ProcessId& id) {
   const auto begin = fmt::format("{} {} ", id.pid, id.start_ticks);
   return record.starts_with(begin) ? record.substr(begin.size()) : std::string();
-}
-
-// `value` has the form "nofile=256:1024".
-AuditFinding explain_lost_limit(const std::string& value) {
-  return {
-      fmt::format("the server has the limit {}, which natsctl cannot set for the next one", value),
-      fmt::format("run natsctl from a shell that has it: sudo prlimit --pid $$ --{}", value)};
-}
-
-AuditFinding explain_lost_user(const plan::Node& node, const std::string& value) {
-  const auto user = value.substr(0, value.find(':'));
-  return {fmt::format("the server runs as user {} with its own groups and capabilities, which "
-                      "natsctl cannot set for the next one",
-                      user),
-          node.executor.is_remote() ? "set executor.sudo: true, with a sudoers file that allows env"
-                                    : "run natsctl as root; this requires setpriv from util-linux"};
-}
-
-// `value` has the form "2 - pipe:[1234]" or "2 64:1234 /var/log/nats.log".
-AuditFinding explain_lost_output(const plan::Node& node, const std::string& value) {
-  const auto id = value.find(' ') + 1;
-  const bool is_file = value[id] != '-';
-  return {
-      fmt::format(
-          "the server's output goes to {}, which natsctl cannot {}; the next server writes to {}",
-          value.substr(value.find(' ', id) + 1),
-          is_file ? "write to" : "reopen",
-          (node.executor.dir / "server.log").string()),
-      "",
-      false};
-}
-
-AuditFinding explain_lost_attribute(const plan::Node& node,
-                                    const std::string& name,
-                                    const std::string& value) {
-  if (name == "output") return explain_lost_output(node, value);
-  if (name == "environment") {
-    return {
-        fmt::format("the server has environment variables that a shell cannot export: {}", value),
-        "install GNU coreutils 8.30 or later on its host, or rename them"};
-  }
-  // Without capabilities of its own, the server does not need it.
-  if (name == "bounding")
-    return {"the next server may get a different capability bounding set",
-            "run natsctl as root, outside of containers",
-            false};
-  if (name == "limit") return explain_lost_limit(value);
-  if (name == "user") return explain_lost_user(node, value);
-  if (name == "unit") {
-    return {fmt::format("the server is run by the systemd unit {}, which is missing in the plan",
-                        value),
-            fmt::format("executor: {{ service: {} }}", value)};
-  }
-  if (name == "namespace") {
-    return {
-        fmt::format("the server has its own namespace or root directory ({}), as in a container",
-                    value),
-        "start it through its engine: executor: { type: docker, container: NAME }, or podman; or "
-        "run natsctl in that namespace"};
-  }
-  return {
-      fmt::format("the server has {} {}, which natsctl cannot set for the next one", name, value),
-      "run natsctl as root"};
 }
 
 }  // namespace
@@ -200,43 +138,6 @@ FoundUnit read_unit(const HostResponse& response, const std::string& pid) {
           .other_user = response.value("other_user." + pid)};
 }
 
-std::vector<AuditFinding> parse_lost_attributes(const HostResponse& response,
-                                                const plan::Node& node,
-                                                const ServerContext& running_context) {
-  std::vector<AuditFinding> findings;
-  for (const auto& line : response.values("lost")) {
-    const auto space = line.find(' ');
-    if (line == "directory") {
-      findings.push_back(
-          {fmt::format("the server's working directory {} was removed or is not accessible to it",
-                       running_context.directory.string()),
-           "recreate the directory, or restart the server in another one first"});
-    } else {
-      findings.push_back(explain_lost_attribute(
-          node, line.substr(0, space), space == line.npos ? "" : line.substr(space + 1)));
-    }
-  }
-  // stdout and stderr usually go to the same place.
-  const auto duplicates =
-      std::unique(findings.begin(), findings.end(), [](const auto& a, const auto& b) {
-        return a.what == b.what;
-      });
-  findings.erase(duplicates, findings.end());
-  // The script did not run and reported no reason: sudo denied it.
-  if (findings.empty() && response.value("status") != "0")
-    findings.push_back(explain_lost_user(node, running_context.attribute("user")));
-  for (const auto& directory : response.values("closed")) {
-    findings.push_back({fmt::format("the server runs as user {}, which has no access to {}, the "
-                                    "directory of the new binary",
-                                    running_context.attribute("user"),
-                                    directory),
-                        "set executor.dir to a directory that every user can access, such as "
-                        "/var/lib/natsctl/{node}; or chmod o+x " +
-                            directory});
-  }
-  return findings;
-}
-
 std::vector<DiscoveredProcess> read_servers(const HostResponse& response) {
   std::vector<DiscoveredProcess> servers;
   for (const auto& pid : response.values("server")) {
@@ -264,18 +165,6 @@ std::string proc_net_address(const std::string& host) {
   in_addr address{};
   if (::inet_pton(AF_INET, host.c_str(), &address) != 1) return {};
   return fmt::format("{:08X}", address.s_addr);
-}
-
-std::string go_arch(const std::string& architecture) {
-  static const std::map<std::string, std::string> names{{"x86_64", "amd64"},
-                                                        {"aarch64", "arm64"},
-                                                        {"armv7l", "arm7"},
-                                                        {"armv6l", "arm6"},
-                                                        {"i386", "386"},
-                                                        {"i686", "386"},
-                                                        {"loongarch64", "loong64"}};
-  const auto name = names.find(architecture);
-  return name == names.end() ? architecture : name->second;
 }
 
 }  // namespace platform

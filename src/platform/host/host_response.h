@@ -47,12 +47,6 @@ struct FoundUnit {
 
 FoundUnit read_unit(const HostResponse& response, const std::string& pid);
 
-// Returns findings for the parts of the server's context that its successor could not get, as
-// reported by a script of server_context.h. `running_context` runs as a user of `node`.
-std::vector<AuditFinding> parse_lost_attributes(const HostResponse& response,
-                                                const plan::Node& node,
-                                                const ServerContext& running_context);
-
 // A NATS server running on a host, whether or not natsctl started it.
 struct DiscoveredProcess {
   plan::fs::path binary;
@@ -71,9 +65,5 @@ std::vector<DiscoveredProcess> read_servers(const HostResponse& response);
 // 127.0.0.1. Assumes that the host has the byte order of this one. Empty for names and IPv6
 // addresses.
 std::string proc_net_address(const std::string& host);
-
-// Converts an architecture to its name in nats-server's release archives, which is Go's, with the
-// version for 32-bit ARM: "x86_64" -> "amd64", "armv7l" -> "arm7".
-std::string go_arch(const std::string& architecture);
 
 }  // namespace platform

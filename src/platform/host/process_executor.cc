@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "net/listeners.h"
 #include "plan/secret_arguments.h"
+#include "platform/go_arch.h"
 #include "platform/host/host_response.h"
 
 #include <cerrno>
@@ -122,9 +123,9 @@ Result<void> ProcessExecutor::record_context(const base::ProcessId& id) {
   return {};
 }
 
-Result<std::vector<AuditFinding>> ProcessExecutor::audit() {
+Result<findings::Findings> ProcessExecutor::audit() {
   const auto found = TRY(find_server());
-  if (!found) return std::vector<AuditFinding>();
+  if (!found) return findings::Findings();
   return host_.audit_context(TRY(host_.context_of(*found)));
 }
 

@@ -3,6 +3,8 @@
 
 #include "base/contains.h"
 #include "base/text.h"
+#include "platform/audit.h"
+#include "platform/host/process_audit.h"
 
 #include <algorithm>
 #include <cctype>
@@ -19,48 +21,81 @@ namespace {
 // Source: docs.nats.io/running-a-nats-service/configuration#connectivity
 constexpr std::int64_t kDefaultMaxConnections = 65'536;
 
+const findings::Kind kUnitUnusable(
+    {.id = "unit-unusable",
+     .severity = findings::Severity::error,
+     .why = "systemd could not start the server again.",
+     .explanation = "natsctl restarts the server through its systemd unit. A server keeps running "
+                    "when its unit is masked or broken, so this shows only at the next start."});
+
+const findings::Kind kUnitSettings(
+    {.id = "unit-settings",
+     .severity = findings::Severity::note,
+     .why = "This affects how systemd starts the server.",
+     .explanation =
+         "natsctl adds the drop-in 50-natsctl.conf to the unit, which sets ExecStart, and then "
+         "runs daemon-reload. That also activates every other pending change of the unit. A "
+         "drop-in that sets ExecStart and sorts after natsctl's overrides it. With Restart=always, "
+         "systemd restarts a server that was drained. natsctl prevents this during its own "
+         "steps."});
+
+const findings::Kind kUnitFileLimit(
+    {.id = "unit-file-limit",
+     .severity = findings::Severity::note,
+     .why = "The server may run out of file descriptors when it takes over more clients.",
+     .explanation = "Each connection needs a file descriptor. A server accepts 65,536 connections "
+                    "by default, and nats-server's own unit has LimitNOFILE=800000.",
+     .source = "nats-server util/nats-server.service"});
+
+const findings::Kind kEnvironmentChanges(
+    {.id = "environment-changes",
+     .severity = findings::Severity::risk,
+     .why = "The config may refer to these variables, and was checked with their current values.",
+     .explanation =
+         "A server keeps the environment with which it was started. Its unit or an "
+         "EnvironmentFile now sets other variables, or natsctl cannot read that file. A password "
+         "or an address in the config may therefore change with the restart. natsctl shows only "
+         "the names of the variables, because their values may be secret."});
+
 bool contains(const std::string& text, std::string_view part) {
   return text.find(part) != std::string::npos;
 }
 
-void check_state(std::vector<AuditFinding>& findings, const SystemdUnit& unit) {
-  if (unit["LoadState"] == "not-found") {
-    findings.push_back(
-        {fmt::format("systemd unit {} not found", unit.name), "correct executor.service"});
-  } else if (unit["LoadState"] == "masked" || contains(unit["UnitFileState"], "masked")) {
-    findings.push_back({fmt::format("the unit {} is masked, so it cannot be started", unit.name),
-                        unit.command("unmask")});
-  } else if (unit["LoadState"].empty()) {
-    findings.push_back({fmt::format("{}: systemd does not respond on its host", unit.name),
-                        "remove executor.service if the server is a plain process or runs in a "
-                        "container"});
-  } else if (unit["LoadState"] != "loaded") {
-    findings.push_back({fmt::format("systemd could not load {}: {}", unit.name, unit["LoadState"]),
-                        unit.command("status")});
+void check_state(AuditReport& report, const SystemdUnit& unit) {
+  const auto& state = unit["LoadState"];
+  if (state == "not-found") {
+    report.add(kExecutorMismatch,
+               fmt::format("There is no systemd unit {}.", unit.name),
+               "Correct executor.service.");
+  } else if (state == "masked" || contains(unit["UnitFileState"], "masked")) {
+    report.add(
+        kUnitUnusable, "The unit is masked.", fmt::format("Run `{}`.", unit.command("unmask")));
+  } else if (state.empty()) {
+    report.add(kExecutorMismatch,
+               "systemd does not respond on the host.",
+               "Remove executor.service if the server is a plain process or runs in a container.");
+  } else if (state != "loaded") {
+    report.add(kUnitUnusable,
+               fmt::format("systemd could not load the unit ({}).", state),
+               fmt::format("See `{}`.", unit.command("status")));
   }
-  if (unit["UnitFileState"] == "disabled") {
-    findings.push_back({fmt::format("{} is disabled: it stays down after a reboot", unit.name),
-                        unit.command("enable"),
-                        false});
-  }
+  if (unit["UnitFileState"] == "disabled")
+    report.add(
+        kNoAutostart, "The unit is disabled.", fmt::format("Run `{}`.", unit.command("enable")));
   if (unit["NeedDaemonReload"] == "yes") {
-    findings.push_back(
-        {fmt::format("{} has changed since systemd loaded it", unit.name),
-         "natsctl's daemon-reload applies the change at the next start; review it with: " +
-             unit.command("cat"),
-         false});
+    report.add(kUnitSettings,
+               "The unit has changed since systemd loaded it.",
+               fmt::format("Review it with `{}`.", unit.command("cat")));
   }
   if (unit.ends_with_session) {
-    findings.push_back(
-        {fmt::format("{} stops when its user logs out, and stays down after a reboot", unit.name),
-         "sudo loginctl enable-linger USER, with the name of that user",
-         false});
+    report.add(kNoAutostart,
+               "The unit stops when its user logs out.",
+               "Run `sudo loginctl enable-linger USER`.");
   }
   if (unit.held) {
-    findings.push_back(
-        {fmt::format("{} is held by an interrupted natsctl run: it cannot be started", unit.name),
-         "natsctl resume; otherwise the hold expires",
-         false});
+    report.add(kInterruptedRun,
+               "An interrupted run keeps the unit from starting.",
+               "Run `natsctl resume`, or wait for up to an hour.");
   }
 }
 
@@ -76,80 +111,66 @@ std::optional<base::nanoseconds> parse_timespan(std::string text) {
 // The unit file of nats-server depends on the release: up to 2.11.1 ExecStop sends SIGINT, from
 // 2.11.2 on SIGUSR2 with TimeoutStopSec=150.
 // Source: nats-server util/nats-server.service.
-void check_unit_stop(std::vector<AuditFinding>& findings, const SystemdUnit& unit) {
+void check_unit_stop(AuditReport& report, const SystemdUnit& unit) {
   const auto& stop = unit["ExecStop"];
   const bool stops_by_signal = stop.empty();
   const bool starts_lame_duck = stops_by_signal ? unit["KillSignal"] == "12"
                                                 : contains(stop, "USR2") || contains(stop, "ldm");
+  if (!starts_lame_duck && stops_by_signal) {
+    report.add(kAbruptStop,
+               "The unit's KillSignal is not SIGUSR2.",
+               unit.change({"KillSignal=SIGUSR2", "TimeoutStopSec=150"}));
+    return;
+  }
   if (!starts_lame_duck) {
-    findings.push_back(
-        {fmt::format("systemctl stop and a reboot disconnect all clients at once: {}",
-                     stops_by_signal ? "the unit's KillSignal is not SIGUSR2"
-                                     : "the unit's ExecStop does not send SIGUSR2"),
-         "natsctl drains it during an upgrade; for other stops: " +
-             (stops_by_signal
-                  ? unit.change({"KillSignal=SIGUSR2", "TimeoutStopSec=150"})
-                  : unit.change({"ExecStop=",  // removes the existing, preceding command
-                                 "ExecStop=/bin/kill -s SIGUSR2 $MAINPID",
-                                 "TimeoutStopSec=150"})),
-         false});
+    // The empty ExecStop= removes the existing command, which would run first.
+    report.add(
+        kAbruptStop,
+        "The unit's ExecStop does not send SIGUSR2.",
+        unit.change({"ExecStop=", "ExecStop=/bin/kill -s SIGUSR2 $MAINPID", "TimeoutStopSec=150"}));
     return;
   }
   const auto stop_timeout = parse_timespan(unit["TimeoutStopUSec"]);
   const plan::Policy::Drain defaults;
   if (stop_timeout && *stop_timeout < defaults.duration) {
-    findings.push_back(
-        {fmt::format("systemctl stop kills it after {}, during lame duck mode",
-                     base::format_duration(*stop_timeout)),
-         fmt::format("the timeout must be longer than lame_duck_duration (default: {}): {}",
-                     base::format_duration(defaults.duration),
-                     unit.change({"TimeoutStopSec=150"})),
-         false});
+    report.add(kAbruptStop,
+               fmt::format("systemd kills the server after {} of lame duck mode.",
+                           base::format_duration(*stop_timeout)),
+               unit.change({"TimeoutStopSec=150"}));
   }
 }
 
-void check_limits(std::vector<AuditFinding>& findings, const SystemdUnit& unit) {
-  if (unit["Restart"] == "always") {
-    findings.push_back({"Restart=always restarts a drained server",
-                        "natsctl prevents this during its steps; prefer Restart=on-failure",
-                        false});
-  }
+void check_limits(AuditReport& report, const SystemdUnit& unit) {
+  if (unit["Restart"] == "always")
+    report.add(kUnitSettings, "The unit has Restart=always.", "Prefer Restart=on-failure.");
   const auto files = base::parse_int(unit["LimitNOFILE"]);
-  if (files && *files < kDefaultMaxConnections) {
-    findings.push_back(
-        {fmt::format("LimitNOFILE={} is lower than the server's default max_connections ({})",
-                     *files,
-                     kDefaultMaxConnections),
-         unit.is_user_unit  // limited by its service manager
-             ? "sudo systemctl edit user@.service, with the lines [Service], LimitNOFILE=800000; "
-               "this takes effect after a reboot"
-             : unit.change({"LimitNOFILE=800000"}) + ", as in nats-server's own unit",
-         false});
-  }
+  if (!files || *files >= kDefaultMaxConnections) return;
+  // A user's unit cannot exceed the limit of its service manager.
+  report.add(kUnitFileLimit,
+             fmt::format("The unit has LimitNOFILE={}.", *files),
+             unit.is_user_unit ? "Run `sudo systemctl edit user@.service`, add LimitNOFILE=800000 "
+                                 "to [Service], and reboot."
+                               : unit.change({"LimitNOFILE=800000"}));
 }
 
-void check_paths(std::vector<AuditFinding>& findings,
-                 const SystemdUnit& unit,
-                 const plan::fs::path& dir) {
+void check_paths(AuditReport& report, const SystemdUnit& unit, const plan::fs::path& dir) {
   const auto top_directory = dir.begin() == dir.end() ? "" : std::next(dir.begin())->string();
   if (unit["ProtectHome"] != "no" && !unit["ProtectHome"].empty() &&
       (top_directory == "home" || top_directory == "root")) {
-    findings.push_back({fmt::format("{} cannot access {}: it has ProtectHome={}",
-                                    unit.name,
-                                    dir.string(),
-                                    unit["ProtectHome"]),
-                        "set executor.dir to a directory outside of home directories, such as "
-                        "/var/lib/natsctl/{node}"});
+    report.add(kDirectoryInaccessible,
+               fmt::format("The unit has ProtectHome={}, and executor.dir is in /{}.",
+                           unit["ProtectHome"],
+                           top_directory),
+               "Set executor.dir to /var/lib/natsctl/{node}.");
   }
   std::vector<std::string> other_drop_ins;
   for (const auto& file : base::split(unit["DropInPaths"], ' ')) {
     if (!file.empty() && !contains(file, "natsctl")) other_drop_ins.push_back(file);
   }
   if (!other_drop_ins.empty()) {
-    findings.push_back(
-        {fmt::format("{} has drop-ins: {}", unit.name, base::join(other_drop_ins, ", ")),
-         "a drop-in that sets ExecStart and sorts after 50-natsctl.conf overrides natsctl's",
-         false});
+    report.add(kUnitSettings,
+               fmt::format("The unit has other drop-ins: {}.", base::join(other_drop_ins, ", ")),
+               "Make sure that none of them sets ExecStart after 50-natsctl.conf.");
   }
 }
 
@@ -161,17 +182,13 @@ std::uint64_t parse_limit(const std::string& text) {
 
 // Reports attributes that the server would lose at a restart, because the unit or the process was
 // changed after the start.
-void check_running_context(std::vector<AuditFinding>& findings, const SystemdUnit& unit) {
-  const auto report_change = [&](const std::string& key,
-                                 const std::string& now,
-                                 const std::string& next) {
-    findings.push_back({fmt::format("a restart changes its {} from {} to {}, as configured in {}",
-                                    key,
-                                    now,
-                                    next,
-                                    unit.name),
-                        unit.change({key + "=" + now})});
-  };
+void check_running_context(AuditReport& report, const SystemdUnit& unit) {
+  const auto report_change =
+      [&](const std::string& key, const std::string& now, const std::string& next) {
+        report.add(kProcessChanges,
+                   fmt::format("The unit changes the server's {} from {} to {}.", key, now, next),
+                   unit.change({key + "=" + now}));
+      };
   for (const auto& line : base::split(unit.running_context.attributes, '\n')) {
     const auto equals = line.find('=');
     const auto colon = line.find(':', equals);
@@ -277,17 +294,14 @@ bool is_automatic_variable(const SystemdUnit& unit, const std::string& name) {
 
 // The config may refer to any variable, and all other checks use those of the running server.
 // Reports no values, which may be passwords.
-void check_variables(std::vector<AuditFinding>& findings, const SystemdUnit& unit) {
+void check_variables(AuditReport& report, const SystemdUnit& unit) {
   const auto& running = unit.running_context.environment;
   if (running.empty()) return;
   if (!unit.unreadable_files.empty()) {
-    findings.push_back(
-        {.what = fmt::format("cannot read the EnvironmentFile of {}: {}",
-                             unit.name,
-                             base::join(unit.unreadable_files, ", ")),
-         .hint =
-             "create it if it is missing, or let natsctl's user read it, directly or with sudo cat",
-         .accepted_by = "environment"});
+    report.add(kEnvironmentChanges,
+               fmt::format("The unit's EnvironmentFile {} cannot be read.",
+                           base::join(unit.unreadable_files, ", ")),
+               "Create it, or let natsctl's user read it, directly or with sudo cat.");
     return;
   }
   const auto next = variables_of(unit);
@@ -302,12 +316,10 @@ void check_variables(std::vector<AuditFinding>& findings, const SystemdUnit& uni
       changes.push_back(name + " is removed");
   }
   if (changes.empty()) return;
-  findings.push_back(
-      {.what = "a restart changes its environment: " + base::join(changes, ", "),
-       .hint = fmt::format("natsctl checks the config with the running server's variables; set "
-                           "them with Environment= or EnvironmentFile= in {}",
-                           unit.name),
-       .accepted_by = "environment"});
+  report.add(
+      kEnvironmentChanges,
+      fmt::format("A restart changes the server's environment: {}.", base::join(changes, ", ")),
+      "To keep the current values, set them with Environment= or EnvironmentFile= in the unit.");
 }
 
 // Quotes a word for ExecStart.
@@ -345,19 +357,20 @@ std::string SystemdUnit::command(const std::string& verb) const {
 }
 
 std::string SystemdUnit::change(const std::vector<std::string>& lines) const {
-  return fmt::format("{}, with the lines [Service], {}", command("edit"), base::join(lines, ", "));
+  return fmt::format(
+      "Run `{}` and add to [Service]: {}.", command("edit"), base::join(lines, ", "));
 }
 
-std::vector<AuditFinding> audit(const SystemdUnit& unit, const plan::fs::path& dir) {
-  std::vector<AuditFinding> findings;
-  check_state(findings, unit);
-  if (unit["LoadState"] != "loaded") return findings;
-  check_unit_stop(findings, unit);
-  check_limits(findings, unit);
-  check_paths(findings, unit, dir);
-  check_running_context(findings, unit);
-  check_variables(findings, unit);
-  return findings;
+findings::Findings audit_unit(const SystemdUnit& unit, const plan::Node& node) {
+  AuditReport report{node.name};
+  check_state(report, unit);
+  if (unit["LoadState"] != "loaded") return report.found;
+  check_unit_stop(report, unit);
+  check_limits(report, unit);
+  check_paths(report, unit, node.executor.dir);
+  check_running_context(report, unit);
+  check_variables(report, unit);
+  return report.found;
 }
 
 base::Result<std::string> drop_in(const plan::fs::path& dir, const std::vector<std::string>& args) {

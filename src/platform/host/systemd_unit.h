@@ -33,13 +33,12 @@ struct SystemdUnit {
 
   // Returns "sudo systemctl enable nats.service" for "enable".
   std::string command(const std::string& verb) const;
-  // Returns instructions to add lines to the [Service] section.
+  // Returns a sentence that says how to add lines to the [Service] section.
   std::string change(const std::vector<std::string>& lines) const;
 };
 
-// Finds settings that would break an upgrade, or the node at a reboot. `dir` is natsctl's directory
-// for the node.
-std::vector<AuditFinding> audit(const SystemdUnit& unit, const plan::fs::path& dir);
+// Finds settings that would break an upgrade, or the node at a reboot.
+findings::Findings audit_unit(const SystemdUnit& unit, const plan::Node& node);
 
 // Returns a drop-in that runs DIR/current/nats-server with these arguments. Returns
 // ErrorCode::invalid for control characters, because a line end would start another directive.

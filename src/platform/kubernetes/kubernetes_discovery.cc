@@ -2,6 +2,10 @@
 #include "platform/kubernetes/kubernetes_discovery.h"
 
 #include "base/contains.h"
+#include "platform/kubernetes/kubectl.h"
+#include "platform/kubernetes/pod.h"
+
+#include <map>
 
 #include <fmt/core.h>
 
@@ -14,7 +18,7 @@ using base::ErrorCode;
 using base::Json;
 using base::Result;
 
-constexpr const char* kDefaultClusterDomain = "cluster.local";  // default cluster domain
+constexpr const char* kDefaultClusterDomain = "cluster.local";
 constexpr int kDefaultMonitorPort = 8222;
 
 // Returns the container named "nats", as in the official chart, else one with a NATS image.
@@ -33,50 +37,60 @@ std::string server_container(const Json& spec) {
   return result;
 }
 
-DiscoveredPod make_discovered_pod(const StatefulSet& set,
-                                  const Json& object,
-                                  const std::string& container) {
-  DiscoveredPod result{.pod = read_pod(object, container),
-                       .container = container,
-                       .host = {},
-                       .ports = {},
-                       .command = {}};
-  const auto& container_spec = container_in(object["spec"], container);
-  const auto service = set.object["spec"]["serviceName"].text();
-  result.host = service.empty() ? result.pod.address
-                                : fmt::format("{}.{}.{}.svc.{}",
-                                              result.pod.name,
-                                              service,
-                                              object["metadata"]["namespace"].text(),
-                                              kDefaultClusterDomain);
-  for (const auto& port : container_spec["ports"].items()) {
-    if (port["protocol"].text("TCP") == "TCP")
-      result.ports.push_back(static_cast<int>(port["containerPort"].integer()));
-  }
-  if (!base::contains(result.ports, kDefaultMonitorPort))
-    result.ports.push_back(kDefaultMonitorPort);
-  result.command = container_spec["command"].texts();
-  if (result.command.empty()) result.command = {"nats-server"};  // entry point of the image
+// Returns the binary and the arguments, as far as the Pod's spec defines them.
+std::vector<std::string> server_command(const Pod& pod, const Json& container) {
+  auto command = container["command"].texts();
+  if (command.empty()) command = {"nats-server"};  // entry point of the image
   std::map<std::string, std::string> variables;
-  for (const auto& variable : container_spec["env"].items()) {
+  for (const auto& variable : container["env"].items()) {
     const bool is_name = variable["valueFrom"]["fieldRef"]["fieldPath"].text() == "metadata.name";
-    if (is_name) variables[variable["name"].text()] = result.pod.name;
+    if (is_name) variables[variable["name"].text()] = pod.name;
     if (variable["valueFrom"].is_null())
       variables[variable["name"].text()] = expanded(variable["value"].text(), variables);
   }
-  for (const auto& argument : container_spec["args"].texts())
-    result.command.push_back(expanded(argument, variables));
-  return result;
+  for (const auto& argument : container["args"].texts())
+    command.push_back(expanded(argument, variables));
+  return command;
+}
+
+// Uses the Pod's name in the headless service, which is stable, unlike its address.
+Candidate candidate_of(const StatefulSet& set, const Pod& pod, plan::ExecutorSpec spec) {
+  spec.pod = pod.name;
+  const auto& container = container_in(pod.object["spec"], spec.container);
+  const auto service = set.object["spec"]["serviceName"].text();
+  const auto name_space = pod.object["metadata"]["namespace"].text();
+  const auto host =
+      service.empty()
+          ? pod.address
+          : fmt::format("{}.{}.{}.svc.{}", pod.name, service, name_space, kDefaultClusterDomain);
+  std::vector<plan::Address> listens;
+  for (const auto& port : container["ports"].items()) {
+    if (port["protocol"].text("TCP") == "TCP")
+      listens.push_back({host, static_cast<int>(port["containerPort"].integer())});
+  }
+  const plan::Address default_monitor{host, kDefaultMonitorPort};
+  if (!base::contains(listens, default_monitor)) listens.push_back(default_monitor);
+  return {.name = "Pod " + pod.name,
+          .installation = {.executor = spec,
+                           .command = server_command(pod, container),
+                           .working_directory = "/",
+                           .host = host,
+                           .address = host,
+                           .image = pod.image},
+          .listens = std::move(listens),
+          .remedy = fmt::format("run natsctl where {} is reachable, for example in the cluster "
+                                "(examples/statefulset/README.md)",
+                                host)};
 }
 
 }  // namespace
 
-Result<std::vector<DiscoveredPod>> find_pods(Kubectl& kubectl,
-                                             const std::string& stateful_set,
-                                             const std::string& container) {
+Result<std::vector<Candidate>> find_pods(const Search& search) {
+  Kubectl kubectl(search.kubernetes);
+  const auto& stateful_set = search.stateful_set;
   const auto object = TRY(kubectl.get("statefulset", stateful_set));
-  const auto name =
-      container.empty() ? server_container(object["spec"]["template"]["spec"]) : container;
+  const auto name = search.containers.empty() ? server_container(object["spec"]["template"]["spec"])
+                                              : search.containers.front();
   const auto set = read_stateful_set(object, name);
   if (set.image.empty()) {
     return Error(
@@ -86,17 +100,19 @@ Result<std::vector<DiscoveredPod>> find_pods(Kubectl& kubectl,
             stateful_set,
             name.empty() ? "with a nats image" : name));
   }
-  std::vector<DiscoveredPod> result;
+  auto spec = search.kubernetes;
+  spec.type = "kubernetes";
+  spec.container = name;
+  std::vector<Candidate> candidates;
   for (int ordinal = 0; ordinal < set.replicas; ++ordinal) {
-    const auto discovered = make_discovered_pod(
-        set, TRY(kubectl.get("pod", fmt::format("{}-{}", set.name, ordinal))), name);
-    if (!discovered.pod.running)
-      return Error(
-          ErrorCode::refused,
-          fmt::format("Pod {} is not running: {}", discovered.pod.name, discovered.pod.message));
-    result.push_back(discovered);
+    const auto pod =
+        read_pod(TRY(kubectl.get("pod", fmt::format("{}-{}", set.name, ordinal))), name);
+    if (!pod.running)
+      return Error(ErrorCode::refused,
+                   fmt::format("Pod {} is not running: {}", pod.name, pod.message));
+    candidates.push_back(candidate_of(set, pod, spec));
   }
-  return result;
+  return candidates;
 }
 
 }  // namespace platform

@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/kubernetes/kubernetes_executor.h"
 
-#include "base/base64.h"
 #include "base/files.h"
 #include "base/text.h"
 #include "nats/config_parser.h"
 #include "net/reachability.h"
 #include "plan/lame_duck_settings.h"
+#include "platform/audit.h"
 #include "platform/kubernetes/kubernetes_lease.h"
 #include "platform/kubernetes/pod_audit.h"
 #include "platform/kubernetes/pod_start_timeout.h"
+#include "platform/kubernetes/template_sources.h"
 #include "platform/kubernetes/trial_pod.h"
+#include "platform/kubernetes/trial_run.h"
 #include "platform/last_output.h"
 #include "platform/version_line.h"
 
@@ -28,9 +30,7 @@ using base::ErrorCode;
 using base::Json;
 using base::Result;
 
-constexpr int kMaxPatchAttempts =
-    20;  // conflicts with other changes, for example when three nodes are staged at once
-constexpr base::nanoseconds kPatchRetryInterval = std::chrono::milliseconds(50);
+constexpr base::nanoseconds kOutputPollInterval = std::chrono::milliseconds(50);
 constexpr const char* kLastOutput = "last-output";
 constexpr base::nanoseconds kOutputTimeout = std::chrono::seconds(5);
 
@@ -40,14 +40,9 @@ constexpr base::nanoseconds kControllerTimeout = std::chrono::minutes(1);
 constexpr std::chrono::seconds kMinGracePeriod(1);
 constexpr base::nanoseconds kDrainPollInterval = std::chrono::milliseconds(20);
 constexpr int kMaxPodErrorLines = 15;
-// conflicts: the kubelet updates a terminating Pod several times a second
-constexpr int kMaxPodUpdateAttempts = 20;
 
 constexpr base::nanoseconds kPodImagePullTimeout =
     std::chrono::minutes(10);  // an image of 20 MiB over a slow connection
-// allows for a retry by the kubelet
-constexpr base::nanoseconds kImageErrorTimeout = std::chrono::seconds(20);
-constexpr base::nanoseconds kTrialPollInterval = std::chrono::milliseconds(300);
 
 // Returns whether the output is the kubelet's message that it has deleted the log. The message
 // takes the place of the log.
@@ -57,33 +52,6 @@ bool is_log_deleted(const std::string& output) {
          output.starts_with("rpc error:");
 }
 
-// A volume source that is readable through the API: {"name": …, "items": […]}.
-struct Source {
-  std::string kind;  // "configmap", "secret"; empty: other
-  Json spec;
-};
-
-std::vector<Source> sources_of(const Json& volume) {
-  std::vector<Source> result;
-  const auto add = [&](const Json& from) {
-    if (const auto* map = from.find("configMap")) result.push_back({"configmap", *map});
-    if (const auto* secret = from.find("secret")) result.push_back({"secret", *secret});
-  };
-  add(volume);
-  for (const auto& source : volume["projected"]["sources"].items())
-    add(source);
-  return result;
-}
-
-// Returns the key of the file that the source mounts as `path`.
-std::string key_of(const Source& source, const std::string& path) {
-  const auto& items = source.spec["items"].items();
-  for (const auto& item : items) {
-    if (item["path"].text() == path) return item["key"].text();
-  }
-  return items.empty() ? path : "";
-}
-
 }  // namespace
 
 KubernetesExecutor::KubernetesExecutor(const plan::Node& node)
@@ -91,80 +59,13 @@ KubernetesExecutor::KubernetesExecutor(const plan::Node& node)
       dir_(node.executor.dir),
       pod_(node.executor.pod),
       container_(node.executor.container),
-      kubectl_(node.executor) {}
-
-Result<StatefulSet> KubernetesExecutor::set() {
-  const auto name = stateful_set_of(pod_);
-  auto object = kubectl_.get("statefulset", name);
-  if (!object && object.error().code == ErrorCode::not_found) {
-    return std::move(object).error().in(
-        fmt::format("{}: no StatefulSet {} in {}", node_.name, name, kubectl_.scope()));
-  }
-  if (!object) return std::move(object).error().in(node_.name);
-  auto found = read_stateful_set(*object, container_);
-  if (!found.image.empty()) return found;
-  return Error(ErrorCode::not_found,
-               fmt::format("{}: the Pods of StatefulSet {} have no container {}; set the server's "
-                           "container in executor.container",
-                           node_.name,
-                           name,
-                           container_));
-}
-
-Result<std::optional<Pod>> KubernetesExecutor::pod() {
-  auto object = kubectl_.get("pod", pod_);
-  if (object) return std::optional(read_pod(*object, container_));
-  if (object.error().code == ErrorCode::not_found) return std::optional<Pod>();
-  return std::move(object).error().in(node_.name);
-}
-
-Result<std::vector<Pod>> KubernetesExecutor::find_pods(const StatefulSet& set) {
-  const auto all = TRY(kubectl_.list("pods", set.selector()));
-  std::vector<Pod> result;
-  for (const auto& object : all["items"].items()) {
-    const auto& owners = object["metadata"]["ownerReferences"].items();
-    const bool is_owned = std::any_of(owners.begin(), owners.end(), [&](const Json& owner) {
-      return owner["uid"].text() == set.object["metadata"]["uid"].text();
-    });
-    if (is_owned) result.push_back(read_pod(object, container_));
-  }
-  return result;
-}
-
-Result<void> KubernetesExecutor::change_set(
-    const std::function<Result<Json>(const StatefulSet& set)>& change) {
-  for (int attempts_left = kMaxPatchAttempts;; --attempts_left) {
-    const auto stateful_set = TRY(set());
-    const auto patch = TRY(change(stateful_set));
-    if (patch.is_null()) return {};
-    const auto changed = kubectl_.patch("statefulset", stateful_set.name, patch, "strategic");
-    if (changed) return {};
-    if (changed.error().code != ErrorCode::protocol || attempts_left == 0)
-      return Error(changed.error())
-          .in(fmt::format("{}: StatefulSet {}", node_.name, stateful_set.name));
-    std::this_thread::sleep_for(kPatchRetryInterval);
-  }
-}
-
-Result<void> KubernetesExecutor::write_record(
-    const std::function<void(PodRecord& record)>& change) {
-  return change_set([&](const StatefulSet& stateful_set) -> Result<Json> {
-    const auto before = TRY(read_record(stateful_set, pod_));
-    auto record = before;
-    change(record);
-    if (record == before) return Json();
-    auto patch = stateful_set.change();
-    auto meta = patch["metadata"];
-    meta.set("annotations", Json::object({{record_key(pod_), to_json(record).dump()}}));
-    patch.set("metadata", meta);
-    return patch;
-  });
-}
+      kubectl_(node.executor),
+      client_(kubectl_, node) {}
 
 Result<Facts> KubernetesExecutor::facts() {
-  const auto stateful_set = TRY(set());
+  const auto stateful_set = TRY(client_.set());
   const auto record = TRY(read_record(stateful_set, pod_));
-  const auto found = TRY(pod());
+  const auto found = TRY(client_.pod());
   Facts facts;
   facts.os = "linux";
   TRY(base::create_directory(dir_));
@@ -172,7 +73,6 @@ Result<Facts> KubernetesExecutor::facts() {
   facts.active_release = record.active;
   for (const auto& [version, image] : record.releases)
     facts.releases.push_back(version);
-  facts.about = describe(stateful_set, found, kubectl_.scope());
   if (found)
     facts.persistent_directories = persistent_directories(*found, node_.executor.container);
   if (!found || !found->running) return facts;
@@ -188,9 +88,9 @@ Result<Facts> KubernetesExecutor::facts() {
 }
 
 Result<void> KubernetesExecutor::adopt(const std::string& running_version) {
-  const auto found = TRY(pod());
+  const auto found = TRY(client_.pod());
   if (!found || !found->running) return {};
-  return write_record([&](PodRecord& record) {
+  return client_.write_record([&](PodRecord& record) {
     if (!release_of(record, found->image).empty() && !record.active.empty()) return;
     record.releases[running_version] = found->image;
     if (record.active != running_version) record.previous = record.active;
@@ -198,55 +98,31 @@ Result<void> KubernetesExecutor::adopt(const std::string& running_version) {
   });
 }
 
-// Changes the image and the update strategy in one patch, so that no strategy other than OnDelete
-// can recreate Pods with the new image automatically.
-Result<void> KubernetesExecutor::update_template_image(const std::string& image) {
-  return change_set([&](const StatefulSet& stateful_set) -> Result<Json> {
-    const auto former = TRY(former_strategy(stateful_set));
-    const auto& strategy = stateful_set.object["spec"]["updateStrategy"];
-    const bool is_managed = !former.is_null() && strategy["type"].text() == "OnDelete";
-    if (is_managed && stateful_set.image == image) return Json();
-    auto patch = stateful_set.change();
-    if (former.is_null()) {
-      auto meta = patch["metadata"];
-      meta.set("annotations", Json::object({{kFormerStrategy, strategy.dump()}}));
-      patch.set("metadata", meta);
-    }
-    const auto container = Json::object({{"name", container_}, {"image", image}});
-    const auto pods = Json::object({{"containers", Json(Json::Array{container})}});
-    patch.set("spec",
-              Json::object({{"updateStrategy",
-                             Json::object({{"type", "OnDelete"}, {"rollingUpdate", nullptr}})},
-                            {"template", Json::object({{"spec", pods}})}}));
-    return patch;
-  });
-}
-
 Result<void> KubernetesExecutor::make_active(const std::string& version) {
-  const auto stateful_set = TRY(set());
+  const auto stateful_set = TRY(client_.set());
   const auto record = TRY(read_record(stateful_set, pod_));
-  return update_template_image(record.releases.at(version));
+  return client_.update_template_image(record.releases.at(version));
 }
 
 Result<void> KubernetesExecutor::activate(const std::string& version) {
   TRY(program(version));
   TRY(make_active(version));
-  return write_record([&](PodRecord& record) { record.make_active(version); });
+  return client_.write_record([&](PodRecord& record) { record.make_active(version); });
 }
 
 Result<void> KubernetesExecutor::revert() {
-  const auto stateful_set = TRY(set());
+  const auto stateful_set = TRY(client_.set());
   const auto record = TRY(read_record(stateful_set, pod_));
   if (record.previous.empty()) {
     return Error(ErrorCode::not_found, node_.name + ": there is no previous release");
   }
   TRY(program(record.previous));
   TRY(make_active(record.previous));
-  return write_record([](PodRecord& latest) { latest.active = latest.previous; });
+  return client_.write_record([](PodRecord& latest) { latest.active = latest.previous; });
 }
 
 Result<plan::fs::path> KubernetesExecutor::program(const std::string& version) {
-  const auto stateful_set = TRY(set());
+  const auto stateful_set = TRY(client_.set());
   const auto record = TRY(read_record(stateful_set, pod_));
   const auto staged = record.releases.find(version);
   if (staged != record.releases.end()) return plan::fs::path(kImagePrefix + staged->second);
@@ -255,7 +131,7 @@ Result<plan::fs::path> KubernetesExecutor::program(const std::string& version) {
 }
 
 Result<bool> KubernetesExecutor::runs(const base::ProcessId& id) {
-  const auto found = TRY(pod());
+  const auto found = TRY(client_.pod());
   return found && found->running && process_of(*found) == id;
 }
 
@@ -284,15 +160,15 @@ Result<void> KubernetesExecutor::save_output() const {
   TRY(base::start_detached({.argv = follow, .log = file, .directory = {}, .environment = {}}));
   std::error_code none;
   for (base::nanoseconds waited{}; waited < kOutputTimeout && plan::fs::file_size(file, none) == 0;
-       waited += kPatchRetryInterval)
-    std::this_thread::sleep_for(kPatchRetryInterval);
+       waited += kOutputPollInterval)
+    std::this_thread::sleep_for(kOutputPollInterval);
   return {};
 }
 
 std::vector<std::string> KubernetesExecutor::manual_follow_ups() {
-  const auto stateful_set = set();
+  const auto stateful_set = client_.set();
   if (!stateful_set) return {};
-  const auto pods = find_pods(*stateful_set);
+  const auto pods = client_.find_pods(*stateful_set);
   const bool all = pods && std::all_of(pods->begin(), pods->end(), [&](const Pod& one) {
                      return one.image == stateful_set->image;
                    });
@@ -301,22 +177,14 @@ std::vector<std::string> KubernetesExecutor::manual_follow_ups() {
 }
 
 Result<void> KubernetesExecutor::forget() {
-  const auto found = TRY(pod());
+  const auto found = TRY(client_.pod());
   if (found && found->running) {
     return Error(ErrorCode::refused,
                  fmt::format("{}: the server is still running, in Pod {}", node_.name, pod_));
   }
-  TRY(change_set([&](const StatefulSet& stateful_set) -> Result<Json> {
-    if (stateful_set.object["metadata"]["annotations"].find(record_key(pod_)) == nullptr)
-      return Json();
-    auto patch = stateful_set.change();
-    auto meta = patch["metadata"];
-    meta.set("annotations", Json::object({{record_key(pod_), nullptr}}));
-    patch.set("metadata", meta);
-    return patch;
-  }));
+  TRY(client_.remove_record());
   TRY(remove_lease_object(kubectl_, lease_of(pod_)));
-  if (found && found->held) TRY(hold(*found, false));
+  if (found && found->held) TRY(client_.hold(*found, false));
   base::remove_stale_files(dir_);
   TRY(remove_file(dir_ / kLastOutput));
   std::error_code not_empty;
@@ -324,55 +192,7 @@ Result<void> KubernetesExecutor::forget() {
   return {};
 }
 
-// Restores the strategy only if there are no Pods left that it would update.
-Result<void> KubernetesExecutor::restore_update_strategy() {
-  return change_set([&](const StatefulSet& stateful_set) -> Result<Json> {
-    const auto former = TRY(former_strategy(stateful_set));
-    if (former.is_null() || !stateful_set.is_observed) return Json();
-    const auto pods = TRY(find_pods(stateful_set));
-    const bool is_rolled_out = static_cast<int>(pods.size()) == stateful_set.replicas &&
-                               std::all_of(pods.begin(), pods.end(), [&](const Pod& one) {
-                                 return one.revision == stateful_set.revision && !one.terminating;
-                               });
-    if (!is_rolled_out) return Json();
-    auto patch = stateful_set.change();
-    auto meta = patch["metadata"];
-    meta.set("annotations", Json::object({{kFormerStrategy, nullptr}}));
-    patch.set("metadata", meta);
-    patch.set("spec", Json::object({{"updateStrategy", former}}));
-    return patch;
-  });
-}
-
 // ---- lifecycle: deleting the Pod stops the server, and the next Pod of that name starts it
-
-// Adds or removes natsctl's finalizer. Preserves other finalizers, and retries if the Pod was
-// changed concurrently.
-Result<void> KubernetesExecutor::hold(const Pod& pod, bool on) {
-  auto current = pod;
-  for (int attempts_left = kMaxPodUpdateAttempts;; --attempts_left) {
-    if (current.held == on) return {};
-    auto finalizers = current.object["metadata"]["finalizers"].texts();
-    if (on) finalizers.emplace_back(kHoldFinalizer);
-    if (!on) std::erase(finalizers, kHoldFinalizer);
-    const auto meta =
-        Json::object({{"uid", current.uid},
-                      {"resourceVersion", current.object["metadata"]["resourceVersion"].text()},
-                      {"finalizers", Json(finalizers)}});
-    const auto changed = kubectl_.patch("pod", pod_, Json::object({{"metadata", meta}}));
-    if (changed) return {};
-    const auto code = changed.error().code;
-    if ((code != ErrorCode::protocol && code != ErrorCode::not_found) || attempts_left == 0)
-      return Error(changed.error()).in(node_.name);
-    const auto refreshed = TRY(this->pod());
-    if (refreshed && refreshed->uid == pod.uid) {
-      current = *refreshed;
-      continue;
-    }
-    if (!on) return {};
-    return Error(ErrorCode::not_found, fmt::format("{}: Pod {} was replaced", node_.name, pod_));
-  }
-}
 
 Result<void> KubernetesExecutor::signal_server(const Pod& pod, Signal signal) {
   const auto process = node_.pid_file.empty() ? std::string("1") : node_.pid_file.string();
@@ -421,14 +241,14 @@ Result<void> KubernetesExecutor::drain_without_prestop(const Pod& held) {
     if (removed) return {};
     if (removed.error().code != ErrorCode::protocol || attempts_left == 0)
       return Error(removed.error()).in(node_.name);
-    const auto refreshed = TRY(pod());
+    const auto refreshed = TRY(client_.pod());
     if (!refreshed || refreshed->uid != held.uid) return {};
     current = *refreshed;
   }
 }
 
 Result<void> KubernetesExecutor::signal(Signal signal, const base::ProcessId& expected) {
-  const auto found = TRY(pod());
+  const auto found = TRY(client_.pod());
   if (!found || !found->running || process_of(*found) != expected) {
     return Error(
         ErrorCode::not_found,
@@ -436,10 +256,10 @@ Result<void> KubernetesExecutor::signal(Signal signal, const base::ProcessId& ex
   }
   if (!stops_server(signal)) return signal_server(*found, signal);
   TRY(save_output());
-  TRY(hold(*found, true));
+  TRY(client_.hold(*found, true));
   const bool has_prestop = has_lame_duck_prestop(container_in(found->object["spec"], container_));
   if (signal == Signal::lame_duck && !has_prestop) {
-    const auto held = TRY(pod());
+    const auto held = TRY(client_.pod());
     return held && held->uid == found->uid ? drain_without_prestop(*held) : Result<void>();
   }
   if (signal == Signal::lame_duck)
@@ -468,7 +288,7 @@ Result<bool> KubernetesExecutor::delete_outdated_pod(const std::optional<Pod>& f
                                                      const std::string& image) {
   if (!found) return true;
   if (found->terminating) {
-    if (!found->running) TRY(hold(*found, false));
+    if (!found->running) TRY(client_.hold(*found, false));
     return true;
   }
   if (found->image == image) return false;
@@ -479,8 +299,8 @@ Result<bool> KubernetesExecutor::delete_outdated_pod(const std::optional<Pod>& f
 // Waits until the controller has processed the template. Otherwise it could create a Pod from the
 // previous one.
 Result<void> KubernetesExecutor::prepare_next_pod(const std::string& image) {
-  TRY(update_template_image(image));
-  auto stateful_set = TRY(set());
+  TRY(client_.update_template_image(image));
+  auto stateful_set = TRY(client_.set());
   for (base::nanoseconds waited{}; !stateful_set.is_observed; waited += kPodPollInterval) {
     if (waited >= kControllerTimeout) {
       return Error(ErrorCode::timeout,
@@ -490,7 +310,7 @@ Result<void> KubernetesExecutor::prepare_next_pod(const std::string& image) {
                                stateful_set.name));
     }
     std::this_thread::sleep_for(kPodPollInterval);
-    stateful_set = TRY(set());
+    stateful_set = TRY(client_.set());
   }
   if (stateful_set.replicas > ordinal_of(pod_)) return {};
   if (stateful_set.replicas < ordinal_of(pod_)) {
@@ -510,13 +330,13 @@ Result<void> KubernetesExecutor::prepare_next_pod(const std::string& image) {
 }
 
 Result<base::ProcessId> KubernetesExecutor::start(const StartSpec&) {
-  const auto stateful_set = TRY(set());
+  const auto stateful_set = TRY(client_.set());
   const auto record = TRY(read_record(stateful_set, pod_));
   const auto staged = record.releases.find(record.active);
   if (staged == record.releases.end())
     return Error(ErrorCode::not_found, node_.name + ": no release is active");
   const auto& image = staged->second;
-  const auto found = TRY(pod());
+  const auto found = TRY(client_.pod());
   // The kubelet restarts a failing new server repeatedly, so it may be running briefly when the old
   // release is started again.
   const bool is_failing = found && found->image != image && found->restarts > 0;
@@ -532,7 +352,7 @@ Result<base::ProcessId> KubernetesExecutor::start(const StartSpec&) {
 Result<base::ProcessId> KubernetesExecutor::wait_for_next_pod(const std::string& image) {
   PodStartTimeout timeout;
   for (;;) {
-    const auto found = TRY(pod());
+    const auto found = TRY(client_.pod());
     const bool is_next = !TRY(delete_outdated_pod(found, image));
     if (is_next && found->running) return process_of(*found);
     if (is_next && timeout.has_failed(*found)) return start_error(*found);
@@ -551,24 +371,22 @@ Result<base::ProcessId> KubernetesExecutor::wait_for_next_pod(const std::string&
 
 // ---- images: their availability on the Pod's Kubernetes node, and the output of their binaries
 
-Result<std::vector<AuditFinding>> KubernetesExecutor::audit_release(const plan::Release& release) {
-  const auto stateful_set = TRY(set());
+Result<findings::Findings> KubernetesExecutor::audit_release(const plan::Release& release) {
+  const auto stateful_set = TRY(client_.set());
   const auto record = TRY(read_record(stateful_set, pod_));
   const auto staged = record.releases.find(release.version);
   if (staged != record.releases.end() && staged->second == release.image)
-    return std::vector<AuditFinding>();
-  return std::vector<AuditFinding>{{fmt::format("{} is tested on the Pod's Kubernetes node at the "
-                                                "start of the run, before any server is changed",
-                                                release.image),
-                                    "",
-                                    false}};
+    return findings::Findings();
+  return findings::Findings{kImageUntested.at(
+      node_.name,
+      fmt::format("{} has not been run on the Pod's Kubernetes node yet.", release.image))};
 }
 
 Result<void> KubernetesExecutor::stage(const plan::Release& release) {
   if (release.image.empty()) {
     return Error(ErrorCode::invalid, "release.image is missing: a Pod needs an image");
   }
-  const auto stateful_set = TRY(set());
+  const auto stateful_set = TRY(client_.set());
   const auto record = TRY(read_record(stateful_set, pod_));
   const auto existing = record.releases.find(release.version);
   const bool same = existing != record.releases.end() && existing->second == release.image;
@@ -607,7 +425,8 @@ Result<void> KubernetesExecutor::stage(const plan::Release& release) {
                              tried->errors,
                              release.image_id));
   }
-  return write_record([&](PodRecord& latest) { latest.releases[release.version] = release.image; });
+  return client_.write_record(
+      [&](PodRecord& latest) { latest.releases[release.version] = release.image; });
 }
 
 Result<base::CommandResult> KubernetesExecutor::run(const base::Command& command) {
@@ -618,77 +437,27 @@ Result<base::CommandResult> KubernetesExecutor::run(const base::Command& command
                    std::max(command.timeout, kPodImagePullTimeout));
 }
 
-// Deletes terminated trial Pods of killed natsctl processes.
-Result<void> KubernetesExecutor::remove_finished_trials() {
-  const auto all = TRY(kubectl_.list("pods", fmt::format("{}={}", kTrialLabel, pod_)));
-  for (const auto& object : all["items"].items()) {
-    const auto phase = object["status"]["phase"].text();
-    if (phase == "Succeeded" || phase == "Failed") TRY(kubectl_.remove(object));
-  }
-  return {};
-}
-
 Result<base::CommandResult> KubernetesExecutor::try_image(const std::string& image,
                                                           const std::vector<std::string>& args,
                                                           base::nanoseconds timeout) {
-  TRY(remove_finished_trials());
-  const auto stateful_set = TRY(set());
-  const auto server_pod = TRY(pod());
+  const auto stateful_set = TRY(client_.set());
+  const auto server_pod = TRY(client_.pod());
   const Trial trial{.name = fmt::format("natsctl-trial-{}-{}", pod_, ::getpid()),
                     .target_pod = pod_,
                     .container = container_,
                     .image = image,
                     .args = args,
                     .node_name = server_pod ? server_pod->node_name : ""};
-  auto created = kubectl_.create(trial_pod(stateful_set, trial));
-  if (!created && created.error().code == ErrorCode::protocol)
-    created = kubectl_.get("pod", trial.name);
-  if (!created) return std::move(created).error();
-  auto result = wait_for_trial(*created, timeout);
-  const auto removed = kubectl_.remove(*created, std::chrono::seconds(0));
-  if (result && !removed) return removed.error();
-  return result;
-}
-
-Result<base::CommandResult> KubernetesExecutor::wait_for_trial(const Json& trial,
-                                                               base::nanoseconds timeout) {
-  const auto name = trial["metadata"]["name"].text();
-  base::nanoseconds image_error_time{};
-  std::string reason;  // the pull error, which is more specific than the backoff that follows
-  for (base::nanoseconds waited{};; waited += kTrialPollInterval) {
-    const auto object = TRY(kubectl_.get("pod", name));
-    const auto trial_state = read_pod(object, kTrialContainer);
-    const auto phase = object["status"]["phase"].text();
-    if (phase == "Succeeded" || phase == "Failed") {
-      const auto logs = kubectl_.run({"logs", name, "-c", kTrialContainer});
-      const auto& status = object["status"]["containerStatuses"].items();
-      const auto terminated = status.empty() ? Json() : status.front()["state"]["terminated"];
-      base::CommandResult result{
-          .status = static_cast<int>(terminated["exitCode"].integer(phase == "Failed")),
-          .output = logs ? *logs : ""};
-      if (base::trim(result.output).empty()) result.output = trial_state.message;
-      if (!status.empty()) result.errors = status.front()["imageID"].text();
-      return result;
-    }
-    if (trial_state.reason != "ImagePullBackOff" || reason.empty()) reason = trial_state.message;
-    image_error_time =
-        is_image_error(trial_state) ? image_error_time + kTrialPollInterval : base::nanoseconds{};
-    const bool is_permanent =
-        trial_state.reason == "RunContainerError" || trial_state.reason == "CreateContainerError" ||
-        trial_state.reason == "CreateContainerConfigError" || trial_state.reason == "OutOfpods";
-    if (is_permanent || image_error_time >= kImageErrorTimeout || waited >= timeout)
-      return Error(ErrorCode::refused, reason);
-    std::this_thread::sleep_for(kTrialPollInterval);
-  }
+  return run_trial(kubectl_, stateful_set, trial, timeout);
 }
 
 // ---- audit: collects the input for pod_audit.h
 
-Result<std::vector<AuditFinding>> KubernetesExecutor::audit() {
-  const auto stateful_set = TRY(set());
-  const auto server_pod = TRY(pod());
+Result<findings::Findings> KubernetesExecutor::audit() {
+  const auto stateful_set = TRY(client_.set());
+  const auto server_pod = TRY(client_.pod());
   PodAuditContext audit_context;
-  audit_context.pods = TRY(find_pods(stateful_set));
+  audit_context.pods = TRY(client_.find_pods(stateful_set));
   audit_context.budgets = TRY(kubectl_.list("poddisruptionbudgets"))["items"];
   audit_context.is_reachable = net::is_reachable(node_.client);
   audit_context.permissions =
@@ -705,7 +474,7 @@ Result<std::vector<AuditFinding>> KubernetesExecutor::audit() {
       audit_context.has_jetstream = config->find("jetstream") != nullptr;
     }
   }
-  return platform::audit(stateful_set, server_pod, node_, audit_context);
+  return audit_pod(stateful_set, server_pod, node_, audit_context);
 }
 
 // ---- files and the lease
@@ -714,46 +483,13 @@ bool KubernetesExecutor::is_local_file(const plan::fs::path& file) const {
   return base::is_below(file, dir_);
 }
 
-// Returns a file that is mounted by the template; absent if its source is not readable through
-// the API.
-Result<std::optional<KubernetesExecutor::MountedFile>> KubernetesExecutor::read_mounted_file(
-    const plan::fs::path& file) {
-  const auto pods = TRY(set()).object["spec"]["template"]["spec"];
-  const Json* mount_point = nullptr;
-  for (const auto& mount : container_in(pods, container_)["volumeMounts"].items()) {
-    const plan::fs::path at = mount["mountPath"].text();
-    const bool contains_file = file == at || base::is_below(file, at);
-    const bool is_more_specific =
-        mount_point == nullptr || at.string().size() > (*mount_point)["mountPath"].text().size();
-    if (contains_file && is_more_specific) mount_point = &mount;
-  }
-  if (mount_point == nullptr) return std::optional<MountedFile>();
-  const plan::fs::path at = (*mount_point)["mountPath"].text();
-  plan::fs::path inside = (*mount_point)["subPath"].text();
-  if (file != at) inside /= file.lexically_relative(at);
-  for (const auto& volume : pods["volumes"].items()) {
-    if (volume["name"].text() != (*mount_point)["name"].text()) continue;
-    for (const auto& source : sources_of(volume)) {
-      const auto key = key_of(source, inside.string());
-      if (key.empty()) continue;
-      const bool secret = source.kind == "secret";
-      const auto name = source.spec["name"].text(source.spec["secretName"].text());
-      const auto object = TRY(kubectl_.get(source.kind, name));
-      const auto* data = object["data"].find(key);
-      if (!data) continue;
-      auto text = secret ? TRY(base::from_base64(data->text())) : data->text();
-      return std::optional(MountedFile{.text = std::move(text), .source = object});
-    }
-  }
-  return std::optional<MountedFile>();
-}
-
 Result<base::WallTime> KubernetesExecutor::change_time(const plan::fs::path& file) {
-  const auto mounted = TRY(read_mounted_file(file));
+  const auto stateful_set = TRY(client_.set());
+  const auto mounted = TRY(read_mounted_file(kubectl_, stateful_set, node_.executor, file));
   if (!mounted) return Error(ErrorCode::io, file.string() + ": not in a ConfigMap or Secret");
   const auto time = TRY(kubectl_.change_time(mounted->source));
   // The kubelet updates the file some time later, or never with subPath, so a reload proves nothing.
-  const auto current = TRY(pod());
+  const auto current = TRY(client_.pod());
   if (current && current->running &&
       time > TRY(base::parse_time(current->started_text)) + std::chrono::seconds(1))
     return Error(ErrorCode::io, file.string() + ": changed after the Pod's start");
@@ -762,7 +498,8 @@ Result<base::WallTime> KubernetesExecutor::change_time(const plan::fs::path& fil
 
 Result<std::string> KubernetesExecutor::read_file(const plan::fs::path& file) {
   if (is_local_file(file)) return base::read_file(file);
-  auto mounted = read_mounted_file(file);
+  const auto stateful_set = TRY(client_.set());
+  auto mounted = read_mounted_file(kubectl_, stateful_set, node_.executor, file);
   if (!mounted) return std::move(mounted).error().in(file.string());
   if (*mounted) return std::move((*mounted)->text);
   auto read = kubectl_.run({"exec", pod_, "-c", container_, "--", "cat", file.string()});
@@ -810,31 +547,8 @@ Result<void> KubernetesExecutor::remove_file(const plan::fs::path& file) {
 }
 
 Result<ServerContext> KubernetesExecutor::context() {
-  const auto stateful_set = TRY(set());
-  const auto& container = container_in(stateful_set.object["spec"]["template"]["spec"], container_);
-  ServerContext context;
-  context.directory = container["workingDir"].text();
-  auto& result = context.environment;
-  for (const auto& variable : container["env"].items()) {
-    const auto& from = variable["valueFrom"];
-    const auto field = from["fieldRef"]["fieldPath"].text();
-    const auto name = variable["name"].text();
-    if (from.is_null()) result[name] = expanded(variable["value"].text(), result);
-    if (field == "metadata.name") result[name] = pod_;
-    if (field == "metadata.namespace")
-      result[name] = stateful_set.object["metadata"]["namespace"].text();
-    for (const auto* kind : {"secretKeyRef", "configMapKeyRef"}) {
-      const auto* key = from.find(kind);
-      if (key == nullptr) continue;
-      const bool secret = kind == std::string_view("secretKeyRef");
-      const auto object = TRY(kubectl_.get(secret ? "secret" : "configmap", (*key)["name"].text()));
-      const auto text = object["data"][(*key)["key"].text()].text();
-      result[name] = secret ? TRY(base::from_base64(text)) : text;
-    }
-  }
-  for (const auto& argument : container["args"].texts())
-    context.arguments.push_back(expanded(argument, result));
-  return context;
+  const auto stateful_set = TRY(client_.set());
+  return read_template_context(kubectl_, stateful_set, node_.executor);
 }
 
 Result<std::optional<Executor::Lease>> KubernetesExecutor::read_lease() {
@@ -851,7 +565,7 @@ Result<void> KubernetesExecutor::take_lease(const Lease& lease, base::WallTime n
 Result<void> KubernetesExecutor::release_lease(const std::string& owner) {
   const auto held = TRY(read_lease());
   if (!held || held->owner != owner) return {};
-  TRY(restore_update_strategy());
+  TRY(client_.restore_update_strategy());
   return remove_lease_object(kubectl_, lease_of(pod_));
 }
 

@@ -4,6 +4,7 @@
 #include "platform/executor.h"
 #include "platform/kubernetes/kubectl.h"
 #include "platform/kubernetes/pod.h"
+#include "platform/kubernetes/stateful_set_client.h"
 
 #include <optional>
 #include <string>
@@ -46,11 +47,11 @@ class KubernetesExecutor final : public Executor {
 
   base::Result<Facts> facts() override;
   base::Result<ServerContext> context() override;  // as far as defined by the template
-  base::Result<std::vector<AuditFinding>> audit() override;
+  base::Result<findings::Findings> audit() override;
   base::Result<Resources> resources(const base::ProcessId& running,
                                     const plan::fs::path& directory,
                                     const plan::fs::path& other) override;
-  base::Result<std::vector<AuditFinding>> audit_release(const plan::Release& release) override;
+  base::Result<findings::Findings> audit_release(const plan::Release& release) override;
   base::Result<void> stage(const plan::Release& release) override;
   base::Result<void> adopt(const std::string& running_version) override;
   base::Result<void> activate(const std::string& version) override;
@@ -74,17 +75,8 @@ class KubernetesExecutor final : public Executor {
   base::Result<void> release_lease(const std::string& owner) override;
 
  private:
-  base::Result<StatefulSet> set();
-  base::Result<std::optional<Pod>> pod();
-  base::Result<std::vector<Pod>> find_pods(const StatefulSet& set);
-  // Applies `change` to the current StatefulSet; retries after concurrent changes.
-  base::Result<void> change_set(
-      const std::function<base::Result<base::Json>(const StatefulSet& set)>& change);
-  base::Result<void> write_record(const std::function<void(PodRecord& record)>& change);
   base::Result<void> make_active(const std::string& version);
-  base::Result<void> update_template_image(const std::string& image);
 
-  base::Result<void> hold(const Pod& pod, bool on);
   base::Result<void> signal_server(const Pod& pod, Signal signal);
   base::Result<void> save_output() const;
   base::Result<void> start_lame_duck(const Pod& pod);
@@ -93,21 +85,11 @@ class KubernetesExecutor final : public Executor {
   base::Result<base::ProcessId> wait_for_next_pod(const std::string& image);
   base::Result<bool> delete_outdated_pod(const std::optional<Pod>& found, const std::string& image);
   base::Error start_error(const Pod& pod);
-  base::Result<void> restore_update_strategy();
 
   base::Result<base::CommandResult> try_image(const std::string& image,
                                               const std::vector<std::string>& args,
                                               base::nanoseconds timeout);
-  base::Result<base::CommandResult> wait_for_trial(const base::Json& trial,
-                                                   base::nanoseconds timeout);
-  base::Result<void> remove_finished_trials();
 
-  struct MountedFile {
-    std::string text;
-    base::Json source;  // its ConfigMap or Secret
-  };
-
-  base::Result<std::optional<MountedFile>> read_mounted_file(const plan::fs::path& file);
   bool is_local_file(const plan::fs::path& file) const;
 
   plan::Node node_;
@@ -115,6 +97,7 @@ class KubernetesExecutor final : public Executor {
   std::string pod_;
   std::string container_;
   Kubectl kubectl_;
+  StatefulSetClient client_;
 };
 
 }  // namespace platform

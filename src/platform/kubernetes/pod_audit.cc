@@ -2,6 +2,7 @@
 #include "platform/kubernetes/pod_audit.h"
 
 #include "base/text.h"
+#include "platform/audit.h"
 
 #include <algorithm>
 
@@ -18,6 +19,80 @@ using base::Json;
 constexpr std::chrono::seconds kStopMargin(15);
 // A server with much JetStream data takes minutes to become current.
 constexpr std::chrono::seconds kMinStartupTimeout = std::chrono::minutes(5);
+
+const findings::Kind kPodGracePeriod(
+    {.id = "pod-grace-period",
+     .severity = findings::Severity::error,
+     .why = "The server would be killed before it has drained its clients.",
+     .explanation = "natsctl stops a server by deleting its Pod. Kubernetes kills the process "
+                    "after terminationGracePeriodSeconds. That time must cover lame_duck_duration, "
+                    "and 15 seconds for the shutdown of JetStream.",
+     .source = "kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle"});
+
+const findings::Kind kPodProbes(
+    {.id = "pod-probes",
+     .severity = findings::Severity::note,
+     .why = "A server with much JetStream data may be killed again and again.",
+     .explanation = "/healthz fails until all streams and consumers of a server have caught up, "
+                    "which can take minutes after a restart. A livenessProbe should therefore use "
+                    "/healthz?js-enabled-only=true, and a startupProbe should be patient. The "
+                    "official chart allows 90 attempts, ten seconds apart.",
+     .source = "nats-server server/monitor.go"});
+
+const findings::Kind kDisruptionBudget(
+    {.id = "disruption-budget",
+     .severity = findings::Severity::note,
+     .why = "Draining a Kubernetes node should evict exactly one server at a time.",
+     .explanation =
+         "natsctl stops one server at a time, but it cannot keep Kubernetes from "
+         "evicting another one meanwhile. A PodDisruptionBudget with maxUnavailable: 1 "
+         "does that. A budget that allows no eviction blocks the maintenance of nodes."});
+
+const findings::Kind kOrderedPods(
+    {.id = "ordered-pods",
+     .severity = findings::Severity::note,
+     .why = "A Pod that does not become ready blocks the following ones.",
+     .explanation = "A JetStream server becomes ready only if a quorum of its cluster runs. The "
+                    "official chart therefore has podManagementPolicy: Parallel. This setting "
+                    "cannot be changed in an existing StatefulSet."});
+
+const findings::Kind kRolloutInProgress(
+    {.id = "rollout-in-progress",
+     .severity = findings::Severity::error,
+     .why = "Kubernetes may restart another server while natsctl restarts one.",
+     .explanation = "The template of the StatefulSet was changed, and its RollingUpdate has not "
+                    "reached every Pod. The rollout is either running or stuck."});
+
+const findings::Kind kTemplateChanged(
+    {.id = "template-changed",
+     .severity = findings::Severity::note,
+     .why = "The new Pods also get the other changes of the template.",
+     .explanation = "The StatefulSet has the update strategy OnDelete, so changes of its template "
+                    "take effect only when a Pod is deleted. The upgrade deletes every Pod."});
+
+const findings::Kind kManagedStatefulSet(
+    {.id = "managed-statefulset",
+     .severity = findings::Severity::error,
+     .why = "Its controller would restore the old image.",
+     .explanation =
+         "natsctl changes the image in the template of the StatefulSet. An operator "
+         "that owns the StatefulSet reverts such changes, and restarts Pods by itself."});
+
+const findings::Kind kPodUnreachable(
+    {.id = "pod-unreachable",
+     .severity = findings::Severity::error,
+     .why = "natsctl cannot observe the server.",
+     .explanation = "natsctl connects to the client and monitoring ports of each Pod directly. "
+                    "The names and addresses of Pods are usually reachable only inside the "
+                    "cluster. examples/statefulset/natsctl.yml runs natsctl there."});
+
+const findings::Kind kKubernetesPermissions(
+    {.id = "kubernetes-permissions",
+     .severity = findings::Severity::error,
+     .why = "The run would fail when it needs them.",
+     .explanation = "natsctl works through kubectl, as the user of its current context. "
+                    "examples/statefulset/rbac.yml has a role with all that an upgrade needs. A "
+                    "temporary node in a Pod also needs the role in rbac-temp-node.yml."});
 
 const Json& template_of(const StatefulSet& set) {
   return set.object["spec"]["template"]["spec"];
@@ -37,60 +112,47 @@ std::chrono::seconds probe_timeout(const Json& probe) {
                                   probe["failureThreshold"].integer(3));
 }
 
-void check_pod_stop(std::vector<AuditFinding>& findings,
-                    const StatefulSet& set,
+void check_pod_stop(AuditReport& report,
                     const Json& spec,
                     const plan::Node& node,
                     const plan::Policy::Drain& drain) {
-  const auto& container = container_in(spec, node.executor.container);
-  if (!has_lame_duck_prestop(container)) {
-    findings.push_back(
-        {fmt::format("deleting a Pod of {} disconnects all its clients at once: its preStop hook "
-                     "does not start lame duck mode",
-                     set.name),
-         "natsctl drains it through exec; for other deletions, set lifecycle: { preStop: { exec: { "
-         "command: [nats-server, -sl=ldm=/var/run/nats/nats.pid] } } }",
-         false});
+  if (!has_lame_duck_prestop(container_in(spec, node.executor.container))) {
+    report.add(kAbruptStop,
+               "The Pod has no preStop hook that starts lame duck mode.",
+               "Add one with the command [nats-server, -sl=ldm=/var/run/nats/nats.pid].");
     if (node.pid_file.empty() && spec["shareProcessNamespace"].boolean()) {
-      findings.push_back(
-          {fmt::format(
-               "the containers of {} share a process namespace, so the server's PID is unknown",
-               set.name),
-           "set the server's PID file in the plan: pid_file: /var/run/nats/nats.pid"});
+      report.add(kExecutorMismatch,
+                 "The Pod's containers share a process namespace, so the server's PID is unknown.",
+                 "Set the node's pid_file in the plan, such as /var/run/nats/nats.pid.");
     }
   }
   const std::chrono::seconds grace(spec["terminationGracePeriodSeconds"].integer(30));
   const auto required = std::chrono::ceil<std::chrono::seconds>(drain.duration) + kStopMargin;
   if (grace >= required) return;
-  findings.push_back(
-      {fmt::format("Kubernetes kills it {} after lame duck mode starts, which takes up to {}",
-                   base::format_duration(grace),
-                   base::format_duration(drain.duration)),
-       fmt::format("set terminationGracePeriodSeconds: {} (or a shorter lame_duck_duration) and "
-                   "recreate the Pods",
-                   required.count())});
+  report.add(kPodGracePeriod,
+             fmt::format("The Pod's grace period is {}, but lame duck mode takes up to {}.",
+                         base::format_duration(grace),
+                         base::format_duration(drain.duration)),
+             fmt::format("Set terminationGracePeriodSeconds: {} or a shorter lame_duck_duration, "
+                         "and recreate the Pods.",
+                         required.count()));
 }
 
-void check_probes(std::vector<AuditFinding>& findings,
-                  const Json& container,
-                  const PodAuditContext& context) {
+void check_probes(AuditReport& report, const Json& container, const PodAuditContext& context) {
   if (!context.has_jetstream) return;
   const auto& liveness = container["livenessProbe"];
   if (requires_current_jetstream(liveness)) {
-    findings.push_back(
-        {fmt::format(
-             "its livenessProbe repeatedly kills a server that takes more than {} to catch up",
-             base::format_duration(probe_timeout(liveness))),
-         "use /healthz?js-enabled-only=true there",
-         false});
+    report.add(kPodProbes,
+               fmt::format("The livenessProbe kills a server that needs more than {} to catch up.",
+                           base::format_duration(probe_timeout(liveness))),
+               "Use /healthz?js-enabled-only=true there.");
   }
   const auto& startup = container["startupProbe"];
   if (requires_current_jetstream(startup) && probe_timeout(startup) < kMinStartupTimeout) {
-    findings.push_back(
-        {fmt::format("its startupProbe kills a server that has not caught up {} after its start",
-                     base::format_duration(probe_timeout(startup))),
-         "increase failureThreshold; the official chart allows 90 times 10s",
-         false});
+    report.add(kPodProbes,
+               fmt::format("The startupProbe kills a server that needs more than {} to catch up.",
+                           base::format_duration(probe_timeout(startup))),
+               "Increase its failureThreshold.");
   }
 }
 
@@ -101,9 +163,7 @@ bool selects_pods(const Json& budget, const Json& labels) {
   });
 }
 
-void check_budget(std::vector<AuditFinding>& findings,
-                  const StatefulSet& set,
-                  const Json& budgets) {
+void check_budget(AuditReport& report, const StatefulSet& set, const Json& budgets) {
   const auto& labels = set.object["spec"]["template"]["metadata"]["labels"];
   bool is_covered = false;
   for (const auto& budget : budgets.items()) {
@@ -112,50 +172,39 @@ void check_budget(std::vector<AuditFinding>& findings,
     const auto allowed = allowed_by(budget, set.replicas);
     if (!allowed || *allowed == 1) continue;
     const auto name = budget["metadata"]["name"].text();
-    findings.push_back(
-        {*allowed <= 0
-             ? fmt::format(
-                   "PodDisruptionBudget {} allows no evictions: Kubernetes nodes cannot be drained",
-                   name)
-             : fmt::format("PodDisruptionBudget {} allows {} of {} servers to be evicted at once: "
-                           "a node drain during the upgrade may evict a second server",
-                           name,
-                           *allowed,
-                           set.replicas),
-         "set maxUnavailable: 1",
-         false});
+    report.add(
+        kDisruptionBudget,
+        *allowed <= 0
+            ? fmt::format("PodDisruptionBudget {} allows no evictions.", name)
+            : fmt::format("PodDisruptionBudget {} allows {} of {} servers to be evicted at once.",
+                          name,
+                          *allowed,
+                          set.replicas),
+        "Set maxUnavailable: 1.");
   }
   if (is_covered || set.replicas < 2) return;
-  findings.push_back(
-      {fmt::format(
-           "no PodDisruptionBudget covers {}: a node drain may evict several servers at once",
-           set.name),
-       "create one with maxUnavailable: 1",
-       false});
+  report.add(kDisruptionBudget,
+             fmt::format("No PodDisruptionBudget covers StatefulSet {}.", set.name),
+             "Create one with maxUnavailable: 1.");
 }
 
-void check_policy(std::vector<AuditFinding>& findings, const StatefulSet& set) {
+void check_policy(AuditReport& report, const StatefulSet& set) {
   if (set.object["spec"]["podManagementPolicy"].text("OrderedReady") == "Parallel") return;
-  findings.push_back(
-      {fmt::format("{} creates its Pods one at a time (OrderedReady): a Pod that does not become "
-                   "ready blocks the following ones",
-                   set.name),
-       "use podManagementPolicy: Parallel, as in the official chart; it cannot be changed in place",
-       false});
+  report.add(kOrderedPods,
+             fmt::format("StatefulSet {} creates its Pods one at a time (OrderedReady).", set.name),
+             "Prefer podManagementPolicy: Parallel when you recreate it.");
 }
 
 // Reports a change made outside natsctl that has not reached every Pod.
-void check_rollout(std::vector<AuditFinding>& findings,
-                   const StatefulSet& set,
-                   const std::vector<Pod>& pods) {
+void check_rollout(AuditReport& report, const StatefulSet& set, const std::vector<Pod>& pods) {
   const auto former = former_strategy(set);
   if (former && !former->is_null()) {
-    findings.push_back(
-        {fmt::format("an interrupted natsctl run left {} with the update strategy OnDelete",
-                     set.name),
-         "natsctl resume; or restore the strategy from the annotation natsctl/former-strategy "
-         "manually, and remove the annotation",
-         false});
+    report.add(
+        kInterruptedRun,
+        fmt::format("An interrupted run has left StatefulSet {} with the update strategy OnDelete.",
+                    set.name),
+        "Run `natsctl resume`, or restore the strategy from the annotation natsctl/former-strategy "
+        "and remove that.");
     return;
   }
   std::vector<std::string> outdated;
@@ -163,48 +212,43 @@ void check_rollout(std::vector<AuditFinding>& findings,
     if (pod.revision != set.revision) outdated.push_back(pod.name);
   }
   if (outdated.empty()) return;
-  const bool is_rolling = set.object["spec"]["updateStrategy"]["type"].text() != "OnDelete";
-  findings.push_back({fmt::format("{} {} created from an earlier template of {}: {}",
-                                  base::join(outdated, ", "),
-                                  outdated.size() == 1 ? "was" : "were",
-                                  set.name,
-                                  is_rolling ? "a rollout is in progress or stuck"
-                                             : "recreated Pods would also get the later changes"),
-                      is_rolling ? "wait until it completes, or undo it: kubectl rollout undo"
-                                 : "verify that this is intended",
-                      is_rolling});
-}
-
-void check_owner(std::vector<AuditFinding>& findings, const StatefulSet& set) {
-  for (const auto& owner : set.object["metadata"]["ownerReferences"].items()) {
-    if (!owner["controller"].boolean()) continue;
-    findings.push_back({fmt::format("{} is managed by {} {}, which would restore its template",
-                                    set.name,
-                                    owner["kind"].text(),
-                                    owner["name"].text()),
-                        "upgrade it through that object"});
+  const auto what = fmt::format("StatefulSet {} has Pods from an earlier template: {}.",
+                                set.name,
+                                base::join(outdated, ", "));
+  if (set.object["spec"]["updateStrategy"]["type"].text() == "OnDelete") {
+    report.add(kTemplateChanged, what, "Verify that this is intended.");
+  } else {
+    report.add(kRolloutInProgress,
+               what,
+               "Wait until the rollout completes, or run `kubectl rollout undo`.");
   }
 }
 
-void check_address(std::vector<AuditFinding>& findings,
+void check_owner(AuditReport& report, const StatefulSet& set) {
+  for (const auto& owner : set.object["metadata"]["ownerReferences"].items()) {
+    if (!owner["controller"].boolean()) continue;
+    report.add(kManagedStatefulSet,
+               fmt::format("StatefulSet {} is managed by {} {}.",
+                           set.name,
+                           owner["kind"].text(),
+                           owner["name"].text()),
+               "Upgrade it through that object.");
+  }
+}
+
+void check_address(AuditReport& report,
                    const Pod& pod,
                    const plan::Node& node,
                    const PodAuditContext& context) {
   if (!pod.address.empty() &&
       (node.client.host == pod.address || node.monitor.host == pod.address)) {
-    findings.push_back(
-        {fmt::format("the plan uses the address {} of this Pod: the next Pod gets a different one",
-                     pod.address),
-         "use the host name from its headless service: "
-         "nats-0.nats-headless.NAMESPACE.svc.cluster.local"});
-    return;
-  }
-  if (pod.running && !context.is_reachable) {
-    findings.push_back({fmt::format("Pod {} is running, but {} does not respond from this host",
-                                    pod.name,
-                                    node.client.text()),
-                        "run natsctl where the names and addresses of Pods are reachable, for "
-                        "example in the cluster (examples/statefulset/natsctl.yml)"});
+    report.add(kUnstableAddress,
+               "The plan uses the IP address of the Pod.",
+               "Use its name in the headless Service: POD.SERVICE.NAMESPACE.svc.cluster.local.");
+  } else if (pod.running && !context.is_reachable) {
+    report.add(kPodUnreachable,
+               "The Pod is running, but its client port is not reachable from this host.",
+               "Run natsctl in the cluster, as examples/statefulset/natsctl.yml does.");
   }
 }
 
@@ -251,8 +295,12 @@ const std::vector<Permission>& temporary_node_permissions() {
   return all;
 }
 
-std::string find_missing(const Json& permissions, const std::vector<Permission>& needed) {
-  if (permissions.is_null() || permissions["incomplete"].boolean()) return {};
+// `role` is the file in examples/statefulset that grants them. Unknown permissions are no finding.
+void check_permissions(AuditReport& report,
+                       const Json& permissions,
+                       const std::vector<Permission>& needed,
+                       const char* role) {
+  if (permissions.is_null() || permissions["incomplete"].boolean()) return;
   std::vector<std::string> missing;
   for (const auto& permission : needed) {
     const auto& rules = permissions["resourceRules"].items();
@@ -263,19 +311,18 @@ std::string find_missing(const Json& permissions, const std::vector<Permission>&
     });
     if (!is_granted) missing.push_back(fmt::format("{} {}", permission.verb, permission.resource));
   }
-  return base::join(missing, ", ");
+  if (missing.empty()) return;
+  report.add(kKubernetesPermissions,
+             fmt::format("kubectl's user lacks permissions: {}.", base::join(missing, ", ")),
+             fmt::format("Grant the role in examples/statefulset/{}.", role));
 }
 
 }  // namespace
 
-std::string missing_permissions(const Json& permissions, bool with_exec) {
-  auto needed = required_permissions();
-  if (with_exec) needed.push_back({"", "pods/exec", "create"});
-  return find_missing(permissions, needed);
-}
-
-std::string missing_temporary_node_permissions(const Json& permissions) {
-  return find_missing(permissions, temporary_node_permissions());
+findings::Findings audit_temporary_pod(const plan::Node& node, const Json& permissions) {
+  AuditReport report{node.name};
+  check_permissions(report, permissions, temporary_node_permissions(), "rbac-temp-node.yml");
+  return report.found;
 }
 
 std::optional<int> allowed_by(const Json& budget, int replicas) {
@@ -292,51 +339,31 @@ std::optional<int> allowed_by(const Json& budget, int replicas) {
   return std::nullopt;
 }
 
-std::vector<AuditFinding> audit(const StatefulSet& set,
-                                const std::optional<Pod>& pod,
-                                const plan::Node& node,
-                                const PodAuditContext& context) {
-  std::vector<AuditFinding> findings;
+findings::Findings audit_pod(const StatefulSet& set,
+                             const std::optional<Pod>& pod,
+                             const plan::Node& node,
+                             const PodAuditContext& context) {
+  AuditReport report{node.name};
   // The existing Pod will be stopped, and its spec may differ from the current template.
   const auto& spec = pod ? pod->object["spec"] : template_of(set);
   const auto& container = container_in(spec, node.executor.container);
-  check_owner(findings, set);
-  check_pod_stop(findings, set, spec, node, context.drain);
-  check_probes(findings, container_in(template_of(set), node.executor.container), context);
-  check_budget(findings, set, context.budgets);
-  check_policy(findings, set);
-  check_rollout(findings, set, context.pods);
-  if (pod) check_address(findings, *pod, node, context);
+  check_owner(report, set);
+  check_pod_stop(report, spec, node, context.drain);
+  check_probes(report, container_in(template_of(set), node.executor.container), context);
+  check_budget(report, set, context.budgets);
+  check_policy(report, set);
+  check_rollout(report, set, context.pods);
+  if (pod) check_address(report, *pod, node, context);
   if (pod && pod->held && !pod->running) {
-    findings.push_back(
-        {fmt::format("Pod {} is held by an interrupted natsctl run: it is not recreated",
-                     pod->name),
-         "natsctl resume; or kubectl patch pod " + pod->name +
-             " --type json -p '[{\"op\":\"remove\",\"path\":\"/metadata/finalizers\"}]'",
-         false});
+    report.add(
+        kInterruptedRun,
+        "An interrupted run keeps the Pod from being recreated.",
+        fmt::format("Run `natsctl resume`, or remove the Pod's finalizer {}.", kHoldFinalizer));
   }
-  const auto missing = missing_permissions(context.permissions, !has_lame_duck_prestop(container));
-  if (!missing.empty()) {
-    findings.push_back({fmt::format("kubectl's user lacks permissions: {}", missing),
-                        "examples/statefulset/rbac.yml grants the required permissions"});
-  }
-  return findings;
-}
-
-std::string describe(const StatefulSet& set,
-                     const std::optional<Pod>& pod,
-                     const std::string& scope) {
-  auto text = fmt::format("{}: StatefulSet {}", scope, set.name);
-  if (!pod) return text + ", no Pod of this name";
-  text += fmt::format(", Pod {} on {}, image {}", pod->name, pod->node_name, pod->image);
-  text += pod->running ? ", since " + pod->started_text : ", " + pod->message;
-  const auto release = set.object["metadata"]["annotations"]["meta.helm.sh/release-name"].text();
-  if (!release.empty()) text += ", Helm release " + release;
-  for (const auto& container : template_of(set)["containers"].items()) {
-    if (container["image"].text().find("config-reloader") != std::string::npos)
-      text += ", reloaded when its ConfigMap changes";
-  }
-  return text;
+  auto needed = required_permissions();
+  if (!has_lame_duck_prestop(container)) needed.push_back({"", "pods/exec", "create"});
+  check_permissions(report, context.permissions, needed, "rbac.yml");
+  return report.found;
 }
 
 std::string source_to_change(const StatefulSet& set) {

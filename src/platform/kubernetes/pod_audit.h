@@ -20,25 +20,17 @@ struct PodAuditContext {
   base::Json permissions = {};     // status of a SelfSubjectRulesReview
 };
 
-std::vector<AuditFinding> audit(const StatefulSet& set,
-                                const std::optional<Pod>& pod,
-                                const plan::Node& node,
-                                const PodAuditContext& context);
+findings::Findings audit_pod(const StatefulSet& set,
+                             const std::optional<Pod>& pod,
+                             const plan::Node& node,
+                             const PodAuditContext& context);
 
-// Returns the missing permissions: "patch statefulsets.apps, create pods". Empty if there are none
-// or if they are unknown.
-std::string missing_permissions(const base::Json& permissions, bool with_exec);
-// for a temporary node in its own Pod
-std::string missing_temporary_node_permissions(const base::Json& permissions);
+// Checks that kubectl's user may run the temporary node in a Pod of its own.
+findings::Findings audit_temporary_pod(const plan::Node& node, const base::Json& permissions);
 
 // Returns how many of `replicas` a PodDisruptionBudget allows to be unavailable; absent if it does
 // not specify this.
 std::optional<int> allowed_by(const base::Json& budget, int replicas);
-
-// Returns a one-line description: Pod, image, Kubernetes node, start time and Helm release.
-std::string describe(const StatefulSet& set,
-                     const std::optional<Pod>& pod,
-                     const std::string& scope);
 
 // Describes where to change the image permanently, so that the next rollout does not restore the
 // old one.

@@ -115,17 +115,10 @@ Result<Facts> TemporaryPodExecutor::facts() {
   return facts;
 }
 
-Result<std::vector<AuditFinding>> TemporaryPodExecutor::audit() {
+Result<findings::Findings> TemporaryPodExecutor::audit() {
   const auto stateful_set = TRY(set());
-  std::vector<AuditFinding> findings;
-  const auto missing = missing_temporary_node_permissions(
-      TRY(kubectl_.permissions_in(stateful_set.object["metadata"]["namespace"].text())));
-  if (!missing.empty()) {
-    findings.push_back({fmt::format("kubectl's user lacks permissions: {}", missing),
-                        "examples/statefulset/rbac-temp-node.yml grants the permissions for a "
-                        "temporary node in a Pod"});
-  }
-  return findings;
+  const auto name_space = stateful_set.object["metadata"]["namespace"].text();
+  return audit_temporary_pod(node_, TRY(kubectl_.permissions_in(name_space)));
 }
 
 Result<void> TemporaryPodExecutor::stage(const plan::Release& release) {

@@ -8,7 +8,7 @@
 #include <string>
 
 // Determines the version of a nats-server binary by running it on this host.
-namespace checks {
+namespace release {
 
 // "nats-server: v2.10.27" -> "2.10.27". Returns an error if the binary does not run or prints
 // something else.
@@ -18,4 +18,4 @@ base::Result<std::string> version_of(const std::filesystem::path& binary);
 // plan's.
 base::Result<plan::Release> release_of_temp(const plan::Plan& plan);
 
-}  // namespace checks
+}  // namespace release

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "checks/host_checks.h"
+#include "platform/audit.h"
+#include "release/binary_version.h"
+
+#include <fmt/core.h>
+
+namespace checks {
+
+findings::Findings check_binary(const Input& input) {
+  const auto& release = input.plan.release;
+  if (release.binary.empty()) return {};
+  const auto version = release::version_of(release.binary);
+  if (!version) {
+    return {platform::kWrongRelease.at(
+        "",
+        fmt::format("release.binary does not run: {}.", version.error().what),
+        "Set it to a nats-server binary for this host.")};
+  }
+  if (*version == release.version) return {};
+  return {platform::kWrongRelease.at(
+      "",
+      fmt::format("release.binary has version {}, not {}.", *version, release.version),
+      "Correct release.version or release.binary.")};
+}
+
+}  // namespace checks

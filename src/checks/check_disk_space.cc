@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/units.h"
+#include "checks/host_checks.h"
+#include "platform/runbook.h"
+
+#include <cstdint>
+#include <system_error>
+
+#include <fmt/core.h>
+
+namespace checks {
+
+namespace {
+
+// For logs, config and journal, in addition to the binaries.
+constexpr std::uint64_t kSpareBytes = 64 * 1024 * 1024;
+
+const findings::Kind kDiskFull(
+    {.id = "disk-full",
+     .severity = findings::Severity::error,
+     .why = "The new release cannot be stored next to the old one.",
+     .explanation =
+         "natsctl keeps the old and the new binary in executor.dir, so that it can roll back. "
+         "It also needs room for a copy in progress, and 64 MiB for the server's log."});
+
+const findings::Kind kDirectoryNotWritable(
+    {.id = "directory-not-writable",
+     .severity = findings::Severity::error,
+     .why = "natsctl stores the node's releases there.",
+     .explanation =
+         "executor.dir must belong to the user that natsctl uses on the node's host, or that "
+         "user must be able to create it."});
+
+// The old binary, the new one, and a copy in progress.
+std::uint64_t required_bytes(const plan::Release& release) {
+  std::error_code failed;
+  const auto size = plan::fs::file_size(release.binary, failed);
+  return (failed ? 0 : 3 * size) + kSpareBytes;
+}
+
+}  // namespace
+
+findings::Findings check_disk_space(const Input& input) {
+  findings::Findings found;
+  for (const auto* node : input.nodes) {
+    const auto* facts = input.host(node->name);
+    if (!facts) continue;
+    const auto& release = input.plan.release_of(*node);
+    if (!facts->may_write) {
+      found.push_back(kDirectoryNotWritable.at(
+          node->name,
+          "executor.dir is not writable.",
+          fmt::format("Run `{}`.", platform::make_runbook(*node, release)->create_directory())));
+    }
+    const auto required = required_bytes(release);
+    if (facts->free_bytes >= required) continue;
+    found.push_back(kDiskFull.at(
+        node->name,
+        fmt::format("The disk of executor.dir has only {} free.",
+                    base::format_bytes(facts->free_bytes)),
+        fmt::format("Make sure that {} are free there.", base::format_bytes(required))));
+  }
+  return found;
+}
+
+}  // namespace checks

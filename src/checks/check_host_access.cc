@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "checks/host_checks.h"
+
+#include <fmt/core.h>
+
+namespace checks {
+
+namespace {
+
+const findings::Kind kHostUnreachable(
+    {.id = "host-unreachable",
+     .severity = findings::Severity::error,
+     .why = "natsctl can neither check nor restart the server there.",
+     .explanation = "natsctl reaches a server's host as the node's `executor` says: directly, with "
+                    "ssh, through "
+                    "a container engine, or with kubectl. ssh must work without a prompt. The "
+                    "other checks skip "
+                    "this node, so run `natsctl check` again once its host is reachable."});
+
+}  // namespace
+
+findings::Finding host_unreachable(const std::string& node, const base::Error& error) {
+  return kHostUnreachable.at(node, fmt::format("The host cannot be inspected: {}.", error.what));
+}
+
+findings::Findings check_host_access(const Input& input) {
+  findings::Findings found;
+  for (const auto& [node, facts] : input.hosts) {
+    if (!facts) found.push_back(host_unreachable(node, facts.error()));
+  }
+  return found;
+}
+
+}  // namespace checks

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "checks/for_each_host.h"
+#include "checks/host_checks.h"
+#include "release/complete_releases.h"
+
+namespace checks {
+
+findings::Findings check_platforms(const Input& input) {
+  return for_each_host(input, [&](const plan::Node& node, const platform::Facts& /*facts*/) {
+    auto& executor = *input.executors.at(node.name);
+    auto found = executor.audit();
+    if (!found) return findings::Findings{host_unreachable(node.name, found.error())};
+    const auto& release = input.plan.release_of(node);
+    if (!release::is_complete(release, node)) return *found;  // complete_releases() reports it
+    const auto staging = executor.audit_release(release);
+    findings::append(
+        *found,
+        staging ? *staging : findings::Findings{host_unreachable(node.name, staging.error())});
+    return *found;
+  });
+}
+
+}  // namespace checks

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/contains.h"
+#include "checks/for_each_host.h"
+#include "checks/host_checks.h"
+#include "net/port_check.h"
+#include "platform/platform.h"
+
+#include <chrono>
+
+#include <fmt/core.h>
+
+namespace checks {
+
+namespace {
+
+constexpr auto kGreetingTimeout = std::chrono::milliseconds(500);
+
+const findings::Kind kNotAcceptingClients(
+    {.id = "not-accepting-clients",
+     .severity = findings::Severity::error,
+     .why = "Another operator or tool may be restarting it.",
+     .explanation =
+         "A server closes its client port when it enters lame duck mode, and opens it "
+         "late in its start. Its monitoring responds during both. Two tools that restart "
+         "the same server could start it twice."});
+
+const findings::Kind kWrongProcess(
+    {.id = "wrong-process",
+     .severity = findings::Severity::error,
+     .why = "natsctl would stop another process than the one that it observes.",
+     .explanation =
+         "natsctl finds a server's process by the node's `client` address, and observes it "
+         "at its `monitor` address. Both must belong to the same server."});
+
+constexpr const char* kCorrectAddresses = "Correct `client` or `monitor` in the plan.";
+
+std::string describe_process(const platform::RunningServer& server) {
+  const auto binary = server.command.empty() ? server.binary.string() : server.command.front();
+  return fmt::format("Process {} ({})", server.id.pid, binary);
+}
+
+findings::Finding not_accepting_clients(const plan::Node& node) {
+  return kNotAcceptingClients.at(node.name,
+                                 "The server does not listen on its client port.",
+                                 "Wait until it accepts clients, or correct `client` in the plan.");
+}
+
+// For a server whose monitoring responds.
+void check_listeners(findings::Findings& found,
+                     const plan::Node& node,
+                     const platform::Facts& facts,
+                     const nats::Varz& varz) {
+  if (!facts.running) {
+    found.push_back(platform::refuses_clients(node, varz.port, facts)
+                        ? not_accepting_clients(node)
+                        : platform::server_not_found(node));
+    return;
+  }
+  const auto& server = *facts.running;
+  if (!base::contains(server.listens, node.client.port))
+    found.push_back(not_accepting_clients(node));
+  if (node.monitor && !base::contains(server.listens, node.monitor.port)) {
+    found.push_back(kWrongProcess.at(
+        node.name,
+        fmt::format("{} does not listen on {}.", describe_process(server), node.monitor.text()),
+        kCorrectAddresses));
+  }
+}
+
+// Ports alone do not tell servers apart that differ in their IP address.
+void check_client_address(findings::Findings& found,
+                          const plan::Node& node,
+                          const cluster::Snapshot& now) {
+  const auto info = net::fetch_server_info(node.client, kGreetingTimeout);
+  if (!info) return;
+  for (const auto& [other, sample] : now.nodes) {
+    if (other == node.name || !sample.varz || sample.varz->server_id != info->server_id) continue;
+    found.push_back(
+        kWrongProcess.at(node.name,
+                         fmt::format("The server at {} is that of {}.", node.client.text(), other),
+                         kCorrectAddresses));
+  }
+}
+
+findings::Findings check_process(const plan::Node& node,
+                                 const platform::Facts& facts,
+                                 const cluster::Snapshot& now) {
+  findings::Findings found;
+  const auto* sample = now.find(node.name);
+  const bool is_responsive = sample && sample->varz;
+  if (is_responsive) check_listeners(found, node, facts, *sample->varz);
+  if (platform::traits_of(node.executor).has_own_network) return found;  // it is found by its name
+  if (!is_responsive && facts.running) {
+    found.push_back(kWrongProcess.at(
+        node.name,
+        fmt::format("{} listens on {}, but no monitoring responds.",
+                    describe_process(*facts.running),
+                    node.client.text()),
+        "Stop that process if it is another program. Otherwise correct `monitor` in the plan."));
+  }
+  check_client_address(found, node, now);
+  return found;
+}
+
+}  // namespace
+
+findings::Findings check_processes(const Input& input) {
+  return for_each_host(input, [&](const plan::Node& node, const platform::Facts& facts) {
+    return check_process(node, facts, input.now);
+  });
+}
+
+}  // namespace checks

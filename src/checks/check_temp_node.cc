@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "checks/host_checks.h"
+#include "checks/port_in_use.h"
+#include "config/temp_node_config.h"
+#include "platform/audit.h"
+#include "platform/platform.h"
+#include "release/binary_version.h"
+
+#include <fmt/core.h>
+
+namespace checks {
+
+namespace {
+
+const findings::Kind kTempNodeConfig(
+    {.id = "temp-node-config",
+     .severity = findings::Severity::error,
+     .why = "The temporary node cannot be started.",
+     .explanation =
+         "The temporary node takes over clients during an upgrade. It copies the accounts, "
+         "users and TLS settings from the config of the member in temp_node.copy_from. A plan "
+         "with `temp_node: { use: never }` does without it."});
+
+findings::Findings check_temp_host(const plan::Node& node, platform::Executor& executor) {
+  const auto facts = executor.facts();
+  if (!facts) return {host_unreachable(node.name, facts.error())};
+  // natsctl has started it already, so it uses the ports itself.
+  if (facts->running && !facts->running->release.empty()) return {};
+  if (platform::traits_of(node.executor).has_own_network) {
+    const auto audit = executor.audit();
+    return audit ? *audit : findings::Findings{host_unreachable(node.name, audit.error())};
+  }
+  findings::Findings found;
+  for (const auto& address : {node.client, node.route, node.monitor}) {
+    if (!address || !is_in_use(address, node, *facts)) continue;
+    found.push_back(kPortInUse.at(node.name,
+                                  fmt::format("Another process listens on {}.", address.text()),
+                                  "Stop that process, or choose another port in temp_node."));
+  }
+  return found;
+}
+
+}  // namespace
+
+findings::Findings check_temp_node(const Input& input) {
+  const auto& temp = input.plan.temp_node;
+  if (!temp || temp->use == plan::TempNode::Use::never) return {};
+  const auto& node = temp->node;
+  auto found = check_temp_host(node, *input.executors.at(node.name));
+  const auto model = input.configs.find(temp->copy_from);
+  const bool is_model_unreadable =
+      model != input.configs.end() && !model->second;  // another finding
+  const auto config = config::write_temp_config(input.plan, input.configs);
+  if (!config && !is_model_unreadable)
+    found.push_back(kTempNodeConfig.at(
+        node.name, fmt::format("Its config cannot be created: {}.", config.error().what)));
+  if (const auto release = release::release_of_temp(input.plan); !release) {
+    found.push_back(platform::kWrongRelease.at(
+        node.name,
+        fmt::format("temp_node.binary does not run: {}.", release.error().what),
+        "Set it to a nats-server binary."));
+  }
+  return found;
+}
+
+}  // namespace checks

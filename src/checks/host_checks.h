@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/result.h"
+#include "checks/check.h"
+#include "findings/finding.h"
+
+#include <string>
+
+// The checks of the servers' hosts, of the release and of the temporary node.
+namespace checks {
+
+// Reports each host that cannot be inspected. All other checks are silent about it.
+findings::Findings check_host_access(const Input& input);
+
+// Returns the finding of check_host_access(), for an operation that fails on a host.
+findings::Finding host_unreachable(const std::string& node, const base::Error& error);
+
+// Checks that the process behind a node's client address is the server that its monitoring shows (I2).
+findings::Findings check_processes(const Input& input);
+
+// Checks that natsctl's directory for each node is writable and has room for the releases.
+findings::Findings check_disk_space(const Input& input);
+
+// Runs the audits of each node's platform: how its server is run, and whether the release can be staged.
+findings::Findings check_platforms(const Input& input);
+
+// Reports servers whose lame duck mode takes longer than the plan assumes.
+findings::Findings check_drain_time(const Input& input);
+
+// Checks that a server can listen on the addresses in its config after its restart.
+findings::Findings check_new_addresses(const Input& input);
+
+// Checks that the plan's binary runs and reports the plan's version.
+findings::Findings check_binary(const Input& input);
+
+// Checks that the temporary node's config can be created, that its binary runs, and that its ports are free.
+findings::Findings check_temp_node(const Input& input);
+
+}  // namespace checks

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "checks/port_in_use.h"
+
+#include "base/contains.h"
+#include "net/listeners.h"
+#include "platform/platform.h"
+
+#include <algorithm>
+
+namespace checks {
+
+const findings::Kind kPortInUse(
+    {.id = "port-in-use",
+     .severity = findings::Severity::error,
+     .why = "A server that cannot listen on one of its addresses does not start.",
+     .explanation =
+         "natsctl checks the addresses of the temporary node, and those in a server's config "
+         "on which the running server does not listen yet."});
+
+bool is_in_use(const plan::Address& address, const plan::Node& node, const platform::Facts& facts) {
+  // Of another host, only the ports are known.
+  if (platform::traits_of(node.executor).is_behind_ssh)
+    return base::contains(facts.busy_ports, address.port);
+  const bool is_any_host =
+      address.host == "0.0.0.0" || address.host == "::" || address.host == "localhost";
+  return std::ranges::any_of(net::all_listeners(), [&](const net::Listener& listener) {
+    return listener.port == address.port &&
+           (is_any_host || listener.is_wildcard() || listener.host == address.host);
+  });
+}
+
+}  // namespace checks

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/audit.h"
+
+#include <utility>
+
+namespace platform {
+
+const findings::Kind kAbruptStop(
+    {.id = "abrupt-stop",
+     .severity = findings::Severity::note,
+     .why = "natsctl drains the server, but other stops disconnect its clients at once.",
+     .explanation =
+         "A server in lame duck mode disconnects its clients gradually. SIGUSR2 starts this mode, "
+         "and it lasts for lame_duck_duration, two minutes by default. The unit, container or Pod "
+         "of this server stops it in another way, or kills it before that time has passed. This "
+         "affects reboots and manual restarts, but not the upgrade.",
+     .source = "docs.nats.io/running-a-nats-service/nats_admin/lame_duck_mode"});
+
+const findings::Kind kExecutorMismatch(
+    {.id = "executor-mismatch",
+     .severity = findings::Severity::error,
+     .why = "natsctl cannot restart the server in the way that the plan describes.",
+     .explanation =
+         "The key `executor` of a node says where its server runs and what starts it. natsctl has "
+         "found no server there, or a server that is started in another way. `natsctl discover` "
+         "writes a plan with the right settings."});
+
+const findings::Kind kImageUntested(
+    {.id = "image-untested",
+     .severity = findings::Severity::note,
+     .why = "natsctl tests it at the start of the run, before it changes a server.",
+     .explanation =
+         "A check changes nothing, so it pulls no image and creates no Pod. The first step of an "
+         "upgrade fetches the image for every node and verifies its version. If that fails, the "
+         "run ends and all servers keep running."});
+
+const findings::Kind kInterruptedRun(
+    {.id = "interrupted-run",
+     .severity = findings::Severity::note,
+     .why = "The server is not restarted or updated as usual until this is undone.",
+     .explanation =
+         "While natsctl replaces a server, it keeps systemd, the container engine or Kubernetes "
+         "from starting the old release again. A run was interrupted before it had restored the "
+         "usual settings. `natsctl resume` continues that run and restores them."});
+
+const findings::Kind kNoAutostart(
+    {.id = "no-autostart",
+     .severity = findings::Severity::note,
+     .why = "The server stays down after a reboot.",
+     .explanation = "Nothing starts this server when its host boots. The upgrade neither depends "
+                    "on this setting nor changes it."});
+
+const findings::Kind kUnstableAddress(
+    {.id = "unstable-address",
+     .severity = findings::Severity::error,
+     .why = "natsctl would not find the server after its restart.",
+     .explanation =
+         "An upgrade replaces each container or Pod, and the new one may get another IP address. "
+         "Use a name in the plan instead. natsctl resolves the name of a container through its "
+         "engine. A Pod has a name from the headless Service of its StatefulSet."});
+
+const findings::Kind kWrongRelease(
+    {.id = "wrong-release",
+     .severity = findings::Severity::error,
+     .why = "The servers would not run the planned release.",
+     .explanation =
+         "natsctl runs the new binary or image with -v before it uses it. The program must run "
+         "on the node's platform and report the version in release.version. If the plan has "
+         "release.image_id, the image must also have that ID."});
+
+void AuditReport::add(const findings::Kind& kind, std::string what, std::string remedy) {
+  found.push_back(kind.at(node, std::move(what), std::move(remedy)));
+}
+
+}  // namespace platform

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/container/container_files.h"
+
+#include "base/files.h"
+#include "base/tar.h"
+#include "base/text.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/core.h>
+
+namespace platform {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
+
+constexpr int kMaxLinks = 8;  // max number of symbolic links to follow, to detect cycles
+constexpr unsigned kSecretMode = 0600;
+constexpr unsigned kSharedMode = 0644;
+
+std::string archive_path(const Container& container, const plan::fs::path& file) {
+  return "/containers/" + container.id + "/archive?path=" + base::url_encode(file.string());
+}
+
+Result<base::TarFile> read_archived_file(Engine& engine,
+                                         const Container& container,
+                                         plan::fs::path file) {
+  for (int links = 0; links <= kMaxLinks; ++links) {
+    const auto archive = TRY(engine.request({.path = archive_path(container, file)}));
+    auto found = base::read_tar(archive);
+    if (!found) return std::move(found).error().in(file.string());
+    found->name = file.string();
+    if (found->link.empty()) return found;
+    file = (file.parent_path() / found->link).lexically_normal();
+  }
+  return Error(ErrorCode::invalid, file.string() + ": too many symbolic links");
+}
+
+// Returns the path on the engine's host of a container's file in a mount of this type.
+plan::fs::path host_path(const Container& container,
+                         const plan::fs::path& file,
+                         std::string_view type = "bind") {
+  for (const auto& mount : container.response["Mounts"].items()) {
+    const plan::fs::path destination = mount["Destination"].text();
+    if (mount["Type"].text() != type || (file != destination && !base::is_below(file, destination)))
+      continue;
+    const plan::fs::path source = mount["Source"].text();
+    return file == destination ? source : source / file.lexically_relative(destination);
+  }
+  return {};
+}
+
+bool is_mount_point(const Container& container, const std::string& path) {
+  return std::ranges::any_of(container.response["Mounts"].items(), [&](const auto& mount) {
+    return mount["Destination"].text() == path;
+  });
+}
+
+}  // namespace
+
+ContainerFiles::ContainerFiles(Engine& engine, Executor& host, Container container)
+    : engine_(engine), host_(host), container_(std::move(container)) {}
+
+Result<std::string> ContainerFiles::read(const plan::fs::path& file) {
+  auto found = read_archived_file(engine_, container_, file);
+  if (!found) return std::move(found).error().in(container_.name);
+  return std::move(found->text);
+}
+
+Result<base::WallTime> ContainerFiles::change_time(const plan::fs::path& file) {
+  const auto found = TRY(read_archived_file(engine_, container_, file));
+  // The engine reports the modification time only, which a replaced file can have kept.
+  const Error unknown(ErrorCode::io, file.string() + ": the time of its last change is unknown");
+  for (const auto& path : {file.string(), found.name}) {
+    for (const auto* type : {"bind", "volume"}) {
+      const auto mounted = host_path(container_, path, type);
+      if (mounted.empty()) continue;
+      auto time = host_.change_time(mounted);
+      if (!time) return unknown;
+      if (!is_mount_point(container_, path) || !container_.running ||
+          time->time_since_epoch() <= base::nanoseconds(container_.started))
+        return time;
+      // A mount keeps the file that was replaced, so a later reload does not load the new one.
+      const auto inside = fmt::format("/proc/{}/root{}", container_.pid, path);
+      const auto is_same = host_.run({{"test", mounted.string(), "-ef", inside}});
+      return is_same && is_same->ok() ? time : unknown;
+    }
+  }
+  const auto changes = TRY(engine_.get(container_path(container_.name) + "/changes"));
+  for (const auto& change : changes.items()) {
+    if (change["Path"].text() == file.string() || change["Path"].text() == found.name)
+      return unknown;
+  }
+  return base::WallTime();  // it is the file of the image
+}
+
+Result<void> ContainerFiles::write(const plan::fs::path& file,
+                                   const std::string& text,
+                                   bool secret) {
+  // Preserve owner and mode of an existing file.
+  const auto before = read_archived_file(engine_, container_, file);
+  if (!before && before.error().code != ErrorCode::not_found)
+    return Error(before.error()).in(container_.name);
+  base::TarFile entry = before ? *before : base::TarFile();
+  if (!before) entry.mode = secret ? kSecretMode : kSharedMode;
+  entry.name = file.filename().string();
+  entry.text = text;
+  auto written = engine_.request({.method = "PUT",
+                                  .path = archive_path(container_, file.parent_path()),
+                                  .body = base::write_tar(entry),
+                                  .type = "application/x-tar"});
+  if (!written) return std::move(written).error().in(container_.name + ": " + file.string());
+  return {};
+}
+
+Result<void> ContainerFiles::remove(const plan::fs::path& file) {
+  if (const auto mounted_file = host_path(container_, file); !mounted_file.empty())
+    return host_.remove_file(mounted_file);
+  const auto existing = read_archived_file(engine_, container_, file);
+  if (!existing && existing.error().code == ErrorCode::not_found) return {};
+  return Error(ErrorCode::refused,
+               fmt::format("{}: {}: cannot be removed: the file is not in a bind mount",
+                           container_.name,
+                           file.string()));
+}
+
+}  // namespace platform

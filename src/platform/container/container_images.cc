@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/container/container_images.h"
+
+#include "base/text.h"
+#include "platform/audit.h"
+#include "platform/container/container_spec.h"
+#include "platform/go_arch.h"
+#include "platform/version_line.h"
+
+#include <cerrno>
+#include <csignal>
+#include <utility>
+
+#include <fmt/core.h>
+#include <unistd.h>
+
+namespace platform {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Json;
+using base::Result;
+
+constexpr base::nanoseconds kImagePullTimeout =
+    std::chrono::minutes(10);  // an image of 20 MiB over a slow connection
+constexpr base::nanoseconds kImageTrialTimeout = std::chrono::seconds(30);
+constexpr std::string_view kTrialSuffix = ".natsctl-trial-";
+
+std::string image_path(const std::string& name) {
+  // Slashes in the name are part of the path: library/nats.
+  return "/images/" + name + "/json";
+}
+
+// Adds the default tag. Without a tag or digest, engines pull all tags.
+std::string with_tag(const std::string& image) {
+  const auto last = image.rfind('/');
+  const auto tag = image.find_first_of(":@", last == std::string::npos ? 0 : last);
+  return tag == std::string::npos ? image + ":latest" : image;
+}
+
+// Returns the error in the progress output of an engine, which has one JSON object per line.
+std::string find_engine_error(const std::string& progress) {
+  for (const auto& line : base::split(progress, '\n')) {
+    const auto json = Json::parse(base::trim(line));
+    if (json && (*json)["error"].is_text()) return (*json)["error"].text();
+  }
+  return {};
+}
+
+}  // namespace
+
+ContainerImages::ContainerImages(Engine& engine, plan::Node node)
+    : engine_(engine), node_(std::move(node)) {}
+
+Result<Json> ContainerImages::inspect(const std::string& name) {
+  return engine_.get(image_path(name));
+}
+
+Result<void> ContainerImages::fetch(const plan::Release& release) {
+  EngineRequest request{.method = "POST", .timeout = kImagePullTimeout};
+  if (release.image_archive.empty()) {
+    request.path = "/images/create?fromImage=" + base::url_encode(with_tag(release.image));
+  } else {
+    request.path = "/images/load";
+    request.file = release.image_archive;
+    request.type = "application/x-tar";
+  }
+  const auto from =
+      release.image_archive.empty() ? std::string("its registry") : release.image_archive.string();
+  const auto response = engine_.request(request);
+  if (!response) return Error(response.error()).in(fmt::format("{} from {}", release.image, from));
+  const auto failure = find_engine_error(*response);
+  if (failure.empty()) return {};
+  return Error(
+      ErrorCode::not_found,
+      fmt::format(
+          "{} from {}: {}; pull it manually, or set release.image_archive to a file from `{} save`",
+          release.image,
+          from,
+          failure,
+          node_.executor.type));
+}
+
+Result<findings::Findings> ContainerImages::audit(const Json& image, const plan::Release& release) {
+  AuditReport report{node_.name};
+  const auto id = image_id(image["Id"].text());
+  if (!release.image_id.empty() && id != "sha256:" + release.image_id) {
+    report.add(kWrongRelease,
+               fmt::format("{} has the ID {}, not sha256:{}.", release.image, id, release.image_id),
+               "Correct release.image or release.image_id.");
+  }
+  const auto engine = TRY(engine_.version());
+  const auto engine_platform = engine["Os"].text() + "/" + go_arch(engine["Arch"].text());
+  const auto image_platform = image["Os"].text() + "/" + go_arch(image["Architecture"].text());
+  if (image_platform != engine_platform) {
+    report.add(kWrongRelease,
+               fmt::format("{} is built for {}, but the engine runs on {}.",
+                           release.image,
+                           image_platform,
+                           engine_platform),
+               "Use an image for this platform.");
+    return report.found;
+  }
+  const auto trial = run({{id, "-v"}, kImageTrialTimeout}, nullptr);
+  if (trial && version_in(trial->output) == release.version) return report.found;
+  report.add(kWrongRelease,
+             trial ? fmt::format("{} reports the version '{}', not {}.",
+                                 release.image,
+                                 base::trim(trial->output).substr(0, 100),
+                                 release.version)
+                   : fmt::format("{} cannot be run: {}.", release.image, trial.error().what),
+             "Correct release.version or release.image.");
+  return report.found;
+}
+
+// Removes trial containers of killed natsctl processes. Their names contain the PID.
+Result<void> ContainerImages::remove_abandoned_trials() {
+  const auto prefix = node_.executor.container + std::string(kTrialSuffix);
+  const auto all = TRY(engine_.get("/containers/json?all=1"));
+  for (const auto& container : all.items()) {
+    for (const auto& name : container["Names"].texts()) {
+      const auto at = name.find(prefix);
+      if (at == std::string::npos) continue;
+      const auto pid = base::parse_int(name.substr(at + prefix.size()));
+      const bool has_exited = pid && ::kill(static_cast<pid_t>(*pid), 0) != 0 && errno == ESRCH;
+      if (has_exited) TRY(engine_.remove("/containers/" + container["Id"].text() + "?force=1"));
+    }
+  }
+  return {};
+}
+
+Result<base::CommandResult> ContainerImages::run(const base::Command& command,
+                                                 const Container* model) {
+  TRY(remove_abandoned_trials());
+  const auto image_info = TRY(inspect(command.argv.front()));
+  const std::vector<std::string> args(std::next(command.argv.begin()), command.argv.end());
+  const auto name = fmt::format("{}{}{}", node_.executor.container, kTrialSuffix, ::getpid());
+  const auto path = "/containers/" + base::url_encode(name);
+  TRY(engine_.remove(path + "?force=1"));
+  TRY(engine_.post("/containers/create?name=" + base::url_encode(name),
+                   trial_container_spec(model, image_info, args)));
+  auto result = [&]() -> Result<base::CommandResult> {
+    TRY(engine_.post(path + "/start"));
+    const auto wait_response = TRY(
+        engine_.request({.method = "POST", .path = path + "/wait", .timeout = command.timeout}));
+    const auto status = Json::parse(wait_response);
+    if (!status) return status.error();
+    const auto logs = TRY(engine_.request({.path = path + "/logs?stdout=1&stderr=1"}));
+    return base::CommandResult{.status = static_cast<int>((*status)["StatusCode"].integer()),
+                               .output = text_of_logs(logs)};
+  }();
+  const auto removed = engine_.remove(path + "?force=1");
+  if (result && !removed) return removed.error();
+  return result;
+}
+
+}  // namespace platform

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+// Servers in Docker or Podman containers, on this host or behind ssh.
+#include "base/files.h"
+#include "base/text.h"
+#include "platform/audit.h"
+#include "platform/container/container_discovery.h"
+#include "platform/container/container_executor.h"
+#include "platform/container/container_names.h"
+#include "platform/container/container_runbook.h"
+#include "platform/platform_table.h"
+
+#include <elf.h>
+
+namespace platform {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
+
+Traits container_traits(const plan::ExecutorSpec& spec) {
+  return {.uses_images = true,
+          .is_behind_ssh = spec.is_remote(),
+          .has_foreign_paths = true,
+          .has_own_network = true,
+          .is_supervised = true,
+          .has_unit = !spec.service.empty()};
+}
+
+std::unique_ptr<Executor> make_container_executor(const plan::Node& node) {
+  add_container_name(node.executor);
+  return std::make_unique<ContainerExecutor>(
+      node, make_engine(node.executor), engine_host_executor(node));
+}
+
+findings::Finding container_not_running(const plan::Node& node) {
+  return kExecutorMismatch.at(node.name,
+                              "A server responds, but the node's container is not running.",
+                              "Correct executor.container, or the node's addresses.");
+}
+
+// The command line of a container names the binary, but not always with its directory, and may name
+// files such as /etc/nats/nats-server.conf.
+Result<std::string> read_from_container(Executor& executor,
+                                        const std::vector<std::string>& command) {
+  std::vector<std::string> files;
+  for (const auto& word : command) {
+    if (word.starts_with('/') && word.find("nats-") != std::string::npos) files.push_back(word);
+  }
+  // Official images: from scratch, and with Alpine Linux.
+  files.insert(files.end(), {"/nats-server", "/usr/local/bin/nats-server", "/usr/bin/nats-server"});
+  for (const auto& file : files) {
+    auto content = executor.read_file(file);
+    if (content ? content->starts_with(ELFMAG) : content.error().code != ErrorCode::not_found)
+      return content;
+  }
+  return Error(ErrorCode::refused, "the container has no binary at " + base::join(files, ", "));
+}
+
+Result<void> copy_container_binary(Executor& executor,
+                                   const plan::Node& /*node*/,
+                                   const RunningServer& server,
+                                   const plan::fs::path& to) {
+  const auto binary = TRY(read_from_container(executor, server.command));
+  return base::write_file(to, binary, base::FileMode::executable);
+}
+
+bool names_containers(const Search& search) {
+  return !search.containers.empty() || !search.project.empty();
+}
+
+}  // namespace
+
+Platform container_platform() {
+  return {.types = {"docker", "podman"},
+          .traits = container_traits,
+          .make_executor = make_container_executor,
+          .make_runbook = make_container_runbook,
+          .is_searched = names_containers,
+          .find_candidates = find_containers,
+          .server_not_found = container_not_running,
+          .copy_binary = copy_container_binary};
+}
+
+}  // namespace platform

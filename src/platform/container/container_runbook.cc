@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/container/container_runbook.h"
+
+#include "base/shell.h"
+
+#include <fmt/core.h>
+
+namespace platform {
+
+namespace {
+
+using base::shell_word;
+
+class ContainerRunbook final : public Runbook {
+ public:
+  using Runbook::Runbook;
+
+  Lines stage() const override {
+    const auto& archive = release().image_archive;
+    return {archive.empty()
+                ? fmt::format("{} pull {}", engine(), image())
+                : fmt::format("{} load --input {}", engine(), shell_word(archive.string())),
+            fmt::format("{} run --rm {} -v   # {}", engine(), image(), release().version)};
+  }
+
+  std::string test_config() const override {
+    return fmt::format("{} run --rm --network none --volumes-from {}:ro {} -t -c {}",
+                       engine(),
+                       name(),
+                       image(),
+                       shell_word(node().config.string()));
+  }
+
+  Lines activate() const override {
+    if (has_unit()) return {change_unit(release().version)};
+    return {fmt::format(
+        "{0} rename {1} {1}.natsctl-previous   # kept for a rollback; the next container runs {2}",
+        engine(),
+        name(),
+        release().version)};
+  }
+
+  Lines revert() const override {
+    if (has_unit()) return {change_unit("the previous release")};
+    return {fmt::format("{0} rm {1} && {0} rename {1}.natsctl-previous {1}", engine(), name())};
+  }
+
+  Lines start() const override {
+    if (has_unit()) return {as_root(systemctl() + " start " + spec().service)};
+    return {
+        fmt::format("{0} run --detach --name {1} … {2}   # other options as in `{0} inspect "
+                    "{1}.natsctl-previous`",
+                    engine(),
+                    name(),
+                    image())};
+  }
+
+  std::string signal(Signal signal) const override {
+    auto kill =
+        fmt::format("{} kill --signal SIG{} {}", engine(), shell_signal_name(signal), name());
+    if (!stops_server(signal) || spec().type == "podman" || has_unit()) return kill;
+    return fmt::format("{} update --restart no {} && {}", engine(), name(), kill);
+  }
+
+  // curl cannot resolve the name of a container.
+  std::string request(const std::string& path) const override {
+    if (node().monitor.host != spec().container) return Runbook::request(path);
+    const auto inspect = fmt::format(
+        "{} inspect --format '{{{{range .NetworkSettings.Networks}}}}{{{{.IPAddress}}}} "
+        "{{{{end}}}}' {}",
+        spec().type,
+        name());
+    return on_host(fmt::format(
+        "curl -s http://$({} | cut -d' ' -f1):{}{}", inspect, node().monitor.port, path));
+  }
+
+ private:
+  bool has_unit() const { return !spec().service.empty(); }
+
+  std::string name() const { return shell_word(spec().container); }
+
+  std::string image() const { return shell_word(release().image); }
+
+  // The engine's CLI, with the host of the node.
+  std::string engine() const {
+    if (!spec().is_remote()) return spec().type;
+    return spec().type == "podman" ? fmt::format("ssh {} podman", shell_word(spec().host))
+                                   : fmt::format("docker --host ssh://{}", spec().host);
+  }
+
+  std::string change_unit(const std::string& version) const {
+    return on_host(
+               fmt::format("{} show -p SourcePath,FragmentPath {}", systemctl(), spec().service)) +
+           fmt::format(
+               "   # in the first of these files, set the image of {}, then run {} daemon-reload",
+               version,
+               systemctl());
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<Runbook> make_container_runbook(const plan::Node& node,
+                                                const plan::Release& release) {
+  return std::make_unique<ContainerRunbook>(node, release);
+}
+
+}  // namespace platform

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/result.h"
+#include "plan/plan.h"
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+// Finds the processes, containers or Pods of servers before a plan exists. Read-only.
+namespace platform {
+
+// Where to search. These are options of `natsctl discover`.
+struct Search {
+  std::vector<std::string> hosts = {};  // reached over ssh
+  std::string ssh_config = {};
+  bool sudo = false;
+
+  // With a StatefulSet, the first one is the server's container in its Pods.
+  std::vector<std::string> containers = {};
+  std::string project = {};  // Compose project
+  bool update_compose = false;
+  bool podman = false;
+  std::string socket = {};
+
+  std::string stateful_set = {};
+  plan::ExecutorSpec kubernetes = {};  // access to the Kubernetes cluster
+};
+
+// What a platform knows about a running server.
+struct Installation {
+  // Access to its host. `dir` is the parent of the nodes' directories; empty: the default.
+  plan::ExecutorSpec executor = {};
+  std::vector<std::string> command = {};  // complete command line; empty if the process is unknown
+  plan::fs::path binary = {};             // symbolic links are resolved
+  plan::fs::path working_directory = {};
+  std::string host = {};    // address of its host; empty: same as that of its monitoring
+  std::set<int> busy = {};  // TCP ports in use on its host, if that is a remote one
+
+  // For a container or a Pod: published addresses by container port, its own address or DNS name if it has
+  // one, and its image.
+  std::map<int, plan::Address> published = {};
+  std::string address = {};
+  std::string image = {};
+  std::string gateway = {};  // address of the engine's host in the container's network
+};
+
+// Something that runs, and may be a NATS server.
+struct Candidate {
+  std::string name;  // for messages: "container nats-a"
+  Installation installation;
+  std::vector<plan::Address> listens;  // any of these may be its monitoring or client address
+  bool is_server = true;               // false: it may be another program, such as an exporter
+  std::string remedy;                  // what to do if its monitoring is not found
+};
+
+// Returns whether the search names no host, container or StatefulSet.
+bool is_empty(const Search& search);
+
+// Returns what the search names. Fails if a part of it cannot be inspected.
+base::Result<std::vector<Candidate>> find_candidates(const Search& search);
+
+// Describes the server that listens on an address of this host. The result is empty if its process cannot
+// be found.
+base::Result<Installation> inspect_local_server(const plan::Address& listens);
+
+// Returns the spec of a plain process on a host that is reached with the ssh options of the search.
+plan::ExecutorSpec ssh_access(const Search& search, const std::string& host);
+
+// Returns the parent of the nodes' directories for a new plan in `plan_directory`.
+plan::fs::path default_state_directory(const plan::ExecutorSpec& spec,
+                                       const plan::fs::path& plan_directory);
+
+}  // namespace platform

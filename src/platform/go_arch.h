@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+
+namespace platform {
+
+// Converts an architecture to its name in nats-server's release archives, which is Go's, with the
+// version for 32-bit ARM: "x86_64" -> "amd64", "armv7l" -> "arm7".
+std::string go_arch(const std::string& architecture);
+
+}  // namespace platform

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+// Servers that are processes on this host or behind ssh, with or without a service manager.
+#include "base/files.h"
+#include "base/proc.h"
+#include "net/transport.h"
+#include "platform/audit.h"
+#include "platform/host/host_discovery.h"
+#include "platform/host/host_executor.h"
+#include "platform/host/host_runbook.h"
+#include "platform/host/process_executor.h"
+#include "platform/platform_table.h"
+#include "platform/read_in_parts.h"
+
+#include <fmt/core.h>
+
+namespace platform {
+
+namespace {
+
+Traits host_traits(const plan::ExecutorSpec& spec) {
+  return {.is_behind_ssh = spec.is_remote(),
+          .has_foreign_paths = spec.is_remote(),
+          .is_supervised = !spec.service.empty() || !spec.start.empty(),
+          .has_unit = !spec.service.empty()};
+}
+
+std::unique_ptr<Executor> make_host_executor(const plan::Node& node) {
+  const auto& spec = node.executor;
+  if (spec.is_plain_process()) return std::make_unique<ProcessExecutor>(node);
+  return std::make_unique<HostExecutor>(
+      node, spec.is_remote() ? net::ssh_transport(spec) : net::local_transport());
+}
+
+findings::Finding process_not_found(const plan::Node& node) {
+  if (node.executor.is_remote()) {
+    return kExecutorMismatch.at(
+        node.name,
+        "The server responds, but its process was not found on executor.host.",
+        "Correct executor.host or executor.service. Set `sudo: true` to see processes of other "
+        "users.");
+  }
+  return kExecutorMismatch.at(node.name,
+                              "The server responds, but its process was not found on this host.",
+                              "Run natsctl on the server's host, as its user or as root, or set "
+                              "`executor` to reach that host.");
+}
+
+base::Result<void> copy_process_binary(Executor& executor,
+                                       const plan::Node& node,
+                                       const RunningServer& server,
+                                       const plan::fs::path& to) {
+  const auto& spec = node.executor;
+  if (spec.is_plain_process()) return base::copy_binary(server.id.pid, to);
+  const auto run = [&](const std::string& script) -> base::Result<std::string> {
+    auto result = TRY(executor.run({.argv = {"sh", "-c", script}, .separate_stderr = true}));
+    if (!result.ok()) return base::Error(base::ErrorCode::io, result.errors);
+    return std::move(result.output);
+  };
+  // The documented sudoers file permits this command.
+  const auto cat = fmt::format("{}cat /proc/{}/exe", spec.sudo ? "sudo -n " : "", server.id.pid);
+  const auto binary = TRY(read_in_parts(run, cat));
+  return base::write_file(to, binary, base::FileMode::executable);
+}
+
+}  // namespace
+
+Platform host_platform() {
+  return {.types = {"process", "ssh"},
+          .traits = host_traits,
+          .make_executor = make_host_executor,
+          .make_runbook = make_host_runbook,
+          .is_searched = [](const Search& search) { return !search.hosts.empty(); },
+          .find_candidates = find_remote_processes,
+          .server_not_found = process_not_found,
+          .copy_binary = copy_process_binary};
+}
+
+}  // namespace platform

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "findings/finding.h"
+#include "plan/plan.h"
+#include "platform/host/host_response.h"
+#include "platform/server_context.h"
+
+// Checks that the next process of a server gets the settings of the running one (I10). Pure.
+namespace platform {
+
+extern const findings::Kind kDirectoryInaccessible;
+extern const findings::Kind kProcessChanges;
+
+// Reports the parts of `running` that a trial process could not get. `trial` is the output of a
+// script of server_context.h. If the node has a start command, all findings are notes, because the
+// command may delegate to a supervisor with more permissions.
+findings::Findings audit_process(const HostResponse& trial,
+                                 const plan::Node& node,
+                                 const ServerContext& running);
+
+}  // namespace platform

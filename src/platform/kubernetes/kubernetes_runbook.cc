@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/kubernetes/kubernetes_runbook.h"
+
+#include "base/shell.h"
+#include "platform/kubernetes/kubectl.h"
+#include "platform/kubernetes/pod.h"
+
+#include <fmt/core.h>
+
+namespace platform {
+
+namespace {
+
+using base::shell_word;
+
+class PodRunbook : public Runbook {
+ public:
+  using Runbook::Runbook;
+
+  Lines stage() const override { return {trial("-v   # " + release().version)}; }
+
+  std::string test_config() const override {
+    return trial("-t -c " + shell_word(node().config.string())) +
+           "   # with the config mounted there";
+  }
+
+  // The template was changed before the drain, so this only shows the result.
+  Lines activate() const override {
+    return {kubectl(
+        fmt::format("get pod {} -o jsonpath='{{.spec.containers[?(@.name==\"{}\")].image}}'   # {}",
+                    pod(),
+                    spec().container,
+                    release().image))};
+  }
+
+  Lines revert() const override {
+    return {change_template("THE FORMER IMAGE"), signal(Signal::lame_duck)};
+  }
+
+  Lines start() const override {
+    return {kubectl(fmt::format(
+        "wait --for=condition=Ready --timeout=5m pod/{}   # recreated by its StatefulSet", pod()))};
+  }
+
+  std::string signal(Signal signal) const override {
+    if (signal == Signal::lame_duck)
+      return kubectl(fmt::format("delete pod {} --wait=false   # its preStop drains it", pod()));
+    const auto process = node().pid_file.empty() ? "1" : shell_word(node().pid_file.string());
+    return kubectl(fmt::format("exec {} -c {} -- nats-server --signal {}={}",
+                               pod(),
+                               spec().container,
+                               signal_name(signal),
+                               process));
+  }
+
+  // A deleted Pod is recreated immediately, so its template must have the new release before.
+  Lines drain() const override {
+    return {change_template(release().image), signal(Signal::lame_duck)};
+  }
+
+ protected:
+  std::string kubectl(const std::string& arguments) const {
+    return Kubectl::command_prefix(spec()) + " " + arguments;
+  }
+
+  std::string pod() const { return shell_word(spec().pod); }
+
+ private:
+  // Runs the release's image once, in a Pod of its own.
+  std::string trial(const std::string& arguments) const {
+    return kubectl(fmt::format("run natsctl-trial --rm -i --restart=Never --image={} -- {}",
+                               shell_word(release().image),
+                               arguments));
+  }
+
+  // Existing Pods get the image only when they are deleted.
+  std::string change_template(const std::string& image) const {
+    const auto set = shell_word("statefulset/" + stateful_set_of(spec().pod));
+    const auto* strategy =
+        R"('{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}')";
+    return kubectl(fmt::format("patch {} -p {} && ", set, strategy)) +
+           kubectl(fmt::format("set image {} {}={}", set, spec().container, shell_word(image)));
+  }
+};
+
+// Its config is a file of the same name in the operator's working directory.
+class TemporaryPodRunbook final : public PodRunbook {
+ public:
+  using PodRunbook::PodRunbook;
+
+  Lines activate() const override { return {}; }
+
+  Lines start() const override {
+    const auto overrides =
+        fmt::format(R"({{"spec":{{"containers":[{{"name":"{0}","image":"{1}","args":["-c","{2}"],)"
+                    R"("volumeMounts":[{{"name":"conf","mountPath":"{3}"}}]}}],)"
+                    R"("volumes":[{{"name":"conf","secret":{{"secretName":"{4}"}}}}]}}}})",
+                    spec().container,
+                    release().image,
+                    node().config.string(),
+                    spec().dir.string(),
+                    spec().pod);
+    const auto file = shell_word(node().config.filename().string());
+    return {
+        kubectl(fmt::format("create secret generic {0} --from-file={1} && rm {1}", pod(), file)),
+        kubectl(fmt::format("create service clusterip {} --clusterip=None", pod())),
+        kubectl(fmt::format("run {0} --restart=Never --labels=app={0} --image={1} --overrides={2}",
+                            pod(),
+                            shell_word(release().image),
+                            shell_word(overrides))) +
+            fmt::format("   # and the mounts of {}'s certificates, if any", spec().copy_from)};
+  }
+
+  Lines remove() const override {
+    return {kubectl(fmt::format("exec {} -- nats-server --signal ldm=1", pod())),
+            kubectl(fmt::format(
+                "wait --for=jsonpath='{{.status.phase}}'=Succeeded --timeout=5m pod/{}", pod())),
+            kubectl(fmt::format("delete pod/{0} service/{0} secret/{0}", pod()))};
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<Runbook> make_kubernetes_runbook(const plan::Node& node,
+                                                 const plan::Release& release) {
+  if (node.executor.is_temporary_pod()) return std::make_unique<TemporaryPodRunbook>(node, release);
+  return std::make_unique<PodRunbook>(node, release);
+}
+
+}  // namespace platform

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/platform.h"
+
+#include "base/contains.h"
+#include "base/files.h"
+#include "platform/platform_table.h"
+
+namespace platform {
+
+Traits traits_of(const plan::ExecutorSpec& spec) {
+  return platform_of(spec).traits(spec);
+}
+
+std::unique_ptr<Executor> make_executor(const plan::Node& node) {
+  return platform_of(node.executor).make_executor(node);
+}
+
+std::function<base::Result<std::string>(const plan::fs::path&)> reader_for(const plan::Node& node) {
+  if (!traits_of(node.executor).has_foreign_paths) return base::read_file;
+  const std::shared_ptr<Executor> executor = make_executor(node);
+  return [executor](const plan::fs::path& file) { return executor->read_file(file); };
+}
+
+StartSpec start_spec(const plan::Node& node) {
+  StartSpec spec;
+  if (!node.config.empty()) spec.args = {"-c", node.config.string()};
+  spec.args.insert(spec.args.end(), node.args.begin(), node.args.end());
+  return spec;
+}
+
+bool refuses_clients(const plan::Node& node, int reported_port, const Facts& facts) {
+  if (traits_of(node.executor).has_own_network)
+    return facts.running && !base::contains(facts.running->listens, node.client.port);
+  // A server that natsctl has not adopted is found by its client port only.
+  return !base::contains(facts.running ? facts.running->listens : facts.busy_ports, reported_port);
+}
+
+findings::Finding server_not_found(const plan::Node& node) {
+  return platform_of(node.executor).server_not_found(node);
+}
+
+plan::ExecutorSpec process_on_host_of(const plan::ExecutorSpec& spec) {
+  if (!spec.is_remote()) return {};
+  return {.type = "ssh", .host = spec.host, .ssh_config = spec.ssh_config, .sudo = spec.sudo};
+}
+
+base::Result<void> copy_server_binary(Executor& executor,
+                                      const plan::Node& node,
+                                      const plan::fs::path& to) {
+  const auto facts = TRY(executor.facts());
+  if (!facts.running) return base::Error(base::ErrorCode::not_found, "no server is running");
+  return platform_of(node.executor).copy_binary(executor, node, *facts.running, to);
+}
+
+}  // namespace platform

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/result.h"
+#include "plan/plan.h"
+#include "platform/executor.h"
+
+#include <functional>
+#include <memory>
+#include <string>
+
+// What the rest of natsctl knows about the place where a server runs. Code outside this directory never
+// asks which platform a node has. It uses the node's Executor (executor.h), its Runbook (runbook.h) and
+// its Traits. platform_table.h says how to add a platform.
+namespace platform {
+
+// The properties of a node's platform on which other code depends.
+struct Traits {
+  // A release is an image, not a binary.
+  bool uses_images = false;
+  // The server's host is reached over ssh.
+  bool is_behind_ssh = false;
+  // The paths in the server's config and arguments are not paths of this host.
+  bool has_foreign_paths = false;
+  // The server may have a network of its own, with other ports than the plan's. Its executor finds it by
+  // name, not by its client port.
+  bool has_own_network = false;
+  // The server has an IP address only while it runs. It listens on all interfaces and advertises its name.
+  bool has_ephemeral_address = false;
+  // natsctl's directory for the node is a read-only mount. Only the executor can change its files.
+  bool has_read_only_directory = false;
+  // A service manager, an engine or a command starts the server. That may create or mount directories.
+  bool is_supervised = false;
+  // A systemd unit starts the server.
+  bool has_unit = false;
+  // The node takes its release from the member that it copies, because it has nothing to inspect yet.
+  bool inherits_release = false;
+};
+
+Traits traits_of(const plan::ExecutorSpec& spec);
+
+// Creates the executor that a node's spec selects. Does no I/O.
+std::unique_ptr<Executor> make_executor(const plan::Node& node);
+
+// Returns a function that reads files from the host of the node's server.
+std::function<base::Result<std::string>(const plan::fs::path&)> reader_for(const plan::Node& node);
+
+// Returns the arguments of the node's server: "-c", its config, and the additional ones of the plan.
+StartSpec start_spec(const plan::Node& node);
+
+// Returns whether a server that answers monitoring requests accepts no clients, because it is starting or
+// in lame duck mode. `reported_port` is the client port in its /varz. Pure.
+bool refuses_clients(const plan::Node& node, int reported_port, const Facts& facts);
+
+// Returns the finding for a server that answers monitoring requests, but that its executor does not find.
+findings::Finding server_not_found(const plan::Node& node);
+
+// Returns the spec of a plain process on the host that `spec` reaches over ssh, or else on this host.
+plan::ExecutorSpec process_on_host_of(const plan::ExecutorSpec& spec);
+
+// Copies the binary of the node's running server to a file on this host. This also works if its file was
+// replaced or deleted. Read-only for the node. Returns ErrorCode::not_found if no server is running. A
+// remote host and a Pod need a shell and base64.
+base::Result<void> copy_server_binary(Executor& executor,
+                                      const plan::Node& node,
+                                      const plan::fs::path& to);
+
+}  // namespace platform

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/platform_table.h"
+
+#include "base/contains.h"
+
+namespace platform {
+
+const std::vector<Platform>& platforms() {
+  static const std::vector<Platform> all = {
+      kubernetes_platform(), container_platform(), host_platform()};
+  return all;
+}
+
+const Platform& platform_of(const plan::ExecutorSpec& spec) {
+  for (const auto& one : platforms()) {
+    if (base::contains(one.types, spec.type)) return one;
+  }
+  return platforms().back();
+}
+
+}  // namespace platform

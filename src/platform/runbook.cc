@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/runbook.h"
+
+#include "base/shell.h"
+#include "platform/platform_table.h"
+#include "platform/server_context.h"
+
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+#include <fmt/core.h>
+#include <unistd.h>
+
+namespace platform {
+
+Runbook::Runbook(plan::Node node, plan::Release release)
+    : node_(std::move(node)), release_(std::move(release)) {}
+
+Lines Runbook::drain() const {
+  return {signal(Signal::lame_duck)};
+}
+
+Lines Runbook::remove() const {
+  return {signal(Signal::lame_duck),
+          request("/connz") + "   # until the connection is refused",
+          on_host("rm -rf " + base::shell_word(spec().dir.string()))};
+}
+
+std::string Runbook::request(const std::string& path) const {
+  if (node_.monitor) {
+    const auto line = fmt::format("curl -s http://{}{}", node_.monitor.text(), path);
+    return node_.monitor.is_loopback() ? on_host(line) : line;
+  }
+  auto endpoint = path.substr(1);
+  std::transform(endpoint.begin(), endpoint.end(), endpoint.begin(), [](unsigned char c) {
+    return static_cast<char>(std::toupper(c));
+  });
+  return fmt::format("nats --context $SYSTEM request '$SYS.REQ.SERVER.PING.{}' {}",
+                     endpoint,
+                     base::shell_word(fmt::format(R"({{"server_name":"{}"}})", node_.name)));
+}
+
+std::string Runbook::create_directory() const {
+  return on_host("sudo install -d -o \"$(id -un)\" " + base::shell_word(spec().dir.string()));
+}
+
+std::string Runbook::on_host(const std::string& command) const {
+  if (!spec().is_remote()) return command;
+  return fmt::format("ssh {} {}", base::shell_word(spec().host), base::shell_word(command));
+}
+
+std::string Runbook::as_root(const std::string& command) const {
+  return on_host(spec().sudo && !spec().user_unit ? "sudo " + command : command);
+}
+
+std::string Runbook::systemctl() const {
+  return spec().user_unit ? "systemctl --user" : "systemctl";
+}
+
+std::unique_ptr<Runbook> make_runbook(const plan::Node& node, const plan::Release& release) {
+  return platform_of(node.executor).make_runbook(node, release);
+}
+
+void add_launcher(plan::Node& node, Executor& executor) {
+  auto& spec = node.executor;
+  if (traits_of(spec).is_supervised) return;
+  const auto context = executor.context();
+  if (!context) return;
+  const auto remote_user = spec.sudo ? "" : context->attribute("user");
+  const auto user = spec.is_remote() ? remote_user : std::to_string(::geteuid());
+  spec.launcher = manual_launch_command(*context, spec.dir / "environ", user);
+  if (const auto file = context->output_file(1)) spec.log = file->path;
+}
+
+}  // namespace platform

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "release/complete_releases.h"
+
+#include "tests/checks/check_fixture.h"
+#include "tests/support/findings.h"
+#include "tests/support/release_server.h"
+
+#include <doctest/doctest.h>
+
+TEST_SUITE("checks: release") {
+  TEST_CASE("a release without a binary is downloaded for the platform of each node") {
+    CheckFixture before;
+    support::ReleaseServer downloads;
+    const auto now = before.cluster.snapshot(before.clock.now());
+    const auto version = before.plan.release.version;
+    before.plan.release = {.version = version, .binary = {}, .sha256 = {}};
+    before.plan.release.mirror = downloads.url();
+    before.host("B").state.arch = "s390x";
+    const auto missing = release::complete_releases(before.plan, now, before.executors);
+    CHECK(support::problem_ids(missing) == support::Ids{"release-unavailable"});
+    CHECK(missing.size() == 2);  // one for each platform
+    downloads.publish_script(version, "linux-amd64");
+    downloads.publish_script(version, "linux-s390x");
+    CHECK(release::complete_releases(before.plan, now, before.executors).empty());
+    const auto binary_of = [&](std::size_t node) {
+      return before.plan.release_of(before.plan.nodes[node]).binary.string();
+    };
+    CHECK(binary_of(0).ends_with("-linux-amd64/nats-server"));
+    CHECK(binary_of(1).ends_with("-linux-s390x/nats-server"));
+  }
+
+  TEST_CASE("a node needs no download if it runs the release, or if that is staged already") {
+    CheckFixture before;
+    support::ReleaseServer downloads;  // has no releases
+    before.plan.temp_node.reset();
+    before.plan.release = {.version = "2.10.27", .binary = {}, .sha256 = {}};
+    before.plan.release.mirror = downloads.url();
+    const auto errors = [&] {
+      const auto now = before.cluster.snapshot(before.clock.now());
+      return release::complete_releases(before.plan, now, before.executors).size();
+    };
+    CHECK(errors() == 1);
+    before.host("A").state.releases = {"2.10.27"};
+    before.cluster.change("B", [](auto& server) { server.version = "2.10.27"; });
+    CHECK(errors() == 0);
+    CHECK(release::stage(before.host("A"), before.plan.release, before.plan.nodes[0]));
+    CHECK(before.calls->empty());  // nothing was copied
+  }
+
+  TEST_CASE("a container without a planned image gets the one that it runs, in the new version") {
+    CheckFixture before;
+    before.plan.temp_node.reset();
+    before.plan.release = {.version = "2.10.27", .binary = {}, .sha256 = {}};
+    const char* const images[] = {"example.com:5000/nats:2.9.10-alpine3.17", "nats:production"};
+    for (std::size_t i = 0; i < 2; ++i) {
+      auto& node = before.plan.nodes[i];
+      node.executor.type = "docker";
+      before.host(node.name).state.running->image = images[i];
+    }
+    const auto now = before.cluster.snapshot(before.clock.now());
+    const auto found = release::complete_releases(before.plan, now, before.executors);
+    CHECK(before.plan.release_of(before.plan.nodes[0]).image ==
+          "example.com:5000/nats:2.10.27-alpine");
+    REQUIRE(found.size() == 1);
+    CHECK(support::finds(found, "release-unavailable", "B"));
+  }
+}

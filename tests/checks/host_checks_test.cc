@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "checks/host_checks.h"
+
+#include "actions/server.h"
+#include "base/contains.h"
+#include "platform/platform.h"
+#include "tests/checks/check_fixture.h"
+#include "tests/support/findings.h"
+#include "tests/support/ports.h"
+#include "tests/support/wire.h"
+
+#include <chrono>
+#include <memory>
+
+#include <doctest/doctest.h>
+#include <fmt/core.h>
+
+TEST_SUITE("checks: hosts") {
+  using namespace std::chrono_literals;
+  using support::Ids;
+  using support::problem_ids;
+
+  TEST_CASE("an unreachable host is one finding, and the other checks are silent about it") {
+    CheckFixture before;
+    const auto healthy = before.findings();
+    CHECK_FALSE(support::finds(healthy, "host-unreachable"));
+    auto& node = before.plan.nodes[1];
+    node.executor = {.type = "docker", .container = "b", .socket = before.dir / "no-engine.sock"};
+    before.executors["B"] = platform::make_executor(node);
+    auto found = before.findings();
+    std::erase_if(
+        found, [&](const findings::Finding& finding) { return base::contains(healthy, finding); });
+    CHECK(problem_ids(found) == Ids{"host-unreachable"});
+    CHECK(findings::with_id(found, "host-unreachable").size() == 1);
+    CHECK(support::finds(found, "host-unreachable", "B"));
+  }
+
+  TEST_CASE("the process behind the client port must be the monitored server") {
+    CheckFixture before;
+    const auto problems = [&] { return problem_ids(before.findings(checks::check_processes)); };
+    CHECK(problems().empty());
+    auto& host = before.host("A").state;
+    const auto& node = before.plan.nodes[0];
+    SUBCASE("another process has the monitoring port") {
+      host.running->listens = {node.client.port};
+      CHECK(problems() == Ids{"wrong-process"});
+    }
+    SUBCASE("another program has the client port") {
+      before.cluster.change("A", [](auto& a) { a.up = false; });
+      CHECK(problems() == Ids{"wrong-process"});
+      host.running.reset();  // it is down, which another check reports
+      CHECK(problems().empty());
+    }
+    SUBCASE("the server is in lame duck mode") {
+      host.running->listens = {node.monitor.port};
+      CHECK(problems() == Ids{"not-accepting-clients"});
+      host.running.reset();
+      CHECK(problems() == Ids{"not-accepting-clients"});
+    }
+    SUBCASE("the process is not visible") {
+      host.running.reset();
+      host.busy_ports = {node.client.port};
+      CHECK(problems() == Ids{"executor-mismatch"});
+    }
+  }
+
+  TEST_CASE("natsctl's directory must be writable and have room for the releases") {
+    CheckFixture before;
+    CHECK(before.findings(checks::check_disk_space).empty());
+    before.host("A").state.may_write = false;
+    before.host("B").state.free_bytes = 1024;
+    const auto found = before.findings(checks::check_disk_space);
+    CHECK(found.size() == 2);
+    CHECK(support::finds(found, "directory-not-writable", "A"));
+    CHECK(support::finds(found, "disk-full", "B"));
+  }
+
+  TEST_CASE("the binary must run and have the plan's version") {
+    CheckFixture before;
+    CHECK(before.findings(checks::check_binary).empty());
+    SUBCASE("another version") {
+      before.plan.release.version = "2.10.99";
+    }
+    SUBCASE("no program") {
+      before.plan.release.binary = before.dir.file("text", "text");
+    }
+    CHECK(problem_ids(before.findings(checks::check_binary)) == Ids{"wrong-release"});
+  }
+
+  TEST_CASE("a lame duck duration above the plan's is reported and waited for") {
+    CheckFixture before;
+    before.plan.policy.drain = {.duration = 30s, .grace = 1s};
+    const auto is_reported = [&] {
+      return support::finds(before.findings(checks::check_drain_time), "slow-drain", "A");
+    };
+    // A key that is missing from the config has the server's default.
+    CHECK(is_reported());
+    CHECK(actions::drain_limit(before.plan, before.plan.nodes[0]) > 2min);
+    before.plan.nodes[0].config = before.dir.file(
+        "A.conf", "server_name: A\nlame_duck_duration: \"30s\"\nlame_duck_grace_period: \"1s\"\n");
+    CHECK_FALSE(is_reported());
+    CHECK(actions::drain_limit(before.plan, before.plan.nodes[0]) < 1min);
+    before.plan.nodes[0].config = before.dir / "no-such.conf";
+    CHECK(actions::drain_limit(before.plan, before.plan.nodes[0]) > 2min);
+  }
+
+  TEST_CASE("an address that the next start adds must be free") {
+    CheckFixture before;
+    const auto problems = [&](int port) {
+      before.dir.file("A.conf",
+                      CheckFixture::config_of(before.plan.nodes[0]) +
+                          fmt::format("websocket {{ listen: \"127.0.0.1:{}\" }}\n", port));
+      return problem_ids(before.findings(checks::check_new_addresses));
+    };
+    const support::WireListener busy;
+    CHECK(problems(busy.port()) == Ids{"port-in-use"});
+    CHECK(problems(support::free_port()).empty());
+  }
+
+  TEST_CASE("a busy port of the temporary node is reported only if the node is used") {
+    CheckFixture before;
+    CHECK(before.findings(checks::check_temp_node).empty());
+    const support::WireListener busy;
+    before.plan.temp_node->node.client.port = busy.port();
+    CHECK(support::finds(before.findings(checks::check_temp_node), "port-in-use", "C"));
+    before.plan.temp_node->use = plan::TempNode::Use::never;
+    CHECK(before.findings(checks::check_temp_node).empty());
+  }
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/runbook.h"
+
+#include <memory>
+
+#include <doctest/doctest.h>
+
+namespace {
+
+const plan::Release kRunbookRelease{
+    .version = "2.10.27", .binary = "/opt/nats-server", .sha256 = {}, .image = "nats:2.10.27"};
+
+std::unique_ptr<platform::Runbook> runbook_with(const plan::ExecutorSpec& spec) {
+  return platform::make_runbook(
+      {.name = "A", .monitor = {"127.0.0.1", 8222}, .config = "/a.conf", .executor = spec},
+      kRunbookRelease);
+}
+
+}  // namespace
+
+TEST_SUITE("platform: runbook") {
+  TEST_CASE("commands for a remote unit run on its host, with sudo where the executor uses it") {
+    const auto runbook =
+        runbook_with({.type = "ssh", .dir = "/d", .host = "h1", .sudo = true, .service = "nats"});
+    CHECK(runbook->drain() ==
+          platform::Lines{"ssh h1 'sudo systemctl kill --kill-who=main --signal=SIGUSR2 nats'"});
+    CHECK(runbook->activate() == platform::Lines{"ssh h1 'ln -sfnT releases/2.10.27 /d/current'"});
+    CHECK(runbook->request("/varz") == "ssh h1 'curl -s http://127.0.0.1:8222/varz'");
+    CHECK(runbook->remove().back() == "ssh h1 'rm -rf /d'");
+  }
+
+  TEST_CASE("Docker's restart policy is disabled for a drain, but not for a reload") {
+    const auto runbook = runbook_with({.type = "docker", .container = "a"});
+    CHECK(runbook->drain() ==
+          platform::Lines{"docker update --restart no a && docker kill --signal SIGUSR2 a"});
+    CHECK(runbook->signal(platform::Signal::reload) == "docker kill --signal SIGHUP a");
+  }
+
+  TEST_CASE("a Pod is deleted only after its template has changed, and a reload does not stop it") {
+    const auto runbook = runbook_with({.type = "kubernetes", .container = "nats", .pod = "nats-0"});
+    const auto drain = runbook->drain();
+    REQUIRE(drain.size() == 2);
+    CHECK(drain[0].ends_with("set image statefulset/nats nats=nats:2.10.27"));
+    CHECK(drain[1].starts_with("kubectl delete pod nats-0"));
+    CHECK(runbook->signal(platform::Signal::reload).ends_with("nats-server --signal reload=1"));
+  }
+}
