@@ -35,10 +35,10 @@ function(tests name)
   target_compile_options(${name} PRIVATE ${TEST_OPTIONS})
   target_precompile_headers(${name} REUSE_FROM test_headers)
   # GOMAXPROCS gives servers two worker threads on any host, so that delivery across threads is tested. A test that runs no case
-  # fails, for example if CMake has split its title at a ';'.
+  # fails, for example if CMake has split its title at a ';'. For the exit code 77 see skip.h.
   doctest_discover_tests(${name} TEST_PREFIX "${name}:"
     PROPERTIES TIMEOUT ${T_TIMEOUT} LABELS ${T_LABELS} RUN_SERIAL ${T_RUN_SERIAL} ENVIRONMENT GOMAXPROCS=2
-               FAIL_REGULAR_EXPRESSION "cases:.0.[|]")
+               SKIP_RETURN_CODE 77 FAIL_REGULAR_EXPRESSION "cases:.0.[|]")
 endfunction()
 
 add_library(test_main OBJECT main.cc)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/broker/mesh.h"
+#include "tests/skip.h"
 #include "tests/support/certificates.h"
 #include "tests/support/eventually.h"
 #include "tests/support/own_network.h"
@@ -91,21 +92,18 @@ void check_every_address(const Release& release, const std::string& host) {
 
 TEST_SUITE("broker: every address") {
   TEST_CASE("0.0.0.0 and :: listen on IPv4 and IPv6, as in nats-server") {
-    const bool ran = support::in_own_network([] {
+    support::in_own_network([] {
       for (const auto& release : {Release::broker(), Release::real("newest")})
         for (const char* host : {"0.0.0.0", "::"})
           check_every_address(release, host);
     });
-    if (!ran) MESSAGE("not run: network namespaces are not permitted");
   }
 
   TEST_CASE("every listener resolves a host name to its IPv4 address, as in nats-server") {
     const support::TempDir dir;
     const auto hosts = dir.file("hosts", "::1 localhost both\n127.0.0.1 localhost both\n::1 six\n");
-    bool ran = false;
     support::in_own_network([&] {
-      ran = replace_hosts_file(hosts);
-      if (!ran) return;
+      if (!replace_hosts_file(hosts)) return support::skip("mount namespaces are not permitted");
       for (const auto& release : {Release::broker(), Release::real("2.10")}) {
         for (const std::string host : {"localhost", "both", "six"}) {
           CAPTURE(release.version);
@@ -136,7 +134,6 @@ TEST_SUITE("broker: every address") {
         }
       }
     });
-    if (!ran) MESSAGE("not run: namespaces are not permitted");
   }
 
   TEST_CASE("a certificate for 127.0.0.1 is valid for ::ffff:127.0.0.1") {
@@ -164,7 +161,7 @@ TEST_SUITE("broker: every address") {
   }
 
   TEST_CASE("a port in use for one address family counts as in use") {
-    const bool ran = support::in_own_network([] {
+    support::in_own_network([] {
       const ServerProcess here(ServerSettings{});
       ServerSettings every;
       every.port = here.port();
@@ -175,6 +172,5 @@ TEST_SUITE("broker: every address") {
       CHECK(server.log().find("listen tcp 0.0.0.0:" + std::to_string(here.port()) +
                               ": bind: address already in use") != std::string::npos);
     });
-    if (!ran) MESSAGE("not run: network namespaces are not permitted");
   }
 }

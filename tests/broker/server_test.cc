@@ -125,10 +125,15 @@ TEST_SUITE("broker: server") {
       const auto started_at = std::chrono::steady_clock::now();
       server.signal(SIGINT);
       CHECK(client.closed());
-      CHECK(server.wait_for_exit() == 0);
+#ifdef SANITIZED  // the leak check at the exit takes seconds on a busy host
+      server.wait_for_log("Server Exiting");
+#else
+      server.wait_for_exit();
+#endif
       // Waiting for the poller's connection would take two seconds and delay the clients'
       // reconnects.
       CHECK(std::chrono::steady_clock::now() - started_at < std::chrono::milliseconds(1500));
+      CHECK(server.wait_for_exit() == 0);
     }
   }
 

@@ -228,6 +228,11 @@ TEST_SUITE("broker: service imports") {
         const ServerProcess asks(here);
         support::wait_for_gateways(serves, {"EAST"});
         support::wait_for_gateways(asks, {"WEST"});
+        // Without this interest, the responder's server drops its half of the sample.
+        support::eventually("the responder's server knows the latency subscriber", [&] {
+          const Json links = support::gatewayz(serves, "?acc_name=$SYS&subs=1");
+          return links["outbound_gateways"].dump().find("$SYS.LATENCY.M2.") != std::string::npos;
+        });
         const Json message = measured_once(serves, asks);
         CHECK(message["responder"]["name"].text() == "serves");
         CHECK(message["responder"]["server"].text() == "B");

@@ -4,6 +4,7 @@
 #include "base/process.h"
 #include "platform/container/container_set.h"
 #include "tests/project_paths.h"
+#include "tests/support/real_servers.h"
 
 #include <cstdlib>
 #include <stdexcept>
@@ -34,6 +35,7 @@ EngineLab::EngineLab(std::string type, EngineAccess access, const std::string& n
       id_(fmt::format("natsctl-engine-{}", ::getpid())),
       network_(network.empty() ? id_ : network),
       own_network_(::open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC)) {
+  support::announce_real_servers();
   try {
     script({"up", type_});
   } catch (...) {

@@ -17,6 +17,11 @@ namespace rehearsal {
 
 namespace fs = std::filesystem;
 
+bool has_node_js() {
+  const auto found = base::run_command({.argv = {"sh", "-c", "command -v node && command -v npm"}});
+  return found && found->ok();
+}
+
 fs::path js_directory() {
   const fs::path from = support::in_project("tests/e2e/js");
   const fs::path to = support::in_build("rehearsal-js");

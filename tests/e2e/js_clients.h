@@ -9,6 +9,9 @@
 
 namespace rehearsal {
 
+// Returns whether Node.js and npm are installed.
+bool has_node_js();
+
 // Returns the directory with the scripts of js/ and their npm packages. Installs the packages if
 // the lock file has changed. Throws with npm's output.
 std::filesystem::path js_directory();

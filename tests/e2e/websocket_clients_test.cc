@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "base/process.h"
 #include "tests/e2e/js_clients.h"
+#include "tests/skip.h"
 #include "tests/support/certificates.h"
 #include "tests/support/ports.h"
 #include "tests/support/server_process.h"
@@ -44,6 +45,7 @@ void exchanges_messages(const Release& release,
 
 TEST_SUITE("rehearsal: websockets") {
   TEST_CASE("the JavaScript client works over websockets, in plaintext and compressed") {
+    if (!rehearsal::has_node_js()) return support::skip("Node.js is not installed");
     for (const Release& release : {Release::broker(), Release::real("2.10")}) {
       exchanges_messages(release, "no_tls: true", "");
       exchanges_messages(release, "no_tls: true, compression: true", "");

@@ -5,6 +5,7 @@
 #include "base/process.h"
 #include "base/text.h"
 #include "tests/project_paths.h"
+#include "tests/support/real_servers.h"
 
 #include <cstdio>
 #include <stdexcept>
@@ -26,6 +27,7 @@ constexpr auto kWaitTimeout = std::chrono::minutes(8);
 KubeLab::KubeLab()
     : id_(fmt::format("natsctl-kube-{}", ::getpid())),
       own_network_(::open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC)) {
+  support::announce_real_servers();
   if (const auto up = script({"up"}); up.exit_code != 0) {
     script({"down"});
     throw std::runtime_error(up.text);

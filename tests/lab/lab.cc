@@ -4,6 +4,7 @@
 #include "base/process.h"
 #include "tests/project_paths.h"
 #include "tests/support/eventually.h"
+#include "tests/support/real_servers.h"
 
 #include <cstdlib>
 #include <stdexcept>
@@ -24,6 +25,7 @@ constexpr int kClientPort = 4222;
 Lab::Lab(int hosts)
     : id_(fmt::format("natsctl-lab-{}", ::getpid())),
       own_network_(::open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC)) {
+  support::announce_real_servers();
   try {
     script({"up", std::to_string(hosts)});
   } catch (...) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/support/own_network.h"
 
+#include "tests/skip.h"
+
 #include <cerrno>
 #include <cstring>
 #include <exception>
@@ -30,14 +32,12 @@ void set_loopback_up() {
 
 }  // namespace
 
-bool in_own_network(const std::function<void()>& work) {
-  bool ran = false;
+void in_own_network(const std::function<void()>& work) {
   std::exception_ptr thrown;
   // A network namespace belongs to a thread and ends with it.
   std::thread([&] {
     try {
-      ran = ::unshare(CLONE_NEWNET) == 0;
-      if (!ran) return;
+      if (::unshare(CLONE_NEWNET) != 0) return skip("network namespaces are not permitted");
       set_loopback_up();
       work();
     } catch (...) {
@@ -45,7 +45,6 @@ bool in_own_network(const std::function<void()>& work) {
     }
   }).join();
   if (thrown) std::rethrow_exception(thrown);
-  return ran;
 }
 
 }  // namespace support

@@ -7,7 +7,7 @@ namespace support {
 
 // Runs `work` in a new network namespace with only a loopback interface, so that servers may listen
 // on all addresses. Processes started by `work` must exit before it returns. Rethrows its
-// exceptions. Returns false, without running it, if the host does not permit new namespaces.
-bool in_own_network(const std::function<void()>& work);
+// exceptions. If the host does not permit new namespaces, the test is skipped instead.
+void in_own_network(const std::function<void()>& work);
 
 }  // namespace support

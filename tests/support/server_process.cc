@@ -5,6 +5,7 @@
 #include "tests/project_paths.h"
 #include "tests/support/eventually.h"
 #include "tests/support/ports.h"
+#include "tests/support/real_servers.h"
 #include "tests/support/wire.h"
 
 #include <csignal>
@@ -66,6 +67,7 @@ Release Release::broker_next() {
 }
 
 Release Release::real(const std::string& line) {
+  announce_real_servers();
   std::optional<nats::Version> best;
   std::error_code ignored;
   for (const auto& entry : fs::directory_iterator(servers_directory(), ignored)) {
