@@ -3,6 +3,7 @@
 // Message delivery after changes that do not affect any leader, replica or /healthz. Checked by
 // publishing on each server.
 #include "base/files.h"
+#include "base/proc.h"
 #include "base/text.h"
 #include "tests/e2e/jetstream_client.h"
 #include "tests/e2e/testbed.h"
@@ -157,11 +158,14 @@ TEST_SUITE("rehearsal: data flow") {
     const auto place = testbed.path("jetstream/B/jetstream/APP/streams/ORDERS/obs/GHOST");
     support::eventually("every server has the consumer",
                         [&] { return std::filesystem::exists(place); });
-    ::kill(testbed.pid_of("B"), SIGINT);  // as the meta leader, it hands over first
-    support::eventually("B has ended", [&] { return !testbed.answers("B"); });
+    const auto stopped = base::identify(testbed.pid_of("B"));
+    REQUIRE(stopped);
+    ::kill(stopped->pid, SIGINT);  // as the meta leader, it hands over first
+    support::eventually("B has ended", [&] { return !base::is_alive(*stopped); });
     std::filesystem::remove_all(place);
     REQUIRE(base::write_file(place, "in the way"));
     testbed.manual_start("B", cluster.options.from.binary);
+    testbed.wait_for_stable_meta_group();
     rehearsal::CommandOutput check;
     support::eventually(
         "the consumer is named",

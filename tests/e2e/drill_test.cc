@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text.h"
 #include "tests/e2e/testbed.h"
+#include "tests/support/eventually.h"
 
 #include <regex>
 
@@ -23,6 +24,9 @@ struct DrillCluster {
 
   explicit DrillCluster(const std::string& release = "2.10") : cluster(config_of(release)) {
     cluster.up();
+    // A client that knows only its own server is slow to reconnect.
+    support::eventually("A advertises B",
+                        [&] { return cluster.varz("A")["connect_urls"].items().size() == 2; });
   }
 
   void connect(const char* name, const std::function<void(natsOptions*)>& configure = nullptr) {

@@ -3,6 +3,7 @@
 
 #include "tests/support/eventually.h"
 
+#include <algorithm>
 #include <mutex>
 
 #include <doctest/doctest.h>
@@ -22,6 +23,14 @@ Json with_changes(Json config, const std::string& more) {
   for (const auto& [key, value] : changes->fields())
     config.set(key, value);
   return config;
+}
+
+// Returns whether the group of a STREAM.INFO or CONSUMER.INFO has a leader and current replicas.
+bool is_replicated(const Json& info) {
+  const auto& replicas = info["cluster"]["replicas"].items();
+  const auto is_current = [](const Json& replica) { return replica["current"].boolean(); };
+  return info["config"].is_object() && std::all_of(replicas.begin(), replicas.end(), is_current) &&
+         (replicas.empty() || !info["cluster"]["leader"].text().empty());
 }
 
 }  // namespace
@@ -62,6 +71,8 @@ void JetStreamClient::make_stream(const std::string& name, int replicas, const s
         return answer["config"].is_object();
       },
       std::chrono::seconds(40));
+  support::eventually("stream " + name + " is replicated",
+                      [&] { return is_replicated(api("STREAM.INFO." + name)); });
 }
 
 void JetStreamClient::make_consumer(const std::string& stream,
@@ -78,6 +89,9 @@ void JetStreamClient::make_consumer(const std::string& stream,
   support::eventually("consumer " + name + " is made", [&] {
     return api(fmt::format("CONSUMER.DURABLE.CREATE.{}.{}", stream, name), request)["config"]
         .is_object();
+  });
+  support::eventually("consumer " + name + " is replicated", [&] {
+    return is_replicated(api(fmt::format("CONSUMER.INFO.{}.{}", stream, name)));
   });
 }
 

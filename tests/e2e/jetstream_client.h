@@ -20,7 +20,8 @@ class JetStreamClient {
   // Returns the response of $JS.API.WHAT; null if there is none.
   base::Json api(const std::string& what, const base::Json& payload = {});
 
-  // Retry until the servers are ready, which takes a while after a start.
+  // Retry until the servers are ready, which takes a while after a start. They return when all
+  // replicas are current.
   void make_stream(const std::string& name, int replicas, const std::string& more = "");
   void make_consumer(const std::string& stream,
                      const std::string& name,

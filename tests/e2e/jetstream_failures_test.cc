@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/files.h"
 #include "base/text.h"
-#include "run/journal.h"
 #include "tests/e2e/jetstream_client.h"
 #include "tests/e2e/kills.h"
 #include "tests/e2e/testbed.h"
@@ -16,7 +15,6 @@
 
 using rehearsal::CommandOutput;
 using rehearsal::JetStreamClient;
-using rehearsal::NatsctlProcess;
 using rehearsal::Testbed;
 using rehearsal::TestbedOptions;
 using support::Release;
@@ -67,29 +65,6 @@ void spread_leaders(JetStreamClient& client, const TestbedOptions& options) {
       std::chrono::seconds(60));
 }
 
-// Returns the node that first started a step with this action.
-std::string first_node_at(const Testbed& testbed,
-                          NatsctlProcess& running,
-                          const std::string& action) {
-  std::string node;
-  support::eventually(
-      action + " begins",
-      [&] {
-        const auto run = testbed.newest_run();
-        const auto events = run.empty() ? base::Result<std::vector<run::Event>>({})
-                                        : run::load_journal(run / "journal.jsonl");
-        if (!events) return running.ended();
-        for (const auto& event : *events) {
-          if (event.kind == run::EventKind::step_started && event.step.ends_with("/" + action))
-            node = event.node;
-        }
-        return running.ended() || !node.empty();
-      },
-      std::chrono::seconds(60));
-  REQUIRE_FALSE(node.empty());
-  return node;
-}
-
 }  // namespace
 
 TEST_SUITE("rehearsal: failures") {
@@ -116,12 +91,21 @@ TEST_SUITE("rehearsal: failures") {
     testbed.up();
     JetStreamClient client(urls_of(testbed, options));
     client.make_stream("ORDERS", 3);
+    // The gate jetstream-healthy of the first node.
+    testbed.kill_at("suspend step_started */wait-2");
     auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
-    const auto first = first_node_at(testbed, *running, "start-node");
+    testbed.kill_at("");
+    running->wait_until_suspended();
+    const auto upgraded = std::ranges::find_if(options.members, [&](const auto& node) {
+      return testbed.version(node) == options.to.version;
+    });
+    REQUIRE(upgraded != options.members.end());
+    const auto& first = *upgraded;
     // Another member is suspended, so its replicas fall behind.
     const auto other = first == "D" ? "B" : "D";
     const auto frozen = testbed.pid_of(other);
     ::kill(frozen, SIGSTOP);
+    running->signal(SIGCONT);
     const auto result = running->wait();
     ::kill(frozen, SIGCONT);
     CAPTURE(result.text);

@@ -13,6 +13,7 @@
 #include <iterator>
 #include <set>
 #include <stdexcept>
+#include <utility>
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -55,6 +56,14 @@ bool NatsctlProcess::ended() {
   int status = 0;
   if (!exit_code_ && ::waitpid(pid_, &status, WNOHANG) == pid_) exit_code_ = exit_code_of(status);
   return exit_code_.has_value();
+}
+
+void NatsctlProcess::wait_until_suspended() {
+  int status = 0;
+  ::waitpid(pid_, &status, WUNTRACED);
+  if (WIFSTOPPED(status)) return;
+  exit_code_ = exit_code_of(status);
+  throw std::runtime_error("natsctl was not suspended: " + base::read_or_empty(log_));
 }
 
 CommandOutput NatsctlProcess::wait() {
@@ -251,6 +260,32 @@ support::TerminalProcess Testbed::natsctl_on_terminal(std::vector<std::string> w
 void Testbed::up() const {
   const auto output = natsctl({"up", before()});
   if (output.exit_code != 0) throw std::runtime_error("natsctl up: " + output.text);
+}
+
+void Testbed::wait_for_stable_meta_group() const {
+  constexpr auto kStableFor = std::chrono::seconds(2);
+  const auto agreed_leader = [&]() -> std::string {
+    std::set<std::string> leaders;
+    for (const auto& node : options_.members) {
+      if (!answers(node)) return {};
+      const auto jsz = support::http_get(monitor_port(node), "/jsz").json();
+      const auto leader = jsz["meta_cluster"]["leader"].text();
+      leaders.insert(leader);
+      for (const auto& peer : jsz["meta_cluster"]["replicas"].items()) {
+        if (node == leader && !peer["current"].boolean()) return {};
+      }
+    }
+    return leaders.size() == 1 ? *leaders.begin() : "";
+  };
+  std::string leader;
+  auto since = std::chrono::steady_clock::now();
+  const auto is_stable = [&] {
+    const auto previous = std::exchange(leader, agreed_leader());
+    const auto now = std::chrono::steady_clock::now();
+    if (leader.empty() || leader != previous) since = now;
+    return now - since >= kStableFor;
+  };
+  support::eventually("the meta group is stable", is_stable, std::chrono::seconds(60));
 }
 
 void Testbed::change_plan(const std::string& from, const std::string& to) const {

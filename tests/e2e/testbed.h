@@ -67,6 +67,9 @@ class NatsctlProcess {
   CommandOutput wait();  // waits for its exit; 128 + signal number if killed
   bool ended();
 
+  // Waits until natsctl has reached a "suspend" place of Testbed::kill_at(). SIGCONT continues it.
+  void wait_until_suspended();
+
  private:
   pid_t pid_;
   std::filesystem::path log_;
@@ -96,7 +99,12 @@ class Testbed {
   // Kills natsctl at that journal record (preload/kill_at.cc); empty: never.
   void kill_at(const std::string& place) { kill_at_ = place; }
 
-  void up() const;  // starts the members with the old release
+  // Starts the members with the old release, and returns when the cluster has settled.
+  void up() const;
+
+  // Waits until the members have had the same JetStream meta leader, with current peers, for a
+  // while. A server that has just started may force another election.
+  void wait_for_stable_meta_group() const;
 
   // Starts a server in the way an operator does in a terminal. Stopped by `natsctl down`.
   // Thread-safe; throws if no process can be created.

@@ -8,7 +8,10 @@
 //                     "after step_started A/lame-duck"    the line is written and synced
 //                     "after run_resumed"                 a record without a step
 //                     "after recovery_started A"          a record of a node
+//                     "after step_started */wait"           that step of any node
+//                     "suspend step_started A/wait"         like "after", but with SIGSTOP
 #include <array>
+#include <atomic>
 #include <csignal>
 #include <cstdlib>
 #include <string>
@@ -30,6 +33,7 @@ struct KillPoint {
       return line.find("\"" + key + "\":\"" + value + "\"") != std::string_view::npos;
     };
     if (event.empty() || !has("event", event)) return false;
+    if (where.starts_with("*/")) return line.find(where.substr(1) + "\"") != std::string_view::npos;
     return where.empty() || has("step", where) || (has("step", "") && has("node", where));
   }
 };
@@ -53,6 +57,8 @@ KillPoint read_kill_point() {
 const KillPoint place =
     read_kill_point();          // initialized before main and before any other thread starts
 thread_local bool due = false;  // the line is written but not synced yet
+
+std::atomic<bool> has_suspended = false;  // only the first matching record does that
 
 bool is_journal(int descriptor) {
   std::array<char, 4096> name{};
@@ -80,9 +86,9 @@ extern "C" {
 ssize_t write(int descriptor, const void* bytes, size_t count) {
   static auto* const real = next<ssize_t(int, const void*, size_t)>("write");
   const std::string_view line(static_cast<const char*>(bytes), count);
-  if (place.is(line) && is_journal(descriptor)) {
+  if (!has_suspended && place.is(line) && is_journal(descriptor)) {
     if (place.moment == "amid") static_cast<void>(real(descriptor, bytes, count / 2));
-    if (place.moment != "after") die();
+    if (place.moment == "before" || place.moment == "amid") die();
     due = true;
   }
   return real(descriptor, bytes, count);
@@ -91,7 +97,11 @@ ssize_t write(int descriptor, const void* bytes, size_t count) {
 int fdatasync(int descriptor) {
   static auto* const real = next<int(int)>("fdatasync");
   const int result = real(descriptor);
-  if (due && result == 0) die();
+  if (!due || result != 0) return result;
+  if (place.moment == "after") die();
+  due = false;
+  has_suspended = true;
+  ::raise(SIGSTOP);
   return result;
 }
 }
