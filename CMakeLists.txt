@@ -146,7 +146,7 @@ foreach(directory net ocsp websocket s2 protocol subjects claims accounts dispat
 endforeach()
 
 # natsctl, in dependency order.
-foreach(directory findings rules plan playbook net platform cluster probe release config clients gates discover checks actions run output upgrade rehearsal verify faults cli)
+foreach(directory findings rules plan playbook net platform cluster probe release config clients gates discover checks actions run output upgrade rehearsal cli)
   add_subdirectory(src/${directory})
 endforeach()
 

@@ -18,7 +18,7 @@ demo: build/build.ninja
 test: all
 	@.ci/install-packages test
 	@tests/support/get-nats-servers
-	@ctest --preset release $(CTEST_RETRY) -j $$((4 * $$(nproc))) -LE 'lab|containers|kubernetes'
+	@ctest --preset release -j $$((4 * $$(nproc))) -LE 'lab|containers|kubernetes'
 
 # Upgrades and failures of systemd hosts behind ssh. Needs root. ONLY='some|cases' selects tests, here and below.
 test-lab: all
@@ -27,7 +27,7 @@ test-lab: all
 	@tests/lab/lab sweep
 	@tests/lab/fleet sweep
 	@tests/lab/rootfs
-	@ctest --preset release $(CTEST_RETRY) -L lab $(if $(ONLY),-R '$(ONLY)') --no-tests=error
+	@ctest --preset release -L lab $(if $(ONLY),-R '$(ONLY)') --no-tests=error
 
 # Upgrades and failures of containers in a private Docker and Podman. Needs root.
 test-containers: all
@@ -35,7 +35,7 @@ test-containers: all
 	@tests/support/get-nats-servers
 	@tests/lab/lab sweep
 	@tests/containers/engine sweep
-	@ctest --preset release $(CTEST_RETRY) -L containers $(if $(ONLY),-R '$(ONLY)') --no-tests=error
+	@ctest --preset release -L containers $(if $(ONLY),-R '$(ONLY)') --no-tests=error
 
 # Upgrades and failures of a StatefulSet in a private Kubernetes, which is built once (five minutes). Needs root.
 test-kubernetes: all
@@ -43,16 +43,16 @@ test-kubernetes: all
 	@tests/support/get-nats-servers
 	@tests/kubernetes/build >/dev/null
 	@tests/kubernetes/cluster sweep
-	@ctest --preset release $(CTEST_RETRY) -L kubernetes --no-tests=error
+	@ctest --preset release -L kubernetes --no-tests=error
 
-# Rehearsals with faults: natsctl keeps its invariants, and planted defects are detected. It takes eight minutes.
+# Upgrades with faults: natsctl keeps its invariants, and planted defects are detected. It takes eight minutes.
 test-faults: all
 	@.ci/install-packages test
 	@tests/support/get-nats-servers
 	@cmake --build --preset release --target defects_tests
 	@build/tests/faults/defects_tests
 
-# 500 rehearsals with faults on nats-broker and 50 on real servers. It takes about 50 minutes.
+# 500 upgrades with faults on nats-broker and 50 on real servers. It takes about 50 minutes.
 test-seeds: all
 	@.ci/install-packages test
 	@tests/support/get-nats-servers
@@ -61,8 +61,8 @@ test-seeds: all
 	@tests/faults/seeds build 2.9 1 25
 	@tests/faults/seeds build 2.10 26 25
 
-# What rehearsals of NODESxCLIENTS cost, each until DEADLINE at most; writes the table of src/rehearsal/README.md.
-SIZES = $(foreach nodes,3 9 27 81,$(nodes)x100 $(nodes)x1000 $(nodes)x10000) 100x5000
+# What rehearsals with SIZES nodes cost, each until DEADLINE at most; writes the table of src/rehearsal/README.md.
+SIZES = 3 9 27 81 100
 DEADLINE = 45s
 bench-rehearsal: build/build.ninja
 	@cmake --build --preset release --target rehearsal_scale

@@ -119,12 +119,9 @@ void set_password_source(plan::Auth& auth, const char* variable) {
   if (!auth.user.empty() && auth.password.file.empty()) auth.password.variable = variable;
 }
 
-void complete_globals(Globals& globals, const char* program) {
+void complete_globals(Globals& globals) {
   if (globals.state_dir.empty()) globals.state_dir = run::RunStore::default_directory();
   globals.state_dir = run::fs::absolute(globals.state_dir);
-  std::error_code error;
-  globals.program = run::fs::read_symlink("/proc/self/exe", error);
-  if (error) globals.program = run::fs::absolute(program);
   set_password_source(globals.auth, "NATS_PASSWORD");
   set_password_source(globals.system, "NATS_SYSTEM_PASSWORD");
   base::log::set_debug(globals.log_level != "info");
@@ -187,10 +184,9 @@ std::string hint_for(const CLI::App& app, int argc, char** argv) {
 
 }  // namespace
 
-int run_command_line(int argc, char** argv, const upgrade::AdjustRun& adjust_run) {
+int run_command_line(int argc, char** argv) {
   const base::Interrupt interrupt;
   Globals globals;
-  globals.adjust_run = adjust_run;
   globals.interrupt = &interrupt;
   CLI::App app(
       "natsctl performs rolling upgrades of NATS clusters while they keep serving clients.");
@@ -228,7 +224,7 @@ int run_command_line(int argc, char** argv, const upgrade::AdjustRun& adjust_run
     print_error(hint);
     return run::kUsageError;
   }
-  complete_globals(globals, argv[0]);
+  complete_globals(globals);
   const auto* command = app.get_subcommands().front();
   if (command->get_option_no_throw("--accept") != nullptr) {
     const auto variable = base::environment_variable("NATSCTL_ACCEPT");

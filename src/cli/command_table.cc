@@ -70,8 +70,6 @@ void add_take_over_option(CLI::App& app, upgrade::RunOptions& options) {
   app.add_flag("--take-over",
                options.take_over,
                "Take over the node leases of a natsctl that no longer runs");
-  // Hidden: for natsctl processes that a rehearsal starts.
-  app.add_flag("--await-acknowledgment", options.await_acknowledgment)->group("");
 }
 
 }  // namespace cli

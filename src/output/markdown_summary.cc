@@ -22,20 +22,6 @@ std::string inline_text(const std::string& text) {
 
 }  // namespace
 
-std::string markdown_table(const Table& table) {
-  std::string text;
-  const auto add = [&](const std::vector<std::string>& cells) {
-    for (const auto& cell : cells)
-      text += "| " + inline_text(cell) + " ";
-    text += "|\n";
-  };
-  add(table.heads);
-  add(std::vector<std::string>(table.heads.size(), "---"));
-  for (const auto& row : table.rows)
-    add(row);
-  return text;
-}
-
 std::string markdown_summary(const std::vector<run::Event>& events,
                              const std::string& title,
                              int exit_code,

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "output/run_result.h"
-#include "output/table.h"
 
 #include <string>
 #include <vector>
@@ -35,8 +34,6 @@ std::string markdown_summary(const std::vector<run::Event>& events,
                              const std::string& title,
                              int exit_code,
                              const std::vector<ExtraCheck>& checks);
-
-std::string markdown_table(const Table& table);
 
 // Escapes & < > " ' for HTML and XML and removes control characters.
 std::string escaped(const std::string& text);

@@ -188,7 +188,7 @@ std::string traffic_sentence(const std::optional<probe::ProbeResult>& traffic) {
   const auto gap = [](const auto& stats) {
     return base::format_duration(std::chrono::duration_cast<base::milliseconds>(stats.longest_gap));
   };
-  auto text = fmt::format(
+  return fmt::format(
       "{} messages confirmed{}; handover subscribers lost {} (max gap {}), plain subscribers lost "
       "{} (max gap {})",
       traffic->confirmed,
@@ -197,18 +197,6 @@ std::string traffic_sentence(const std::optional<probe::ProbeResult>& traffic) {
       gap(traffic->handover),
       traffic->plain.lost,
       gap(traffic->plain));
-  const auto& handover = traffic->handover_requests;
-  const auto& plain = traffic->plain_requests;
-  if (handover.sent == 0) return text;
-  return text + fmt::format(
-                    "; {} of {} requests failed (max gap {}), {} of {} requests of plain clients "
-                    "failed (max gap {})",
-                    handover.failed,
-                    handover.sent,
-                    gap(handover),
-                    plain.failed,
-                    plain.sent,
-                    gap(plain));
 }
 
 }  // namespace output

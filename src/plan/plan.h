@@ -246,8 +246,7 @@ bool matches_asset(const std::vector<std::string>& patterns,
 // Synthetic traffic during a run; absent in the plan: none.
 struct Probe {
   int rate = 50;        // messages per second
-  int subscribers = 0;  // same number of publishers and other clients; 0: one per server
-  int requests = 10;    // requests per second; 0: none
+  int subscribers = 0;  // of each kind, and as many publishers; 0: one per server
   int max_lost = 0;
   base::nanoseconds max_gap = std::chrono::milliseconds(500);
   Auth auth = {};  // login for a separate account; empty: the plan's

@@ -255,12 +255,7 @@ const MapSchema<Probe>& probe_map() {
       key<Probe>("subscribers",
                  &Probe::subscribers,
                  number_value(1, 1000),
-                 "Number of subscribers of each kind, and of publishers, requesters and "
-                 "responders; default: one per server"),
-      key<Probe>("requests",
-                 &Probe::requests,
-                 number_value(0, 10'000),
-                 "Requests per second; 0 disables them; default 10"),
+                 "Number of subscribers of each kind, and of publishers; default: one per server"),
       key<Probe>("max_lost",
                  &Probe::max_lost,
                  number_value(0, 1'000'000'000),

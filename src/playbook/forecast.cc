@@ -38,11 +38,10 @@ nanoseconds soak_time(const Step& step) {
   return time ? *time : nanoseconds(0);
 }
 
-// Returns the number of probe clients on each server: a handover subscriber, a plain client, a
-// publisher and, with requests, a requester and a responder. See probe/traffic_probe.h.
+// Returns the number of probe clients on each server: a handover subscriber, a plain subscriber and
+// a publisher. See probe/traffic_probe.h.
 double clients_of_probe(const plan::Plan& plan) {
-  if (!plan.probe) return 0;
-  return plan.probe->requests > 0 ? 5 : 3;
+  return plan.probe ? 3 : 0;
 }
 
 class Simulation {

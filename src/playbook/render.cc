@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "playbook/render.h"
 
-#include "base/text.h"
 #include "playbook/table.h"
 
 #include <cmath>
-
-#include <fmt/format.h>
 
 namespace playbook {
 
@@ -46,16 +43,6 @@ base::Json to_json(const Forecast& forecast) {
                              {"steps", std::move(rows)}});
 }
 
-std::string dot_text(const std::string& text) {
-  return base::Json(text).dump();
-}
-
-std::string box(const Step& step) {
-  auto label = step.action;
-  if (step.gate) label += fmt::format("\nuntil {}", step.gate->name);
-  return fmt::format("{} [label={}];\n", dot_text(step.id), dot_text(label));
-}
-
 }  // namespace
 
 std::string to_text(const plan::Plan& plan, const Preview& preview) {
@@ -66,15 +53,6 @@ std::string to_text(const plan::Plan& plan, const Preview& preview) {
   for (const auto& sentence : forecast_summary(plan, preview))
     text += sentence + "\n";
   return text;
-}
-
-std::string to_markdown(const plan::Plan& plan, const Preview& preview) {
-  auto text = fmt::format("# {}\n\n", headline(plan, preview));
-  for (const auto& sentence : reasons(preview))
-    text += fmt::format("- {}\n", sentence);
-  for (const auto& sentence : forecast_summary(plan, preview))
-    text += fmt::format("- {}\n", sentence);
-  return text + "\n" + to_markdown_table(step_table(plan, preview));
 }
 
 base::Json to_json(const plan::Plan& plan, const Preview& preview) {
@@ -95,29 +73,6 @@ base::Json to_json(const plan::Plan& plan, const Preview& preview) {
   if (preview.with_temp) json.set("forecast_with_temp_node", to_json(*preview.with_temp));
   if (preview.without_temp) json.set("forecast_without_temp_node", to_json(*preview.without_temp));
   return json;
-}
-
-std::string to_dot(const plan::Plan& plan, const Preview& preview) {
-  const auto& list = preview.steps.list;
-  auto text = fmt::format("digraph upgrade {{\n  label={};\n  node [shape=box];\n",
-                          dot_text(headline(plan, preview)));
-  std::string current_node;  // node of the current Graphviz cluster
-  int group = 0;
-  for (const auto& step : list) {
-    if (step.node != current_node) {
-      if (!current_node.empty()) text += "  }\n";
-      if (!step.node.empty())
-        text +=
-            fmt::format("  subgraph cluster_{} {{\n    label={};\n", ++group, dot_text(step.node));
-      current_node = step.node;
-    }
-    text += (current_node.empty() ? "  " : "    ") + box(step);
-  }
-  if (!current_node.empty()) text += "  }\n";
-  std::vector<std::string> ids;
-  for (const auto& step : list)
-    ids.push_back(dot_text(step.id));
-  return text + "  " + base::join(ids, " -> ") + ";\n}\n";
 }
 
 }  // namespace playbook

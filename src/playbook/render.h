@@ -14,13 +14,7 @@ namespace playbook {
 // For a terminal: the steps with gates, durations and expected clients.
 std::string to_text(const plan::Plan& plan, const Preview& preview);
 
-// Same as Markdown, for a ticket or a pull request.
-std::string to_markdown(const plan::Plan& plan, const Preview& preview);
-
 // The steps in their journal format, and the forecast.
 base::Json to_json(const plan::Plan& plan, const Preview& preview);
-
-// For Graphviz: one box per step, one cluster per node.
-std::string to_dot(const plan::Plan& plan, const Preview& preview);
 
 }  // namespace playbook

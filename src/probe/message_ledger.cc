@@ -67,8 +67,6 @@ ProbeResult& ProbeResult::operator+=(const ProbeResult& other) {
   add(handover, other.handover);
   add(plain, other.plain);
   lost_numbers.insert(lost_numbers.end(), other.lost_numbers.begin(), other.lost_numbers.end());
-  handover_requests += other.handover_requests;
-  plain_requests += other.plain_requests;
   return *this;
 }
 
@@ -78,9 +76,7 @@ Json ProbeResult::to_json() const {
                        {"resent", resent},
                        {"handover", probe::to_json(handover)},
                        {"plain", probe::to_json(plain)},
-                       {"lost_numbers", Json(lost_numbers)},
-                       {"handover_requests", handover_requests.to_json()},
-                       {"plain_requests", plain_requests.to_json()}});
+                       {"lost_numbers", Json(lost_numbers)}});
 }
 
 ProbeResult ProbeResult::from_json(const Json& json) {
@@ -92,18 +88,12 @@ ProbeResult ProbeResult::from_json(const Json& json) {
   result.plain = reception_from(json["plain"]);
   for (const auto& number : json["lost_numbers"].items())
     result.lost_numbers.push_back(number.integer());
-  result.handover_requests = RequestStats::from_json(json["handover_requests"]);
-  result.plain_requests = RequestStats::from_json(json["plain_requests"]);
   return result;
 }
 
 int MessageLedger::add_subscriber(Kind kind) {
   const std::lock_guard lock(mutex_);
   subscribers_.push_back({.kind = kind, .from = static_cast<std::int64_t>(sent_messages_.size())});
-  if (steps_) {
-    subscribers_.back().step_receiver = steps_->add_receiver(
-        kind == Kind::plain ? "probe: plain subscribers" : "probe: handover subscribers");
-  }
   return static_cast<int>(subscribers_.size()) - 1;
 }
 
@@ -111,10 +101,6 @@ std::int64_t MessageLedger::next_number(base::Time now) {
   const std::lock_guard lock(mutex_);
   const auto number = static_cast<std::int64_t>(sent_messages_.size());
   sent_messages_.push_back({.sent = now});
-  if (steps_) {
-    for (const auto& subscriber : subscribers_)
-      steps_->sent(subscriber.step_receiver, number, now);
-  }
   return number;
 }
 
@@ -139,7 +125,6 @@ void MessageLedger::received(int subscriber, int connection, std::int64_t number
   auto& receiver = subscribers_[static_cast<std::size_t>(subscriber)];
   if (!mark(receiver.by_connection[connection], number)) ++receiver.duplicated;
   if (!mark(receiver.has, number)) return;
-  if (steps_) steps_->received(receiver.step_receiver, number, now);
   const auto& first = sent_messages_[static_cast<std::size_t>(receiver.from)];
   if (++receiver.received == 1) receiver.last = first.sent;
   if (const base::nanoseconds gap = now - receiver.last; gap > receiver.longest_gap) {

@@ -3,7 +3,6 @@
 
 #include "base/clock.h"
 #include "base/json.h"
-#include "probe/request_ledger.h"
 
 #include <cstdint>
 #include <map>
@@ -38,13 +37,10 @@ struct ProbeResult {
   ReceptionStats handover;
   ReceptionStats plain;  // subscribers with library defaults, like ordinary clients
   std::vector<std::int64_t> lost_numbers;  // lost by handover subscribers; the first hundred
-  RequestStats handover_requests;          // handover requesters and responders
-  RequestStats plain_requests;             // requesters and responders with library defaults
 
   std::int64_t unconfirmed() const { return sent - confirmed; }
 
-  // Merges the result of another probe. Its subscribers and requesters are numbered after the
-  // existing ones.
+  // Merges the result of another probe. Its subscribers are numbered after the existing ones.
   ProbeResult& operator+=(const ProbeResult& other);
 
   base::Json to_json() const;
@@ -60,9 +56,6 @@ class MessageLedger {
   // How long a confirmed message may be in flight before it counts as lost while the probe is
   // running.
   static constexpr base::nanoseconds kArrivalTimeout = std::chrono::seconds(5);
-
-  // `steps`, if any, is notified of every message and must outlive the ledger.
-  explicit MessageLedger(StepLedger* steps = nullptr) : steps_(steps) {}
 
   // Returns its number; it is expected to receive all later messages.
   int add_subscriber(Kind kind);
@@ -93,9 +86,8 @@ class MessageLedger {
 
   struct Subscriber {
     Kind kind;
-    std::size_t step_receiver = 0;  // its ID in the step ledger
-    std::int64_t from = 0;          // first number that it is expected to receive
-    std::vector<bool> has = {};     // by number
+    std::int64_t from = 0;       // first number that it is expected to receive
+    std::vector<bool> has = {};  // by number
     std::map<int, std::vector<bool>> by_connection = {};  // by connection and number
     std::int64_t received = 0;
     std::int64_t duplicated = 0;
@@ -105,7 +97,6 @@ class MessageLedger {
     base::nanoseconds slowest{};
   };
 
-  StepLedger* steps_;
   mutable std::mutex mutex_;
   std::vector<SentMessage> sent_messages_;
   std::vector<Subscriber> subscribers_;

@@ -2,9 +2,8 @@
 #include "probe/traffic_probe.h"
 
 #include "probe/confirmed_publisher.h"
-#include "probe/handover_requests.h"
 #include "probe/handover_subscriber.h"
-#include "probe/plain_client.h"
+#include "probe/plain_subscriber.h"
 
 #include <thread>
 
@@ -38,18 +37,14 @@ struct Schedule {
 }  // namespace
 
 struct TrafficProbe::State {
-  State(ProbeSettings s, base::Clock& c)
-      : settings(std::move(s)), clock(c), ledger(settings.steps), requests(settings.steps) {}
+  State(ProbeSettings s, base::Clock& c) : settings(std::move(s)), clock(c) {}
 
   ProbeSettings settings;
   base::Clock& clock;
   ServerList servers;
   MessageLedger ledger;
-  RequestLedger requests;
   std::vector<std::unique_ptr<HandoverSubscriber>> subscribers;
-  std::vector<std::unique_ptr<PlainClient>> plain_clients;
-  std::vector<std::unique_ptr<HandoverResponder>> responders;
-  std::vector<std::unique_ptr<HandoverRequester>> requesters;
+  std::vector<std::unique_ptr<net::NatsConnection>> plain_subscribers;
   std::vector<std::unique_ptr<ConfirmedPublisher>> publishers;
   // Destroyed first, so that the threads stop before the clients they use.
   std::vector<std::jthread> maintenance_threads;
@@ -59,24 +54,14 @@ struct TrafficProbe::State {
     const auto clients_per_kind = settings.subscribers > 0
                                       ? static_cast<std::size_t>(settings.subscribers)
                                       : servers.urls.size();
-    const bool sends_requests = settings.requests > 0;
     for (std::size_t home = 0; home < clients_per_kind; ++home) {
       subscribers.push_back(std::make_unique<HandoverSubscriber>(servers, ledger, clock, home));
       TRY(subscribers.back()->start());
-      plain_clients.push_back(
-          TRY(PlainClient::connect(servers, clock, ledger, sends_requests ? &requests : nullptr)));
+      plain_subscribers.push_back(TRY(connect_plain_subscriber(servers, ledger, clock)));
       publishers.push_back(std::make_unique<ConfirmedPublisher>(servers, ledger, clock, home));
       TRY(publishers.back()->start());
-      if (!sends_requests) continue;
-      responders.push_back(std::make_unique<HandoverResponder>(servers, clock, home));
-      TRY(responders.back()->start());
     }
-    TRY(wait_for_subscriptions());
-    for (std::size_t home = 0; sends_requests && home < clients_per_kind; ++home) {
-      requesters.push_back(std::make_unique<HandoverRequester>(servers, requests, clock, home));
-      TRY(requesters.back()->start());
-    }
-    return {};
+    return wait_for_subscriptions();
   }
 
   base::Result<void> wait_for_subscriptions() {
@@ -127,45 +112,19 @@ struct TrafficProbe::State {
     }
   }
 
-  // Sends one request at a time and skips those that became due during a slow one.
-  template <class Requester>
-  void request_at_rate(Requester& requester,
-                       const Schedule& schedule,
-                       const std::stop_token& stop) {
-    while (clock.wait(until_next(schedule), stop))
-      requester.send_request();
-  }
-
-  template <class Client>
-  void maintain(std::vector<std::unique_ptr<Client>>& clients) {
-    for (auto& client : clients) {
-      maintenance_threads.emplace_back([this, &client = *client](const std::stop_token& stop) {
+  void start_threads() {
+    const auto now = clock.now();
+    for (auto& subscriber : subscribers) {
+      maintenance_threads.emplace_back([this, &client = *subscriber](const std::stop_token& stop) {
         while (clock.wait(kMaintainInterval, stop))
           client.maintain();
       });
     }
-  }
-
-  void start_threads() {
-    const auto now = clock.now();
-    maintain(subscribers);
-    maintain(responders);
     for (std::size_t i = 0; i < publishers.size(); ++i) {
       const Schedule schedule(now, settings.rate, i, publishers.size());
       sender_threads.emplace_back(
           [this, &client = *publishers[i], schedule](const std::stop_token& stop) {
             send_at_rate(client, schedule, stop);
-          });
-    }
-    for (std::size_t i = 0; i < requesters.size(); ++i) {
-      const Schedule schedule(now, settings.requests, i, requesters.size());
-      sender_threads.emplace_back(
-          [this, &client = *requesters[i], schedule](const std::stop_token& stop) {
-            request_at_rate(client, schedule, stop);
-          });
-      sender_threads.emplace_back(
-          [this, &client = *plain_clients[i], schedule](const std::stop_token& stop) {
-            request_at_rate(client, schedule, stop);
           });
     }
   }
@@ -174,13 +133,6 @@ struct TrafficProbe::State {
     for (auto& thread : threads)
       thread.request_stop();
     threads.clear();
-  }
-
-  ProbeResult result(bool final) const {
-    auto result = ledger.result(clock.now(), final);
-    result.handover_requests = requests.result(RequestLedger::Kind::handover);
-    result.plain_requests = requests.result(RequestLedger::Kind::plain);
-    return result;
   }
 };
 
@@ -204,7 +156,6 @@ ProbeSettings probe_settings(const plan::Plan& plan, const std::string& cluster)
   if (!plan.probe) return settings;
   settings.rate = plan.probe->rate;
   settings.subscribers = plan.probe->subscribers;
-  settings.requests = plan.probe->requests;
   if (plan.probe->auth.empty()) return settings;
   settings.auth = plan.probe->auth;
   if (settings.auth.ca.empty())
@@ -237,7 +188,7 @@ base::Result<std::unique_ptr<TrafficProbe>> TrafficProbe::start(const ProbeSetti
 }
 
 ProbeResult TrafficProbe::result() const {
-  return state_->result(false);
+  return state_->ledger.result(state_->clock.now(), false);
 }
 
 ProbeResult TrafficProbe::finish() {
@@ -245,7 +196,7 @@ ProbeResult TrafficProbe::finish() {
   const auto end = state_->clock.now() + kArrivalTimeout;
   while (!state_->ledger.complete() && state_->clock.now() < end)
     state_->clock.wait(kMaintainInterval, {});
-  return state_->result(true);
+  return state_->ledger.result(state_->clock.now(), true);
 }
 
 }  // namespace probe

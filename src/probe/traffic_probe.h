@@ -10,7 +10,7 @@
 #include <vector>
 
 // Synthetic traffic that measures loss and gaps during a change. Publishers send numbered messages
-// at a fixed rate and subscribers count them; requesters send requests and responders answer them.
+// at a fixed rate and subscribers count them.
 //
 // A message is confirmed when the server has answered a PING sent after it. A publisher resends
 // unconfirmed messages on its next connection, sends no new ones while a full window is
@@ -18,13 +18,12 @@
 //
 // A handover subscriber is subscribed on two servers at once and drops duplicates. When one of them
 // enters lame duck mode or is lost, it subscribes on a third one before it leaves: it must not lose
-// any message. Handover requesters and responders change servers likewise; a responder first
-// answers its pending requests. A plain client does all of this over one connection with the
-// library's defaults.
+// any message. A plain subscriber has one connection with the library's defaults, like an
+// ordinary application.
 //
-// Every server of the plan is the home of a publisher, a handover subscriber, a responder and a
-// requester, including the temporary node once it listens. They connect there whenever it is
-// available and return after a restart.
+// Every server of the plan is the home of a publisher and a handover subscriber, including the
+// temporary node once it listens. They connect there whenever it is available and return after a
+// restart.
 //
 // Threads: one for each of these clients, in addition to libnats's. start(), result() and finish()
 // must be called from the owner's thread.
@@ -33,11 +32,9 @@ namespace probe {
 struct ProbeSettings {
   std::vector<plan::Address> servers;
   plan::Auth auth;
-  int rate = 50;                // messages per second, total of all publishers
-  int subscribers = 0;          // also the number of each other kind of client; 0: one per server
-  int requests = 10;            // per second, total of each kind of requester
-  std::string subject;          // empty: a unique subject
-  StepLedger* steps = nullptr;  // also records the traffic, if set; must outlive the probe
+  int rate = 50;        // messages per second, total of all publishers
+  int subscribers = 0;  // also the number of each other kind of client; 0: one per server
+  std::string subject;  // empty: a unique subject
 };
 
 // Returns the probes for a plan: one for each cluster that has another server available while one

@@ -104,9 +104,7 @@ constexpr auto kRounded = std::to_array<std::string_view>({"messages",
                                                            "num_subjects",
                                                            "num_deleted",
                                                            "memory",
-                                                           "storage",
-                                                           "messages_per_second",
-                                                           "message_bytes"});
+                                                           "storage"});
 
 template <class Names>
 bool contains(const Names& names, std::string_view name) {
@@ -230,7 +228,6 @@ Result<NodeSnapshot> read_node(const plan::Node& node,
     else if (endpoint == MonitoringEndpoint::varz)
       return std::move(answer).error();
   }
-  snapshot.clients = TRY(read_clients(poller, node.name));
   if (const auto facts = executor.facts()) {
     snapshot.os = facts->os;
     snapshot.arch = facts->arch;
@@ -248,13 +245,12 @@ Json lines_of(const nats::ConfigValue& config) {
 }
 
 Json to_json(const NodeSnapshot& node) {
-  const auto clients = stable(node.clients.to_json());
   auto monitoring = Json::object();
   for (const auto& [name, answer] : node.monitoring) {
     auto kept = with_sorted_lists(stable(answer));
     if (name == "connz") {
-      kept = Json::object({{"server_id", answer["server_id"]},
-                           {"total", ClientModel::from_json(clients).total().connections}});
+      kept = Json::object(
+          {{"server_id", answer["server_id"]}, {"total", rounded(answer["total"].integer())}});
     }
     monitoring.set(name, std::move(kept));
   }
@@ -267,7 +263,6 @@ Json to_json(const NodeSnapshot& node) {
         Json::object({{"os", node.os},
                       {"arch", node.arch},
                       {"free_bytes", rounded(static_cast<std::int64_t>(node.free_bytes))}})},
-       {"clients", clients},
        {"config", lines_of(node.config)},
        {"certificates", std::move(certificates)},
        {"monitoring", std::move(monitoring)}});
@@ -281,7 +276,6 @@ Result<NodeSnapshot> node_from_json(const Json& json) {
     node.certificates[file] = pem.text();
   for (const auto& [name, answer] : json["monitoring"].fields())
     node.monitoring[name] = answer;
-  node.clients = ClientModel::from_json(json["clients"]);
   node.os = json["host"]["os"].text();
   node.arch = json["host"]["arch"].text();
   node.free_bytes = static_cast<std::uint64_t>(json["host"]["free_bytes"].integer());
@@ -329,18 +323,6 @@ Json any_map(const char* description) {
       {{"type", "object"}, {"description", description}, {"additionalProperties", Json::object()}});
 }
 
-Json clients_schema() {
-  auto properties = Json::object(
-      {{"queue_groups", schema_of("integer", "Queue groups with a member on this server")},
-       {"message_bytes", schema_of("integer", "Mean size of a payload, rounded")}});
-  const auto counts = Json::object(
-      {{"connections", schema_of("integer", "Clients of this type, rounded")},
-       {"messages_per_second", schema_of("integer", "What they receive together, rounded")}});
-  for (const auto type : kClientTypes)
-    properties.set(key_of(type), map_of(counts, {"connections"}));
-  return map_of(std::move(properties), {});
-}
-
 }  // namespace
 
 std::string NodeSnapshot::version() const {
@@ -352,13 +334,6 @@ const NodeSnapshot* ClusterSnapshot::find(const std::string& node) const {
   const auto at = std::find_if(
       nodes.begin(), nodes.end(), [&](const NodeSnapshot& each) { return each.name == node; });
   return at == nodes.end() ? nullptr : &*at;
-}
-
-ClientCounts ClusterSnapshot::clients() const {
-  ClientCounts sum;
-  for (const auto& node : nodes)
-    sum += node.clients.total();
-  return sum;
 }
 
 Result<ClusterSnapshot> read_cluster(const plan::Plan& plan,
@@ -436,7 +411,6 @@ Json snapshot_schema() {
   const auto node =
       map_of(Json::object({{"name", schema_of("string", "The node's name in the plan")},
                            {"host", host},
-                           {"clients", clients_schema()},
                            {"config", list_of(text)},
                            {"certificates", any_map("Certificates as PEM, by path; no keys")},
                            {"monitoring", any_map("Responses of the monitoring endpoints")}}),

@@ -5,7 +5,6 @@
 #include "checks/preflight.h"
 #include "cluster/poller.h"
 #include "nats/config_value.h"
-#include "rehearsal/client_model.h"
 #include "rehearsal/jetstream_contents.h"
 
 #include <filesystem>
@@ -24,7 +23,6 @@ struct NodeSnapshot {
   std::map<std::string, std::string> certificates = {};
   // Responses of the monitoring endpoints, by endpoint: "varz", "routez", "jsz".
   std::map<std::string, base::Json> monitoring = {};
-  ClientModel clients = {};
   // Platform and free disk space of its host; empty if unknown.
   std::string os = {};
   std::string arch = {};
@@ -40,7 +38,6 @@ struct ClusterSnapshot {
   std::vector<StreamModel> streams = {};
 
   const NodeSnapshot* find(const std::string& node) const;
-  ClientCounts clients() const;  // of all nodes
 };
 
 // Reads everything from the running cluster. The result contains the secrets of the configs.

@@ -6,7 +6,10 @@
 #include "cluster/snapshot_summary.h"
 #include "config/temp_node_config.h"
 #include "gates/gate_waiter.h"
+#include "output/console.h"
 #include "release/complete_releases.h"
+#include "run/exit_code.h"
+#include "upgrade/session.h"
 
 #include <algorithm>
 #include <map>
@@ -23,7 +26,7 @@ using base::Result;
 
 constexpr base::nanoseconds kMeshTimeout =
     std::chrono::minutes(1);  // routes are dialed every second
-constexpr base::nanoseconds kMetaLeaderTimeout = std::chrono::seconds(15);  // takes up to 9 s
+constexpr base::nanoseconds kJoinTimeout = std::chrono::seconds(15);  // an election takes up to 9 s
 
 // A Context for actions outside a playbook.
 struct LocalContext {
@@ -96,25 +99,47 @@ const plan::Node* find_isolated_node(const LocalCluster& cluster) {
   return nullptr;
 }
 
+// Returns a member that lacks a route. If two servers dial each other at the same moment, each may
+// close the connection that the other keeps, and neither dials again.
+// Source: nats-server PR 8454.
+const plan::Node* find_node_without_route(const plan::Plan& plan,
+                                          const std::vector<gates::ConditionResult>& results) {
+  for (const auto& result : results) {
+    const bool is_about_routes =
+        result.condition == "full-mesh" || result.condition == "route-pools-complete";
+    if (is_about_routes && result.status == gates::ConditionStatus::not_met)
+      return plan.find(result.node);
+  }
+  return nullptr;
+}
+
 Result<void> wait_for_mesh(LocalCluster& cluster) {
   constexpr int kMaxRestarts = 3;  // a restart can be affected, too
   playbook::Step step{.id = "cluster/up", .action = "up", .node = {}, .args = {}, .gate = {}};
-  step.gate = playbook::Gate{
-      .name = "cluster-up",
-      .conditions = {"full-mesh", "healthz-ok", "gateways-connected", "meta-peers-current"},
-      .stable_for = {},
-      .timeout = kMeshTimeout};
+  step.gate = playbook::Gate{.name = "cluster-up",
+                             .conditions = {"full-mesh",
+                                            "route-pools-complete",
+                                            "healthz-ok",
+                                            "gateways-connected",
+                                            "meta-leader-agreed",
+                                            "meta-peers-current"},
+                             .stable_for = {},
+                             .timeout = kMeshTimeout};
   const cluster::Baseline no_baseline;
   gates::GateRequest request{
       .plan = cluster.plan, .step = step, .before = no_baseline, .stop = cluster.stop};
   gates::GateWaiter waiter(cluster.clock, [&] { return cluster.poller.poll_now(); });
+  const plan::Node* without_route = nullptr;
+  request.on_results = [&](const std::vector<gates::ConditionResult>& results) {
+    without_route = find_node_without_route(cluster.plan, results);
+  };
   for (int restarts = 0;; ++restarts) {
     const auto started = cluster.clock.now();
     const plan::Node* isolated = nullptr;
     request.find_failure = [&]() -> std::string {
-      if (restarts < kMaxRestarts && cluster.clock.now() - started >= kMetaLeaderTimeout)
-        isolated = find_isolated_node(cluster);
-      return isolated ? isolated->name + ": missing from the JetStream meta group" : "";
+      if (restarts < kMaxRestarts && cluster.clock.now() - started >= kJoinTimeout)
+        isolated = without_route ? without_route : find_isolated_node(cluster);
+      return isolated ? isolated->name + ": has not joined the cluster" : "";
     };
     const auto result = waiter.wait(request);
     if (!isolated) return result.status(*step.gate);
@@ -138,6 +163,21 @@ Result<void> stop_server(LocalCluster& cluster, const plan::Node& node) {
     return server.error();
   }
   return executor->forget();
+}
+
+int run_locked(upgrade::Session& session, Result<void> (*operation)(LocalCluster&)) {
+  const auto lock = session.settings.store().lock({.description = "natsctl up or down", .run = ""});
+  if (!lock) return output::fail(lock.error(), run::kLocked);
+  LocalCluster cluster{.plan = session.plan,
+                       .executors = session.executors,
+                       .poller = *session.poller,
+                       .clock = *session.clock,
+                       .stop = session.settings.graceful(),
+                       .report_progress = output::print_line};
+  const auto result = operation(cluster);
+  if (result) return run::kSuccess;
+  const bool is_canceled = result.error().code == ErrorCode::canceled;
+  return output::fail(result.error(), is_canceled ? run::kInterrupted : run::kFailed);
 }
 
 }  // namespace
@@ -172,6 +212,17 @@ Result<void> down(LocalCluster& cluster) {
     note(stop_server(cluster, node));
   if (errors.empty()) return {};
   return Error(ErrorCode::refused, base::join(errors, "; "));
+}
+
+int start_local_cluster(const upgrade::Settings& settings, const std::string& plan_file) {
+  const auto session = upgrade::Session::open(settings, plan_file);
+  if (!session) return run::kUsageError;
+  return session->complete_releases() ? run_locked(*session, up) : run::kRefused;
+}
+
+int stop_local_cluster(const upgrade::Settings& settings, const std::string& plan_file) {
+  const auto session = upgrade::Session::open(settings, plan_file);
+  return session ? run_locked(*session, down) : run::kUsageError;
 }
 
 }  // namespace rehearsal

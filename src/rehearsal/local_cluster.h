@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "checks/preflight.h"
 #include "cluster/poller.h"
+#include "upgrade/settings.h"
 
 #include <functional>
 #include <map>
@@ -13,7 +14,7 @@
 // `natsctl up` and `natsctl down`: run the plan's servers as processes on this host.
 namespace rehearsal {
 
-// The input of both functions. Referenced objects must outlive the call.
+// The input of up() and down(). Referenced objects must outlive the call.
 struct LocalCluster {
   const plan::Plan& plan;
   checks::Executors& executors;
@@ -26,12 +27,17 @@ struct LocalCluster {
 };
 
 // Starts every member that is not running, with the plan's release, and returns when they form one
-// cluster. Running members are not changed, except that a member missing from JetStream's meta
-// group is restarted once. If a member fails to start, the error contains its last output; the
+// cluster. Running members are not changed, except that a member is restarted if it does not
+// get its routes, or does not join JetStream's meta group. If a member fails to start, the error contains its last output; the
 // others keep running.
 base::Result<void> up(LocalCluster& cluster);
 
 // Stops all members and the temporary node, and removes natsctl's files for them.
 base::Result<void> down(LocalCluster& cluster);
+
+// The two commands: they read the plan, call up() or down() under the state lock, print the progress,
+// and return the exit code.
+int start_local_cluster(const upgrade::Settings& settings, const std::string& plan_file);
+int stop_local_cluster(const upgrade::Settings& settings, const std::string& plan_file);
 
 }  // namespace rehearsal

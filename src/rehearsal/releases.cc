@@ -3,12 +3,15 @@
 
 #include "base/files.h"
 #include "base/text.h"
-#include "nats/version.h"
+#include "platform/go_arch.h"
 #include "platform/platform.h"
-#include "rehearsal/host_capacity.h"
 #include "release/binary_version.h"
 
+#include <fstream>
+
+#include <elf.h>
 #include <fmt/format.h>
+#include <sys/utsname.h>
 
 namespace rehearsal {
 
@@ -18,6 +21,41 @@ namespace fs = std::filesystem;
 using base::Error;
 using base::ErrorCode;
 using base::Result;
+
+// Returns the name that releases have for an architecture; empty for others.
+std::string architecture_name(std::uint16_t machine) {
+  switch (machine) {
+    case EM_X86_64:
+      return "amd64";
+    case EM_AARCH64:
+      return "arm64";
+    case EM_ARM:
+      return "arm";
+    case EM_386:
+      return "386";
+    default:
+      return {};
+  }
+}
+
+// Checks that this host can run a binary.
+Result<void> check_architecture(const fs::path& binary) {
+  std::ifstream file(binary, std::ios::binary);
+  Elf64_Ehdr header{};
+  file.read(reinterpret_cast<char*>(&header), sizeof header);
+  if (!file || std::string_view(reinterpret_cast<char*>(header.e_ident), SELFMAG) != ELFMAG)
+    return {};  // a script, or unreadable, which its start reports
+  utsname host{};
+  ::uname(&host);
+  const auto own = platform::go_arch(host.machine);
+  const auto built_for = architecture_name(header.e_machine);
+  if (built_for.empty() || own.starts_with(built_for)) return {};
+  return Error(ErrorCode::invalid,
+               fmt::format("{}: built for {}, but this host is {}; use a binary for this host",
+                           binary.string(),
+                           built_for,
+                           own));
+}
 
 // Copies the binary of a node's server.
 Result<fs::path> copy_binary(platform::Executor& executor,
@@ -110,33 +148,6 @@ Result<Releases> find_releases(const plan::Plan& plan,
     for (const auto* node : its_nodes)
       releases.before[node->name] = release;
   }
-  return releases;
-}
-
-Result<Releases> find_bundled_brokers(const plan::Plan& plan,
-                                      const fs::path& directory,
-                                      playbook::ReleaseChange change) {
-  std::map<nats::Version, plan::Release> found;
-  std::error_code failure;
-  for (const auto& entry : fs::directory_iterator(directory, failure)) {
-    const auto binary = entry.path() / "nats-broker";
-    const auto name = entry.path().filename().string();
-    const auto version = nats::Version::parse(name);
-    if (version && fs::exists(binary, failure))
-      found[*version] = {.version = name, .binary = binary, .sha256 = {}};
-  }
-  if (found.size() < 2) {
-    return Error(ErrorCode::not_found,
-                 fmt::format("{}: found {} of the two bundled releases of nats-broker",
-                             directory.string(),
-                             found.size()));
-  }
-  auto before = found.begin()->second;
-  Releases releases{.before = {}, .after = found.rbegin()->second};
-  if (change == playbook::ReleaseChange::downgrade) std::swap(before, releases.after);
-  if (change == playbook::ReleaseChange::none) before = releases.after;
-  for (const auto& node : plan.nodes)
-    releases.before[node.name] = before;
   return releases;
 }
 

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "checks/preflight.h"
-#include "playbook/playbook.h"
 #include "rehearsal/cluster_snapshot.h"
 #include "release/release_download.h"
 
@@ -32,11 +31,5 @@ struct BinarySources {
 base::Result<Releases> find_releases(const plan::Plan& plan,
                                      const ClusterSnapshot& cluster,
                                      const BinarySources& sources);
-
-// Returns the bundled brokers in a directory with the layout VERSION/nats-broker: the oldest and
-// the newest, in the order that the playbook requires.
-base::Result<Releases> find_bundled_brokers(const plan::Plan& plan,
-                                            const std::filesystem::path& directory,
-                                            playbook::ReleaseChange change);
 
 }  // namespace rehearsal

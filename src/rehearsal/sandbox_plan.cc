@@ -73,10 +73,6 @@ Result<std::vector<SandboxServer>> place_servers(const SandboxSource& source,
     const auto varz = original->monitoring.find("varz");
     if (varz != original->monitoring.end())
       server.jetstream_limits = varz->second["jetstream"]["config"];
-    if (source.bundled_broker) {
-      server.original_config.remove("jetstream");
-      server.original_config.remove("mqtt");
-    }
     servers.push_back(std::move(server));
   }
   return servers;
@@ -101,7 +97,9 @@ Result<void> log_in(const SandboxSource& source,
   const bool needs_login =
       (plan.auth.empty() && !config.find("no_auth_user")) || (login && login->find("token"));
   const bool needs_system_login = plan.system_auth && plan.system_auth->empty();
-  auto accounts = source.accounts;
+  std::set<std::string> accounts;
+  for (const auto& stream : source.cluster.streams)
+    accounts.insert(stream.account);
   if (needs_login) accounts.insert(own.clients);
   if (needs_system_login) accounts.insert(own.system);
   const auto tls = TRY(replace_certificates(servers, plan, directory));
@@ -156,7 +154,6 @@ Result<Sandbox> make_sandbox(const SandboxSource& source, const fs::path& direct
     plan.nodes[i] = servers[i].node;
   if (plan.temp_node) {
     plan.temp_node->node = place(source.plan.temp_node->node, directory, sandbox.ports.back()).node;
-    if (source.bundled_broker) plan.temp_node->binary.clear();
   }
   TRY(log_in(source, servers, sandbox, directory));
   const auto configs = make_sandbox_configs(servers, sandbox.left_out);

@@ -9,7 +9,6 @@
 
 #include <filesystem>
 #include <map>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -21,7 +20,7 @@ struct Sandbox {
   plan::Plan plan;                              // the plan to rehearse
   std::map<std::string, plan::Release> before;  // the releases that the nodes start with, by name
   std::vector<PortBlock> ports;
-  // Logins for the requested accounts, by account. An empty login is that of a server
+  // Logins for the accounts that have streams, by account. An empty login is that of a server
   // that requires none.
   std::map<std::string, plan::Auth> logins;
   // Parts of the configs that the sandbox does not have: "the gateways to cluster 'WEST'".
@@ -33,10 +32,8 @@ struct SandboxSource {
   const plan::Plan& plan;
   const ClusterSnapshot& cluster;
   const Releases& releases;
-  std::set<std::string> accounts;  // accounts in which the rehearsal needs a login
   // The secrets of the cluster are not known, so natsctl uses logins of the sandbox only.
   bool without_secrets = false;
-  bool bundled_broker = false;  // omits what nats-broker does not implement
 };
 
 // Writes the configs below `directory`. Fails if the config of a node cannot be read.

@@ -189,25 +189,6 @@ void write_report(const ActiveRun& active_run,
     output::print_error(written.error().what);
 }
 
-// Forwards events to the progress view and to the other observers.
-class Observers final : public run::Observer {
- public:
-  Observers(run::Observer& view, const RunOptions& options) : view_(view), options_(options) {}
-
-  void on_event(const run::Event& event) override {
-    view_.on_event(event);
-    if (options_.step_ledger && event.kind == run::EventKind::step_started)
-      options_.step_ledger->begin_step(event.step);
-    if (options_.await_acknowledgment) std::getchar();
-  }
-
-  void on_snapshot(const cluster::Snapshot& snapshot) override { view_.on_snapshot(snapshot); }
-
- private:
-  run::Observer& view_;
-  const RunOptions& options_;
-};
-
 // The operator's commands are meant for the real nodes, whose names those of a sandbox share.
 void skip_commands(std::vector<actions::Action>& actions) {
   for (auto& action : actions) {
@@ -252,7 +233,7 @@ RunSummary run_steps(Session& session,
   std::optional<base::nanoseconds> time_limit;
   if (!options.deadline.empty()) time_limit = duration_option("--deadline", options.deadline);
   const bool is_required = options.traffic == RunOptions::Traffic::required;
-  auto traffic = Traffic::start(session, execution.steps, options.step_ledger);
+  auto traffic = Traffic::start(session, execution.steps);
   // An abort or a rollback does not need it.
   const auto state = run::fold(journal.events());
   const bool lacks_probe = !traffic && is_required && !state.request;
@@ -283,17 +264,15 @@ RunSummary run_steps(Session& session,
   run::WaitAtGate wait_at_gate = [&](const gates::GateRequest& request) {
     return waiter.wait(request).status(*request.step.gate);
   };
-  if (session.settings.adjust_run) session.settings.adjust_run(actions, wait_at_gate);
   run::RunnerContext context{.plan = session.plan,
                              .actions = actions,
                              .executors = session.executors,
                              .poller = *session.poller,
                              .clock = *session.clock,
                              .wait_at_gate = std::move(wait_at_gate)};
-  Observers observers(live.observer(), options);
   auto runner_settings = runner_options(session, active_run, stops, **traffic, options);
   if (lacks_probe) runner_settings.pending_request = [] { return run::ControlRequest::pause; };
-  run::Runner runner(context, std::move(runner_settings), journal, observers);
+  run::Runner runner(context, std::move(runner_settings), journal, live.observer());
   const auto outcome = execution.start(runner);
   live.end();
   active_run.store.clear_request(active_run.run);

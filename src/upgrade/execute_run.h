@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "probe/step_ledger.h"
 #include "upgrade/session.h"
 
 #include <functional>
@@ -32,12 +31,8 @@ struct RunOptions {
   // Whether the run requires the plan's traffic probe. Abort and rollback continue without it,
   // so that a failing cluster can still be restored.
   enum class Traffic { required, optional } traffic = Traffic::required;
-  // Whether to wait for a byte on stdin after each event, so that a rehearsal can inject faults at
-  // exactly that event. Continues without waiting at the end of stdin.
-  bool await_acknowledgment = false;
-  probe::StepLedger* step_ledger = nullptr;  // if set, records the steps and the probe's traffic
 
-  bool is_rehearsal() const { return !keeps_run || await_acknowledgment; }
+  bool is_rehearsal() const { return !keeps_run; }
 };
 
 struct RunSummary {

@@ -8,29 +8,21 @@
 #include "run/run_store.h"
 #include "run/runner_context.h"
 
-#include <functional>
 #include <stop_token>
 #include <string>
-#include <vector>
 
 namespace upgrade {
-
-// Changes the actions and the gates of a run. Tests use it to prove that defects are detected.
-using AdjustRun = std::function<void(std::vector<actions::Action>&, run::WaitAtGate&)>;
 
 // Input of every command: the global options and the signal state.
 struct Settings {
   output::Output output = output::Output::text;
   output::UseColor color = output::UseColor::automatic;
   std::string log_level = "info";
-  run::fs::path state_dir;  // never empty
-  // Path of the running natsctl binary, to find files installed next to it.
-  run::fs::path program;
+  run::fs::path state_dir;       // never empty
   plan::Auth auth;               // from the command line; overrides the plan
   plan::Auth system;             // same, for the system account
   findings::Acceptances accept;  // from --accept and NATSCTL_ACCEPT
   const base::Interrupt* interrupt = nullptr;
-  AdjustRun adjust_run = nullptr;  // never set in natsctl itself
 
   run::RunStore store() const { return run::RunStore(state_dir); }
 

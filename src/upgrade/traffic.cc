@@ -19,14 +19,12 @@ bool has_temp_node_for_clients(const plan::Plan& plan, const playbook::Steps& st
 }  // namespace
 
 base::Result<std::unique_ptr<Traffic>> Traffic::start(Session& session,
-                                                      const playbook::Steps& steps,
-                                                      probe::StepLedger* step_ledger) {
+                                                      const playbook::Steps& steps) {
   auto traffic = std::make_unique<Traffic>();
   if (!session.plan.probe) return traffic;
   auto plan = session.plan;
   if (!has_temp_node_for_clients(plan, steps)) plan.temp_node.reset();
-  for (auto& settings : probe::probe_settings(plan)) {
-    settings.steps = step_ledger;
+  for (const auto& settings : probe::probe_settings(plan)) {
     auto probe = probe::TrafficProbe::start(settings, *session.clock);
     if (!probe) return std::move(probe).error().in("traffic probe");
     traffic->probes_.push_back(*std::move(probe));

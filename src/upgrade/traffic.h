@@ -17,8 +17,7 @@ class Traffic {
   // Connects the probe clients; fails if they cannot connect. Without `probe:` in the plan there is
   // no traffic. The clients use the temporary node if the steps have one that takes clients.
   static base::Result<std::unique_ptr<Traffic>> start(Session& session,
-                                                      const playbook::Steps& steps,
-                                                      probe::StepLedger* step_ledger);
+                                                      const playbook::Steps& steps);
 
   bool flows() const { return !probes_.empty(); }
 

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/files.h"
-#include "faults/small_disk.h"
 #include "run/journal.h"
 #include "run/run_state.h"
 #include "tests/e2e/kills.h"
 #include "tests/e2e/testbed.h"
+#include "tests/faults/small_disk/small_disk.h"
+#include "tests/skip.h"
 #include "tests/support/eventually.h"
 #include "tests/support/wire.h"
 
@@ -279,10 +280,7 @@ TEST_CASE("missing disk space for the release is detected before any change: exi
   testbed.up();
   const auto ids = testbed.server_ids();
   const auto disk = faults::SmallDisk::mount(testbed.path("state/B/releases"), 512UL * 1024);
-  if (!disk) {
-    MESSAGE("not tested: this process may not mount a small disk (root may)");
-    return;
-  }
+  if (!disk) return support::skip(disk.error().what);
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CAPTURE(result.text);
   CHECK(result.exit_code == 3);

@@ -2,10 +2,11 @@
 
 // Problems of the next server start must be detected while the servers still run: config files that
 // changed since they were loaded, and hosts that lack required resources.
-#include "faults/small_disk.h"
 #include "net/nats_connection.h"
 #include "tests/e2e/jetstream_client.h"
 #include "tests/e2e/testbed.h"
+#include "tests/faults/small_disk/small_disk.h"
+#include "tests/skip.h"
 #include "tests/support/server_process.h"
 #include "tests/support/wire.h"
 
@@ -139,6 +140,7 @@ TEST_SUITE("rehearsal: next start") {
       "pending config changes and missing resources are rejected before the first stop: exit 3") {
     Testbed testbed(three_with_jetstream());
     const auto disk = faults::SmallDisk::mount(testbed.path("jetstream/D"), 160UL * 1024 * 1024);
+    if (!disk) support::skip(disk.error().what);
     testbed.up();
     JetStreamClient client(urls_of(testbed));
     client.make_stream("ORDERS", 3, R"({"max_bytes":50000000})");

@@ -202,16 +202,4 @@ TEST_CASE("tls-rotate: every server shows the new certificate, and none is resta
   CHECK(testbed.server_ids() == first);
 }
 
-TEST_CASE("a rehearsal with faults: the invariants hold, and the seed and its faults are printed") {
-  Testbed testbed;
-  testbed.up();
-  const auto result =
-      testbed.natsctl({"rehearse", testbed.plan(), "--inject-faults", "--seed", "7"});
-  CAPTURE(result.text);
-  CHECK(result.has("seed 7"));
-  CHECK(result.has("  1. "));
-  CHECK(result.has("all verified invariants hold"));
-  CHECK(result.has("1 run with faults, 0 violated invariants"));
-}
-
 TEST_SUITE_END();

@@ -140,7 +140,6 @@ TrialResult TrialCluster::run() {
       settings.servers.push_back(address_of(node));
     settings.servers.push_back(address_of("C"));
     settings.rate = 100;
-    settings.requests = 20;
     auto started = probe::TrafficProbe::start(settings, *clock);
     if (!started) throw std::runtime_error(started.error().what);
     probe = *std::move(started);

@@ -49,7 +49,6 @@ TEST_SUITE("rehearsal: procedures") {
       CHECK(natsctl.max_over_mean() <= other.second.max_over_mean());
     }
     CHECK(natsctl.probe.plain.lost <= max_lost);
-    CHECK(natsctl.probe.handover_requests.failed <= documented.probe.handover_requests.failed);
     CHECK(natsctl.seconds < documented.seconds);
   }
 }

@@ -112,13 +112,8 @@ TEST_SUITE("rehearsal: rehearse") {
     testbed.change_plan("policy:", "hooks: { before_node: '" + touch + "' }\npolicy:");
     auto text = *base::read_file(support::in_project("playbooks/rolling.yaml"));
     text.insert(text.find("  - stage-release"), "  - run-command: { command: '" + touch + "' }\n");
-    std::vector<std::string> words = {
-        "rehearse", testbed.plan(), "--playbook", testbed.file("mine.yaml", text)};
-    SUBCASE("without faults") {}
-    SUBCASE("with faults") {
-      words.insert(words.end(), {"--seed", "1", "--inject-faults=1"});
-    }
-    const auto result = testbed.natsctl(words);
+    const auto result = testbed.natsctl(
+        {"rehearse", testbed.plan(), "--playbook", testbed.file("mine.yaml", text)});
     CAPTURE(result.text);
     CHECK(result.exit_code == 0);
     CHECK(result.has("not rehearsed: hooks and run-command steps"));

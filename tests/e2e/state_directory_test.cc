@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/files.h"
-#include "faults/small_disk.h"
 #include "run/journal.h"
 #include "run/run_state.h"
 #include "tests/e2e/kills.h"
+#include "tests/faults/small_disk/small_disk.h"
+#include "tests/skip.h"
 #include "tests/support/eventually.h"
 #include "tests/support/findings.h"
 
@@ -88,10 +89,7 @@ TEST_CASE("a full journal disk completes the node in progress and starts no othe
   const auto options = rehearsal::quick();
   Testbed testbed(options);
   const auto disk = faults::SmallDisk::mount(testbed.path("natsctl-state"), 1024UL * 1024);
-  if (!disk) {
-    MESSAGE("not tested: this process may not mount a small disk (root may)");
-    return;
-  }
+  if (!disk) return support::skip(disk.error().what);
   testbed.up();
   auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
   const auto all_serve = [&] {

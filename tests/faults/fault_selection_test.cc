@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "faults/fault_kinds.h"
+#include "tests/faults/inject/fault_kinds.h"
 
 #include <set>
 

@@ -251,7 +251,7 @@ TEST_CASE("the journal or a log contains a secret: I21, and the message does not
   scenario.evidence.texts["natsctl.log"] = "login with sesame";
   CHECK(scenario.violated() == Numbers{21});
   for (const auto& violation : verify::find_violations(scenario.evidence))
-    CHECK(violation.text().find("sesame") == std::string::npos);
+    CHECK(findings::to_line(violation).find("sesame") == std::string::npos);
 }
 
 TEST_CASE("the table has every invariant, each verified or with the reason why not") {

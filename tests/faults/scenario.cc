@@ -137,8 +137,11 @@ std::set<int> Scenario::violated() const {
     complete.processes.insert(complete.processes.end(), processes.begin(), processes.end());
   }
   std::set<int> numbers;
-  for (const auto& violation : verify::find_violations(complete))
-    numbers.insert(violation.invariant);
+  const auto violations = verify::find_violations(complete);
+  for (const auto& invariant : verify::invariants()) {
+    if (!findings::with_id(violations, verify::id_of(invariant.number)).empty())
+      numbers.insert(invariant.number);
+  }
   return numbers;
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "verify/invariants.h"
+#include "tests/faults/verify/invariants.h"
 
 #include <map>
 #include <set>

@@ -213,18 +213,14 @@ TEST_SUITE("natsctl: super-cluster") {
     probe::ProbeResult one;
     one.sent = one.confirmed = 10;
     one.handover = {.subscribers = 2, .received = 20, .longest_gap = 1s, .gap_subscriber = 1};
-    one.handover_requests = {.requesters = 2, .sent = 5};
     auto two = one;
     two.handover.lost = 1;
     two.handover.longest_gap = 2s;
-    two.handover_requests.failed = 3;
     one += two;
     CHECK(one.confirmed == 20);
     CHECK(one.handover.subscribers == 4);
     CHECK(one.handover.lost == 1);
     CHECK(one.handover.gap_subscriber == 3);
-    CHECK(one.handover_requests.sent == 10);
-    CHECK(one.handover_requests.failed == 3);
   }
 }
 

@@ -148,7 +148,7 @@ TEST_SUITE("natsctl: plan reader") {
   canary: { nodes: 1, soak: 2m }
   on_failure: rollback
   playbook: ./mine.yaml
-probe: { rate: 10, max_gap: 1s, subscribers: 4, requests: 0, auth: { creds: probe.creds } }
+probe: { rate: 10, max_gap: 1s, subscribers: 4, auth: { creds: probe.creds } }
 auth: { user: ann, password_env: SECRET, ca: ca.pem }
 hooks: { before_node: "echo ${X} {node}" }
 )");
@@ -159,7 +159,6 @@ hooks: { before_node: "echo ${X} {node}" }
     CHECK(plan->policy.playbook == "/cluster/mine.yaml");
     CHECK(plan->probe->rate == 10);
     CHECK(plan->probe->subscribers == 4);
-    CHECK(plan->probe->requests == 0);
     CHECK(plan->probe->auth.creds == "/cluster/probe.creds");
     CHECK(plan->auth.password.variable == "SECRET");
     CHECK(plan->auth.ca == "/cluster/ca.pem");

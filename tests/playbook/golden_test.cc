@@ -93,9 +93,7 @@ struct Case {
     return {
         {"steps.txt", format_table(preview.steps)},
         {"plan.txt", playbook::to_text(plan, preview)},
-        {"plan.md", playbook::to_markdown(plan, preview)},
         {"plan.json", playbook::to_json(plan, preview).dump_pretty() + "\n"},
-        {"plan.dot", playbook::to_dot(plan, preview)},
         {"runbook.md",
          playbook::to_runbook(plan, playbook, preview, gates::condition_words(), manual_commands)}};
   }

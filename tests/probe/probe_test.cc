@@ -2,7 +2,6 @@
 #include "net/simple_client.h"
 #include "probe/confirmed_publisher.h"
 #include "probe/probe_limits.h"
-#include "probe/request_ledger.h"
 #include "probe/traffic_probe.h"
 #include "tests/support/eventually.h"
 #include "tests/support/server_process.h"
@@ -105,35 +104,6 @@ TEST_SUITE("monitor: ledger") {
     CHECK(result.plain.gap_subscriber == 1);
     CHECK(result.plain.gap_start == 0s);
     CHECK(probe::ProbeResult::from_json(result.to_json()) == result);
-  }
-}
-
-TEST_SUITE("monitor: requests") {
-  using probe::RequestLedger;
-
-  TEST_CASE("an unanswered request counts as failed and extends the gap") {
-    RequestLedger ledger;
-    const int one = ledger.add_requester(RequestLedger::Kind::handover);
-    const int two = ledger.add_requester(RequestLedger::Kind::handover);
-    const int plain = ledger.add_requester(RequestLedger::Kind::plain);
-    ledger.sent(one, at(1s));
-    ledger.answered(one, at(1s), at(1010ms));
-    ledger.sent(two, at(2s));
-    ledger.failed(two);
-    ledger.sent(two, at(4s));
-    ledger.answered(two, at(4s), at(4020ms));
-    ledger.sent(plain, at(5s));
-    ledger.failed(plain);
-    const auto handover = ledger.result(RequestLedger::Kind::handover);
-    CHECK(handover.requesters == 2);
-    CHECK(handover.sent == 3);
-    CHECK(handover.failed == 1);
-    CHECK(handover.longest_gap == 2020ms);
-    CHECK(handover.gap_requester == 2);
-    CHECK(handover.gap_start == 1s);
-    CHECK(handover.slowest == 20ms);
-    CHECK(ledger.result(RequestLedger::Kind::plain).failed == 1);
-    CHECK(probe::RequestStats::from_json(handover.to_json()) == handover);
   }
 }
 
@@ -292,7 +262,7 @@ TEST_SUITE("monitor: traffic probe") {
 
   bool has_each_kind(const support::ServerProcess& server) {
     const auto names = client_count(server);
-    for (const auto* kind : {"publisher", "handover", "responder", "requester"}) {
+    for (const auto* kind : {"publisher", "handover"}) {
       if (!names.contains(std::string("natsctl probe, ") + kind)) return false;
     }
     return true;
@@ -318,28 +288,22 @@ TEST_SUITE("monitor: traffic probe") {
     CHECK(result.unconfirmed() == 0);
   }
 
-  TEST_CASE("no handover request fails in lame duck mode, and requesters are reported") {
+  TEST_CASE("handover subscribers lose nothing in lame duck mode") {
     Cluster cluster;
-    auto settings = cluster.settings();
-    settings.requests = 100;
-    auto probe = probe::TrafficProbe::start(settings, *cluster.clock);
+    auto probe = probe::TrafficProbe::start(cluster.settings(), *cluster.clock);
     REQUIRE(probe);
-    const auto requests_sent = [&] { return (*probe)->result().handover_requests.sent; };
-    support::eventually("requests flow", [&] { return requests_sent() > 50; });
+    const auto confirmed = [&] { return (*probe)->result().confirmed; };
+    support::eventually("traffic flows", [&] { return confirmed() > 50; });
     cluster.a.signal(SIGUSR2);
     cluster.a.wait_for_exit(60s);
-    const auto until = requests_sent() + 50;
-    support::eventually("they flow on", [&] { return requests_sent() > until; });
+    const auto until = confirmed() + 50;
+    support::eventually("it flows on", [&] { return confirmed() > until; });
     const auto result = (*probe)->finish();
     CAPTURE(result.to_json().dump());
     CHECK(result.handover.lost == 0);
-    CHECK(result.handover_requests.requesters == 2);
-    CHECK(result.handover_requests.failed == 0);
-    CHECK(result.handover_requests.longest_gap > 0s);
-    CHECK(result.plain_requests.sent > 0);
   }
 
-  TEST_CASE("the probe needs permission for requests, and sends none if they are disabled") {
+  TEST_CASE("the probe needs permissions only for its own subjects") {
     support::ServerProcess server(
         {.release = support::Release::real("2.10"),
          .config =
@@ -349,14 +313,9 @@ TEST_SUITE("monitor: traffic probe") {
     probe::ProbeSettings settings;
     settings.servers = {{"127.0.0.1", server.port()}};
     settings.auth.user = "app";
-    const auto refused = probe::TrafficProbe::start(settings, *clock);
-    REQUIRE_FALSE(refused);
-    CHECK(refused.error().what.find("requests: 0") != std::string::npos);
-    settings.requests = 0;
     auto probe = probe::TrafficProbe::start(settings, *clock);
     REQUIRE(probe);
     support::eventually("traffic flows", [&] { return (*probe)->result().confirmed > 10; });
-    CHECK((*probe)->finish().handover_requests.sent == 0);
   }
 
   TEST_CASE("a probe without a reachable server reports an error") {

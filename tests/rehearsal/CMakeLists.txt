@@ -1,2 +1,2 @@
 tests(rehearsal_tests DEPENDS probe rehearsal test_support
-      NO_UNITY rehearsal_data_test.cc rehearsal_parts_test.cc sandbox_config_test.cc cluster_snapshot_test.cc)
+      NO_UNITY rehearsal_data_test.cc sandbox_config_test.cc cluster_snapshot_test.cc)

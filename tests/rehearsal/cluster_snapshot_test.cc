@@ -44,7 +44,6 @@ ClusterSnapshot snapshot() {
                            {"connz",
                             json(R"({"server_id":"NA","total":17,)"
                                  R"("connections":[{"name":"orders"}]})")}},
-            .clients = {.types = {{{1234, 1987}}}, .queue_groups = 2},
             .os = "linux",
             .arch = "amd64",
             .free_bytes = 5'123'456'789}},
@@ -108,14 +107,13 @@ TEST_CASE("a snapshot file follows its schema, contains no clients, and reads ba
   CAPTURE(text);
   CHECK(support::errors(rehearsal::snapshot_schema(), support::json_of_yaml(text)) == "");
   CHECK(text.find("public") != std::string::npos);
-  for (const auto* absent : {"s3cret", "orders", "12:00:00", "1234", "1987"})
+  for (const auto* absent : {"s3cret", "orders", "12:00:00", "1234"})
     CHECK(text.find(absent) == std::string::npos);
   const support::TempDir dir;
   const auto read = rehearsal::read_snapshot(dir.file("cluster.json", text));
   REQUIRE_MESSAGE(read, (read ? "" : read.error().what));
   CHECK(rehearsal::to_text(*read) == text);
   CHECK(read->streams.front().config["storage"].text() == "file");
-  CHECK(read->clients() == rehearsal::ClientCounts{1000, 2000});
   const auto now = rehearsal::monitoring_of(*read);
   REQUIRE(now.find("A"));
   REQUIRE(now.find("A")->varz);

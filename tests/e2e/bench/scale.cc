@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Measures a rehearsal for each NODESxCLIENTS in $SIZES, with that many nats-brokers and clients, and writes the table of src/rehearsal/README.md.
+// Measures a rehearsal for each number in $SIZES, with that many nats-brokers, and writes the table of src/rehearsal/README.md.
 #include "base/files.h"
 #include "base/text.h"
-#include "rehearsal/cluster_snapshot.h"
 #include "run/exit_code.h"
 #include "tests/e2e/testbed.h"
 #include "tests/project_paths.h"
@@ -28,7 +27,7 @@ using namespace std::chrono_literals;
 
 struct Cost {
   double seconds = 0;
-  double natsctl_cpu = 0;  // seconds; includes the clients
+  double natsctl_cpu = 0;  // seconds
   double servers_cpu = 0;
   std::int64_t peak_kib = 0;
 };
@@ -79,22 +78,14 @@ Cost measure(rehearsal::NatsctlProcess& natsctl) {
   return cost;
 }
 
-// A quarter of the clients are of each type, and there is one message per second and client.
-std::string snapshot_with_clients(const rehearsal::Testbed& testbed, int clients) {
+// Returns the file. The cluster is stopped again, so that it takes no CPU time.
+std::string take_snapshot(const rehearsal::Testbed& testbed) {
+  const std::string file = testbed.path("cluster.json");
   testbed.up();
-  const auto taken =
-      testbed.natsctl({"discover", testbed.plan(), "--snapshot", testbed.path("cluster.json")});
+  const auto taken = testbed.natsctl({"discover", testbed.plan(), "--snapshot", file});
+  REQUIRE_MESSAGE(taken.exit_code == 0, taken.text);
   testbed.natsctl({"down", testbed.before()});
-  auto snapshot = rehearsal::read_snapshot(testbed.path("cluster.json"));
-  if (!snapshot) throw std::runtime_error(taken.text);
-  // The file has rounded numbers, so it gets more than enough, and --clients sets the number.
-  const auto each = clients / std::ssize(snapshot->nodes) + 1;
-  for (auto& node : snapshot->nodes) {
-    node.clients = {.types = {{{each, 2 * each}, {each, each}, {each, each}, {each, 0}}},
-                    .queue_groups = 4,
-                    .message_bytes = 100};
-  }
-  return testbed.file("cluster.json", rehearsal::to_text(*snapshot));
+  return file;
 }
 
 std::string limiting_factor(const Cost& cost) {
@@ -134,19 +125,18 @@ TEST_CASE("rehearsals of large clusters succeed") {
   const char* deadline = std::getenv("DEADLINE");  // NOLINT(concurrency-mt-unsafe)
   REQUIRE((sizes != nullptr && deadline != nullptr));
   std::string table =
-      "| nodes | clients | nodes upgraded | duration | per node | CPU of natsctl and clients | CPU "
-      "of servers | memory | limited by |\n|--:|--:|--:|--:|--:|--:|--:|--:|---|\n";
-  for (const auto& text : base::split(sizes, ' ')) {
-    const auto size = base::split(text, 'x');
+      "| nodes | nodes upgraded | duration | per node | CPU of natsctl | CPU "
+      "of servers | memory | limited by |\n|--:|--:|--:|--:|--:|--:|--:|---|\n";
+  for (const auto& size : base::split(sizes, ' ')) {
     rehearsal::TestbedOptions options;
     options.members.clear();
-    for (int node = 1; node <= std::stoi(size.at(0)); ++node)
+    for (int node = 1; node <= std::stoi(size); ++node)
       options.members.push_back(fmt::format("n{}", node));
     options.gate_timeout = "2m";
     options.plan = "probe: { subscribers: 3, max_gap: 10s }\n";
     const rehearsal::Testbed testbed(options);
     testbed.change_plan("use: always", "use: auto");
-    const auto snapshot = snapshot_with_clients(testbed, std::stoi(size.at(1)));
+    const auto snapshot = take_snapshot(testbed);
     ::prctl(PR_SET_CHILD_SUBREAPER, 1);
     const auto natsctl = testbed.start_natsctl({"rehearse",
                                                 testbed.plan(),
@@ -155,26 +145,23 @@ TEST_CASE("rehearsals of large clusters succeed") {
                                                 "--from-binary",
                                                 options.from.binary,
                                                 "--deadline",
-                                                deadline,
-                                                "--clients",
-                                                size.at(1)});
+                                                deadline});
     const auto cost = measure(*natsctl);
     ::prctl(PR_SET_CHILD_SUBREAPER, 0);
     const auto result = natsctl->wait();
     CHECK((result.exit_code == 0 || result.exit_code == run::kDeadlineExceeded));
     const auto progress = progress_of(result.text);
-    table += fmt::format(
-        "| {} | {} | {} | {:.0f} s | {:.1f} s | {:.1f} s | {:.1f} s | {} MiB | {} |\n",
-        size.at(0),
-        size.at(1),
-        result.exit_code == 0 ? "all"
-                              : fmt::format("{} (exit code {})", progress.nodes, result.exit_code),
-        cost.seconds,
-        progress.seconds_per_node,
-        cost.natsctl_cpu,
-        cost.servers_cpu,
-        cost.peak_kib / 1024,
-        limiting_factor(cost));
+    table += fmt::format("| {} | {} | {:.0f} s | {:.1f} s | {:.1f} s | {:.1f} s | {} MiB | {} |\n",
+                         size,
+                         result.exit_code == 0
+                             ? "all"
+                             : fmt::format("{} (exit code {})", progress.nodes, result.exit_code),
+                         cost.seconds,
+                         progress.seconds_per_node,
+                         cost.natsctl_cpu,
+                         cost.servers_cpu,
+                         cost.peak_kib / 1024,
+                         limiting_factor(cost));
     std::cout << result.text << table << std::flush;
     support::replace_part(support::in_project("src/rehearsal/README.md"), "scale", table);
   }

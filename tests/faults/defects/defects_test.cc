@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Evidence that rehearsals with faults detect defects of natsctl: each planted defect
+// Evidence that upgrades with faults reveal defects of natsctl: each planted defect
 // (natsctl_with_defects.cc) violates the expected invariant.
-#include "base/process.h"
 #include "base/text.h"
-#include "faults/fault.h"
 #include "plan/plan_reader.h"
 #include "tests/e2e/jetstream_client.h"
 #include "tests/e2e/testbed.h"
+#include "tests/faults/inject/fault.h"
+#include "tests/faults/inject/seeds.h"
+#include "tests/faults/verify/invariants.h"
+#include "tests/project_paths.h"
+#include "tests/support/environment.h"
 
 #include <string>
 #include <vector>
@@ -21,7 +24,7 @@ constexpr std::uint64_t kSeeds = 500;
 
 struct Defect {
   std::string name;
-  std::string violated;
+  int violated;  // number of the invariant
   // The fault that reveals it, and part of the ID of the step at whose start it must occur.
   std::string fault;
   std::string step = {};
@@ -29,14 +32,14 @@ struct Defect {
 };
 
 const std::vector<Defect> kDefects = {
-    {"other-nodes-ignored", "VIOLATED I1:", "server-killed", "lame-duck"},
-    {"mesh-gate-omitted", "VIOLATED I1:", "route-cut", "lame-duck"},
-    {"healthz-trusted-alone", "VIOLATED I1:", "route-cut", "lame-duck"},
-    {"timeout-ignored", "VIOLATED I1:", "server-killed", "lame-duck"},
-    {"activated-with-staging", "VIOLATED I6:", "server-killed", "A/"},
-    {"journal-not-synced", "VIOLATED I13:", "server-slow"},
-    {"temp-node-with-jetstream", "VIOLATED I4:", "server-slow", "", true},
-    {"stream-quorum-ignored", "VIOLATED I3:", "server-killed", "lame-duck", true},
+    {"other-nodes-ignored", 1, "server-killed", "lame-duck"},
+    {"mesh-gate-omitted", 1, "route-cut", "lame-duck"},
+    {"healthz-trusted-alone", 1, "route-cut", "lame-duck"},
+    {"timeout-ignored", 1, "server-killed", "lame-duck"},
+    {"activated-with-staging", 6, "server-killed", "A/"},
+    {"journal-not-synced", 13, "server-slow"},
+    {"temp-node-with-jetstream", 4, "server-slow", "", true},
+    {"stream-quorum-ignored", 3, "server-killed", "lame-duck", true},
 };
 
 // With JetStream there are five servers: the meta group survives the loss of two, but a stream with
@@ -73,8 +76,8 @@ bool reveals(const faults::Fault& fault, const Defect& defect) {
                                   fault.step.find(defect.step) != std::string::npos));
 }
 
-// Returns the options for the first seed with that fault, instead of running all seeds before it.
-std::vector<std::string> revealing_run(const rehearsal::Testbed& testbed, const Defect& defect) {
+// Returns the first seed with that fault, instead of running all seeds before it.
+std::uint64_t revealing_seed(const rehearsal::Testbed& testbed, const Defect& defect) {
   base::Problems problems;
   const auto plan = plan::read_plan(testbed.plan(), problems);
   const auto preview =
@@ -86,26 +89,23 @@ std::vector<std::string> revealing_run(const rehearsal::Testbed& testbed, const 
     const auto faults = faults::draw_faults(seed, *plan, *steps);
     if (faults.empty() || !reveals(faults.front(), defect)) continue;
     MESSAGE(defect.name, ": seed ", seed);
-    return {"--inject-faults=1", "--seed", std::to_string(seed)};
+    return seed;
   }
   FAIL("no seed has the fault");
   return {};
 }
 
-base::CommandResult rehearse(const rehearsal::Testbed& testbed,
-                             const std::string& defect,
-                             const std::vector<std::string>& options) {
-  std::vector<std::string> words = {PROGRAM_WITH_DEFECTS,
-                                    "--state-dir",
-                                    testbed.path("natsctl-state").string(),
-                                    "rehearse",
-                                    testbed.plan()};
-  words.insert(words.end(), options.begin(), options.end());
-  const auto result = base::run_command({.argv = words,
-                                         .timeout = std::chrono::minutes(20),
-                                         .environment = {{"NATSCTL_DEFECT", defect}}});
-  REQUIRE_MESSAGE(result, result.error().what);
-  return *result;
+faults::SeedOptions options_for(const rehearsal::Testbed& testbed) {
+  return {.natsctl = support::in_build("tests/faults/natsctl_with_defects"),
+          .plan = testbed.plan(),
+          .evidence = testbed.path("evidence")};
+}
+
+std::vector<faults::SeedResult> results_of(const faults::SeedOptions& options) {
+  const auto results = faults::run_seeds(options);
+  REQUIRE_MESSAGE(results, (results ? "" : results.error().what));
+  REQUIRE(results->size() == options.runs);
+  return *results;
 }
 
 }  // namespace
@@ -113,20 +113,24 @@ base::CommandResult rehearse(const rehearsal::Testbed& testbed,
 TEST_SUITE_BEGIN("faults: planted defects");
 
 TEST_CASE("without a defect, no invariant is violated") {
-  const auto output =
-      rehearse(*start_cluster(false), "", {"--inject-faults", "--seed", "1", "--runs", "16"});
-  CAPTURE(output.output);
-  CHECK(output.status == 0);
+  const auto testbed = start_cluster(false);
+  auto options = options_for(*testbed);
+  options.runs = 16;
+  for (const auto& result : results_of(options))
+    CHECK_MESSAGE(result.violations.empty(), result.report);
 }
 
 TEST_CASE("each planted defect is detected") {
   for (const auto& defect : kDefects) {
     SUBCASE(defect.name.c_str()) {
       const auto testbed = start_cluster(defect.needs_jetstream);
-      const auto output = rehearse(*testbed, defect.name, revealing_run(*testbed, defect));
-      CAPTURE(output.output);
-      CHECK(output.status == 5);
-      CHECK(output.output.find(defect.violated) != std::string::npos);
+      auto options = options_for(*testbed);
+      options.first_seed = revealing_seed(*testbed, defect);
+      options.numbers = {1};
+      const support::ScopedVariable planted("NATSCTL_DEFECT", defect.name);
+      const auto result = results_of(options).front();
+      CAPTURE(result.report);
+      CHECK_FALSE(findings::with_id(result.violations, verify::id_of(defect.violated)).empty());
     }
   }
 }

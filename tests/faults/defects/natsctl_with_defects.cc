@@ -1,21 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// natsctl with one deliberate defect, named by NATSCTL_DEFECT. `rehearse --inject-faults` must
-// detect each of them (defects_test.cc).
-#include "base/proc.h"
+// natsctl with one deliberate defect, named by NATSCTL_DEFECT. An upgrade with faults must reveal
+// each of them (defects_test.cc).
+//
+// natsctl has no hooks for this. The linker's option --wrap=SYMBOL sends its calls of a function to
+// __wrap_SYMBOL, and gives the original the name __real_SYMBOL. If one of these functions is renamed,
+// this program no longer links.
+#include "actions/action_table.h"
 #include "cli/command_line.h"
+#include "gates/gate_waiter.h"
 #include "net/listeners.h"
 
 #include <algorithm>
 #include <cstdlib>
 #include <string>
+#include <vector>
 
-#include <sys/syscall.h>
-#include <unistd.h>
+#include <dlfcn.h>
+
+using gates::GateRequest;
+using gates::GateResult;
+using gates::GateWaiter;
+using Actions = std::vector<actions::Action>;
+
+GateResult real_wait(GateWaiter& waiter, const GateRequest& request) asm(
+    "__real__ZN5gates10GateWaiter4waitERKNS_11GateRequestE");
+GateResult defective_wait(GateWaiter& waiter, const GateRequest& request) asm(
+    "__wrap__ZN5gates10GateWaiter4waitERKNS_11GateRequestE");
+const Actions& real_actions() asm("__real__ZN7actions12action_tableEv");
+const Actions& defective_actions() asm("__wrap__ZN7actions12action_tableEv");
 
 namespace {
-
-using Conditions = std::vector<std::string>;
 
 std::string defect() {
   const char* name = std::getenv("NATSCTL_DEFECT");  // NOLINT(concurrency-mt-unsafe)
@@ -28,21 +43,22 @@ bool requires_other_nodes(const playbook::Gate& gate) {
 }
 
 // Waits for other conditions than those of the gate. `node`: empty for every server.
-base::Result<void> wait_for(const run::WaitAtGate& wait,
-                            const gates::GateRequest& request,
-                            Conditions conditions,
-                            std::string node,
-                            const plan::Plan& plan) {
+GateResult wait_for(GateWaiter& waiter,
+                    const GateRequest& request,
+                    std::vector<std::string> conditions,
+                    std::string node,
+                    const plan::Plan& plan) {
   auto step = request.step;
   step.node = std::move(node);
   step.gate->conditions = std::move(conditions);
-  return wait({.plan = plan,
-               .step = step,
-               .before = request.before,
-               .temp_node_expected = request.temp_node_expected,
-               .stop = request.stop,
-               .on_results = request.on_results,
-               .find_failure = request.find_failure});
+  return real_wait(waiter,
+                   {.plan = plan,
+                    .step = step,
+                    .before = request.before,
+                    .temp_node_expected = request.temp_node_expected,
+                    .stop = request.stop,
+                    .on_results = request.on_results,
+                    .find_failure = request.find_failure});
 }
 
 // No condition of JetStream is met while a node of the plan does not respond.
@@ -51,28 +67,7 @@ plan::Plan without_stopped_nodes(plan::Plan plan) {
   return plan;
 }
 
-run::WaitAtGate defective(const run::WaitAtGate& wait) {
-  return [wait](const gates::GateRequest& request) -> base::Result<void> {
-    const bool precedes_stop = requires_other_nodes(*request.step.gate);
-    if (defect() == "other-nodes-ignored" && precedes_stop) return {};
-    if (defect() == "healthz-trusted-alone")
-      return wait_for(wait, request, {"healthz-ok"}, "", request.plan);
-    if (defect() == "mesh-gate-omitted" && precedes_stop)
-      return wait_for(wait, request, {"healthz-ok", "identity-matches-plan"}, "", request.plan);
-    if (defect() == "stream-quorum-ignored" && precedes_stop)
-      return wait_for(wait,
-                      request,
-                      {"meta-quorum-without-node"},
-                      request.step.node,
-                      without_stopped_nodes(request.plan));
-    auto result = wait(request);
-    const bool timed_out = !result && result.error().code == base::ErrorCode::timeout;
-    return defect() == "timeout-ignored" && timed_out ? base::Result<void>() : std::move(result);
-  };
-}
-
-void add_defect(std::vector<actions::Action>& actions, run::WaitAtGate& wait_at_gate) {
-  wait_at_gate = defective(wait_at_gate);
+Actions with_defect(Actions actions) {
   for (auto& action : actions) {
     if (defect() == "temp-node-with-jetstream" && action.name == "add-temp-node") {
       action.apply = [apply = action.apply](actions::Context& context) {
@@ -89,16 +84,41 @@ void add_defect(std::vector<actions::Action>& actions, run::WaitAtGate& wait_at_
       return {};
     };
   }
+  return actions;
 }
 
 }  // namespace
 
-// Replaces the function of the C library.
+GateResult defective_wait(GateWaiter& waiter, const GateRequest& request) {
+  const bool precedes_stop = requires_other_nodes(*request.step.gate);
+  if (defect() == "other-nodes-ignored" && precedes_stop) return {.end = GateResult::End::passed};
+  if (defect() == "healthz-trusted-alone")
+    return wait_for(waiter, request, {"healthz-ok"}, "", request.plan);
+  if (defect() == "mesh-gate-omitted" && precedes_stop)
+    return wait_for(waiter, request, {"healthz-ok", "identity-matches-plan"}, "", request.plan);
+  if (defect() == "stream-quorum-ignored" && precedes_stop)
+    return wait_for(waiter,
+                    request,
+                    {"meta-quorum-without-node"},
+                    request.step.node,
+                    without_stopped_nodes(request.plan));
+  auto result = real_wait(waiter, request);
+  if (defect() == "timeout-ignored" && result.end == GateResult::End::timed_out)
+    result.end = GateResult::End::passed;
+  return result;
+}
+
+const Actions& defective_actions() {
+  static const auto actions = with_defect(real_actions());
+  return actions;
+}
+
+// Takes the place of the function of the C library, and of that of the preloaded library.
 extern "C" int fdatasync(int descriptor) {
-  if (defect() == "journal-not-synced") return 0;
-  return static_cast<int>(::syscall(SYS_fdatasync, descriptor));
+  static auto* const next = reinterpret_cast<int (*)(int)>(::dlsym(RTLD_NEXT, "fdatasync"));
+  return defect() == "journal-not-synced" ? 0 : next(descriptor);
 }
 
 int main(int argc, char** argv) {
-  return cli::run_command_line(argc, argv, add_defect);
+  return cli::run_command_line(argc, argv);
 }

@@ -1,1 +1,0 @@
-module(faults DEPENDS base plan playbook net platform actions run verify)

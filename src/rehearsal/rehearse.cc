@@ -1,0 +1,280 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rehearsal/rehearse.h"
+
+#include "base/files.h"
+#include "cluster/snapshot_summary.h"
+#include "output/console.h"
+#include "output/reports.h"
+#include "plan/plan_reader.h"
+#include "playbook/render.h"
+#include "rehearsal/snapshot_checks.h"
+#include "run/exit_code.h"
+#include "upgrade/execute_run.h"
+
+#include <algorithm>
+#include <csignal>
+
+#include <fmt/format.h>
+
+namespace rehearsal {
+
+namespace {
+
+upgrade::NewRun make_run(const plan::Plan& after,
+                         const playbook::Playbook& playbook,
+                         const playbook::Preview& preview) {
+  return {.steps = preview.steps,
+          .forecast = preview.chosen,
+          .playbook = playbook.name,
+          .command = "rehearse",
+          .verified = fmt::format("every server of the sandbox runs {}", after.release.version)};
+}
+
+// What every sandbox of a rehearsal is made from.
+struct Model {
+  const plan::Plan& plan;
+  const playbook::Playbook& playbook;
+  const ClusterSnapshot& cluster;
+  const Releases& releases;
+};
+
+// The result of a rehearsal.
+struct Verdict {
+  upgrade::RunSummary run;
+  std::vector<output::ExtraCheck> checks = {};
+};
+
+// Writes the reports that a CI system shows, and returns the exit code.
+int write_reports(const Options& options, const std::string& cluster, const Verdict& verdict) {
+  const auto& [run, checks] = verdict;
+  const auto title = "Rehearsal of " + (cluster.empty() ? "the cluster" : cluster);
+  const auto write = [&](const std::string& file, const std::string& text) {
+    if (file.empty()) return true;
+    const auto written = base::write_file(file, text);
+    if (!written) output::print_error(written.error().what);
+    return static_cast<bool>(written);
+  };
+  const auto summary = output::markdown_summary(run.events, title, run.exit_code, checks);
+  const bool done = write(options.junit, output::junit_report(run.events, title, checks)) &&
+                    write(options.summary, summary);
+  return done ? run.exit_code : run::kInternalError;
+}
+
+// Reports why the upgrade of a sandbox cannot begin, and returns the exit code.
+int fail_to_begin(const Options& options, const plan::Plan& plan, const base::Error& error) {
+  if (error.code == base::ErrorCode::canceled) {
+    output::print_error("interrupted");
+    return run::kInterrupted;
+  }
+  const upgrade::RunSummary failed{
+      .exit_code = output::fail(error, run::kRefused), .run = {}, .events = {}};
+  return write_reports(
+      options,
+      plan.cluster,
+      {.run = failed, .checks = {{.name = "sandbox", .passed = false, .details = error.what}}});
+}
+
+// Compares the data after the upgrade, and adjusts the exit code.
+void compare_data(upgrade::Session& session, JetStreamLoad& load, Verdict& verdict) {
+  const auto data = load.finish(*session.poller, session.settings.graceful());
+  const bool passed = data && data->violations.empty();
+  auto& code = verdict.run.exit_code;
+  if (code == run::kSuccess && !passed)
+    code = session.settings.graceful().stop_requested() ? run::kInterrupted : run::kMessagesLost;
+  verdict.checks.push_back({.name = "JetStream data",
+                            .passed = passed,
+                            .details = data ? data->sentence() : data.error().what});
+}
+
+void print_verdict(const Verdict& verdict) {
+  for (const auto& check : verdict.checks)
+    output::print_line(fmt::format("{}: {}", check.name, check.details));
+  auto result = output::make_run_result(verdict.run.events);
+  result.state.exit_code = verdict.run.exit_code;
+  if (result.traffic)
+    output::print(fmt::format("\ntraffic: {}\n", output::traffic_sentence(result.traffic)));
+  output::print_line(fmt::format("rehearsal: {} (exit code {})",
+                                 output::describe_result(result.state),
+                                 verdict.run.exit_code));
+}
+
+playbook::Preview production_preview(const Model& model) {
+  const auto view = cluster::observe(model.plan, monitoring_of(model.cluster));
+  return playbook::make_preview(model.plan, model.playbook, view);
+}
+
+// Adds what the sandbox cannot reproduce to the verdict (I22).
+void note_omissions(const Model& model, std::vector<std::string> parts, Verdict& verdict) {
+  const auto steps = production_preview(model).steps.list;
+  const auto has = [&](playbook::Effect effect) {
+    return std::any_of(
+        steps.begin(), steps.end(), [&](const auto& step) { return step.type().effect == effect; });
+  };
+  if (has(playbook::Effect::runs_command)) parts.emplace_back("hooks and run-command steps");
+  const auto& nodes = model.cluster.nodes;
+  if (std::any_of(nodes.begin(), nodes.end(), [](const auto& node) {
+        return node.config.find("leafnodes") || node.config.find("leaf");
+      }))
+    parts.emplace_back("leaf nodes that are not in the plan");
+  for (const auto& part : parts)
+    verdict.checks.push_back({.name = "not rehearsed", .passed = true, .details = part});
+  if (!has(playbook::Effect::reloads_config)) return;
+  verdict.checks.push_back(
+      {.name = "not rehearsed",
+       .passed = false,
+       .details = "the change of the config: the sandbox started with the files on disk"});
+  if (verdict.run.exit_code == run::kSuccess) verdict.run.exit_code = run::kOtherReleases;
+}
+
+int rehearse_in_sandbox(const upgrade::Settings& settings,
+                        const Options& options,
+                        const Model& model) {
+  const auto print_progress = [&](const std::string& sentence) {
+    if (settings.output == output::Output::text) output::print_line(sentence);
+  };
+  const auto started = start_sandbox({.plan = model.plan,
+                                      .cluster = model.cluster,
+                                      .releases = model.releases,
+                                      .without_secrets = !options.snapshot.empty()},
+                                     {.data_limit = options.data_limit,
+                                      .stop = settings.graceful(),
+                                      .report_progress = print_progress});
+  if (!started) {
+    return fail_to_begin(options,
+                         model.plan,
+                         base::Error(started.error()).in("the sandbox did not start on this host"));
+  }
+  const auto& running = **started;
+  const auto& plan = running.sandbox.plan;
+  auto in_sandbox = settings;
+  in_sandbox.state_dir = running.directory->path() / "natsctl";
+  upgrade::Session session(in_sandbox, plan);
+  const auto preview = playbook::make_preview(session.plan, model.playbook, session.view());
+  if (settings.output == output::Output::text)
+    output::print(playbook::to_text(session.plan, preview));
+  upgrade::RunOptions run_options;
+  run_options.deadline = options.deadline;
+  run_options.html = options.html;
+  run_options.keeps_run = false;
+  Verdict verdict{
+      .run = upgrade::execute_run(session, make_run(plan, model.playbook, preview), run_options)};
+  const int exit_code = verdict.run.exit_code;
+  // Otherwise the run says nothing about the data.
+  if (running.load && exit_code != run::kInterrupted && exit_code != run::kRefused)
+    compare_data(session, *running.load, verdict);
+  note_omissions(model, running.sandbox.left_out, verdict);
+  if (settings.output == output::Output::text) print_verdict(verdict);
+  return write_reports(options, plan.cluster, verdict);
+}
+
+// The plan, its cluster and the access to it, or the exit code if the rehearsal must not start.
+struct Input {
+  std::unique_ptr<upgrade::Session> session = {};  // nullptr with a snapshot
+  plan::Plan plan = {};
+  playbook::Playbook playbook = {};
+  ClusterSnapshot cluster = {};
+  int failed = run::kSuccess;
+};
+
+// Reports the findings of the preflight checks if they prevent the upgrade.
+int report_findings(const upgrade::Settings& settings,
+                    const Options& options,
+                    const plan::Plan& plan,
+                    const findings::Findings& found) {
+  const auto blocking = findings::blocking(found, plan.policy.accept);
+  if (blocking.empty()) return run::kSuccess;
+  std::vector<output::ExtraCheck> checks;
+  for (const auto& finding : blocking)
+    checks.push_back({.name = "preflight", .passed = false, .details = to_line(finding)});
+  const upgrade::RunSummary rejected{
+      .exit_code = upgrade::print_verdict(settings, found, plan.policy.accept),
+      .run = {},
+      .events = {}};
+  return write_reports(options, plan.cluster, {.run = rejected, .checks = checks});
+}
+
+Input read_running_cluster(const upgrade::Settings& settings, const Options& options) {
+  Input input{.failed = run::kUsageError};
+  input.session = upgrade::Session::open(settings, options.files.plan);
+  if (!input.session) return input;
+  auto& session = *input.session;
+  input.plan = session.plan;
+  auto playbook = upgrade::load_playbook(session.plan, options.files.playbook);
+  if (!playbook) return input;
+  input.playbook = *std::move(playbook);
+  input.failed = report_findings(
+      settings, options, session.plan, upgrade::review_cluster(session, input.playbook).findings);
+  if (input.failed != run::kSuccess) return input;
+  auto cluster =
+      read_cluster(session.plan, *session.poller, session.poller->latest(), session.executors);
+  if (cluster)
+    input.cluster = *std::move(cluster);
+  else
+    input.failed = output::fail(cluster.error(), run::kRefused);
+  return input;
+}
+
+// The plan may name files that only the host of the upgrade has.
+Input read_recorded_cluster(const upgrade::Settings& settings, const Options& options) {
+  Input input{.failed = run::kUsageError};
+  const auto text = base::read_file(options.files.plan);
+  auto cluster = read_snapshot(options.snapshot);
+  for (const auto* error : {text ? nullptr : &text.error(), cluster ? nullptr : &cluster.error()}) {
+    if (error) output::print_error(error->what);
+  }
+  if (!text || !cluster) return input;
+  base::Problems problems;
+  auto plan = plan::parse_plan(options.files.plan, *text, problems);
+  for (const auto& problem : problems)
+    output::print_error(problem.text());
+  if (!plan) return input;
+  auto playbook = upgrade::load_playbook(*plan, options.files.playbook);
+  if (!playbook) return input;
+  input.plan = *std::move(plan);
+  for (const auto& entry : settings.accept.entries)
+    input.plan.policy.accept.add(entry);
+  input.playbook = *std::move(playbook);
+  input.cluster = *std::move(cluster);
+  const auto findings = check_snapshot(input.plan, input.cluster, input.playbook);
+  input.failed = report_findings(settings, options, input.plan, findings);
+  if (input.failed == run::kSuccess && settings.output == output::Output::text)
+    output::print_line(to_line(findings.back()));
+  return input;
+}
+
+int prepare_and_rehearse(const upgrade::Settings& settings, const Options& options) {
+  // Ctrl-C also ends the reader in `natsctl rehearse | tee`; the sandbox must still be removed.
+  std::signal(SIGPIPE, SIG_IGN);
+  if (!options.deadline.empty() && !upgrade::duration_option("--deadline", options.deadline))
+    return run::kUsageError;
+  auto input = options.snapshot.empty() ? read_running_cluster(settings, options)
+                                        : read_recorded_cluster(settings, options);
+  if (input.failed != run::kSuccess) return input.failed;
+  const auto binaries = SandboxDirectory::create();
+  if (!binaries) return fail_to_begin(options, input.plan, binaries.error());
+  const checks::Executors none = {};
+  const auto releases = find_releases(input.plan,
+                                      input.cluster,
+                                      {.given = options.from_binary,
+                                       .executors = input.session ? input.session->executors : none,
+                                       .download = upgrade::download_options(settings),
+                                       .directory = (*binaries)->path()});
+  if (!releases) return fail_to_begin(options, input.plan, releases.error());
+  input.session.reset();  // stops polling the real cluster
+  const Model model{.plan = input.plan,
+                    .playbook = input.playbook,
+                    .cluster = input.cluster,
+                    .releases = *releases};
+  return rehearse_in_sandbox(settings, options, model);
+}
+
+}  // namespace
+
+int rehearse(const upgrade::Settings& settings, const Options& options) {
+  const int code = prepare_and_rehearse(settings, options);
+  // Whatever is being prepared fails when it is interrupted.
+  const bool interrupted = code == run::kRefused && settings.graceful().stop_requested();
+  return interrupted ? int{run::kInterrupted} : code;
+}
+
+}  // namespace rehearsal

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/result.h"
+#include "rehearsal/sandbox_plan.h"
+
+#include <filesystem>
+#include <memory>
+#include <utility>
+
+namespace rehearsal {
+
+// A new directory below $TMPDIR. The destructor kills the servers that were started from it and
+// removes it.
+class SandboxDirectory {
+ public:
+  static base::Result<std::unique_ptr<SandboxDirectory>> create();
+
+  explicit SandboxDirectory(std::filesystem::path path) : path_(std::move(path)) {}
+
+  SandboxDirectory(const SandboxDirectory&) = delete;
+  SandboxDirectory& operator=(const SandboxDirectory&) = delete;
+
+  ~SandboxDirectory() { remove_sandbox(path_); }
+
+  const std::filesystem::path& path() const { return path_; }
+
+ private:
+  std::filesystem::path path_;
+};
+
+}  // namespace rehearsal

@@ -1,1 +1,0 @@
-module(verify DEPENDS base plan playbook probe run)

@@ -1,0 +1,1 @@
+module(faults DEPENDS upgrade rehearsal verify small_disk project_paths)

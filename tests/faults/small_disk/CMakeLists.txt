@@ -1,0 +1,1 @@
+module(small_disk DEPENDS base)

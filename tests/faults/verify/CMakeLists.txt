@@ -1,0 +1,1 @@
+module(verify DEPENDS base findings plan playbook probe run)
