@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actions/reconnect_verdict.h"
 #include "actions/scaled_group.h"
 #include "base/clock.h"
 #include "base/result.h"
@@ -46,8 +47,8 @@ struct Context {
   std::function<base::Result<void>()> wait_until_dispensable = [] { return base::Result<void>(); };
   // Set by an action that failed before it changed the node, which then needs no recovery.
   bool changed_nothing = false;
-  // Set by an action that has a result for programs: the `data` of the `step_finished` event.
-  base::Json result = {};
+  // Set by the action test-reconnect, and journaled with the end of its step.
+  std::optional<ReconnectVerdict> verdict = {};
   // All steps of the run; nullptr outside of a run.
   const playbook::Steps* steps = nullptr;
   std::filesystem::path run_directory = {};  // contains the journal

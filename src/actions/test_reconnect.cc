@@ -25,11 +25,6 @@ constexpr auto kDefaultTestInterval = std::chrono::seconds(1);
 // Behind a load balancer, a client may return to the same server by chance.
 constexpr int kMaxReconnectTests = 4;
 
-struct Verdict {
-  std::string result;  // "ok", "slow", "same-server", "no-reconnect" or "not-tested"
-  std::string detail;
-};
-
 struct Reconnect {
   clients::Connection connection;
   base::nanoseconds absent_for;  // at least
@@ -40,7 +35,7 @@ class ReconnectTest {
   explicit ReconnectTest(const Context& context)
       : context_(context), timeout_(duration_argument("timeout", kDefaultReconnectTimeout)) {}
 
-  Result<Verdict> run() const {
+  Result<ReconnectVerdict> run() const {
     auto connection = TRY(choose_connection());
     const auto from = connection.node;
     const auto client = clients::ClientKey{connection.client.name, connection.client.ip, {}}.text();
@@ -48,22 +43,22 @@ class ReconnectTest {
       TRY(context_.wait(duration_argument("interval", kDefaultTestInterval)));
       const auto reconnect = TRY(disconnect_and_follow(connection));
       if (!reconnect) {
-        return Verdict{"no-reconnect",
-                       fmt::format("{} is not back with its subscriptions after {}",
-                                   client,
-                                   base::format_duration(timeout_))};
+        return ReconnectVerdict{"no-reconnect",
+                                fmt::format("{} is not back with its subscriptions after {}",
+                                            client,
+                                            base::format_duration(timeout_))};
       }
       connection = reconnect->connection;
       if (connection.node == from && has_alternative(from)) continue;
       const auto way = fmt::format("from {} to {}", from, connection.node);
-      if (reconnect->absent_for < kSlowReconnect) return Verdict{"ok", way};
-      return Verdict{
+      if (reconnect->absent_for < kSlowReconnect) return ReconnectVerdict{"ok", way};
+      return ReconnectVerdict{
           "slow",
           fmt::format(
               "{} in {:.1f}s", way, std::chrono::duration<double>(reconnect->absent_for).count())};
     }
-    return Verdict{"same-server",
-                   fmt::format("{} returned to {} {} times", client, from, kMaxReconnectTests)};
+    return ReconnectVerdict{
+        "same-server", fmt::format("{} returned to {} {} times", client, from, kMaxReconnectTests)};
   }
 
  private:
@@ -149,9 +144,9 @@ class ReconnectTest {
 Result<void> run_reconnect_test(Context& context) {
   const auto tested = ReconnectTest(context).run();
   if (!tested && tested.error().code == ErrorCode::canceled) return tested.error();
-  const auto verdict = tested ? *tested : Verdict{"not-tested", tested.error().what};
+  const auto verdict = tested ? *tested : ReconnectVerdict{"not-tested", tested.error().what};
   context.add_note(fmt::format("{}: {}", verdict.result, verdict.detail));
-  context.result = base::Json::object({{"result", verdict.result}, {"detail", verdict.detail}});
+  context.verdict = verdict;
   return {};
 }
 

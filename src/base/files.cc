@@ -184,11 +184,11 @@ Result<AppendFile> AppendFile::open(const fs::path& file) {
   return result;
 }
 
-Result<void> AppendFile::append(std::string_view text) {
+Result<void> AppendFile::append(std::string_view text, Sync sync) {
   struct stat before {};
 
   if (::fstat(*descriptor_, &before) != 0) return file_error(file_, "get file status");
-  if (!write_all(*descriptor_, text) || ::fdatasync(*descriptor_) != 0) {
+  if (!write_all(*descriptor_, text) || (sync == Sync::yes && ::fdatasync(*descriptor_) != 0)) {
     auto error = file_error(file_, "append to file");
     if (::ftruncate(*descriptor_, before.st_size) != 0)
       return file_error(file_, "truncate file after a failed write");

@@ -47,13 +47,16 @@ Result<void> replace_link(const fs::path& link, const fs::path& target);
 // Returns the free bytes of the file system that holds `path` or its nearest existing parent.
 Result<std::uint64_t> free_space(const fs::path& path);
 
-// An append-only file. append() returns after the data is on disk (fdatasync).
+// An append-only file.
 class AppendFile {
  public:
   static Result<AppendFile> open(const fs::path& file);
 
-  // On failure, truncates the file to its previous size, so that no partial line remains.
-  Result<void> append(std::string_view text);
+  enum class Sync { yes, no };
+
+  // With Sync::yes, returns after the data is on disk (fdatasync). On failure, truncates the file to
+  // its previous size, so that no partial line remains.
+  Result<void> append(std::string_view text, Sync sync = Sync::yes);
 
  private:
   AppendFile(int descriptor, fs::path file) : descriptor_(descriptor), file_(std::move(file)) {}

@@ -106,7 +106,7 @@ int pub(const Globals& globals, const TrafficOptions& options) {
   if (auto sent = net::publish(settings, options.subject, next, globals.graceful()); !sent) {
     return fail(sent.error(), run::kInternalError);
   }
-  return number == count ? run::kSuccess : run::kInterrupted;
+  return number == count ? run::kSuccess : run::kPaused;
 }
 
 int request(const Globals& globals, const TrafficOptions& options) {

@@ -12,8 +12,9 @@ namespace cli {
 
 namespace {
 
-std::shared_ptr<upgrade::ReportOptions> run_option(CLI::App& app) {
-  auto options = std::make_shared<upgrade::ReportOptions>();
+template <class Options>
+std::shared_ptr<Options> run_option(CLI::App& app) {
+  auto options = std::make_shared<Options>();
   app.add_option("RUN", options->run, "Run ID or a unique part of it; default: the latest run")
       ->type_name("");
   return options;
@@ -29,7 +30,7 @@ Command runs_command() {
 
 Command report_command() {
   return {"report", "Show the steps and the result of a run", [](CLI::App& app) -> Run {
-            auto options = run_option(app);
+            auto options = run_option<upgrade::ReportOptions>(app);
             app.add_option("--html", options->html, "Write the report as an HTML page to this file")
                 ->type_name("FILE");
             app.add_option("--junit", options->junit, "Write the report as JUnit XML to this file")
@@ -41,8 +42,11 @@ Command report_command() {
 }
 
 Command journal_command() {
-  return {"journal", "Show the events of a run", [](CLI::App& app) -> Run {
-            auto options = run_option(app);
+  return {"journal", "Show the events of a run, or follow it", [](CLI::App& app) -> Run {
+            auto options = run_option<upgrade::JournalOptions>(app);
+            app.add_flag("-f,--follow",
+                         options->follow,
+                         "Keep showing the run until it stops, also from another terminal");
             return [options](const Globals& globals) {
               return upgrade::show_journal(globals, *options);
             };

@@ -50,15 +50,6 @@ std::string color_state(const std::string& state, const Terminal& terminal) {
 
 }  // namespace
 
-std::string state_of(const cluster::Sample* sample) {
-  if (sample == nullptr) return "unknown";
-  if (!sample->varz) return "unreachable";
-  if (!sample->healthz) return "unknown";
-  if (sample->healthz->ok()) return "healthy";
-  return sample->healthz->error.find("ready for connections") != std::string::npos ? "not ready"
-                                                                                   : "unhealthy";
-}
-
 std::string routes_of(const cluster::Sample& sample, const cluster::Snapshot& snapshot) {
   const auto names = remotes(sample, snapshot);
   return names.empty() ? "none" : base::join({names.begin(), names.end()}, ", ");
@@ -76,7 +67,7 @@ Table cluster_table(const std::vector<std::string>& nodes,
   if (!notes.empty()) table.heads.insert(table.heads.begin() + kNoteColumn, "ROLLOUT");
   for (const auto& node : nodes) {
     const auto* sample = snapshot.find(node);
-    const auto state = state_of(sample);
+    const auto state = cluster::state_of(sample);
     std::vector<std::string> row = {
         node, "-", color_state(state, terminal), "-", "-", "-", "-", "-"};
     if (sample != nullptr && sample->varz) {
@@ -99,13 +90,35 @@ Table cluster_table(const std::vector<std::string>& nodes,
   return table;
 }
 
+Table rollout_table(const std::vector<std::string>& nodes,
+                    const cluster::ServerStatuses& statuses,
+                    const Notes& notes,
+                    const Terminal& terminal) {
+  Table table;
+  table.heads = {"NODE", "VERSION", "STATE", "ROLLOUT", "CLIENTS", "MSGS IN", "MSGS OUT", "ROUTES"};
+  for (const auto& node : nodes) {
+    const auto status = statuses.contains(node) ? statuses.at(node) : cluster::ServerStatus();
+    const bool responds = !status.version.empty();
+    const auto number = [&](std::int64_t value) { return responds ? std::to_string(value) : "-"; };
+    table.rows.push_back({node,
+                          responds ? status.version : "-",
+                          color_state(status.state, terminal),
+                          value_or(notes, node, ""),
+                          number(status.clients),
+                          number(status.in_msgs),
+                          number(status.out_msgs),
+                          status.error.empty() ? number(status.routes) : status.error});
+  }
+  return table;
+}
+
 base::Json cluster_json(const std::vector<std::string>& nodes,
                         const cluster::Snapshot& snapshot,
                         const Drains& drains) {
   auto list = base::Json::array();
   for (const auto& node : nodes) {
     const auto* sample = snapshot.find(node);
-    auto json = base::Json::object({{"name", node}, {"state", state_of(sample)}});
+    auto json = base::Json::object({{"name", node}, {"state", cluster::state_of(sample)}});
     if (sample != nullptr && sample->varz) {
       const auto& varz = *sample->varz;
       const auto names = remotes(*sample, snapshot);

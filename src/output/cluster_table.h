@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cluster/sample.h"
+#include "cluster/server_status.h"
 #include "output/table.h"
 
 #include <map>
@@ -25,9 +26,11 @@ Table cluster_table(const std::vector<std::string>& nodes,
                     const Terminal& terminal,
                     const Drains& drains = {});
 
-// Returns "healthy", "not ready" (starting, or in lame duck mode), "unhealthy", "unreachable" or
-// "unknown".
-std::string state_of(const cluster::Sample* sample);
+// Returns the narrower table of the live view, which has only the values of the journal.
+Table rollout_table(const std::vector<std::string>& nodes,
+                    const cluster::ServerStatuses& statuses,
+                    const Notes& notes,
+                    const Terminal& terminal);
 
 // Returns the servers to which it has routes, by the names that they report: "B, C".
 std::string routes_of(const cluster::Sample& sample, const cluster::Snapshot& snapshot);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "output/console.h"
 
+#include "base/json.h"
 #include "output/terminal.h"
-#include "run/exit_code.h"
 
 #include <cstdio>
 #include <iostream>
@@ -43,12 +43,25 @@ int ask_to_confirm(const std::string& question) {
   std::getline(std::cin, reply);
   if (reply == "y" || reply == "Y" || reply == "yes") return run::kSuccess;
   print_line("nothing was changed");
-  return run::kAborted;
+  return run::kRefused;
 }
 
 int fail(const base::Error& error, int exit_code) {
   print_error(error.what);
   return exit_code;
+}
+
+int fail(Output format, run::Reason reason, const std::string& text) {
+  print_error(with_reason(text, reason));
+  const int exit_code = exit_code_of(reason);
+  const auto json =
+      base::Json::object({{"reason", id_of(reason)}, {"exit_code", exit_code}, {"text", text}});
+  if (format != Output::text) print_line(format == Output::json ? json.dump_pretty() : json.dump());
+  return exit_code;
+}
+
+std::string with_reason(const std::string& text, run::Reason reason) {
+  return text + " [" + std::string(id_of(reason)) + "]";
 }
 
 }  // namespace output

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "run/exit_code.h"
 
 #include <string>
 
@@ -25,5 +26,12 @@ int ask_to_confirm(const std::string& question);
 
 // Prints the error and returns `exit_code`.
 int fail(const base::Error& error, int exit_code);
+
+// Prints why a command ends, and returns the exit code of the reason. If the format is not text, it
+// also writes {"reason", "exit_code", "text"} to stdout.
+int fail(Output format, run::Reason reason, const std::string& text);
+
+// Returns "the text [locked]". The manual explains each ID.
+std::string with_reason(const std::string& text, run::Reason reason);
 
 }  // namespace output

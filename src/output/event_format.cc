@@ -2,6 +2,7 @@
 #include "output/event_format.h"
 
 #include "base/text.h"
+#include "output/console.h"
 #include "run/exit_code.h"
 
 #include <fmt/format.h>
@@ -10,77 +11,103 @@ namespace output {
 
 namespace {
 
-using run::EventKind;
+// Returns the text of an event; empty: it has none.
+struct EventText {
+  const run::Event& event;
+  const Terminal& terminal;
 
-std::string format_text(const run::Event& event, const Terminal& terminal) {
-  const auto step = fmt::format("{:<24}", event.step);
-  switch (event.kind) {
-    case EventKind::run_started:
-      return terminal.paint(
-          Color::bold,
-          fmt::format("run {}: {} to {} with playbook {}, {}",
-                      event.run,
-                      event.data["cluster"].text(),
-                      event.data["release"].text(),
-                      event.data["playbook"].text(),
-                      base::count_of(event.data["steps"]["steps"].items().size(), "step")));
-    case EventKind::run_resumed:
-      return terminal.paint(Color::bold, fmt::format("run {}: resumed", event.run));
-    case EventKind::request_received:
-      return terminal.paint(Color::bold, event.text);
-    case EventKind::baseline_recorded:
-    case EventKind::loss_recorded:
-    case EventKind::replicas_recorded:
-      return {};
-    case EventKind::order_changed:
-      return event.text;
-    case EventKind::step_started:
-      return fmt::format("{} started", step);
-    case EventKind::step_skipped:
-      return fmt::format("{} {}", step, event.text);
-    case EventKind::step_waiting:
-      return terminal.paint(Color::dim, fmt::format("{} waiting: {}", step, event.text));
-    case EventKind::step_finished:
-      return fmt::format("{} {}{}",
-                         step,
-                         terminal.paint(Color::green, "succeeded"),
-                         event.text.empty() ? "" : ": " + event.text);
-    case EventKind::step_failed:
-      return fmt::format(
-          "{} {}", step, terminal.paint(Color::red, fmt::format("failed: {}", event.text)));
-    case EventKind::recovery_started:
-      return terminal.paint(Color::yellow, fmt::format("{}: recovery started", event.node));
-    case EventKind::recovery_finished: {
-      const bool is_recovered = event.data["recovered"].boolean();
-      return is_recovered
-                 ? terminal.paint(Color::yellow,
-                                  event.node + (event.data["member"].boolean(true)
-                                                    ? ": recovered; it runs its previous release"
-                                                    : ": removed"))
-                 : terminal.paint(Color::red,
-                                  fmt::format("{}: recovery failed: {}", event.node, event.text));
-    }
-    case EventKind::run_paused:
-      return terminal.paint(Color::yellow, fmt::format("paused: {}", event.text));
-    case EventKind::run_interrupted:
-      return terminal.paint(Color::yellow, event.text);
-    case EventKind::run_finished: {
-      const bool is_success = event.data["exit_code"].integer() == run::kSuccess;
-      return terminal.paint(is_success ? Color::green : Color::red,
-                            fmt::format("finished: {}", event.text));
-    }
+  std::string of_step(const std::string& text) const {
+    return fmt::format("{:<24} {}", event.step, text);
   }
-  return {};
-}
+
+  std::string operator()(const run::RunStarted& started) const {
+    return terminal.paint(Color::bold,
+                          fmt::format("run {}: {} to {} with playbook {}, {}",
+                                      event.run,
+                                      started.cluster,
+                                      started.release,
+                                      started.playbook,
+                                      base::count_of(started.steps.list.size(), "step")));
+  }
+
+  std::string operator()(const run::RunResumed&) const {
+    return terminal.paint(Color::bold, fmt::format("run {}: resumed", event.run));
+  }
+
+  std::string operator()(const run::RisksAccepted& accepted) const {
+    return "accepted: " + base::join(accepted.entries, ", ");
+  }
+
+  std::string operator()(const run::RequestReceived&) const {
+    return terminal.paint(Color::bold, event.text);
+  }
+
+  std::string operator()(const run::OrderChanged&) const { return event.text; }
+
+  std::string operator()(const run::StepStarted&) const { return of_step("started"); }
+
+  std::string operator()(const run::StepSkipped&) const { return of_step(event.text); }
+
+  std::string operator()(const run::StepWaiting&) const {
+    return terminal.paint(Color::dim, of_step("waiting: " + event.text));
+  }
+
+  std::string operator()(const run::StepFinished&) const {
+    return of_step(terminal.paint(Color::green, "succeeded") +
+                   (event.text.empty() ? "" : ": " + event.text));
+  }
+
+  std::string operator()(const run::StepFailed&) const {
+    return of_step(terminal.paint(Color::red, "failed: " + event.text));
+  }
+
+  std::string operator()(const run::RecoveryStarted&) const {
+    return terminal.paint(Color::yellow, event.node + ": recovery started");
+  }
+
+  std::string operator()(const run::RecoveryFinished& finished) const {
+    if (!finished.recovered)
+      return terminal.paint(Color::red, event.node + ": recovery failed: " + event.text);
+    const auto* result =
+        finished.member ? ": recovered; it runs its previous release" : ": removed";
+    return terminal.paint(Color::yellow, event.node + result);
+  }
+
+  std::string operator()(const run::RunPaused& paused) const {
+    return of_ending("paused", paused.ending.reason);
+  }
+
+  std::string operator()(const run::RunFinished& finished) const {
+    return of_ending("finished", finished.ending.reason);
+  }
+
+  std::string of_ending(const std::string& word, run::Reason reason) const {
+    const auto text = word + ": " + event.text;
+    return terminal.paint(color_of(reason),
+                          reason == run::Reason::succeeded ? text : with_reason(text, reason));
+  }
+
+  // The other events record data, which the live view and the reports show.
+  template <class Data>
+  std::string operator()(const Data&) const {
+    return {};
+  }
+};
 
 }  // namespace
+
+Color color_of(run::Reason reason) {
+  const int exit_code = exit_code_of(reason);
+  if (exit_code == run::kSuccess) return Color::green;
+  return exit_code == run::kPaused ? Color::yellow : Color::red;
+}
 
 std::string time_of_day(base::WallTime time) {
   return base::format_time(time).substr(11, 8);
 }
 
 std::optional<std::string> format_event(const run::Event& event, const Terminal& terminal) {
-  const auto text = format_text(event, terminal);
+  const auto text = std::visit(EventText{event, terminal}, event.data);
   if (text.empty()) return std::nullopt;
   return fmt::format("{}  {}", terminal.paint(Color::dim, time_of_day(event.time)), text);
 }

@@ -11,10 +11,13 @@ namespace output {
 
 // Formats an event as one line of text; returns nothing for events that are not shown. Pure.
 //
-//   07:15:31  A/lame-duck
-//   07:15:32  A/lame-duck     waits: waiting for A to end: 3 clients
-//   07:15:40  A/lame-duck     done
+//   07:15:31  A/lame-duck              started
+//   07:15:32  A/lame-duck              waiting: 3 clients are connected
+//   07:15:40  A/lame-duck              succeeded
 std::optional<std::string> format_event(const run::Event& event, const Terminal& terminal);
+
+// Returns green for a success, yellow for a pause, and red for trouble.
+Color color_of(run::Reason reason);
 
 // Returns the UTC time of day: "07:15:31".
 std::string time_of_day(base::WallTime time);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/text.h"
 #include "output/event_format.h"
 #include "output/html_page.h"
 #include "output/reports.h"
@@ -13,11 +14,8 @@ namespace output {
 namespace {
 
 std::string_view class_of(const run::RunState& state) {
-  if (!state.exit_code) return "warn";
-  if (*state.exit_code == run::kSuccess) return "good";
-  const bool resumable =
-      state.phase == run::Phase::paused || state.phase == run::Phase::interrupted;
-  return resumable && *state.exit_code != run::kManualIntervention ? "warn" : "bad";
+  const auto color = state.reason ? color_of(*state.reason) : Color::yellow;
+  return color == Color::green ? "good" : color == Color::yellow ? "warn" : "bad";
 }
 
 std::string html_head(const RunResult& result) {
@@ -29,25 +27,44 @@ std::string html_head(const RunResult& result) {
   text += fmt::format("<p class=\"result {}\">{}</p>\n<p>{}</p>\n<dl>\n",
                       class_of(state),
                       escaped(describe_result(state)),
-                      escaped(state.reason));
+                      escaped(state.message));
   const auto add_row = [&](std::string_view name, const std::string& value) {
     if (!value.empty()) text += fmt::format("<dt>{}</dt><dd>{}</dd>\n", name, escaped(value));
   };
-  add_row("exit code", state.exit_code ? std::to_string(*state.exit_code) : "");
+  if (state.reason) add_row("meaning", std::string(description_of(*state.reason).meaning));
   add_row("started", base::format_time(state.started));
   add_row("duration", fmt::format("{:.1f} s", base::to_seconds(result.took)));
   add_row("playbook", state.playbook);
   add_row("temporary node", state.steps.temp_node);
+  add_row("accepted risks", base::join(state.accepted.entries, ", "));
   add_row("traffic", traffic_sentence(result.traffic));
   add_row("JetStream", jetstream_summary(result));
   for (const auto& skipped : state.steps.skipped)
     add_row("skipped", fmt::format("{}: {}", skipped.node, skipped.reason));
   if (state.temp_node_present)
     add_row("still running", "the temporary node; natsctl remove-temp-node removes it");
-  const bool resumable = !state.exit_code || state.phase == run::Phase::paused ||
-                         state.phase == run::Phase::interrupted;
-  if (resumable) add_row("resume with", fmt::format("natsctl resume {}", state.run));
+  if (state.phase != run::Phase::finished)
+    add_row("resume with", fmt::format("natsctl resume {}", state.run));
   return text + "</dl>\n";
+}
+
+std::string findings_table(const run::RunState& state) {
+  if (state.findings.empty()) return {};
+  std::string text =
+      "<h2>Findings</h2>\n<div class=\"wide\"><table>\n"
+      "<tr><th>severity</th><th>ID</th><th>subject</th><th>finding</th></tr>\n";
+  for (const auto& finding : state.findings) {
+    text += fmt::format(
+        "<tr><td>{}</td><td><code>{}</code></td><td>{}</td><td>{}<br><span class=\"soft\">{} "
+        "{}</span></td></tr>\n",
+        severity_in_run(finding, state),
+        escaped(finding.id),
+        escaped(finding.subject),
+        escaped(finding.what),
+        escaped(finding.why),
+        escaped(finding.remedy));
+  }
+  return text + "</table></div>\n";
 }
 
 // Renders when the step ran, as a bar on the time line of the run.
@@ -139,7 +156,8 @@ std::string html_report(const std::vector<run::Event>& events) {
                       escaped(result.state.release),
                       escaped(describe_result(result.state)));
   page += fmt::format("<style>{}</style>\n", kStyle);
-  return page + html_head(result) + steps_table(result) + events_list(events) + "</html>\n";
+  return page + html_head(result) + findings_table(result.state) + steps_table(result) +
+         events_list(events) + "</html>\n";
 }
 
 }  // namespace output

@@ -34,7 +34,7 @@ std::string traffic_error(const RunResult& result) {
   if (!result.traffic) return {};
   if (result.traffic->handover.lost > 0)
     return fmt::format("{} lost", result.traffic->handover.lost);
-  return result.state.exit_code == run::kMessagesLost ? result.state.reason : std::string();
+  return result.state.reason == run::Reason::messages_lost ? result.state.message : std::string();
 }
 
 std::string traffic_case(const RunResult& result, const std::string& suite) {
@@ -97,7 +97,7 @@ std::string junit_report(const std::vector<run::Event>& events,
   if (!events.empty()) {
     text += fmt::format("    <system-out>{}: {}</system-out>\n",
                         escaped(describe_result(result.state)),
-                        escaped(result.state.reason));
+                        escaped(result.state.message));
   }
   return text + "  </testsuite>\n</testsuites>\n";
 }

@@ -38,11 +38,11 @@ std::string markdown_summary(const std::vector<run::Event>& events,
                         inline_text(check.details));
   }
   if (events.empty()) return text;
-  const bool done = result.state.exit_code == run::kSuccess;
+  const bool done = result.state.succeeded();
   text += fmt::format("| upgrade to {} | {} {} |\n",
                       inline_text(result.state.release),
                       done ? "✅" : "❌",
-                      inline_text(done ? describe_result(result.state) : result.state.reason));
+                      inline_text(done ? "succeeded" : result.state.message));
   for (const auto& step : result.steps) {
     if (step.end == StepStatus::failed || step.end == StepStatus::incomplete)
       text += fmt::format("| step {} | ❌ {} |\n", inline_text(step.id), inline_text(step.reason));

@@ -11,8 +11,6 @@ namespace {
 
 constexpr std::size_t kMaxResults = 6;  // of a gate; more would push the table off a small terminal
 
-using run::EventKind;
-
 base::nanoseconds whole_seconds(base::nanoseconds duration) {
   return std::chrono::duration_cast<std::chrono::seconds>(duration);
 }
@@ -73,19 +71,15 @@ void add_step_lines(std::vector<std::string>& lines,
   lines.push_back(fmt::format(
       "{} {}  {}", terminal.paint(Color::blue, "▶"), *current, terminal.paint(Color::dim, spent)));
   std::size_t shown = 0;
-  for (const auto& result : progress.condition_results) {
+  for (const auto& result : progress.conditions) {
     if (++shown > kMaxResults) break;
-    const bool is_met = result["met"].boolean();
+    const bool is_met = result.met;
     const auto mark = terminal.paint(is_met ? Color::green : Color::red, is_met ? "✓" : "✗");
-    const auto expected = is_met ? "" : fmt::format(", expected {}", result["expected"].text());
-    lines.push_back(fmt::format("    {} {:<18} {:<6} {}{}",
-                                mark,
-                                result["condition"].text(),
-                                result["node"].text(),
-                                result["actual"].text(),
-                                expected));
+    const auto expected = is_met ? "" : fmt::format(", expected {}", result.expected);
+    lines.push_back(fmt::format(
+        "    {} {:<18} {:<6} {}{}", mark, result.condition, result.node, result.actual, expected));
   }
-  if (progress.condition_results.empty() && !progress.wait_text.empty())
+  if (progress.conditions.empty() && !progress.wait_text.empty())
     lines.push_back("    " + progress.wait_text);
 }
 
@@ -121,26 +115,20 @@ std::vector<std::string> shown_servers(const ProgressState& progress) {
 
 void ProgressState::apply(const run::Event& event) {
   run::apply(state, event);
-  switch (event.kind) {
-    case EventKind::run_started:
-      servers = event.data["servers"].texts();
-      temp_node = event.data["temp_node"].text();
-      if (!temp_node.empty()) servers.push_back(temp_node);
-      for (const auto& [step, takes] : event.data["forecast"].fields()) {
-        forecast[step] = base::milliseconds(takes.integer());
-      }
-      break;
-    case EventKind::step_started:
-      step_started = event.time;
-      condition_results.clear();
-      wait_text.clear();
-      break;
-    case EventKind::step_waiting:
-      wait_text = event.text;
-      condition_results = event.data.items();
-      break;
-    default:
-      break;
+  if (const auto* started = event.as<run::RunStarted>()) {
+    servers = started->servers;
+    temp_node = started->temp_node;
+    if (!temp_node.empty()) servers.push_back(temp_node);
+    forecast = {started->forecast.begin(), started->forecast.end()};
+  } else if (const auto* sampled = event.as<run::ClusterSampled>()) {
+    statuses = sampled->servers;
+  } else if (const auto* waiting = event.as<run::StepWaiting>()) {
+    wait_text = event.text;
+    conditions = waiting->conditions;
+  } else if (event.is<run::StepStarted>()) {
+    step_started = event.time;
+    conditions.clear();
+    wait_text.clear();
   }
 }
 
@@ -152,7 +140,7 @@ std::vector<std::string> render(const ProgressState& progress,
   add_step_lines(lines, progress, now, terminal);
   lines.emplace_back();
   const auto table =
-      cluster_table(shown_servers(progress), progress.snapshot, notes_of(progress), terminal);
+      rollout_table(shown_servers(progress), progress.statuses, notes_of(progress), terminal);
   for (auto& line : format_table(table, terminal))
     lines.push_back(std::move(line));
   for (auto& line : lines)

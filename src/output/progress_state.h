@@ -11,15 +11,15 @@
 
 namespace output {
 
-// State of the live view: a fold over events and samples.
+// State of the live view: a fold over the events.
 struct ProgressState {
   run::RunState state;
-  cluster::Snapshot snapshot;
+  cluster::ServerStatuses statuses;  // of the latest sample
   std::vector<std::string> servers;  // the nodes in the plan's order, the temporary node last
   std::string temp_node;
   std::map<std::string, base::nanoseconds> forecast;  // by step
-  std::vector<base::Json> condition_results;  // latest condition results of the current gate
-  std::string wait_text;                      // text for the user
+  std::vector<run::GateCondition> conditions;         // of the current gate
+  std::string wait_text;                              // text for the user
   base::WallTime step_started;
 
   void apply(const run::Event& event);

@@ -2,15 +2,12 @@
 #include "output/run_result.h"
 
 #include "base/text.h"
-#include "run/baseline.h"
 
 #include <fmt/format.h>
 
 namespace output {
 
 namespace {
-
-using run::EventKind;
 
 // Returns the last entry of the step. A retry after a resume adds another entry.
 StepResult* last_of(std::vector<StepResult>& steps, const std::string& id) {
@@ -37,34 +34,20 @@ StepResult make_step_result(const run::Event& event, const run::RunState& state)
 }
 
 void apply_event(RunResult& result, const run::Event& event) {
-  if (event.kind == EventKind::step_started)
-    result.steps.push_back(make_step_result(event, result.state));
-  if (const auto* traffic = event.data.find("traffic"); traffic != nullptr) {
-    result.traffic = probe::ProbeResult::from_json(*traffic);
-  }
-  if (const auto* jetstream = event.data.find("jetstream"); jetstream != nullptr) {
-    result.jetstream = run::baseline_from_json(*jetstream)[cluster::kWholeCluster].jetstream;
+  if (event.is<run::StepStarted>()) result.steps.push_back(make_step_result(event, result.state));
+  if (const auto* ending = event.ending()) {
+    if (ending->traffic) result.traffic = ending->traffic;
+    for (const auto& [name, baseline] : ending->jetstream)
+      result.jetstream = baseline.jetstream;
   }
   auto* step = event.step.empty() ? nullptr : last_of(result.steps, event.step);
   if (step == nullptr) return;
   step->took = event.time - step->started_at;
-  switch (event.kind) {
-    case EventKind::step_skipped:
-    case EventKind::step_waiting:
-      step->reason = event.text;
-      break;
-    case EventKind::step_finished:
-      step->end =
-          step->reason == "already applied" ? StepStatus::already_applied : StepStatus::done;
-      step->reason = event.text;
-      break;
-    case EventKind::step_failed:
-      step->end = StepStatus::failed;
-      step->reason = event.text;
-      break;
-    default:
-      break;
-  }
+  step->reason = event.is<run::StepStarted>() ? "" : event.text;
+  if (event.is<run::StepSkipped>()) step->was_skipped = true;
+  if (event.is<run::StepFailed>()) step->end = StepStatus::failed;
+  if (event.is<run::StepFinished>())
+    step->end = step->was_skipped ? StepStatus::already_applied : StepStatus::done;
 }
 
 }  // namespace
@@ -102,43 +85,14 @@ std::string step_status_name(StepStatus end) {
 }
 
 std::string describe_result(const run::RunState& state) {
-  if (!state.exit_code) return "running, or natsctl was killed";
-  switch (*state.exit_code) {
-    case run::kSuccess:
-      return "succeeded";
-    case run::kInternalError:
-      return "internal error of natsctl or error of this host";
-    case run::kUsageError:
-      return "invalid arguments, plan or playbook";
-    case run::kRefused:
-      return "preflight failed; nothing was changed";
-    case run::kPaused:
-      return "paused, waiting for an operator";
-    case run::kFailed:
-      return "halted; nodes may run different versions";
-    case run::kRolledBack:
-      return "rolled back";
-    case run::kManualIntervention:
-      return "manual intervention required";
-    case run::kLocked:
-      return "locked by another run";
-    case run::kMessagesLost:
-      return "messages lost or unconfirmed";
-    case run::kClientsMissing:
-      return "completed, but clients are missing";
-    case run::kAborted:
-      return "aborted";
-    case run::kDrift:
-      return "cluster drift";
-    case run::kDeadlineExceeded:
-      return "deadline exceeded";
-    case run::kOtherReleases:
-      return "succeeded, but not with the plan's releases or config change";
-    case run::kInterrupted:
-      return "interrupted at a safe point";
-    default:
-      return fmt::format("exited with code {}", *state.exit_code);
-  }
+  if (!state.reason) return "running, or natsctl was killed";
+  return fmt::format("{} (exit code {})", id_of(*state.reason), exit_code_of(*state.reason));
+}
+
+std::string severity_in_run(const findings::Finding& finding, const run::RunState& state) {
+  const bool is_accepted =
+      finding.severity == findings::Severity::risk && !blocks(finding, state.accepted);
+  return is_accepted ? "accepted" : name_of(finding.severity);
 }
 
 std::string jetstream_summary(const RunResult& result) {

@@ -20,7 +20,8 @@ struct StepResult {
   std::string action = {};
   std::string gate = {};
   StepStatus end = StepStatus::not_started;
-  bool recovery = false;  // the step belongs to a recovery
+  bool recovery = false;     // the step belongs to a recovery
+  bool was_skipped = false;  // its effect was already present
   base::WallTime started_at = {};
   base::nanoseconds took{};
   std::string reason = {};  // the error; or what the step was waiting for, if no later event exists
@@ -39,8 +40,11 @@ RunResult make_run_result(const std::vector<run::Event>& events);
 
 std::string step_status_name(StepStatus end);  // "done", "failed" ...
 
-// Returns "succeeded", "rolled back" ...; "running, or natsctl was killed" without an exit code.
+// Returns "step-failed (exit code 5)"; "running, or natsctl was killed" if the run has not stopped.
 std::string describe_result(const run::RunState& state);
+
+// Returns "error", "risk" or "note", and "accepted" for a risk that the run has accepted.
+std::string severity_in_run(const findings::Finding& finding, const run::RunState& state);
 
 // Compares JetStream with the start of the run and names every difference: "peers A, B, D
 // unchanged; 3 streams and 1 consumer, 120 messages before and 240 after; no data lost". Empty

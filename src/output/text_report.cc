@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/text.h"
 #include "output/reports.h"
 #include "output/table.h"
 
@@ -18,29 +19,32 @@ std::string head(const RunResult& result) {
   text += fmt::format("started   {}\nduration  {}\n",
                       base::format_time(state.started),
                       base::format_seconds(result.took));
-  text += fmt::format("result    {}", describe_result(state));
-  if (state.exit_code) text += fmt::format(" (exit code {})", *state.exit_code);
-  text += '\n';
-  if (!state.reason.empty()) text += fmt::format("          {}\n", state.reason);
+  text += fmt::format("result    {}\n", describe_result(state));
+  if (state.reason && !state.succeeded())
+    text += fmt::format("          {}\n", description_of(*state.reason).meaning);
+  if (!state.message.empty()) text += fmt::format("          {}\n", state.message);
   if (const auto traffic = traffic_sentence(result.traffic); !traffic.empty())
     text += fmt::format("traffic   {}\n", traffic);
   if (const auto jetstream = jetstream_summary(result); !jetstream.empty())
     text += fmt::format("jetstream {}\n", jetstream);
   for (const auto& skipped : state.steps.skipped)
     text += fmt::format("skipped   {}: {}\n", skipped.node, skipped.reason);
+  for (const auto& finding : state.findings)
+    text += fmt::format("{:<9} {}\n", severity_in_run(finding, state), to_line(finding));
+  if (!state.accepted.entries.empty())
+    text += fmt::format("accept    {}\n", base::join(state.accepted.entries, ", "));
   return text;
 }
 
 std::string tail(const RunResult& result) {
   const auto& state = result.state;
   std::string text;
-  if (state.temp_node_present && state.exit_code) {
+  if (state.temp_node_present && state.reason) {
     text +=
         "\nThe temporary node is still running. Resume the run, or remove it with: natsctl "
         "remove-temp-node PLAN\n";
   }
-  if (!state.exit_code || state.phase == run::Phase::paused ||
-      state.phase == run::Phase::interrupted) {
+  if (state.phase != run::Phase::finished) {
     text += fmt::format("\nResume the run with: natsctl resume {}\n", state.run);
   }
   return text;

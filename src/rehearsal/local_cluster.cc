@@ -167,7 +167,7 @@ Result<void> stop_server(LocalCluster& cluster, const plan::Node& node) {
 
 int run_locked(upgrade::Session& session, Result<void> (*operation)(LocalCluster&)) {
   const auto lock = session.settings.store().lock({.description = "natsctl up or down", .run = ""});
-  if (!lock) return output::fail(lock.error(), run::kLocked);
+  if (!lock) return output::fail(session.settings.output, run::Reason::locked, lock.error().what);
   LocalCluster cluster{.plan = session.plan,
                        .executors = session.executors,
                        .poller = *session.poller,
@@ -177,7 +177,7 @@ int run_locked(upgrade::Session& session, Result<void> (*operation)(LocalCluster
   const auto result = operation(cluster);
   if (result) return run::kSuccess;
   const bool is_canceled = result.error().code == ErrorCode::canceled;
-  return output::fail(result.error(), is_canceled ? run::kInterrupted : run::kFailed);
+  return output::fail(result.error(), is_canceled ? run::kPaused : run::kFailed);
 }
 
 }  // namespace

@@ -54,20 +54,19 @@ int write_reports(const Options& options, const std::string& cluster, const Verd
     if (!written) output::print_error(written.error().what);
     return static_cast<bool>(written);
   };
-  const auto summary = output::markdown_summary(run.events, title, run.exit_code, checks);
+  const auto summary = output::markdown_summary(run.events, title, run.exit_code(), checks);
   const bool done = write(options.junit, output::junit_report(run.events, title, checks)) &&
                     write(options.summary, summary);
-  return done ? run.exit_code : run::kInternalError;
+  return done ? run.exit_code() : run::kInternalError;
 }
 
 // Reports why the upgrade of a sandbox cannot begin, and returns the exit code.
 int fail_to_begin(const Options& options, const plan::Plan& plan, const base::Error& error) {
   if (error.code == base::ErrorCode::canceled) {
-    output::print_error("interrupted");
-    return run::kInterrupted;
+    return output::fail(output::Output::text, run::Reason::interrupted, "interrupted");
   }
-  const upgrade::RunSummary failed{
-      .exit_code = output::fail(error, run::kRefused), .run = {}, .events = {}};
+  output::print_error(error.what);
+  const upgrade::RunSummary failed{.reason = run::Reason::not_ready};
   return write_reports(
       options,
       plan.cluster,
@@ -78,9 +77,10 @@ int fail_to_begin(const Options& options, const plan::Plan& plan, const base::Er
 void compare_data(upgrade::Session& session, JetStreamLoad& load, Verdict& verdict) {
   const auto data = load.finish(*session.poller, session.settings.graceful());
   const bool passed = data && data->violations.empty();
-  auto& code = verdict.run.exit_code;
-  if (code == run::kSuccess && !passed)
-    code = session.settings.graceful().stop_requested() ? run::kInterrupted : run::kMessagesLost;
+  auto& reason = verdict.run.reason;
+  if (reason == run::Reason::succeeded && !passed)
+    reason = session.settings.graceful().stop_requested() ? run::Reason::interrupted
+                                                          : run::Reason::messages_lost;
   verdict.checks.push_back({.name = "JetStream data",
                             .passed = passed,
                             .details = data ? data->sentence() : data.error().what});
@@ -90,12 +90,10 @@ void print_verdict(const Verdict& verdict) {
   for (const auto& check : verdict.checks)
     output::print_line(fmt::format("{}: {}", check.name, check.details));
   auto result = output::make_run_result(verdict.run.events);
-  result.state.exit_code = verdict.run.exit_code;
+  result.state.reason = verdict.run.reason;
   if (result.traffic)
     output::print(fmt::format("\ntraffic: {}\n", output::traffic_sentence(result.traffic)));
-  output::print_line(fmt::format("rehearsal: {} (exit code {})",
-                                 output::describe_result(result.state),
-                                 verdict.run.exit_code));
+  output::print_line("rehearsal: " + output::describe_result(result.state));
 }
 
 playbook::Preview production_preview(const Model& model) {
@@ -123,7 +121,7 @@ void note_omissions(const Model& model, std::vector<std::string> parts, Verdict&
       {.name = "not rehearsed",
        .passed = false,
        .details = "the change of the config: the sandbox started with the files on disk"});
-  if (verdict.run.exit_code == run::kSuccess) verdict.run.exit_code = run::kOtherReleases;
+  if (verdict.run.reason == run::Reason::succeeded) verdict.run.reason = run::Reason::not_rehearsed;
 }
 
 int rehearse_in_sandbox(const upgrade::Settings& settings,
@@ -158,9 +156,10 @@ int rehearse_in_sandbox(const upgrade::Settings& settings,
   run_options.keeps_run = false;
   Verdict verdict{
       .run = upgrade::execute_run(session, make_run(plan, model.playbook, preview), run_options)};
-  const int exit_code = verdict.run.exit_code;
+
   // Otherwise the run says nothing about the data.
-  if (running.load && exit_code != run::kInterrupted && exit_code != run::kRefused)
+  if (running.load && verdict.run.reason != run::Reason::interrupted &&
+      verdict.run.exit_code() != run::kRefused)
     compare_data(session, *running.load, verdict);
   note_omissions(model, running.sandbox.left_out, verdict);
   if (settings.output == output::Output::text) print_verdict(verdict);
@@ -186,10 +185,8 @@ int report_findings(const upgrade::Settings& settings,
   std::vector<output::ExtraCheck> checks;
   for (const auto& finding : blocking)
     checks.push_back({.name = "preflight", .passed = false, .details = to_line(finding)});
-  const upgrade::RunSummary rejected{
-      .exit_code = upgrade::print_verdict(settings, found, plan.policy.accept),
-      .run = {},
-      .events = {}};
+  upgrade::print_verdict(settings, found, plan.policy.accept);
+  const upgrade::RunSummary rejected{.reason = run::Reason::findings};
   return write_reports(options, plan.cluster, {.run = rejected, .checks = checks});
 }
 
@@ -274,7 +271,7 @@ int rehearse(const upgrade::Settings& settings, const Options& options) {
   const int code = prepare_and_rehearse(settings, options);
   // Whatever is being prepared fails when it is interrupted.
   const bool interrupted = code == run::kRefused && settings.graceful().stop_requested();
-  return interrupted ? int{run::kInterrupted} : code;
+  return interrupted ? int{run::kPaused} : code;
 }
 
 }  // namespace rehearsal

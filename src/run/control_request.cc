@@ -27,7 +27,7 @@ std::optional<std::string> reject_pause(const RunState& state, bool is_active) {
   }
   return fmt::format("run {} is already paused: {}; resume it with: natsctl resume {}",
                      state.run,
-                     state.reason,
+                     state.message,
                      state.run);
 }
 
@@ -60,7 +60,7 @@ std::optional<std::string> rejection_reason(ControlRequest request,
                                             bool is_active) {
   if (request == ControlRequest::rollback) return reject_rollback(state, is_active);
   if (state.phase == Phase::finished)
-    return fmt::format("run {} has already finished: {}", state.run, state.reason);
+    return fmt::format("run {} has already finished: {}", state.run, state.message);
   return request == ControlRequest::pause ? reject_pause(state, is_active) : std::nullopt;
 }
 

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/event.h"
 
-#include <array>
+#include "run/baseline.h"
+#include "run/control_request.h"
+
+#include <type_traits>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -9,71 +13,309 @@ namespace run {
 
 namespace {
 
-struct Named {
-  EventKind kind;
-  std::string_view name;
+using base::Json;
+
+// map_fields() names each field of a struct once, for JsonWriter and for JsonReader.
+
+template <class Data>
+void map_fields(Data&, auto&&) requires std::is_empty_v<Data> {}
+
+void map_fields(RunStarted& data, auto&& field) {
+  field("natsctl", data.natsctl);
+  field("command", data.command);
+  field("host", data.host);
+  field("cluster", data.cluster);
+  field("release", data.release);
+  field("playbook", data.playbook);
+  field("plan_file", data.plan_file);
+  field("plan_sha256", data.plan_sha256);
+  field("servers", data.servers);
+  field("temp_node", data.temp_node);
+  field("verified", data.verified);
+  field("forecast", data.forecast);
+  field("steps", data.steps);
+}
+
+void map_fields(FindingsRecorded& data, auto&& field) {
+  field("findings", data.findings);
+}
+
+void map_fields(RisksAccepted& data, auto&& field) {
+  field("entries", data.entries);
+}
+
+void map_fields(BaselineRecorded& data, auto&& field) {
+  field("baseline", data.baseline);
+}
+
+void map_fields(ClusterSampled& data, auto&& field) {
+  field("servers", data.servers);
+}
+
+void map_fields(OrderChanged& data, auto&& field) {
+  field("order", data.order);
+}
+
+void map_fields(ReplicasRecorded& data, auto&& field) {
+  field("scaled", data.scaled);
+}
+
+void map_fields(LossRecorded& data, auto&& field) {
+  field("lost", data.lost);
+}
+
+void map_fields(StepStarted& data, auto&& field) {
+  field("changes", data.changes);
+}
+
+void map_fields(GateCondition& data, auto&& field) {
+  field("condition", data.condition);
+  field("node", data.node);
+  field("met", data.met);
+  field("actual", data.actual);
+  field("expected", data.expected);
+}
+
+void map_fields(StepWaiting& data, auto&& field) {
+  field("conditions", data.conditions);
+}
+
+void map_fields(actions::ReconnectVerdict& data, auto&& field) {
+  field("result", data.result);
+  field("detail", data.detail);
+}
+
+void map_fields(StepFinished& data, auto&& field) {
+  field("verdict", data.verdict);
+}
+
+void map_fields(StepFailed& data, auto&& field) {
+  field("changed_nothing", data.changed_nothing);
+}
+
+void map_fields(RecoveryFinished& data, auto&& field) {
+  field("recovered", data.recovered);
+  field("member", data.member);
+}
+
+void map_fields(RequestReceived& data, auto&& field) {
+  field("request", data.request);
+  field("from_elsewhere", data.from_elsewhere);
+}
+
+void map_fields(Ending& data, auto&& field) {
+  field("reason", data.reason);
+  std::int64_t exit_code = exit_code_of(data.reason);  // for scripts; natsctl reads only the reason
+  field("exit_code", exit_code);
+  field("traffic", data.traffic);
+  field("jetstream", data.jetstream);
+}
+
+void map_fields(RunPaused& data, auto&& field) {
+  map_fields(data.ending, field);
+}
+
+void map_fields(RunFinished& data, auto&& field) {
+  map_fields(data.ending, field);
+}
+
+struct JsonWriter {
+  static Json write(bool value) { return value; }
+
+  static Json write(std::int64_t value) { return value; }
+
+  static Json write(const std::string& value) { return value; }
+
+  static Json write(base::milliseconds value) { return std::int64_t{value.count()}; }
+
+  static Json write(Reason value) { return id_of(value); }
+
+  static Json write(ControlRequest value) { return name_of(value); }
+
+  static Json write(const playbook::Steps& value) { return playbook::to_json(value); }
+
+  static Json write(const findings::Finding& value) { return findings::to_json(value); }
+
+  static Json write(const cluster::Baseline& value) { return run::to_json(value); }
+
+  static Json write(const probe::ProbeResult& value) { return value.to_json(); }
+
+  static Json write(const actions::ScaledGroups& value) {
+    return actions::scaled_groups_to_json(value);
+  }
+
+  // An array, because the journal has one for each server every few seconds.
+  static Json write(const cluster::ServerStatus& value) {
+    return Json::Array{value.state,
+                       value.version,
+                       value.clients,
+                       value.routes,
+                       value.in_msgs,
+                       value.out_msgs,
+                       value.error};
+  }
+
+  template <class Value>
+  static Json write(const std::optional<Value>& value) {
+    return value ? write(*value) : Json();
+  }
+
+  template <class Value>
+  static Json write(const std::vector<Value>& values) {
+    auto json = Json::array();
+    for (const auto& value : values)
+      json.push(write(value));
+    return json;
+  }
+
+  template <class Value>
+  static Json write(const std::map<std::string, Value>& values) {
+    auto json = Json::object();
+    for (const auto& [key, value] : values)
+      json.set(key, write(value));
+    return json;
+  }
+
+  template <class Struct>
+  static Json write(const Struct& value) {
+    auto json = Json::object();
+    auto copy = value;
+    map_fields(copy,
+               [&](std::string_view name, const auto& field) { json.set(name, write(field)); });
+    return json;
+  }
 };
 
-constexpr std::array kNames = {
-    Named{EventKind::run_started, "run_started"},
-    Named{EventKind::baseline_recorded, "baseline_recorded"},
-    Named{EventKind::order_changed, "order_changed"},
-    Named{EventKind::replicas_recorded, "replicas_recorded"},
-    Named{EventKind::loss_recorded, "loss_recorded"},
-    Named{EventKind::step_started, "step_started"},
-    Named{EventKind::step_skipped, "step_skipped"},
-    Named{EventKind::step_waiting, "step_waiting"},
-    Named{EventKind::step_finished, "step_finished"},
-    Named{EventKind::step_failed, "step_failed"},
-    Named{EventKind::recovery_started, "recovery_started"},
-    Named{EventKind::recovery_finished, "recovery_finished"},
-    Named{EventKind::run_paused, "run_paused"},
-    Named{EventKind::run_interrupted, "run_interrupted"},
-    Named{EventKind::run_resumed, "run_resumed"},
-    Named{EventKind::request_received, "request_received"},
-    Named{EventKind::run_finished, "run_finished"},
+struct JsonReader {
+  std::string error;  // empty: all values were valid
+
+  static void read(const Json& json, bool& value) { value = json.boolean(); }
+
+  static void read(const Json& json, std::int64_t& value) { value = json.integer(); }
+
+  static void read(const Json& json, std::string& value) { value = json.text(); }
+
+  static void read(const Json& json, base::milliseconds& value) {
+    value = base::milliseconds(json.integer());
+  }
+
+  void read(const Json& json, Reason& value) {
+    const auto reason = parse_reason(json.text());
+    if (!reason) error = fmt::format("unknown reason '{}'", json.text());
+    value = reason.value_or(value);
+  }
+
+  void read(const Json& json, ControlRequest& value) {
+    const auto request = parse_control_request(json.text());
+    if (!request) error = fmt::format("unknown request '{}'", json.text());
+    value = request.value_or(value);
+  }
+
+  void read(const Json& json, playbook::Steps& value) {
+    if (auto steps = playbook::steps_from_json(json)) {
+      value = *std::move(steps);
+    } else {
+      error = steps.error().what;
+    }
+  }
+
+  static void read(const Json& json, findings::Finding& value) {
+    value = findings::finding_from_json(json);
+  }
+
+  static void read(const Json& json, cluster::Baseline& value) { value = baseline_from_json(json); }
+
+  static void read(const Json& json, probe::ProbeResult& value) {
+    value = probe::ProbeResult::from_json(json);
+  }
+
+  static void read(const Json& json, actions::ScaledGroups& value) {
+    value = actions::scaled_groups_from_json(json);
+  }
+
+  static void read(const Json& json, cluster::ServerStatus& value) {
+    auto items = json.items();
+    items.resize(7);
+    value = {items[0].text(),
+             items[1].text(),
+             items[2].integer(),
+             items[3].integer(),
+             items[4].integer(),
+             items[5].integer(),
+             items[6].text()};
+  }
+
+  template <class Value>
+  void read(const Json& json, std::optional<Value>& value) {
+    if (!json.is_null()) read(json, value.emplace(Value()));
+  }
+
+  template <class Value>
+  void read(const Json& json, std::vector<Value>& values) {
+    for (const auto& item : json.items())
+      read(item, values.emplace_back());
+  }
+
+  template <class Value>
+  void read(const Json& json, std::map<std::string, Value>& values) {
+    for (const auto& [key, item] : json.fields())
+      read(item, values[key]);
+  }
+
+  template <class Struct>
+  void read(const Json& json, Struct& value) {
+    map_fields(value, [&](std::string_view name, auto& field) { this->read(json[name], field); });
+  }
 };
+
+// Returns the alternative of EventData that has this name, with default values.
+template <std::size_t kIndex = 0>
+base::Result<EventData> data_named(std::string_view name) {
+  if constexpr (kIndex == std::variant_size_v<EventData>) {
+    return base::Error(base::ErrorCode::invalid, fmt::format("unknown event '{}'", name));
+  } else {
+    using Data = std::variant_alternative_t<kIndex, EventData>;
+    if (Data::kName == name) return EventData(Data());
+    return data_named<kIndex + 1>(name);
+  }
+}
 
 }  // namespace
 
-std::string name_of(EventKind kind) {
-  for (const auto& named : kNames) {
-    if (named.kind == kind) return std::string(named.name);
-  }
-  return {};
+const Ending* Event::ending() const {
+  if (const auto* paused = as<RunPaused>()) return &paused->ending;
+  if (const auto* finished = as<RunFinished>()) return &finished->ending;
+  return nullptr;
+}
+
+std::string_view Event::name() const {
+  return std::visit([]<class Data>(const Data&) { return Data::kName; }, data);
 }
 
 base::Json to_json(const Event& event) {
-  auto json = base::Json::object({{"seq", event.seq},
-                                  {"time", base::format_time(event.time)},
-                                  {"run", event.run},
-                                  {"event", name_of(event.kind)},
-                                  {"step", event.step},
-                                  {"node", event.node},
-                                  {"text", event.text}});
-  json.set("data", event.data);
+  auto json = Json::object({{"seq", event.seq},
+                            {"time", base::format_time(event.time)},
+                            {"run", event.run},
+                            {"event", event.name()},
+                            {"step", event.step},
+                            {"node", event.node},
+                            {"text", event.text}});
+  json.set("data",
+           std::visit([](const auto& data) { return JsonWriter::write(data); }, event.data));
   return json;
 }
 
 base::Result<Event> event_from_json(const base::Json& json) {
-  const auto name = json["event"].text();
-  Event event;
-  bool known = false;
-  for (const auto& named : kNames) {
-    if (named.name != name) continue;
-    event.kind = named.kind;
-    known = true;
-  }
-  if (!known) {
-    return base::Error(base::ErrorCode::invalid, fmt::format("unknown event '{}'", name));
-  }
-  event.seq = json["seq"].unsigned_integer();
+  Event event{.seq = json["seq"].unsigned_integer(),
+              .run = json["run"].text(),
+              .step = json["step"].text(),
+              .node = json["node"].text(),
+              .text = json["text"].text()};
+  event.data = TRY(data_named(json["event"].text()));
   event.time = TRY(base::parse_time(json["time"].text()));
-  event.run = json["run"].text();
-  event.step = json["step"].text();
-  event.node = json["node"].text();
-  event.text = json["text"].text();
-  event.data = json["data"];
+  JsonReader reader;
+  std::visit([&](auto& data) { reader.read(json["data"], data); }, event.data);
+  if (!reader.error.empty()) return base::Error(base::ErrorCode::invalid, reader.error);
   return event;
 }
 

@@ -1,50 +1,215 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actions/reconnect_verdict.h"
+#include "actions/scaled_group.h"
 #include "base/clock.h"
 #include "base/json.h"
+#include "cluster/sample.h"
+#include "cluster/server_status.h"
+#include "findings/finding.h"
+#include "playbook/step.h"
+#include "probe/message_ledger.h"
+#include "run/exit_code.h"
 
+#include <cstdint>
+#include <map>
+#include <optional>
 #include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
 
-// Events of a run. Each event is written to the journal before it is reported to anyone. The live
-// view, reports, resume and rollback are folds over the events.
+// The events of a run. The journal holds them, and they are all that anybody knows about the run:
+// its state (run_state.h) and every output are folds over them.
+//
+// A new kind of event is a struct here, an alternative of EventData, and a map_fields() in event.cc.
 namespace run {
 
-enum class EventKind {
-  run_started,        // data: natsctl, plan text and digest, playbook, steps, user, host
-  baseline_recorded,  // data: state of the nodes before their change
-  order_changed,      // data: the remaining nodes in their new order; text: the reason
-  replicas_recorded,  // data: original state of all scaled streams and consumers to be restored
-  loss_recorded,  // data: lost, the messages that the traffic probe of this process has lost so far
-  step_started,   // the intent, synced before the effect
-  step_skipped,   // its effect was already present
-  step_waiting,   // text: what the step waits for; data: the gate's condition results, if they
-                  // changed
-  step_finished,  // text: notes for the user, if any
-  step_failed,    // text: the error
-  recovery_started,
-  recovery_finished,
-  run_paused,       // text: the reason; continues with `natsctl resume`
-  run_interrupted,  // at a safe point
-  run_resumed,
-  request_received,  // data: request, the control request "abort" or "rollback"
-  run_finished,      // data: exit code
+// The first event.
+struct RunStarted {
+  static constexpr std::string_view kName = "run_started";
+  std::string natsctl = {};  // its version
+  std::string command = {};  // "upgrade"
+  std::string host = {};
+  std::string cluster = {};
+  std::string release = {};
+  std::string playbook = {};
+  std::string plan_file = {};  // the path as given; the text is stored next to the journal
+  std::string plan_sha256 = {};
+  std::vector<std::string> servers = {};  // the members, in the order of the plan
+  std::string temp_node = {};
+  std::string verified = {};  // the result if all steps succeed: "every node runs 2.10.28"
+  std::map<std::string, base::milliseconds> forecast = {};  // by step
+  playbook::Steps steps = {};
 };
+
+// What the checks found before the run.
+struct FindingsRecorded {
+  static constexpr std::string_view kName = "findings_recorded";
+  findings::Findings findings = {};
+};
+
+struct RisksAccepted {
+  static constexpr std::string_view kName = "risks_accepted";
+  std::vector<std::string> entries = {};  // in addition to those of earlier events
+};
+
+// The state of nodes before their change.
+struct BaselineRecorded {
+  static constexpr std::string_view kName = "baseline_recorded";
+  cluster::Baseline baseline = {};
+};
+
+// For outputs only. No decision depends on it.
+struct ClusterSampled {
+  static constexpr std::string_view kName = "cluster_sampled";
+  cluster::ServerStatuses servers = {};
+};
+
+struct OrderChanged {
+  static constexpr std::string_view kName = "order_changed";
+  std::vector<std::string> order = {};  // of the remaining nodes
+};
+
+struct ReplicasRecorded {
+  static constexpr std::string_view kName = "replicas_recorded";
+  actions::ScaledGroups scaled = {};  // all that the run has yet to restore
+};
+
+struct LossRecorded {
+  static constexpr std::string_view kName = "loss_recorded";
+  std::int64_t lost = 0;  // the messages that the traffic probe of this process has lost so far
+};
+
+// The intent, which is on disk before the effect.
+struct StepStarted {
+  static constexpr std::string_view kName = "step_started";
+  bool changes = false;
+};
+
+// The effect of the step was already present. Its gate still has to pass.
+struct StepSkipped {
+  static constexpr std::string_view kName = "step_skipped";
+};
+
+// One condition of a gate, for one node or for the cluster.
+struct GateCondition {
+  std::string condition = {};
+  std::string node = {};
+  bool met = false;
+  std::string actual = {};
+  std::string expected = {};
+};
+
+struct StepWaiting {
+  static constexpr std::string_view kName = "step_waiting";
+  std::vector<GateCondition> conditions = {};  // empty unless it waits at a gate
+};
+
+struct StepFinished {
+  static constexpr std::string_view kName = "step_finished";
+  std::optional<actions::ReconnectVerdict> verdict = {};  // of a step of a drill
+};
+
+struct StepFailed {
+  static constexpr std::string_view kName = "step_failed";
+  bool changed_nothing = false;
+};
+
+struct RecoveryStarted {
+  static constexpr std::string_view kName = "recovery_started";
+};
+
+struct RecoveryFinished {
+  static constexpr std::string_view kName = "recovery_finished";
+  bool recovered = false;
+  bool member = true;  // false: the temporary node
+};
+
+// Requests of the operator to a started run.
+enum class ControlRequest { pause, abort, rollback };
+
+// An abort or a rollback begins.
+struct RequestReceived {
+  static constexpr std::string_view kName = "request_received";
+  ControlRequest request = ControlRequest::abort;
+  bool from_elsewhere = false;  // another terminal sent it to the process that executed the run
+};
+
+// Why a natsctl process stopped executing the run, and what it had measured by then.
+struct Ending {
+  Reason reason = Reason::internal_error;
+  std::optional<probe::ProbeResult> traffic = {};
+  cluster::Baseline jetstream = {};  // has only cluster::kWholeCluster; empty without JetStream
+};
+
+// `natsctl resume` continues the run.
+struct RunPaused {
+  static constexpr std::string_view kName = "run_paused";
+  Ending ending = {};
+};
+
+struct RunResumed {
+  static constexpr std::string_view kName = "run_resumed";
+};
+
+// Only a rollback can follow.
+struct RunFinished {
+  static constexpr std::string_view kName = "run_finished";
+  Ending ending = {};
+};
+
+using EventData = std::variant<RunStarted,
+                               FindingsRecorded,
+                               RisksAccepted,
+                               BaselineRecorded,
+                               ClusterSampled,
+                               OrderChanged,
+                               ReplicasRecorded,
+                               LossRecorded,
+                               StepStarted,
+                               StepSkipped,
+                               StepWaiting,
+                               StepFinished,
+                               StepFailed,
+                               RecoveryStarted,
+                               RecoveryFinished,
+                               RequestReceived,
+                               RunPaused,
+                               RunResumed,
+                               RunFinished>;
 
 struct Event {
   std::uint64_t seq = 0;  // starts at 1, without gaps
   base::WallTime time = {};
-  std::string run = {};  // run ID
-  EventKind kind = EventKind::run_started;
+  std::string run = {};   // run ID
   std::string step = {};  // step ID; empty: the run as a whole
   std::string node = {};
-  std::string text = {};  // message for the user
-  base::Json data = {};
+  std::string text = {};  // for the user: an error, a cause, or what the step waits for
+  EventData data = {};
 
-  bool operator==(const Event&) const = default;
+  template <class Data>
+  bool is() const {
+    return std::holds_alternative<Data>(data);
+  }
+
+  // Returns nullptr if the event is of another kind.
+  template <class Data>
+  const Data* as() const {
+    return std::get_if<Data>(&data);
+  }
+
+  // Returns nullptr unless the run is paused or finished by this event.
+  const Ending* ending() const;
+
+  std::string_view name() const;  // "step_started"
 };
 
-std::string name_of(EventKind kind);
+// The one mapping between events and JSON, for the journal and for `--output jsonl`:
+//
+//   {"seq":17,"time":"2026-11-23T08:22:24.8Z","run":"20261123-082216-demo-5c0f1e","event":"step_started",
+//    "step":"B/lame-duck","node":"B","text":"B/lame-duck  lame-duck B","data":{"changes":true}}
 base::Json to_json(const Event& event);
 base::Result<Event> event_from_json(const base::Json& json);
 

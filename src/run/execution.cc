@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/execution.h"
 
+#include "base/contains.h"
 #include "cluster/snapshot_summary.h"
 #include "gates/conditions.h"
 #include "platform/for_each_node_parallel.h"
-#include "run/baseline.h"
 
 #include <algorithm>
 #include <mutex>
@@ -35,19 +35,28 @@ std::map<std::string, std::uint64_t> find_server_pids(RunnerContext& context,
 
 }  // namespace
 
-Execution::Execution(RunnerContext& runner_context,
-                     RunnerOptions runner_options,
-                     Journal& journal,
-                     Observer& observer)
+Execution::Execution(RunnerContext& runner_context, RunnerOptions runner_options, Journal& journal)
     : context(runner_context),
       options(std::move(runner_options)),
-      recorder(journal, observer),
+      recorder(journal),
       leases(context.plan,
              context.executors,
              context.clock,
              {.run = journal.run(), .process = options.process, .host = options.host},
              options.take_over),
       steps(context, recorder, leases) {}
+
+Reason Execution::missing_lease_reason() const {
+  return steps.has_made_changes() ? Reason::lease_lost : Reason::locked;
+}
+
+base::Result<void> Execution::record_acceptances() {
+  auto entries = context.plan.policy.accept.entries;
+  std::erase_if(entries,
+                [&](const auto& entry) { return base::contains(state().accepted.entries, entry); });
+  if (entries.empty()) return {};
+  return recorder.record({.data = RisksAccepted{std::move(entries)}});
+}
 
 // A stream without a visible leader would be missing from a baseline, and its loss unnoticed.
 base::Result<void> Execution::check_complete(const cluster::Snapshot& snapshot) const {
@@ -100,7 +109,7 @@ base::Result<void> Execution::record_baseline(const cluster::Snapshot& snapshot,
     if (is_first) baseline[cluster::kWholeCluster].jetstream = baseline[node].jetstream;
     if (state().before.empty()) baseline[node].jetstream.reset();
   }
-  return recorder.record({.kind = EventKind::baseline_recorded, .data = to_json(baseline)});
+  return recorder.record({.data = BaselineRecorded{std::move(baseline)}});
 }
 
 std::string Execution::remove_temp_node_files() {

@@ -15,10 +15,18 @@ namespace run {
 
 // How a run ends or pauses; also the content of its last event.
 struct Outcome {
-  EventKind kind = EventKind::run_paused;  // or run_interrupted, run_finished
-  int exit_code = kSuccess;
+  Reason reason = Reason::succeeded;
   std::string text;         // message for the user
+  bool is_final = false;    // false: the run can be resumed
   bool is_recorded = true;  // false if a finished run keeps its result
+
+  static Outcome paused(Reason why, std::string message) {
+    return {why, std::move(message), false};
+  }
+
+  static Outcome finished(Reason why, std::string message) {
+    return {why, std::move(message), true};
+  }
 };
 
 // The outcome of a run that ends before its last step; nothing if it continues.
@@ -28,11 +36,17 @@ using EarlyOutcome = std::optional<Outcome>;
 // Errors are those of the journal.
 struct Execution {
   // All arguments must outlive this object.
-  Execution(RunnerContext& context, RunnerOptions options, Journal& journal, Observer& observer);
+  Execution(RunnerContext& context, RunnerOptions options, Journal& journal);
 
   const RunState& state() const { return recorder.state(); }
 
   base::Result<void> take_leases() { return leases.take_all(options.lease_owner_state); }
+
+  // Returns the reason for a stop because a lease is missing.
+  Reason missing_lease_reason() const;
+
+  // Records the acceptances of the plan that the journal lacks.
+  base::Result<void> record_acceptances();
 
   // Stops a step that is executed again. A requested rollback ignores graceful stops.
   std::stop_token repeat_stop_token() const {

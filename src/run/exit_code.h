@@ -1,25 +1,182 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Exit codes of natsctl. Scripts and CI jobs depend on these numbers: they never change.
+#include <array>
+#include <cstddef>
+#include <optional>
+#include <string_view>
+
+// How a command ends. The exit code tells a script what to do next, and the reason tells exactly
+// what happened. Scripts depend on the numbers and on the IDs, so neither ever changes.
 namespace run {
 
-inline constexpr int kSuccess = 0;  // every node runs the target version and the cluster is healthy
+inline constexpr int kSuccess = 0;
 inline constexpr int kInternalError = 1;
-inline constexpr int kUsageError = 2;  // invalid arguments, plan or playbook
-inline constexpr int kRefused = 3;     // nothing was changed
-inline constexpr int kPaused = 4;      // waits for an operator
-inline constexpr int kFailed = 5;      // a gate failed; the cluster serves, with two versions
-inline constexpr int kRolledBack = 6;
-inline constexpr int kManualIntervention = 7;  // recovery failed, too
-inline constexpr int kLocked = 8;              // another run holds the lock
-inline constexpr int kMessagesLost = 9;        // lost, or not confirmed in time
-inline constexpr int kAborted = 10;
-inline constexpr int kDrift = 11;  // the cluster no longer matches the plan
-// A rehearsal succeeded, but not with the plan's releases, or without its change of the config.
-inline constexpr int kOtherReleases = 12;
-inline constexpr int kClientsMissing = 13;  // the run is complete, but clients have not reconnected
-inline constexpr int kDeadlineExceeded = 124;
-inline constexpr int kInterrupted = 130;  // at a safe point; resumable
+inline constexpr int kUsageError = 2;
+inline constexpr int kRefused = 3;
+inline constexpr int kPaused = 4;
+inline constexpr int kFailed = 5;
+inline constexpr int kHarmOrUnverified = 6;
+inline constexpr int kManualIntervention = 7;
+
+// Indexed by exit code.
+inline constexpr std::array<std::string_view, 8> kExitCodeMeanings = {
+    "The command succeeded.",
+    "natsctl itself failed.",
+    "The input is invalid.",
+    "natsctl refused, and changed nothing.",
+    "The run is paused and can be resumed.",
+    "The run failed, but the cluster serves its clients.",
+    "The run did harm, or its result is not verified.",
+    "An operator has to intervene."};
+
+enum class Reason {
+  succeeded,
+  aborted,
+  rolled_back,
+  internal_error,
+  usage_error,
+  findings,
+  not_ready,
+  locked,
+  declined,
+  paused,
+  deadline_exceeded,
+  interrupted,
+  step_failed,
+  failed_and_rolled_back,
+  aborted_elsewhere,
+  rolled_back_elsewhere,
+  superseded,
+  drift,
+  lease_lost,
+  outdated_servers,
+  drill_failed,
+  messages_lost,
+  clients_missing,
+  streams_unverified,
+  not_rehearsed,
+  recovery_failed,
+  cannot_roll_back,
+  journal_failed,
+};
+
+struct ReasonDescription {
+  Reason reason;
+  std::string_view id;  // `reason` in the journal and in JSON output
+  int exit_code;
+  std::string_view meaning;
+};
+
+// In the order of the enumerators.
+inline constexpr auto kReasons = std::to_array<ReasonDescription>({
+    {Reason::succeeded, "succeeded", kSuccess, "The command did what it was asked to do."},
+    {Reason::aborted,
+     "aborted",
+     kSuccess,
+     "The run was aborted as requested, and upgraded nodes stay upgraded."},
+    {Reason::rolled_back, "rolled-back", kSuccess, "The run was rolled back as requested."},
+    {Reason::internal_error,
+     "internal-error",
+     kInternalError,
+     "natsctl failed, or could not write its files on this host."},
+    {Reason::usage_error,
+     "usage-error",
+     kUsageError,
+     "The arguments, the plan or the playbook are invalid."},
+    {Reason::findings,
+     "findings",
+     kRefused,
+     "The checks found an error, or a risk that is not accepted."},
+    {Reason::not_ready,
+     "not-ready",
+     kRefused,
+     "A step failed before the run had changed anything."},
+    {Reason::locked,
+     "locked",
+     kRefused,
+     "Another run holds the state lock or the lease of a node."},
+    {Reason::declined, "declined", kRefused, "The operator did not confirm."},
+    {Reason::paused, "paused", kPaused, "The run was paused on request."},
+    {Reason::deadline_exceeded,
+     "deadline-exceeded",
+     kPaused,
+     "The run was paused because its deadline has passed."},
+    {Reason::interrupted, "interrupted", kPaused, "A signal such as Ctrl-C stopped the command."},
+    {Reason::step_failed,
+     "step-failed",
+     kFailed,
+     "A step or its gate failed, and the nodes may run different releases."},
+    {Reason::failed_and_rolled_back,
+     "failed-and-rolled-back",
+     kFailed,
+     "A step failed, and all nodes were rolled back as the plan demands."},
+    {Reason::aborted_elsewhere,
+     "aborted-elsewhere",
+     kFailed,
+     "Another terminal aborted the run before it was complete."},
+    {Reason::rolled_back_elsewhere,
+     "rolled-back-elsewhere",
+     kFailed,
+     "Another terminal rolled the run back before it was complete."},
+    {Reason::superseded, "superseded", kFailed, "A later run has replaced this unfinished one."},
+    {Reason::drift, "drift", kFailed, "A server was changed outside this run."},
+    {Reason::lease_lost,
+     "lease-lost",
+     kFailed,
+     "The run had begun its changes, but could not get or keep the lease of a node."},
+    {Reason::outdated_servers,
+     "outdated-servers",
+     kFailed,
+     "All steps are done, but a server of the cluster still runs another release."},
+    {Reason::drill_failed, "drill-failed", kFailed, "An application did not pass the drill."},
+    {Reason::messages_lost,
+     "messages-lost",
+     kHarmOrUnverified,
+     "Messages were lost, late or never confirmed."},
+    {Reason::clients_missing,
+     "clients-missing",
+     kHarmOrUnverified,
+     "All steps are done, but some clients have not reconnected."},
+    {Reason::streams_unverified,
+     "streams-unverified",
+     kHarmOrUnverified,
+     "All steps are done, but a known incompatibility began to apply during the run."},
+    {Reason::not_rehearsed,
+     "not-rehearsed",
+     kHarmOrUnverified,
+     "The rehearsal passed, but without the plan's releases or its change of the config."},
+    {Reason::recovery_failed,
+     "recovery-failed",
+     kManualIntervention,
+     "A node could not be returned to its previous release."},
+    {Reason::cannot_roll_back,
+     "cannot-roll-back",
+     kManualIntervention,
+     "A node cannot run its previous release, so no node was rolled back."},
+    {Reason::journal_failed,
+     "journal-failed",
+     kManualIntervention,
+     "The journal is damaged, or could not be written while a node was being changed."},
+});
+
+constexpr const ReasonDescription& description_of(Reason reason) {
+  return kReasons.at(static_cast<std::size_t>(reason));
+}
+
+constexpr int exit_code_of(Reason reason) {
+  return description_of(reason).exit_code;
+}
+
+constexpr std::string_view id_of(Reason reason) {
+  return description_of(reason).id;
+}
+
+constexpr std::optional<Reason> parse_reason(std::string_view id) {
+  for (const auto& description : kReasons) {
+    if (description.id == id) return description.reason;
+  }
+  return std::nullopt;
+}
 
 }  // namespace run

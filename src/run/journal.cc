@@ -1,10 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/journal.h"
 
+#include "base/descriptor.h"
 #include "base/digest.h"
 #include "base/reserve.h"
+#include "base/text.h"
 
+#include <algorithm>
+#include <array>
+#include <cerrno>
+
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <unistd.h>
 
 namespace run {
 
@@ -40,56 +48,97 @@ std::string read_hash(std::string_view line) {
   return std::string(line.substr(line.size() - kHashDigits - 2, kHashDigits));
 }
 
-Result<Event> read_line(std::string_view line, const JournalText& before) {
+Result<Event> read_line(std::string_view line, const JournalPosition& before) {
   const auto body = without_hash(line);
   if (body.empty() || hash_of(body) != read_hash(line)) {
     return Error(ErrorCode::invalid, "damaged line: hash mismatch");
   }
   const auto json = TRY(base::Json::parse(body));
-  if (json["prev_hash"].text() != before.last_hash) {
+  if (json["prev_hash"].text() != before.hash) {
     return Error(ErrorCode::invalid, "damaged journal: prev_hash does not match the previous line");
   }
   auto event = TRY(event_from_json(json));
-  if (event.seq != before.events.size() + 1) {
-    return Error(
-        ErrorCode::invalid,
-        fmt::format(
-            "unexpected event number {}; expected {}", event.seq, before.events.size() + 1));
+  if (event.seq != before.seq + 1) {
+    return Error(ErrorCode::invalid,
+                 fmt::format("unexpected event number {}; expected {}", event.seq, before.seq + 1));
   }
   return event;
 }
 
-}  // namespace
-
-JournalLine journal_line(const Event& event, const std::string& prev) {
+// Returns the line of an event, without a line feed.
+std::string journal_line(const Event& event, const std::string& previous_hash) {
   auto json = to_json(event);
-  json.set("prev_hash", prev);
+  json.set("prev_hash", previous_hash);
   auto text = json.dump();
-  auto hash = hash_of(text);
+  const auto hash = hash_of(text);
   text.pop_back();
-  text += fmt::format("{}{}\"}}\n", kHashKey, hash);
-  return {std::move(text), std::move(hash)};
+  return fmt::format("{}{}{}\"}}", text, kHashKey, hash);
 }
 
-Result<JournalText> read_journal(std::string_view text, const std::string& name) {
-  JournalText result;
-  for (int number = 1; result.bytes < text.size(); ++number) {
-    const auto end = text.find('\n', result.bytes);
-    if (end == std::string_view::npos) break;
-    const auto line = text.substr(result.bytes, end - result.bytes);
-    auto event = read_line(line, result);
-    if (!event) return std::move(event).error().in(fmt::format("{}:{}", name, number));
-    result.events.push_back(*std::move(event));
-    result.last_hash = read_hash(line);
-    result.longest_line = std::max(result.longest_line, line.size());
-    result.bytes = end + 1;
+// After a power failure, blocks that were never synced may read as zeros although later ones are
+// intact. Returns whether the text begins with such a line and has nothing but samples.
+bool is_unsynced_end(std::string_view text) {
+  constexpr std::string_view kEventKey = R"("event":")";
+  if (text.find('\0') > text.find('\n')) return false;
+  for (auto at = text.find(kEventKey); at != std::string_view::npos;
+       at = text.find(kEventKey, at + 1)) {
+    const auto rest = text.substr(at + kEventKey.size(), ClusterSampled::kName.size());
+    if (!ClusterSampled::kName.starts_with(rest.substr(0, rest.find('\0')))) return false;
   }
-  return result;
+  return true;
+}
+
+Result<std::string> read_from(const fs::path& file, std::size_t offset) {
+  if (offset == 0) return base::read_file(file);
+  const base::Descriptor open_file(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+  std::string text;
+  std::array<char, 16 * 1024> buffer{};
+  for (;;) {
+    const auto size = open_file ? ::pread(*open_file,
+                                          buffer.data(),
+                                          buffer.size(),
+                                          static_cast<off_t>(offset + text.size()))
+                                : -1;
+    if (size == 0) return text;
+    if (size < 0)
+      return Error(ErrorCode::io,
+                   fmt::format("{}: cannot read file: {}", file.string(), base::reason_of(errno)));
+    text.append(buffer.data(), static_cast<std::size_t>(size));
+  }
+}
+
+Result<void> reserve_for_node(const fs::path& file, const JournalPosition& position) {
+  return base::reserve_space(file, kShortLineBytes + kLongLineCount * position.longest_line);
+}
+
+}  // namespace
+
+void JournalPosition::advance(std::string_view line) {
+  ++seq;
+  hash = read_hash(line);
+  bytes += line.size() + 1;
+  longest_line = std::max(longest_line, line.size());
+}
+
+Result<std::vector<Event>> JournalReader::read() {
+  const auto text = TRY(read_from(file_, position_.bytes));
+  std::vector<Event> events;
+  std::string_view rest = text;
+  for (auto end = rest.find('\n'); end != std::string_view::npos; end = rest.find('\n')) {
+    const auto line = rest.substr(0, end);
+    auto event = read_line(line, position_);
+    if (!event && is_unsynced_end(rest)) break;
+    if (!event)
+      return std::move(event).error().in(fmt::format("{}:{}", file_.string(), position_.seq + 1));
+    events.push_back(*std::move(event));
+    position_.advance(line);
+    rest.remove_prefix(end + 1);
+  }
+  return events;
 }
 
 Result<std::vector<Event>> load_journal(const fs::path& file) {
-  const auto text = TRY(base::read_file(file));
-  return TRY(read_journal(text, file.string())).events;
+  return JournalReader(file).read();
 }
 
 Result<Journal> Journal::create(const fs::path& file, std::string run, const base::Clock& clock) {
@@ -103,43 +152,57 @@ Result<Journal> Journal::create(const fs::path& file, std::string run, const bas
 }
 
 Result<Journal> Journal::reopen(const fs::path& file, const base::Clock& clock) {
-  const auto text = TRY(base::read_file(file));
-  auto read = TRY(read_journal(text, file.string()));
-  if (read.events.empty()) {
+  JournalReader reader(file);
+  auto events = TRY(reader.read());
+  if (events.empty()) {
     return Error(ErrorCode::invalid, fmt::format("{}: the journal is empty", file.string()));
   }
-  if (read.bytes < text.size()) {
-    std::error_code failure;
-    fs::resize_file(file, read.bytes, failure);
-    if (failure) {
-      return Error(
-          ErrorCode::io,
-          fmt::format(
-              "{}: cannot remove the truncated last line: {}", file.string(), failure.message()));
-    }
+  // Truncation also frees the reserved space, so a complete journal is left alone.
+  std::error_code failure;
+  if (const auto bytes = reader.position().bytes; bytes < fs::file_size(file, failure))
+    fs::resize_file(file, bytes, failure);
+  if (failure) {
+    return Error(
+        ErrorCode::io,
+        fmt::format(
+            "{}: cannot remove the truncated last line: {}", file.string(), failure.message()));
   }
-  Journal journal(file, TRY(base::AppendFile::open(file)), read.events.front().run, clock);
-  journal.last_hash_ = std::move(read.last_hash);
-  journal.longest_line_ = read.longest_line;
-  journal.events_ = std::move(read.events);
+  Journal journal(file, TRY(base::AppendFile::open(file)), events.front().run, clock);
+  journal.position_ = reader.position();
+  std::erase_if(events, [](const Event& event) { return event.is<ClusterSampled>(); });
+  journal.events_ = std::move(events);
   return journal;
 }
 
 Result<void> Journal::reserve() {
-  return base::reserve_space(path_, kShortLineBytes + kLongLineCount * longest_line_);
+  const std::lock_guard lock(*mutex_);
+  return reserve_for_node(path_, position_);
 }
 
 Result<Event> Journal::append(Event event) {
-  if (event.kind == EventKind::step_waiting) TRY(reserve());
-  event.seq = events_.size() + 1;
-  event.run = run_;
-  event.time = clock_->wall();
-  auto line = journal_line(event, last_hash_);
-  TRY(file_.append(line.text));
-  last_hash_ = std::move(line.hash);
-  longest_line_ = std::max(longest_line_, line.text.size());
+  const std::lock_guard lock(*mutex_);
+  if (event.is<StepWaiting>()) TRY(reserve_for_node(path_, position_));
+  TRY(write(event, base::AppendFile::Sync::yes));
+  takes_samples_ = event.ending() == nullptr;
   events_.push_back(event);
   return event;
+}
+
+bool Journal::append_sample(ClusterSampled sample) {
+  const std::lock_guard lock(*mutex_);
+  Event event{.data = std::move(sample)};
+  return takes_samples_ && reserve_for_node(path_, position_) &&
+         write(event, base::AppendFile::Sync::no);
+}
+
+Result<void> Journal::write(Event& event, base::AppendFile::Sync sync) {
+  event.seq = position_.seq + 1;
+  event.run = run_;
+  event.time = clock_->wall();
+  const auto line = journal_line(event, position_.hash);
+  TRY(file_.append(line + "\n", sync));
+  position_.advance(line);
+  return {};
 }
 
 }  // namespace run

@@ -6,30 +6,59 @@
 #include "base/result.h"
 #include "run/event.h"
 
+#include <cstdint>
 #include <filesystem>
-#include <functional>
+#include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
-// Write-ahead log of a run: an append-only file with one JSON event per line. Every line contains
-// the hash of the previous line (`prev_hash`) and its own (`hash`): the first 16 hex digits of a SHA-256
-// over the line without its `hash`.
+// Write-ahead log of a run: an append-only file with one event per line (event.h). Every line also
+// contains the hash of the previous line (`prev_hash`) and its own (`hash`), which is the first 16
+// hex digits of a SHA-256 over the line without its `hash`.
 //
-//   {"seq":2,"time":"2026-11-23T07:15:30Z","run":"20261123-071530-demo-5c0f1e","event":"step_started",
-//    "step":"A/lame-duck","node":"A","text":"","data":null,"prev_hash":"9f86d081884c7d65","hash":"60303ae22b998861"}
+// append() returns after the line is on disk, so every later effect has a durable intent. Samples
+// of the cluster are not synced, because nothing depends on them.
 //
-// Guarantees: append() returns after the line is synced to disk, so every later effect has a
-// durable intent. A last line without a line feed was truncated by a crash and is dropped. Any
-// other damage makes the whole journal invalid, and the error names the line: a damaged journal
-// must not control a cluster.
+// A crash can truncate the last line, and a power failure can leave holes in the samples at the
+// end. Readers drop such an end. Any other damage makes the whole journal invalid, and the error
+// names the line: a damaged journal must not control a cluster.
 //
 // Errors: io if the disk is full or unavailable (no partial line remains), invalid if the file is
-// damaged. Not thread-safe.
+// damaged.
 namespace run {
 
 namespace fs = std::filesystem;
 
+// The end of the lines that have been read or written so far.
+struct JournalPosition {
+  std::uint64_t seq = 0;  // of the last line
+  std::string hash = {};  // of the last line
+  std::size_t bytes = 0;
+  std::size_t longest_line = 0;
+
+  void advance(std::string_view line);  // without its line feed
+};
+
+// Reads a journal while another thread or process may be writing it. It never delays the writer.
+class JournalReader {
+ public:
+  explicit JournalReader(fs::path file) : file_(std::move(file)) {}
+
+  // Returns the events that were written since the last call.
+  base::Result<std::vector<Event>> read();
+
+  const JournalPosition& position() const { return position_; }
+
+ private:
+  fs::path file_;
+  JournalPosition position_;
+};
+
+base::Result<std::vector<Event>> load_journal(const fs::path& file);
+
+// Writes a journal. Any thread may call append_sample(). All other functions belong to one thread.
 class Journal {
  public:
   // Creates a journal; ErrorCode::refused if the file exists.
@@ -37,55 +66,42 @@ class Journal {
                                       std::string run,
                                       const base::Clock& clock);
 
-  // Opens an existing journal, reads its events and truncates an incomplete last line.
+  // Opens an existing journal, reads its events and removes an incomplete end.
   static base::Result<Journal> reopen(const fs::path& file, const base::Clock& clock);
 
-  // Sets the event's number, time and run, writes it and returns it as written. Refuses `waiting`
-  // events if only the reserved disk space is left.
+  // Sets the event's number, time and run, writes it and returns it as written. Refuses StepWaiting
+  // if only the reserved disk space is left.
   base::Result<Event> append(Event event);
+
+  // Writes the sample if this process is executing the run, which it is from its first event until
+  // one that ends the run. Never uses the reserved disk space. Returns whether it was written.
+  bool append_sample(ClusterSampled sample);
 
   // Reserves the disk space that the events of one node's change need, in case the disk fills up.
   base::Result<void> reserve();
 
-  // Returns the events read from the file and those appended since.
+  // Returns the events read from the file and those appended since, without the samples.
   const std::vector<Event>& events() const { return events_; }
 
   const std::string& run() const { return run_; }
 
-  fs::path directory() const { return path_.parent_path(); }
+  const fs::path& path() const { return path_; }
 
  private:
   Journal(fs::path path, base::AppendFile file, std::string run, const base::Clock& clock)
-      : path_(std::move(path)), file_(std::move(file)), run_(std::move(run)), clock_(&clock) {}
+      : path_(std::move(path)), run_(std::move(run)), clock_(&clock), file_(std::move(file)) {}
+
+  base::Result<void> write(Event& event, base::AppendFile::Sync sync);
 
   fs::path path_;
-  base::AppendFile file_;
   std::string run_;
   const base::Clock* clock_;
-  std::string last_hash_;
-  std::size_t longest_line_ = 0;
   std::vector<Event> events_;
+  // Guards the members below it.
+  std::unique_ptr<std::mutex> mutex_ = std::make_unique<std::mutex>();
+  base::AppendFile file_;
+  JournalPosition position_;
+  bool takes_samples_ = false;
 };
-
-// Parsed journal: its events and the number of bytes that they occupy.
-struct JournalText {
-  std::vector<Event> events;
-  std::string last_hash;
-  std::size_t longest_line = 0;
-  std::size_t bytes = 0;  // less than the size of the text if its last line is incomplete
-};
-
-// Parses a journal. Pure. `name` is the file name for errors: "journal.jsonl:7: the line was
-// changed".
-base::Result<JournalText> read_journal(std::string_view text, const std::string& name);
-base::Result<std::vector<Event>> load_journal(const fs::path& file);
-
-// A serialized event, including the line feed.
-struct JournalLine {
-  std::string text;
-  std::string hash;
-};
-
-JournalLine journal_line(const Event& event, const std::string& prev);
 
 }  // namespace run

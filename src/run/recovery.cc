@@ -15,17 +15,17 @@ using playbook::Step;
 
 constexpr int kLastLogLines = 200;  // more than a server logs at startup
 
-Result<bool> Recovery::recover(const std::string& node, const std::string& cause) {
+Result<StepOutcome> Recovery::recover(const std::string& node, const std::string& cause) {
   return recover(node, rollback_steps(run_.state(), node), cause);
 }
 
-Result<bool> Recovery::recover(const std::string& node,
-                               const std::vector<Step>& steps,
-                               const std::string& cause) {
-  TRY(run_.recorder.record({.kind = EventKind::recovery_started, .node = node, .text = cause}));
-  Event finished{.kind = EventKind::recovery_finished, .node = node};
-  bool succeeded = !steps.empty();
-  if (!succeeded) finished.text = "the playbook has no recovery steps for this node";
+Result<StepOutcome> Recovery::recover(const std::string& node,
+                                      const std::vector<Step>& steps,
+                                      const std::string& cause) {
+  TRY(run_.recorder.record({.node = node, .text = cause, .data = RecoveryStarted{}}));
+  StepOutcome outcome;
+  if (steps.empty())
+    outcome = {StepOutcome::End::failed, "the playbook has no recovery steps for this node"};
   const auto necessary = necessary_steps(node, steps);
   auto next = necessary.begin();
   if (is_recovered(node)) {
@@ -35,22 +35,20 @@ Result<bool> Recovery::recover(const std::string& node,
     next = last_stop.base();
   } else if (const auto reason = blocker(node); !reason.empty()) {
     // A server with the new release, or a stopped one, is better than data loss.
-    succeeded = false;
-    finished.text = fmt::format("{} was not recovered: {}", node, reason);
+    outcome = {StepOutcome::End::failed, fmt::format("{} was not recovered: {}", node, reason)};
   }
-  for (; succeeded && next != necessary.end(); ++next) {
+  for (; outcome.succeeded() && next != necessary.end(); ++next) {
     if (run_.state().done.contains(next->id)) continue;
-    const auto done = run_.steps.execute(*next, run_.options.immediate);
-    if (done) continue;
-    succeeded = false;
-    finished.text = fmt::format("{}: {}", next->id, done.error().what);
-    if (done.error().code != base::ErrorCode::canceled)
-      finished.text += start_installed_release(node, steps);
+    outcome = run_.steps.execute(*next, run_.options.immediate);
+    if (outcome.succeeded()) continue;
+    const auto restart = outcome.canceled() ? "" : start_installed_release(node, steps);
+    outcome.error = fmt::format("{}: {}{}", next->id, outcome.error, restart);
+    outcome.changed_nothing = outcome.changed_nothing && restart.empty();
   }
-  finished.data =
-      base::Json::object({{"recovered", succeeded}, {"member", run_.context.plan.is_member(node)}});
-  TRY(run_.recorder.record(std::move(finished)));
-  return succeeded;
+  const RecoveryFinished finished{.recovered = outcome.succeeded(),
+                                  .member = run_.context.plan.is_member(node)};
+  TRY(run_.recorder.record({.node = node, .text = outcome.error, .data = finished}));
+  return outcome;
 }
 
 // Without monitoring data, a running server that this run did not stop counts as the original one.
@@ -152,8 +150,8 @@ std::string Recovery::start_installed_release(const std::string& node,
   auto step = *start;
   step.gate.reset();
   const auto started = run_.steps.execute(step, run_.options.immediate);
-  return started ? "; the server was started with the installed release"
-                 : fmt::format("; {} is stopped: {}", node, started.error().what);
+  return started.succeeded() ? "; the server was started with the installed release"
+                             : fmt::format("; {} is stopped: {}", node, started.error);
 }
 
 }  // namespace run

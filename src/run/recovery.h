@@ -15,11 +15,11 @@ class Recovery {
   explicit Recovery(Execution& run) : run_(run) {}
 
   // Executes the steps that undo the node's changes (rollback_steps()), or `steps`, as far as they
-  // are still necessary. Returns whether all of them succeeded. `cause` is recorded.
-  base::Result<bool> recover(const std::string& node, const std::string& cause);
-  base::Result<bool> recover(const std::string& node,
-                             const std::vector<playbook::Step>& steps,
-                             const std::string& cause);
+  // are still necessary. The outcome is that of the first step that does not succeed. `cause` is recorded.
+  base::Result<StepOutcome> recover(const std::string& node, const std::string& cause);
+  base::Result<StepOutcome> recover(const std::string& node,
+                                    const std::vector<playbook::Step>& steps,
+                                    const std::string& cause);
 
   // Returns whether the node already runs its previous release, in a process started after the
   // change: by natsctl before it was killed, or by a supervisor. Such a server is not stopped

@@ -36,18 +36,17 @@ base::Result<bool> skip_to_start(Execution& run, const std::string& node) {
     if (type.starts_member()) break;
     if (run.state().done.contains(step.id)) continue;
     skipped_change = skipped_change || type.changes();
-    TRY(run.recorder.record({.kind = EventKind::step_started,
-                             .step = step.id,
+    TRY(run.recorder.record({.step = step.id,
                              .node = node,
                              .text = playbook::to_line(step),
-                             .data = base::Json::object({{"changes", type.changes()}})}));
+                             .data = StepStarted{type.changes()}}));
     TRY(run.recorder.record(
-        {.kind = EventKind::step_finished,
-         .step = step.id,
+        {.step = step.id,
          .node = node,
          .text = fmt::format("not required: {} was restarted outside this run and already runs {}",
                              node,
-                             run.context.plan.release.version)}));
+                             run.context.plan.release.version),
+         .data = StepFinished{}}));
   }
   return skipped_change;
 }

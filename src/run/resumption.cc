@@ -14,9 +14,10 @@ Result<EarlyOutcome> Resumption::prepare() {
   const auto& state = run_.state();
   const bool was_killed = state.phase == Phase::running;
   const bool was_failing = was_killed && state.failed;
-  TRY(run_.recorder.record({.kind = EventKind::run_resumed}));
-  if (auto early = TRY(rollback_.stop_on_drift())) return early;
-  if (state.request) return EarlyOutcome(TRY(rollback_.execute_request(*state.request)));
+  TRY(run_.recorder.record({.data = RunResumed{}}));
+  TRY(run_.record_acceptances());
+  if (auto early = TRY(incidents_.stop_on_drift())) return early;
+  if (state.request) return EarlyOutcome(TRY(incidents_.execute_request(*state.request)));
   if (state.recovering || was_failing) return EarlyOutcome(TRY(complete_recovery()));
   if (auto early = TRY(restart_node_upgrade())) return early;
   if (!was_killed) TRY(lower_client_baseline());
@@ -25,16 +26,16 @@ Result<EarlyOutcome> Resumption::prepare() {
 
 Result<Outcome> Resumption::complete_recovery() {
   if (auto leased = recovery_.take_leases(); !leased)
-    return Outcome{.exit_code = kLocked, .text = leased.error().what};
+    return Outcome::paused(run_.missing_lease_reason(), leased.error().what);
   const auto& state = run_.state();
-  const auto reason = state.reason;
+  const auto cause = state.message;
   const auto* step = state.failed ? state.find(*state.failed) : nullptr;
   const auto node = state.recovering.value_or(step != nullptr ? step->node : "");
   const bool keeps_release = !state.recovering && step != nullptr && is_final_check(state, *step);
   if (!node.empty() && !keeps_release && state.has_started(node) &&
-      !TRY(recovery_.recover(node, reason)))
-    return Outcome{.exit_code = kManualIntervention, .text = reason};
-  return rollback_.pause_or_roll_back(reason);
+      !TRY(recovery_.recover(node, cause)).succeeded())
+    return Outcome::paused(Reason::recovery_failed, cause);
+  return incidents_.pause_or_roll_back(cause);
 }
 
 // Restarts the upgrade of the node in progress with its drain if its server was stopped but runs
@@ -45,14 +46,14 @@ Result<EarlyOutcome> Resumption::restart_node_upgrade() {
   if (node.empty() || !was_stopped(run_.state(), node) || !recovery_.is_recovered(node))
     return EarlyOutcome();
   if (auto leased = run_.take_leases(); !leased)
-    return EarlyOutcome({.exit_code = kLocked, .text = leased.error().what});
-  const auto reason = node + " runs its previous release again; restarting its upgrade";
+    return EarlyOutcome(Outcome::paused(run_.missing_lease_reason(), leased.error().what));
+  const auto cause = node + " runs its previous release again; restarting its upgrade";
   const auto next = run_.state().remaining_steps().front()->id;
-  TRY(run_.recorder.record({.kind = EventKind::step_waiting, .step = next, .text = reason}));
+  TRY(run_.recorder.record({.step = next, .text = cause, .data = StepWaiting{}}));
   auto steps = rollback_steps(run_.state(), node);
   std::erase_if(steps, [](const Step& step) { return step.type().starts_member(); });
-  if (TRY(recovery_.recover(node, steps, reason))) return EarlyOutcome();
-  return EarlyOutcome({.exit_code = kManualIntervention, .text = reason});
+  if (TRY(recovery_.recover(node, steps, cause)).succeeded()) return EarlyOutcome();
+  return EarlyOutcome(Outcome::paused(Reason::recovery_failed, cause));
 }
 
 // Restarts nodes that this run had started and that stopped while no natsctl process was running.
@@ -64,7 +65,7 @@ Result<EarlyOutcome> Resumption::restart_stopped_nodes() {
     if (sample != nullptr && sample->varz) continue;
     const auto applied = run_.steps.probe(step, run_.repeat_stop_token());
     if (!applied || *applied != actions::ActionStatus::no) continue;
-    if (auto early = TRY(rollback_.repeat(step))) return early;
+    if (auto early = TRY(incidents_.repeat(step))) return early;
   }
   return EarlyOutcome();
 }
@@ -78,9 +79,8 @@ Result<void> Resumption::lower_client_baseline() {
   const auto now = cluster::node_baseline(node, run_.context.poller.poll_now());
   const auto lowered = limit_to_current(recorded->second, now);
   if (lowered == recorded->second) return {};
-  return run_.recorder.record({.kind = EventKind::baseline_recorded,
-                               .node = node,
-                               .data = to_json(cluster::Baseline{{node, lowered}})});
+  return run_.recorder.record(
+      {.node = node, .data = BaselineRecorded{cluster::Baseline{{node, lowered}}}});
 }
 
 }  // namespace run

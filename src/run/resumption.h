@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "run/rollback.h"
+#include "run/incident_handler.h"
 
 namespace run {
 
@@ -9,8 +9,8 @@ namespace run {
 // progress, and restores effects of completed steps that are gone.
 class Resumption {
  public:
-  Resumption(Execution& run, Recovery& recovery, Rollback& rollback)
-      : run_(run), recovery_(recovery), rollback_(rollback) {}
+  Resumption(Execution& run, Recovery& recovery, IncidentHandler& incidents)
+      : run_(run), recovery_(recovery), incidents_(incidents) {}
 
   // Returns nothing if the remaining steps can be executed.
   base::Result<EarlyOutcome> prepare();
@@ -23,7 +23,7 @@ class Resumption {
 
   Execution& run_;
   Recovery& recovery_;
-  Rollback& rollback_;
+  IncidentHandler& incidents_;
 };
 
 }  // namespace run

@@ -2,9 +2,6 @@
 #include "run/run_state.h"
 
 #include "playbook/reorder_nodes.h"
-#include "probe/message_ledger.h"
-#include "run/baseline.h"
-#include "run/control_request.h"
 
 #include <algorithm>
 
@@ -14,76 +11,140 @@ namespace {
 
 using playbook::Step;
 
-void start(RunState& state, const Event& event) {
-  state.run = event.run;
-  state.cluster = event.data["cluster"].text();
-  state.playbook = event.data["playbook"].text();
-  state.release = event.data["release"].text();
-  state.verified = event.data["verified"].text("all steps completed");
-  state.command = event.data["command"].text();
-  state.plan_file = event.data["plan_file"].text();
-  state.started = event.time;
-  if (auto steps = playbook::steps_from_json(event.data["steps"])) state.steps = *std::move(steps);
-}
+// Applies the data of one event to the state.
+struct Transition {
+  RunState& state;
+  const Event& event;
 
-void finish_step(RunState& state, const std::string& id) {
-  state.done.insert(id);
-  state.current.reset();
-  if (state.failed == id) state.failed.reset();
-  const auto* step = state.find(id);
-  if (step != nullptr && step->type().removes_temp_node()) state.temp_node_present = false;
-  if (step == nullptr || step->type().effect != playbook::Effect::adds_replicas) return;
-  // A rollback adds the replicas once more.
-  if (const auto* restore = state.find(playbook::Effect::restores_replicas)) {
-    state.done.erase(restore->id);
-    state.touched.erase(restore->id);
+  void operator()(const RunStarted& started) const {
+    state.run = event.run;
+    state.cluster = started.cluster;
+    state.playbook = started.playbook;
+    state.release = started.release;
+    state.verified = started.verified;
+    state.command = started.command;
+    state.plan_file = started.plan_file;
+    state.steps = started.steps;
+    state.started = event.time;
   }
-}
 
-// After a successful recovery, the node's steps are pending again.
-void recover_node(RunState& state, const Event& event) {
-  state.recovering.reset();
-  state.current.reset();
-  if (!event.data["recovered"].boolean()) return;
-  if (event.data["member"].boolean()) state.has_recovered_node = true;
-  for (const auto& step : state.steps.list) {
-    if (step.node != event.node) continue;
-    state.done.erase(step.id);
-    state.touched.erase(step.id);
-    if (step.type().adds_temp_node()) state.temp_node_present = false;
+  void operator()(const FindingsRecorded& recorded) const {
+    findings::append(state.findings, recorded.findings);
   }
-}
 
-// Continues an interrupted recovery of the same node with the remaining steps; otherwise starts a
-// new one.
-void start_recovery(RunState& state, const Event& event) {
-  if (state.recovering != event.node)
-    std::erase_if(state.done, [&](const auto& id) { return state.find(id) == nullptr; });
-  state.recovering = event.node;
-}
-
-void stop(RunState& state, const Event& event, Phase phase) {
-  state.phase = phase;
-  state.reason = event.text;
-  const auto exit_code = static_cast<int>(event.data["exit_code"].integer());
-  state.exit_code = exit_code;
-  state.newly_lost_messages = 0;  // the final ledger includes them
-  if (exit_code == kPaused || exit_code == kMessagesLost || phase == Phase::interrupted)
-    state.lost_messages += probe::ProbeResult::from_json(event.data["traffic"]).handover.lost;
-}
-
-void resume(RunState& state) {
-  if (!state.failed) state.lost_messages += state.newly_lost_messages;
-  state.newly_lost_messages = 0;
-  // If natsctl was killed, the failure is not handled yet. After a pause, the operator has handled
-  // it.
-  if (state.phase != Phase::running) {
-    state.failed.reset();
-    state.has_recovered_node = false;
+  void operator()(const RisksAccepted& accepted) const {
+    for (const auto& entry : accepted.entries)
+      state.accepted.add(entry);
   }
-  state.phase = Phase::running;
-  state.exit_code.reset();
-}
+
+  void operator()(const BaselineRecorded& recorded) const {
+    for (const auto& [node, before] : recorded.baseline)
+      state.before[node] = before;
+  }
+
+  void operator()(const ClusterSampled&) const {}
+
+  void operator()(const OrderChanged& changed) const {
+    state.steps.list = playbook::apply_node_order(state.steps.list, changed.order);
+  }
+
+  void operator()(const ReplicasRecorded& recorded) const { state.scaled = recorded.scaled; }
+
+  void operator()(const LossRecorded& loss) const { state.newly_lost_messages = loss.lost; }
+
+  void operator()(const StepStarted& started) const {
+    state.current = event.step;
+    if (started.changes) state.touched.insert(event.step);
+    const auto* step = state.find(event.step);
+    if (step != nullptr && step->type().adds_temp_node()) state.temp_node_present = true;
+  }
+
+  void operator()(const StepSkipped&) const {}
+
+  void operator()(const StepWaiting&) const {}
+
+  void operator()(const StepFinished& finished) const {
+    state.done.insert(event.step);
+    state.current.reset();
+    if (state.failed == event.step) state.failed.reset();
+    if (finished.verdict && !finished.verdict->passed()) ++state.failed_drills;
+    const auto* step = state.find(event.step);
+    if (step != nullptr && step->type().removes_temp_node()) state.temp_node_present = false;
+    if (step == nullptr || step->type().effect != playbook::Effect::adds_replicas) return;
+    // A rollback adds the replicas once more.
+    if (const auto* restore = state.find(playbook::Effect::restores_replicas)) {
+      state.done.erase(restore->id);
+      state.touched.erase(restore->id);
+    }
+  }
+
+  void operator()(const StepFailed& failed) const {
+    state.failed = event.step;
+    state.current.reset();
+    if (failed.changed_nothing) state.touched.erase(event.step);
+    state.message = event.text;
+  }
+
+  // Continues an interrupted recovery of the same node with the remaining steps; otherwise starts a
+  // new one.
+  void operator()(const RecoveryStarted&) const {
+    if (state.recovering != event.node)
+      std::erase_if(state.done, [&](const auto& id) { return state.find(id) == nullptr; });
+    state.recovering = event.node;
+  }
+
+  // After a successful recovery, the node's steps are pending again.
+  void operator()(const RecoveryFinished& finished) const {
+    state.recovering.reset();
+    state.current.reset();
+    if (!finished.recovered) return;
+    if (finished.member) state.has_recovered_node = true;
+    for (const auto& step : state.steps.list) {
+      if (step.node != event.node) continue;
+      state.done.erase(step.id);
+      state.touched.erase(step.id);
+      if (step.type().adds_temp_node()) state.temp_node_present = false;
+    }
+  }
+
+  void operator()(const RequestReceived& received) const {
+    state.request = received.request;
+    state.request_is_from_elsewhere = received.from_elsewhere;
+    state.phase = Phase::running;
+    state.reason.reset();
+    state.failed.reset();  // handled by the operator's request
+  }
+
+  void operator()(const RunPaused& paused) const { stop(Phase::paused, paused.ending); }
+
+  void operator()(const RunResumed&) const {
+    if (!state.failed) state.lost_messages += state.newly_lost_messages;
+    state.newly_lost_messages = 0;
+    // If natsctl was killed, the failure is not handled yet. After a pause, the operator has handled
+    // it.
+    if (state.phase != Phase::running) {
+      state.failed.reset();
+      state.has_recovered_node = false;
+    }
+    state.phase = Phase::running;
+    state.reason.reset();
+  }
+
+  void operator()(const RunFinished& finished) const {
+    state.request.reset();
+    stop(Phase::finished, finished.ending);
+  }
+
+  void stop(Phase phase, const Ending& ending) const {
+    state.phase = phase;
+    state.reason = ending.reason;
+    state.message = event.text;
+    state.newly_lost_messages = 0;  // the final ledger includes them
+    const bool counts =
+        exit_code_of(ending.reason) == kPaused || ending.reason == Reason::messages_lost;
+    if (counts && ending.traffic) state.lost_messages += ending.traffic->handover.lost;
+  }
+};
 
 }  // namespace
 
@@ -142,69 +203,7 @@ std::string RunState::node_in_progress() const {
 
 void apply(RunState& state, const Event& event) {
   state.ended = event.time;
-  switch (event.kind) {
-    case EventKind::run_started:
-      start(state, event);
-      break;
-    case EventKind::baseline_recorded:
-      for (auto& [node, before] : baseline_from_json(event.data))
-        state.before[node] = before;
-      break;
-    case EventKind::order_changed:
-      state.steps.list = playbook::apply_node_order(state.steps.list, event.data["order"].texts());
-      break;
-    case EventKind::replicas_recorded:
-      state.scaled = actions::scaled_groups_from_json(event.data);
-      break;
-    case EventKind::loss_recorded:
-      state.newly_lost_messages = event.data["lost"].integer();
-      break;
-    case EventKind::step_started: {
-      state.current = event.step;
-      if (event.data["changes"].boolean()) state.touched.insert(event.step);
-      const auto* step = state.find(event.step);
-      if (step != nullptr && step->type().adds_temp_node()) state.temp_node_present = true;
-      break;
-    }
-    case EventKind::step_skipped:
-    case EventKind::step_waiting:
-      break;
-    case EventKind::step_finished:
-      finish_step(state, event.step);
-      if (event.data["result"].text("ok") != "ok") ++state.failed_drills;
-      break;
-    case EventKind::step_failed:
-      state.failed = event.step;
-      state.current.reset();
-      if (event.data["changed_nothing"].boolean()) state.touched.erase(event.step);
-      state.reason = event.text;
-      break;
-    case EventKind::recovery_started:
-      start_recovery(state, event);
-      break;
-    case EventKind::recovery_finished:
-      recover_node(state, event);
-      break;
-    case EventKind::run_paused:
-      stop(state, event, Phase::paused);
-      break;
-    case EventKind::run_interrupted:
-      stop(state, event, Phase::interrupted);
-      break;
-    case EventKind::run_resumed:
-      resume(state);
-      break;
-    case EventKind::request_received:
-      state.request = parse_control_request(event.data["request"].text());
-      state.phase = Phase::running;
-      state.exit_code.reset();
-      state.failed.reset();  // handled by the operator's request
-      break;
-    case EventKind::run_finished:
-      state.request.reset();
-      stop(state, event, Phase::finished);
-      break;
-  }
+  std::visit(Transition{state, event}, event.data);
 }
 
 RunState fold(const std::vector<Event>& events) {

@@ -3,6 +3,7 @@
 
 #include "actions/scaled_group.h"
 #include "cluster/sample.h"
+#include "findings/acceptances.h"
 #include "playbook/step.h"
 #include "run/event.h"
 #include "run/exit_code.h"
@@ -16,10 +17,7 @@
 // other state is stored.
 namespace run {
 
-enum class Phase { running, paused, interrupted, finished };
-
-// Requests of the operator to a started run.
-enum class ControlRequest { pause, abort, rollback };
+enum class Phase { running, paused, finished };
 
 struct RunState {
   std::string run;
@@ -32,19 +30,22 @@ struct RunState {
   playbook::Steps steps;
   cluster::Baseline before;
   Phase phase = Phase::running;
-  std::optional<int> exit_code;  // of the last regular exit; nullopt: running or killed
-  std::string reason;            // the latest reason for `phase`
+  std::optional<Reason> reason;  // why natsctl last stopped; nothing: it is running, or was killed
+  std::string message;           // of that stop, or of a later failure
+  findings::Findings findings;   // of the checks before the run
+  findings::Acceptances accepted;
 
   std::set<std::string> done;          // step IDs, of the list and of the current recovery
   std::optional<std::string> current;  // started, neither finished nor failed
   std::optional<std::string> failed;   // the last failed step, unless it has succeeded since
   std::set<std::string> touched;  // changing steps with an intent, done or not, except those undone
-  std::optional<std::string> recovering;  // the node being recovered
-  bool has_recovered_node = false;        // since the run was started or resumed
-  std::optional<ControlRequest> request;  // pending abort or rollback
-  bool temp_node_present = false;         // also while it is being added or removed
-  actions::ScaledGroups scaled;           // streams and consumers that are to be restored
-  std::size_t failed_drills = 0;          // steps whose `result` is not "ok"
+  std::optional<std::string> recovering;   // the node being recovered
+  bool has_recovered_node = false;         // since the run was started or resumed
+  std::optional<ControlRequest> request;   // pending abort or rollback
+  bool request_is_from_elsewhere = false;  // see RequestReceived
+  bool temp_node_present = false;          // also while it is being added or removed
+  actions::ScaledGroups scaled;            // streams and consumers that are to be restored
+  std::size_t failed_drills = 0;           // applications that did not pass
   // Probe messages that handover subscribers lost before earlier pauses and kills. Excludes periods
   // that ended with a failure: a failed server takes the messages in flight with it (I12).
   std::int64_t lost_messages = 0;
@@ -52,6 +53,9 @@ struct RunState {
 
   base::WallTime started;
   base::WallTime ended;  // time of the last event
+
+  // Returns whether all steps are done and verified. That is not so after an abort or a rollback.
+  bool succeeded() const { return reason == Reason::succeeded; }
 
   const playbook::Step* find(const std::string& step) const;
   const playbook::Step* find(playbook::Effect effect) const;   // the first such step

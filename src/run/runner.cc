@@ -11,7 +11,6 @@
 #include "platform/platform.h"
 #include "playbook/playbook.h"
 #include "playbook/reorder_nodes.h"
-#include "run/baseline.h"
 #include "run/recreated_nodes.h"
 
 #include <algorithm>
@@ -26,19 +25,20 @@ using playbook::Step;
 // The command whose result applies to the whole cluster.
 constexpr std::string_view kUpgrade = "upgrade";
 
-Result<Outcome> Runner::begin(Event started) {
-  started.kind = EventKind::run_started;
-  TRY(run_.recorder.record(std::move(started)));
+Result<Outcome> Runner::begin(RunStarted started, findings::Findings found) {
+  TRY(run_.recorder.record({.data = std::move(started)}));
+  if (!found.empty()) TRY(run_.recorder.record({.data = FindingsRecorded{std::move(found)}}));
+  TRY(run_.record_acceptances());
   return end(TRY(execute_steps()));
 }
 
 Result<Outcome> Runner::resume() {
-  auto early = TRY(Resumption(run_, recovery_, rollback_).prepare());
+  auto early = TRY(Resumption(run_, recovery_, incidents_).prepare());
   return end(early ? *std::move(early) : TRY(execute_steps()));
 }
 
 Result<Outcome> Runner::handle_request(ControlRequest request) {
-  return end(TRY(rollback_.handle_request(request)));
+  return end(TRY(incidents_.handle_request({.request = request})));
 }
 
 Result<Outcome> Runner::execute_steps() {
@@ -56,13 +56,14 @@ Result<Outcome> Runner::execute_steps() {
     if (auto early = TRY(stop_if_requested())) return *std::move(early);
     if (run_.context.plan.is_member(step.node) && !state().has_started(step.node)) {
       if (TRY(skip_to_start(run_, step.node))) continue;
-      if (auto early = TRY(rollback_.stop_on_drift())) return *std::move(early);
-      if (auto early = TRY(rollback_.restore_temp_node(false))) return *std::move(early);
+      if (auto early = TRY(incidents_.stop_on_drift())) return *std::move(early);
+      if (auto early = TRY(incidents_.restore_temp_node(false))) return *std::move(early);
     } else if (step.type().changes_replicas() || step.type().reads_streams()) {
-      if (auto early = TRY(rollback_.restore_temp_node(false))) return *std::move(early);
+      if (auto early = TRY(incidents_.restore_temp_node(false))) return *std::move(early);
     }
-    if (auto leased = renew_lease(step); !leased) return rollback_.lease_outcome(leased.error());
-    if (auto done = execute(step); !done) return rollback_.handle_failure(step, done.error());
+    if (auto leased = renew_lease(step); !leased) return incidents_.lease_outcome(leased.error());
+    if (const auto outcome = execute(step); !outcome.succeeded())
+      return incidents_.handle_failure(step, outcome);
     executed_.insert(step.id);
     TRY(record_lost_messages());
   }
@@ -85,9 +86,7 @@ Result<bool> Runner::update_node_order(const Step& next) {
       run_.context.plan, started.contains(next.node) ? servers.latest() : servers.poll_now());
   const auto order = playbook::reorder_remaining(state().steps, started, view);
   if (!order) return false;
-  TRY(run_.recorder.record({.kind = EventKind::order_changed,
-                            .text = order->reason,
-                            .data = base::Json::object({{"order", base::Json(order->nodes)}})}));
+  TRY(run_.recorder.record({.text = order->reason, .data = OrderChanged{order->nodes}}));
   return true;
 }
 
@@ -95,15 +94,15 @@ Result<bool> Runner::update_node_order(const Step& next) {
 Result<EarlyOutcome> Runner::stop_if_requested() {
   const auto& options = run_.options;
   if (!state().node_in_progress().empty()) {
-    if (options.immediate.stop_requested()) return EarlyOutcome(TRY(rollback_.interrupt()));
+    if (options.immediate.stop_requested()) return EarlyOutcome(TRY(incidents_.interrupt()));
     return EarlyOutcome();
   }
   if (const auto loss = options.loss ? options.loss(Count::so_far) : std::nullopt)
-    return EarlyOutcome({.exit_code = kMessagesLost, .text = *loss});
+    return EarlyOutcome(Outcome::paused(Reason::messages_lost, *loss));
   const bool is_late = options.deadline && run_.context.clock.now() >= *options.deadline;
   if (is_late || options.graceful.stop_requested() ||
       (options.pending_request && options.pending_request()))
-    return EarlyOutcome(TRY(rollback_.interrupt()));
+    return EarlyOutcome(TRY(incidents_.interrupt()));
   return EarlyOutcome();
 }
 
@@ -120,7 +119,16 @@ Result<void> Runner::renew_lease(const Step& step) {
   return continues ? Result<void>() : leased;
 }
 
-Result<void> Runner::execute(const Step& step) {
+StepOutcome Runner::execute(const Step& step) {
+  if (const auto prepared = prepare(step); !prepared) return StepOutcome::of(prepared.error());
+  // A node in progress is completed before a graceful stop takes effect; elsewhere the run stops at
+  // the first request.
+  const bool completes_node = (step.type().changes() && run_.context.plan.is_member(step.node)) ||
+                              !state().node_in_progress().empty();
+  return run_.steps.execute(step, completes_node ? run_.options.immediate : run_.options.graceful);
+}
+
+Result<void> Runner::prepare(const Step& step) {
   const bool changes = step.type().changes();
   const bool is_member = run_.context.plan.is_member(step.node);
   if (changes && is_member && !state().has_started(step.node)) TRY(prepare_change(step));
@@ -128,10 +136,7 @@ Result<void> Runner::execute(const Step& step) {
   if (is_member && step.type().stops_server() && !state().has_started_to_stop(step.node) &&
       state().has_started(step.node, playbook::Effect::runs_command))
     TRY(check_config(step.node));
-  // A node in progress is completed before a graceful stop takes effect; elsewhere the run stops at
-  // the first request.
-  const bool completes_node = (changes && is_member) || !state().node_in_progress().empty();
-  return run_.steps.execute(step, completes_node ? run_.options.immediate : run_.options.graceful);
+  return {};
 }
 
 // Before a node's first change, all other nodes are healthy (I1).
@@ -188,14 +193,13 @@ Result<EarlyOutcome> Runner::repeat_verification() {
     return step.action == playbook::kVerify;
   });
   if (verify == list.rend() || executed_.contains(verify->id)) return EarlyOutcome();
-  return rollback_.repeat(Step(*verify));
+  return incidents_.repeat(Step(*verify));
 }
 
 Result<void> Runner::record_lost_messages() {
   const auto lost = run_.options.count_lost_messages ? run_.options.count_lost_messages() : 0;
   if (lost == state().newly_lost_messages) return {};
-  return run_.recorder.record(
-      {.kind = EventKind::loss_recorded, .data = base::Json::object({{"lost", lost}})});
+  return run_.recorder.record({.data = LossRecorded{lost}});
 }
 
 // Each process has its own traffic probe, but a resume does not bring messages back (I12).
@@ -228,35 +232,33 @@ Result<Outcome> Runner::final_outcome() {
   if (auto early = TRY(repeat_verification())) return *std::move(early);
   const auto& options = run_.options;
   if (const auto loss = find_lost_messages())
-    return Outcome{EventKind::run_finished, kMessagesLost, *loss};
+    return Outcome::finished(Reason::messages_lost, *loss);
   if (state().failed_drills > 0) {
-    return Outcome{EventKind::run_finished,
-                   kFailed,
-                   base::count_of(state().failed_drills, "application") +
-                       " did not pass the drill" + run_.remove_temp_node_files()};
+    return Outcome::finished(Reason::drill_failed,
+                             base::count_of(state().failed_drills, "application") +
+                                 " did not pass the drill" + run_.remove_temp_node_files());
   }
   if (options.find_outdated_servers && state().command == kUpgrade) {
     if (auto servers = options.find_outdated_servers(); !servers.empty())
-      return Outcome{.exit_code = kFailed, .text = std::move(servers)};
+      return Outcome::paused(Reason::outdated_servers, std::move(servers));
     const auto rule = checks::find_late_incompatibility(
         run_.context.plan, state().steps, run_.context.poller.poll_now(), state().before);
     if (!rule.empty()) {
-      return Outcome{EventKind::run_finished,
-                     kFailed,
-                     fmt::format("{}, but a known incompatibility began to apply during the run: "
-                                 "{}{}",
-                                 state().verified,
-                                 rule,
-                                 run_.remove_temp_node_files())};
+      return Outcome::finished(
+          Reason::streams_unverified,
+          fmt::format("{}, but a known incompatibility began to apply during the run: "
+                      "{}{}",
+                      state().verified,
+                      rule,
+                      run_.remove_temp_node_files()));
     }
   }
   const auto missing = actions::describe_missing_clients(
       run_.context.plan, run_.context.poller, run_.recorder.directory());
   const auto result =
       state().verified + (missing.empty() ? "" : ", but " + missing) + describe_running_temp_node();
-  return Outcome{EventKind::run_finished,
-                 missing.empty() ? kSuccess : kClientsMissing,
-                 result + run_.remove_temp_node_files()};
+  return Outcome::finished(missing.empty() ? Reason::succeeded : Reason::clients_missing,
+                           result + run_.remove_temp_node_files());
 }
 
 // Records the outcome, with the traffic ledger and the final state of JetStream.
@@ -265,23 +267,20 @@ Result<Outcome> Runner::end(Outcome outcome) {
     outcome.text += fmt::format(
         "; streams or consumers still have additional replicas{}; to remove them manually, when "
         "all servers are healthy and run the same release: {}",
-        outcome.kind == EventKind::run_finished ? "" : " until the run ends",
+        outcome.is_final ? "" : " until the run ends",
         actions::restore_commands(state().scaled));
   }
-  Event event{.kind = outcome.kind,
-              .text = outcome.text,
-              .data = base::Json::object({{"exit_code", outcome.exit_code}})};
-  if (run_.options.traffic) event.data.set("traffic", run_.options.traffic());
+  Ending ending{.reason = outcome.reason};
+  if (run_.options.traffic) ending.traffic = run_.options.traffic();
   const auto before = state().before.find(cluster::kWholeCluster);
   if (before != state().before.end() && before->second.jetstream) {
-    cluster::Baseline now;
-    now[cluster::kWholeCluster].jetstream =
+    ending.jetstream[cluster::kWholeCluster].jetstream =
         cluster::make_jetstream_baseline(run_.context.poller.latest());
-    event.data.set("jetstream", to_json(now));
   }
   // Release the leases first: after the final event no process would release them.
   run_.leases.release_all(run_.options.lease_owner_state);
-  if (outcome.is_recorded) TRY(run_.recorder.record(std::move(event)));
+  const auto data = outcome.is_final ? EventData(RunFinished{ending}) : RunPaused{ending};
+  if (outcome.is_recorded) TRY(run_.recorder.record({.text = outcome.text, .data = data}));
   return outcome;
 }
 

@@ -27,15 +27,15 @@ namespace run {
 //   - After kill -9 at any point, resume() with the same journal leads to the same result.
 //
 // Errors are those of the journal: if an event cannot be written, its effect is not executed.
-// Runs in the caller's thread.
+// Runs in the caller's thread. It prints nothing: all outputs read the journal.
 class Runner {
  public:
   // All arguments must outlive the runner.
-  Runner(RunnerContext& context, RunnerOptions options, Journal& journal, Observer& observer)
-      : run_(context, std::move(options), journal, observer) {}
+  Runner(RunnerContext& context, RunnerOptions options, Journal& journal)
+      : run_(context, std::move(options), journal) {}
 
-  // Starts a new run with an empty journal. `started` is its run_started event.
-  base::Result<Outcome> begin(Event started);
+  // Starts a new run with an empty journal. `found`: by the checks before it.
+  base::Result<Outcome> begin(RunStarted started, findings::Findings found = {});
 
   // Resumes a run that was paused, halted, interrupted or killed. Continues a pending abort or
   // rollback.
@@ -51,7 +51,8 @@ class Runner {
   base::Result<EarlyOutcome> stop_if_requested();
   base::Result<bool> update_node_order(const playbook::Step& next);
   base::Result<void> renew_lease(const playbook::Step& step);
-  base::Result<void> execute(const playbook::Step& step);
+  StepOutcome execute(const playbook::Step& step);
+  base::Result<void> prepare(const playbook::Step& step);
   base::Result<void> prepare_change(const playbook::Step& step);
   base::Result<void> check_accepts_clients(const std::string& node) const;
   base::Result<void> check_config(const std::string& node) const;
@@ -64,7 +65,7 @@ class Runner {
 
   Execution run_;
   Recovery recovery_{run_};
-  Rollback rollback_{run_, recovery_};
+  IncidentHandler incidents_{run_, recovery_};
   // Steps executed by this process, whose gates it has observed itself.
   std::set<std::string> executed_;
 };

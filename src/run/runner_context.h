@@ -4,7 +4,6 @@
 #include "actions/action.h"
 #include "gates/gate_waiter.h"
 #include "run/node_leases.h"
-#include "run/observer.h"
 #include "run/run_state.h"
 
 #include <functional>
@@ -50,7 +49,7 @@ struct RunnerOptions {
   std::function<std::int64_t()> count_lost_messages;      // so far, also if the plan tolerates them
   // Describes servers of the cluster that still run an old release after an upgrade; empty: none.
   std::function<std::string()> find_outdated_servers;
-  std::function<base::Json()> traffic;  // current results of the traffic probe
+  std::function<probe::ProbeResult()> traffic;  // current results of the traffic probe
   std::stop_token signal;  // the first signal only, without deadline and control requests
   // Returns the pending control request from another terminal.
   std::function<std::optional<ControlRequest>()> pending_request;

@@ -37,16 +37,16 @@ constexpr const char* kOtherNodesHealthy = "other-nodes-healthy";
 constexpr std::array kQuorumConditions = {
     "meta-quorum-without-node", "raft-quorum-without-node", "offline-accepted", "loss-accepted"};
 
-base::Json to_json(const std::vector<gates::ConditionResult>& results) {
-  auto json = base::Json::array();
+StepWaiting waiting_for(const std::vector<gates::ConditionResult>& results) {
+  StepWaiting waiting;
   for (const auto& result : results) {
-    json.push(base::Json::object({{"condition", result.condition},
-                                  {"node", result.node},
-                                  {"met", result.status == gates::ConditionStatus::met},
-                                  {"actual", result.actual},
-                                  {"expected", result.expected}}));
+    waiting.conditions.push_back({.condition = result.condition,
+                                  .node = result.node,
+                                  .met = result.status == gates::ConditionStatus::met,
+                                  .actual = result.actual,
+                                  .expected = result.expected});
   }
-  return json;
+  return waiting;
 }
 
 // Replaces numbers, as in "4 clients" and "2.5s", but not the digits in names like "n4".
@@ -82,19 +82,20 @@ actions::Context StepRunner::action_context(const playbook::Step& step,
       .run_id = recorder_.run(),
       .temp_node_expected = recorder_.state().temp_node_present,
       .report_progress = [this, &step](const std::string& text) { report_progress(step, text); },
-      .add_note = [this](const std::string& note) { notes_.push_back(note); },
+      .add_note = [this](const std::string& note) { attempt_.notes.push_back(note); },
       .wait_until_dispensable = [this, &step, stop] { return wait_until_dispensable(step, stop); },
       .steps = &recorder_.state().steps,
       .run_directory = recorder_.directory(),
       .scaled = recorder_.state().scaled,
       .record_scaled =
           [this](const actions::ScaledGroups& scaled) {
-            return recorder_.record({.kind = EventKind::replicas_recorded,
-                                     .data = actions::scaled_groups_to_json(scaled)});
+            return recorder_.record({.data = ReplicasRecorded{scaled}});
           }};
 }
 
-void StepRunner::report_progress(const playbook::Step& step, std::string text, base::Json results) {
+void StepRunner::report_progress(const playbook::Step& step,
+                                 std::string text,
+                                 StepWaiting waiting) {
   leases_.keep();
   const auto now = context_.clock.now();
   const bool is_early = last_progress_at_ && now - *last_progress_at_ < kProgressInterval;
@@ -106,11 +107,8 @@ void StepRunner::report_progress(const playbook::Step& step, std::string text, b
   last_progress_at_ = now;
   // Not fatal, because waiting changes nothing. If the disk is full, writing the step's result
   // fails too and stops the run.
-  const auto recorded = recorder_.record({.kind = EventKind::step_waiting,
-                                          .step = step.id,
-                                          .node = step.node,
-                                          .text = std::move(text),
-                                          .data = std::move(results)});
+  const auto recorded = recorder_.record(
+      {.step = step.id, .node = step.node, .text = std::move(text), .data = std::move(waiting)});
   if (!recorded) base::log::warn("{}", recorded.error().what);
 }
 
@@ -125,15 +123,13 @@ Result<void> StepRunner::apply(const playbook::Step& step, const std::stop_token
   const auto* action = TRY(find_action(step));
   auto context = action_context(step, stop);
   if (TRY(action->probe(context)) == actions::ActionStatus::yes) {
-    TRY(recorder_.record({.kind = EventKind::step_skipped,
-                          .step = step.id,
-                          .node = step.node,
-                          .text = "already applied"}));
+    TRY(recorder_.record(
+        {.step = step.id, .node = step.node, .text = "already applied", .data = StepSkipped{}}));
   } else {
     auto applied = action->apply(context);
-    changed_nothing_ = !applied && context.changed_nothing;
+    attempt_.changed_nothing = !applied && context.changed_nothing;
     TRY(applied);
-    result_ = std::move(context.result);
+    attempt_.verdict = std::move(context.verdict);
   }
   if (action->afterwards) action->afterwards(context);
   return {};
@@ -159,6 +155,7 @@ std::function<std::string()> StepRunner::exit_of_started_server(const playbook::
     }
     const auto runs = running ? executor->runs(*running) : Result<bool>(false);
     if (!runs || *runs) return std::string();
+    attempt_.start_failed = true;
     return "the server exited" +
            platform::last_output_of(*executor, running.value_or(base::ProcessId()));
   };
@@ -177,7 +174,7 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
        .stop = stop,
        .on_results =
            [&](const std::vector<gates::ConditionResult>& results) {
-             report_progress(step, describe(step.gate->name, results), to_json(results));
+             report_progress(step, describe(step.gate->name, results), waiting_for(results));
            },
        .find_failure = std::move(find_failure),
        .next = following_gates(step)});
@@ -248,52 +245,57 @@ Result<void> StepRunner::wait_until_dispensable(const playbook::Step& step,
 }
 
 Result<void> StepRunner::apply_and_wait(const playbook::Step& step, const std::stop_token& stop) {
-  notes_.clear();
-  result_ = {};
-  changed_nothing_ = false;
+  attempt_ = {};
   const auto* node = context_.plan.find(step.node);
   if (node != nullptr && step.args.contains(playbook::kUnless)) {
     auto context = action_context(step, stop);
     if (checks::has_loaded_config(context, *node)) {
-      notes_.emplace_back("skipped: the server has already loaded its config");
+      attempt_.notes.emplace_back("skipped: the server has already loaded its config");
       return {};
     }
   }
-  TRY(apply(step, stop));
+  auto applied = apply(step, stop);
+  // Executors report a process that they could not run as an I/O error.
+  attempt_.start_failed = !applied && applied.error().code == ErrorCode::io;
+  TRY(applied);
   return wait_at_gate(step, stop, exit_of_started_server(step));
 }
 
-Result<void> StepRunner::execute(const playbook::Step& step, const std::stop_token& stop) {
-  if (const auto action = find_action(step); !action) return action.error();
+StepOutcome StepRunner::execute(const playbook::Step& step, const std::stop_token& stop) {
+  if (const auto action = find_action(step); !action) return StepOutcome::of(action.error());
   last_progress_.clear();
   last_progress_at_.reset();
   similar_progress_at_.clear();
   const bool is_quick = step.type().needs_leases() || step.gate;
   context_.poller.set_pace(is_quick ? cluster::Poller::Pace::fast : cluster::Poller::Pace::normal);
-  TRY(recorder_.record({.kind = EventKind::step_started,
-                        .step = step.id,
-                        .node = step.node,
-                        .text = playbook::to_line(step),
-                        .data = base::Json::object({{"changes", step.type().changes()}})}));
+  const auto started = recorder_.record({.step = step.id,
+                                         .node = step.node,
+                                         .text = playbook::to_line(step),
+                                         .data = StepStarted{step.type().changes()}});
+  if (!started) return StepOutcome::of(started.error());
+  if (step.type().changes() && step.type().effect != playbook::Effect::stages_release)
+    has_made_changes_ = true;
   auto done = apply_and_wait(step, stop);
-  const bool has_exited = !done && done.error().code == ErrorCode::io &&
-                          step.type().starts_member() && recorder_.state().find(step.id) != nullptr;
-  if (has_exited) {
+  const bool is_recovery = recorder_.state().find(step.id) == nullptr;
+  if (!done && attempt_.start_failed && step.type().starts_member() && !is_recovery) {
     report_progress(step, done.error().what + "; starting it once more");
     done = apply_and_wait(step, stop);
   }
-  if (!done) {
-    auto error = std::move(done).error();
-    const auto* separator = error.what.find('\n') == std::string::npos ? "; " : "\n";
-    for (const auto& note : notes_)
-      error.what += separator + note;
-    return error;
-  }
-  return recorder_.record({.kind = EventKind::step_finished,
-                           .step = step.id,
-                           .node = step.node,
-                           .text = base::join(notes_, "; "),
-                           .data = result_});
+  if (!done) return failure_of_attempt(done.error());
+  const auto finished = recorder_.record({.step = step.id,
+                                          .node = step.node,
+                                          .text = base::join(attempt_.notes, "; "),
+                                          .data = StepFinished{attempt_.verdict}});
+  return finished ? StepOutcome() : StepOutcome::of(finished.error());
+}
+
+StepOutcome StepRunner::failure_of_attempt(const Error& error) const {
+  auto outcome = StepOutcome::of(error);
+  outcome.changed_nothing = attempt_.changed_nothing;
+  const auto* separator = error.what.find('\n') == std::string::npos ? "; " : "\n";
+  for (const auto& note : attempt_.notes)
+    outcome.error += separator + note;
+  return outcome;
 }
 
 }  // namespace run

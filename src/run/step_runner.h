@@ -14,6 +14,24 @@
 
 namespace run {
 
+// How a step ended.
+struct StepOutcome {
+  enum class End { succeeded, canceled, failed };
+
+  End end = End::succeeded;
+  std::string error = {};
+  bool changed_nothing = false;  // it stopped before its effect, so there is nothing to undo
+
+  bool succeeded() const { return end == End::succeeded; }
+
+  bool canceled() const { return end == End::canceled; }
+
+  // Returns the outcome of a step that this error has ended.
+  static StepOutcome of(const base::Error& error) {
+    return {error.code == base::ErrorCode::canceled ? End::canceled : End::failed, error.what};
+  }
+};
+
 // Executes one step: journals the intent, checks whether its effect is already present, applies it,
 // waits for its gate and journals the result.
 //
@@ -28,9 +46,9 @@ class StepRunner {
   StepRunner(RunnerContext& context, Recorder& recorder, NodeLeases& leases)
       : context_(context), recorder_(recorder), leases_(leases) {}
 
-  // Executes the step. On an error the step stays started but not finished, and the caller decides
-  // how to proceed. ErrorCode::canceled if `stop` was requested.
-  base::Result<void> execute(const playbook::Step& step, const std::stop_token& stop);
+  // Executes the step. Unless it succeeds, it stays started but not finished, and the caller decides
+  // how to proceed. It is canceled if `stop` is requested, and fails if the journal does.
+  StepOutcome execute(const playbook::Step& step, const std::stop_token& stop);
 
   // Returns whether the effect of the step is present in the cluster.
   base::Result<actions::ActionStatus> probe(const playbook::Step& step,
@@ -43,15 +61,24 @@ class StepRunner {
                                           const std::stop_token& stop);
 
   // Records what the step waits for, rate-limited, and renews the leases.
-  void report_progress(const playbook::Step& step, std::string text, base::Json results = {});
+  void report_progress(const playbook::Step& step, std::string text, StepWaiting waiting = {});
 
-  // Returns whether the last step failed before it changed anything.
-  bool changed_nothing() const { return changed_nothing_; }
+  // Returns whether this process has begun a step that changes a server.
+  bool has_made_changes() const { return has_made_changes_; }
 
  private:
+  // What became known during one attempt at the current step.
+  struct Attempt {
+    std::vector<std::string> notes;
+    std::optional<actions::ReconnectVerdict> verdict;
+    bool changed_nothing = false;
+    bool start_failed = false;  // the server could not be run, or has exited
+  };
+
   base::Result<const actions::Action*> find_action(const playbook::Step& step) const;
   actions::Context action_context(const playbook::Step& step, const std::stop_token& stop);
   base::Result<void> apply_and_wait(const playbook::Step& step, const std::stop_token& stop);
+  StepOutcome failure_of_attempt(const base::Error& error) const;
   base::Result<void> apply(const playbook::Step& step, const std::stop_token& stop);
   base::Result<void> wait_at_gate(const playbook::Step& step,
                                   const std::stop_token& stop,
@@ -64,9 +91,8 @@ class StepRunner {
   RunnerContext& context_;
   Recorder& recorder_;
   NodeLeases& leases_;
-  std::vector<std::string> notes_;  // on the result of the current step
-  base::Json result_;               // of its action
-  bool changed_nothing_ = false;
+  Attempt attempt_;
+  bool has_made_changes_ = false;
   std::string last_progress_;
   std::optional<base::Time> last_progress_at_;
   // Time of the last progress event, by its text without numbers.

@@ -45,7 +45,8 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
   const auto run = store.find(options.run);
   if (!run) return output::fail(run.error(), run::kUsageError);
   const auto events = run::load_journal(store.journal_of(*run));
-  if (!events) return output::fail(events.error(), run::kManualIntervention);
+  if (!events)
+    return output::fail(settings.output, run::Reason::journal_failed, events.error().what);
   const auto state = run::fold(*events);
   if (events->empty()) {
     output::print_error(fmt::format(
@@ -53,14 +54,14 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
     return run::kUsageError;
   }
   if (state.phase == run::Phase::finished) {
-    output::print_error(fmt::format("run {} has already finished: {}", *run, state.reason));
-    return state.exit_code == run::kSuccess ? run::kSuccess : run::kUsageError;
+    output::print_error(fmt::format("run {} has already finished: {}", *run, state.message));
+    return state.succeeded() ? run::kSuccess : run::kUsageError;
   }
   auto plan = load_plan_of_run(store, state);
   if (!plan || !add_acceptances_of_file(*plan, state)) return run::kUsageError;
   Session session(settings, *std::move(plan));
   session.complete_releases();  // if this fails, the releases that are staged already suffice
-  return resume(session, *run, options.run_options).exit_code;
+  return resume(session, *run, options.run_options).exit_code();
 }
 
 int send_or_execute(const Settings& settings,
@@ -70,7 +71,8 @@ int send_or_execute(const Settings& settings,
   const auto run = store.find(options.run);
   if (!run) return output::fail(run.error(), run::kUsageError);
   const auto events = run::load_journal(store.journal_of(*run));
-  if (!events) return output::fail(events.error(), run::kManualIntervention);
+  if (!events)
+    return output::fail(settings.output, run::Reason::journal_failed, events.error().what);
   const auto state = run::fold(*events);
   const auto holder = store.holder();
   const bool is_running = holder && holder->run == *run;
@@ -85,7 +87,7 @@ int send_or_execute(const Settings& settings,
   if (!plan || !add_acceptances_of_file(*plan, state)) return run::kUsageError;
   Session session(settings, *std::move(plan));
   session.complete_releases();  // needed only if the temporary node was removed
-  return handle_idle_run(session, *run, request, options.run_options).exit_code;
+  return handle_idle_run(session, *run, request, options.run_options).exit_code();
 }
 
 }  // namespace upgrade

@@ -102,9 +102,10 @@ int report_verdicts(output::Table table, const RunSummary& summary, const Settin
   auto row = table.rows.begin();
   std::multiset<std::string> results;
   for (const auto& event : summary.events) {
-    if (event.kind != run::EventKind::step_finished || !event.data.find("result")) continue;
-    row->insert(row->end(), {event.data["result"].text(), event.data["detail"].text()});
-    results.insert(event.data["result"].text());
+    const auto* finished = event.as<run::StepFinished>();
+    if (finished == nullptr || !finished->verdict) continue;
+    row->insert(row->end(), {finished->verdict->result, finished->verdict->detail});
+    results.insert(finished->verdict->result);
     ++row;
   }
   table.rows.erase(row, table.rows.end());
@@ -117,7 +118,7 @@ int report_verdicts(output::Table table, const RunSummary& summary, const Settin
       if (results.contains(result)) output::print_line(fmt::format("{}: {}", result, hint));
     }
   }
-  return summary.exit_code;
+  return summary.exit_code();
 }
 
 }  // namespace

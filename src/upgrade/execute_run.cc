@@ -13,15 +13,18 @@
 #include "gates/gate_waiter.h"
 #include "output/console.h"
 #include "output/reports.h"
+#include "output/run_view.h"
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
+#include "run/cluster_sampler.h"
 #include "run/control_request.h"
 #include "run/runner.h"
-#include "upgrade/live_view.h"
+#include "upgrade/stop_conditions.h"
 #include "upgrade/traffic.h"
 
 #include <array>
 #include <csignal>
+#include <thread>
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -34,39 +37,31 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-run::Event first_event(const Session& session,
-                       const NewRun& new_run,
-                       const std::string& plan_text) {
-  const auto& plan = session.plan;
-  auto forecast = base::Json::object();
-  for (const auto& row : new_run.forecast.rows) {
-    forecast.set(row.step, std::chrono::duration_cast<base::milliseconds>(row.takes).count());
-  }
-  std::vector<std::string> members;
+run::RunStarted first_event(const plan::Plan& plan,
+                            const NewRun& new_run,
+                            const std::string& plan_text) {
+  run::RunStarted started{.natsctl = std::string(base::kNatsctlVersion),
+                          .command = new_run.command,
+                          .host = base::host_name(),
+                          .cluster = plan.cluster.empty() ? "cluster" : plan.cluster,
+                          .release = plan.release.version,
+                          .playbook = new_run.playbook,
+                          .plan_file = plan.file.string(),
+                          .plan_sha256 = base::sha256(plan_text),
+                          .temp_node = plan.temp_node ? plan.temp_node->node.name : "",
+                          .verified = new_run.verified,
+                          .steps = new_run.steps};
   for (const auto& node : plan.nodes)
-    members.push_back(node.name);
-  run::Event event;
-  event.data = base::Json::object({{"natsctl", base::kNatsctlVersion},
-                                   {"command", new_run.command},
-                                   {"host", base::host_name()},
-                                   {"cluster", plan.cluster.empty() ? "cluster" : plan.cluster},
-                                   {"release", plan.release.version},
-                                   {"playbook", new_run.playbook},
-                                   {"plan_file", plan.file.string()},
-                                   {"plan_sha256", base::sha256(plan_text)},
-                                   {"servers", base::Json(members)},
-                                   {"temp_node", plan.temp_node ? plan.temp_node->node.name : ""}});
-  event.data.set("verified", new_run.verified);
-  event.data.set("forecast", std::move(forecast));
-  event.data.set("steps", to_json(new_run.steps));
-  return event;
+    started.servers.push_back(node.name);
+  for (const auto& row : new_run.forecast.rows)
+    started.forecast[row.step] = std::chrono::duration_cast<base::milliseconds>(row.takes);
+  return started;
 }
 
-// Location of a run: its directory and log, and the state lock, which is held for the lifetime of
-// this object.
+// Location of a run: its directory and log, and the state lock, which is held until the run stops.
 struct ActiveRun {
   run::RunStore store;
-  base::FileLock lock;
+  std::optional<base::FileLock> lock;
   std::string holder;  // of the state lock
   std::string run;
 };
@@ -131,7 +126,7 @@ run::RunnerOptions runner_options(Session& session,
   result.find_outdated_servers = [&session] {
     return checks::other_releases(session.plan, *session.poller, *session.clock);
   };
-  if (traffic.flows()) result.traffic = [&traffic] { return traffic.ledger(); };
+  if (traffic.flows()) result.traffic = [&traffic] { return traffic.finish(); };
   return result;
 }
 
@@ -155,25 +150,26 @@ void report_stopped_server(Session& session,
         fmt::format("{} is down; restart it with: natsctl resume {}", at->first, active_run.run));
 }
 
-// Returns the exit code.
-int report_outcome(Session& session,
-                   const ActiveRun& active_run,
-                   const run::RunState& state,
-                   const Result<run::Outcome>& outcome,
-                   const RunOptions& options) {
+run::Reason report_outcome(Session& session,
+                           const ActiveRun& active_run,
+                           const run::RunState& state,
+                           const Result<run::Outcome>& outcome,
+                           const RunOptions& options) {
   if (!outcome) {
     // The journal could not be written, so the run stopped.
-    output::print_error(outcome.error().what);
+    const auto reason = state.node_in_progress().empty() ? run::Reason::internal_error
+                                                         : run::Reason::journal_failed;
+    output::fail(session.settings.output, reason, outcome.error().what);
     output::print_error(fmt::format("resume the run with: natsctl resume {}", active_run.run));
     report_stopped_server(session, active_run, state);
-    return state.node_in_progress().empty() ? run::kInternalError : run::kManualIntervention;
+    return reason;
   }
-  if (!outcome->is_recorded) output::print_error(outcome->text);
+  if (!outcome->is_recorded) output::fail(session.settings.output, outcome->reason, outcome->text);
   if (options.keeps_run) {
     print_next_steps(session, active_run, state.phase);
     report_stopped_server(session, active_run, state);
   }
-  return outcome->exit_code;
+  return outcome->reason;
 }
 
 void write_report(const ActiveRun& active_run,
@@ -187,6 +183,23 @@ void write_report(const ActiveRun& active_run,
   if (additional_file.empty()) return;
   if (auto written = base::write_file(additional_file, page); !written)
     output::print_error(written.error().what);
+}
+
+// Starts the thread that prints the events from now on. A slow reader of stdout blocks only that
+// thread. When it is stopped, it first prints all that is in the journal.
+std::jthread start_view(const Session& session, const run::Journal& journal) {
+  run::JournalReader reader(journal.path());
+  output::RunView view(stdout, session.settings.output, session.settings.terminal());
+  // follow() reports an error, because it reads the same lines again.
+  if (const auto earlier = reader.read()) {
+    for (const auto& event : *earlier)
+      view.add(event);
+  }
+  return std::jthread([reader = std::move(reader), view = std::move(view), &clock = *session.clock](
+                          const std::stop_token& stop) mutable {
+    if (const auto followed = view.follow(reader, clock, stop, [] { return true; }); !followed)
+      output::print_error(followed.error().what);
+  });
 }
 
 // The operator's commands are meant for the real nodes, whose names those of a sandbox share.
@@ -206,11 +219,16 @@ void skip_preflight(std::vector<actions::Action>& actions) {
 }
 
 // The probe tries all servers and reports only the last one, so logins are checked separately.
-void report_probe_failure(Session& session, const Error& error) {
+std::string describe_probe_failure(Session& session, const Error& error) {
   std::vector<std::string> login_errors;
   for (const auto& finding : checks::check_logins(session.plan, session.poller->poll_now()))
     login_errors.push_back(finding.sentence());
-  output::print_error(login_errors.empty() ? error.what : base::join(login_errors, "\n"));
+  return login_errors.empty() ? error.what : base::join(login_errors, "\n");
+}
+
+RunSummary fail_to_start(const Settings& settings, run::Reason reason, const std::string& text) {
+  output::fail(settings.output, reason, text);
+  return {.reason = reason};
 }
 
 using Start = std::function<Result<run::Outcome>(run::Runner&)>;
@@ -222,14 +240,13 @@ struct Execution {
 };
 
 RunSummary run_steps(Session& session,
-                     const ActiveRun& active_run,
+                     ActiveRun& active_run,
                      run::Journal& journal,
                      const Execution& execution,
                      const RunOptions& options) {
   // Ctrl-C also ends the reader in `natsctl upgrade | tee`; the run must still reach a safe point.
   std::signal(SIGPIPE, SIG_IGN);
-  RunSummary result;
-  result.run = active_run.run;
+
   std::optional<base::nanoseconds> time_limit;
   if (!options.deadline.empty()) time_limit = duration_option("--deadline", options.deadline);
   const bool is_required = options.traffic == RunOptions::Traffic::required;
@@ -238,11 +255,12 @@ RunSummary run_steps(Session& session,
   const auto state = run::fold(journal.events());
   const bool lacks_probe = !traffic && is_required && !state.request;
   if (!traffic) {
-    report_probe_failure(session, traffic.error());
+    const auto failure = describe_probe_failure(session, traffic.error());
     // The probe may need the server that the run has stopped (I7).
     const auto node = state.recovering.value_or(state.node_in_progress());
-    result.exit_code = run::kRefused;
-    if (lacks_probe && node.empty()) return result;
+    if (lacks_probe && node.empty())
+      return fail_to_start(session.settings, run::Reason::not_ready, failure);
+    output::print_error(failure);
     if (lacks_probe)
       output::print_error(fmt::format("completing {} without it; then the run pauses", node));
     traffic = std::make_unique<Traffic>();
@@ -256,7 +274,7 @@ RunSummary run_steps(Session& session,
   const StopConditions stops(session.settings, *session.clock, time_limit, [&active_run] {
     return active_run.store.pending_request(active_run.run).has_value();
   });
-  LiveView live(session);
+
   gates::GateWaiter waiter(*session.clock, [&] { return session.poller->poll_now(); });
   auto actions = actions::action_table();
   if (options.is_rehearsal()) skip_commands(actions);
@@ -270,16 +288,24 @@ RunSummary run_steps(Session& session,
                              .poller = *session.poller,
                              .clock = *session.clock,
                              .wait_at_gate = std::move(wait_at_gate)};
+
   auto runner_settings = runner_options(session, active_run, stops, **traffic, options);
   if (lacks_probe) runner_settings.pending_request = [] { return run::ControlRequest::pause; };
-  run::Runner runner(context, std::move(runner_settings), journal, live.observer());
-  const auto outcome = execution.start(runner);
-  live.end();
+  run::Runner runner(context, std::move(runner_settings), journal);
+  auto view = start_view(session, journal);
+  const auto outcome = [&] {
+    const run::ClusterSampler sampler(
+        journal, *session.clock, [&] { return session.poller->latest(); });
+    return execution.start(runner);
+  }();
   active_run.store.clear_request(active_run.run);
-  result.events = journal.events();
-  write_report(active_run, result.events, options.html);
-  result.exit_code = report_outcome(session, active_run, runner.state(), outcome, options);
-  return result;
+  active_run.lock.reset();  // the view may have to wait for its reader
+  write_report(active_run, journal.events(), options.html);
+  view.request_stop();
+  view.join();
+  return {.reason = report_outcome(session, active_run, runner.state(), outcome, options),
+          .run = active_run.run,
+          .events = journal.events()};
 }
 
 Result<ActiveRun> acquire_state_lock(const Settings& settings, const std::string& command) {
@@ -298,8 +324,10 @@ void remove_run(const ActiveRun& active_run) {
     run::fs::remove_all(active_run.store.run_directory(active_run.run), failure);
 }
 
-int exit_code_of(const Error& error) {
-  return error.code == ErrorCode::refused ? run::kLocked : run::kInternalError;
+RunSummary fail_to_lock(const Settings& settings, const Error& error) {
+  const bool is_held = error.code == ErrorCode::refused;
+  return fail_to_start(
+      settings, is_held ? run::Reason::locked : run::Reason::internal_error, error.what);
 }
 
 }  // namespace
@@ -314,6 +342,9 @@ std::optional<plan::Plan> load_plan_of_run(const run::RunStore& store, const run
   auto plan = plan::parse_plan(state.plan_file, *text, problems);
   for (const auto& problem : problems)
     output::print_error(problem.text());
+  if (!plan) return std::nullopt;
+  for (const auto& entry : state.accepted.entries)
+    plan->policy.accept.add(entry);
   return plan;
 }
 
@@ -326,10 +357,7 @@ std::optional<base::nanoseconds> duration_option(const std::string& name, const 
 
 RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions& options) {
   auto active_run = acquire_state_lock(session.settings, new_run.command);
-  if (!active_run)
-    return {.exit_code = output::fail(active_run.error(), exit_code_of(active_run.error())),
-            .run = {},
-            .events = {}};
+  if (!active_run) return fail_to_lock(session.settings, active_run.error());
   // Pins the checksum of the binary: the file may be replaced before the last node is upgraded.
   auto& release = session.plan.release;
   if (release.sha256.empty()) {
@@ -348,11 +376,10 @@ RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions
   auto journal = create_journal();
   if (!journal) {
     remove_run(*active_run);
-    return {
-        .exit_code = output::fail(journal.error(), run::kInternalError), .run = {}, .events = {}};
+    return fail_to_start(session.settings, run::Reason::internal_error, journal.error().what);
   }
   const Start start = [&](run::Runner& runner) {
-    return runner.begin(first_event(session, new_run, text));
+    return runner.begin(first_event(session.plan, new_run, text), new_run.findings);
   };
   auto result = run_steps(session, *active_run, *journal, {new_run.steps, start}, options);
   if (journal->events().empty()) {
@@ -371,16 +398,11 @@ RunSummary continue_run(Session& session,
                         const RunOptions& options,
                         const Start& start) {
   auto active_run = acquire_state_lock(session.settings, command);
-  if (!active_run)
-    return {.exit_code = output::fail(active_run.error(), exit_code_of(active_run.error())),
-            .run = {},
-            .events = {}};
+  if (!active_run) return fail_to_lock(session.settings, active_run.error());
   active_run->run = run;
   auto journal = run::Journal::reopen(active_run->store.journal_of(run), *session.clock);
   if (!journal)
-    return {.exit_code = output::fail(journal.error(), run::kManualIntervention),
-            .run = run,
-            .events = {}};
+    return fail_to_start(session.settings, run::Reason::journal_failed, journal.error().what);
   const auto steps = run::fold(journal->events()).steps;
   return run_steps(session, *active_run, *journal, {steps, start}, options);
 }

@@ -19,6 +19,8 @@ struct NewRun {
   std::string command;       // "upgrade"; for messages and the state lock
   std::string verified;      // success message: "every node runs 2.10.28"
   std::string repeats = {};  // ID of a failed run, whose missing clients this one expects, too
+  findings::Findings findings =
+      {};  // of the checks before the run, for the journal and the reports
 };
 
 // Options of commands that execute steps.
@@ -36,11 +38,14 @@ struct RunOptions {
 };
 
 struct RunSummary {
-  int exit_code = run::kInternalError;
-  std::string run;                 // run ID; empty if the run did not start
-  std::vector<run::Event> events;  // all events of the run
+  run::Reason reason = run::Reason::internal_error;
+  std::string run = {};                 // run ID; empty if the run did not start
+  std::vector<run::Event> events = {};  // of the run, without the samples
+
+  int exit_code() const { return exit_code_of(reason); }
 };
 
+// These journal the entries of `session.plan.policy.accept` that the run has not yet accepted.
 RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions& options);
 RunSummary resume(Session& session, const std::string& run, const RunOptions& options);
 
@@ -50,7 +55,8 @@ RunSummary handle_idle_run(Session& session,
                            run::ControlRequest request,
                            RunOptions options);
 
-// Returns the plan as it was when the run started. Prints errors.
+// Returns the plan as it was when the run started, with all risks that the run has accepted since.
+// Prints errors.
 std::optional<plan::Plan> load_plan_of_run(const run::RunStore& store, const run::RunState& state);
 
 // Parses a duration option. Prints an error such as "--deadline: ..." and returns nothing if it is

@@ -2,10 +2,9 @@
 #include "upgrade/history.h"
 
 #include "output/console.h"
-#include "output/event_format.h"
 #include "output/reports.h"
+#include "output/run_view.h"
 #include "output/table.h"
-#include "output/views.h"
 #include "run/journal.h"
 #include "run/run_state.h"
 #include "upgrade/settings.h"
@@ -35,17 +34,17 @@ std::vector<std::string> make_row(const run::RunStore& store, const std::string&
   if (!events) return {run, "", "", "", events.error().what};
   if (events->empty()) return {run, "", "", "-", "stopped before its first step"};
   const auto state = run::fold(*events);
-  const auto holder = state.exit_code ? std::nullopt : store.holder();
+  const auto holder = state.reason ? std::nullopt : store.holder();
   const bool is_running = holder && holder->run == run;
   const auto done = fmt::format(
       "{}/{}", state.steps.list.size() - state.remaining_steps().size(), state.steps.list.size());
   return {run,
           state.command,
           done,
-          state.exit_code ? std::to_string(*state.exit_code) : "-",
-          state.exit_code ? output::describe_result(state)
-          : is_running    ? "running: " + holder->description
-                          : "natsctl was killed; resume the run with: natsctl resume " + run};
+          state.reason ? std::to_string(exit_code_of(*state.reason)) : "-",
+          state.reason ? std::string(id_of(*state.reason))
+          : is_running ? "running: " + holder->description
+                       : "natsctl was killed; resume the run with: natsctl resume " + run};
 }
 
 int write_to(const std::string& file, const std::string& text) {
@@ -98,18 +97,26 @@ int show_report(const Settings& settings, const ReportOptions& options) {
   return run::kSuccess;
 }
 
-int show_journal(const Settings& settings, const ReportOptions& options) {
-  const auto found = events_of(settings, options.run);
-  if (const auto* code = std::get_if<int>(&found)) return *code;
-  const auto terminal = settings.terminal();
-  for (const auto& event : std::get<Events>(found)) {
-    if (settings.output != output::Output::text) {
-      output::print_line(to_json(event).dump());
-    } else if (const auto line = output::format_event(event, terminal)) {
-      output::print_line(*line);
-    }
-  }
-  return run::kSuccess;
+int show_journal(const Settings& settings, const JournalOptions& options) {
+  const auto store = settings.store();
+  const auto run = store.find(options.run);
+  if (!run) return output::fail(run.error(), run::kUsageError);
+  run::JournalReader reader(store.journal_of(*run));
+  const auto events = reader.read();
+  if (!events) return output::fail(events.error(), run::kInternalError);
+  auto terminal = settings.terminal();
+  terminal.smart = terminal.smart && options.follow;  // without the live view, the waits are lines
+  const bool is_text = settings.output == output::Output::text;
+  output::RunView view(stdout, is_text ? output::Output::text : output::Output::jsonl, terminal);
+  for (const auto& event : *events)
+    view.show(event);
+  if (!options.follow) return run::kSuccess;
+  const auto is_active = [&] {
+    const auto holder = store.holder();
+    return holder && (holder->run == *run || holder->run.empty());  // empty: it is still starting
+  };
+  const auto followed = view.follow(reader, *base::system_clock(), settings.graceful(), is_active);
+  return followed ? run::kSuccess : output::fail(followed.error(), run::kInternalError);
 }
 
 }  // namespace upgrade

@@ -14,8 +14,13 @@ struct ReportOptions {
   std::string junit;
 };
 
+struct JournalOptions {
+  std::string run;
+  bool follow = false;  // until the run stops, or Ctrl-C
+};
+
 int list_runs(const Settings& settings);
 int show_report(const Settings& settings, const ReportOptions& options);
-int show_journal(const Settings& settings, const ReportOptions& options);
+int show_journal(const Settings& settings, const JournalOptions& options);
 
 }  // namespace upgrade

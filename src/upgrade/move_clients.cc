@@ -18,7 +18,7 @@ int run_step(Session& session, playbook::Step step, const std::string& verified)
   new_run.command = step.action;
   new_run.verified = verified;
   new_run.steps.list = {std::move(step)};
-  return execute_run(session, new_run, {}).exit_code;
+  return execute_run(session, new_run, {}).exit_code();
 }
 
 bool has_system_account(Session& session) {

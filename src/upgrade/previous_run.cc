@@ -21,7 +21,7 @@ bool share_a_server(const plan::Plan& one, const plan::Plan& other) {
 }  // namespace
 
 bool has_taken_effect(const run::RunState& state) {
-  return run::changed_the_cluster(state) || state.exit_code == run::kSuccess;
+  return run::changed_the_cluster(state) || state.succeeded();
 }
 
 std::optional<run::RunState> find_previous_run(const run::RunStore& store, const plan::Plan& plan) {
@@ -43,8 +43,7 @@ checks::PreviousRun describe_for_checks(const run::RunState& previous, const pla
   return {.id = previous.run,
           .pending_work = run::pending_work(previous),
           .node_in_progress = previous.node_in_progress(),
-          .is_repeated =
-              previous.exit_code != run::kSuccess && previous.release == plan.release.version,
+          .is_repeated = !previous.succeeded() && previous.release == plan.release.version,
           .before = previous.before};
 }
 
@@ -54,9 +53,8 @@ base::Result<void> abandon_run(const Session& session,
   const auto store = session.settings.store();
   const auto lock = TRY(store.lock({.description = "natsctl upgrade", .run = run}));
   auto journal = TRY(run::Journal::reopen(store.journal_of(run), *session.clock));
-  TRY(journal.append({.kind = run::EventKind::run_finished,
-                      .text = "taken over by run " + successor,
-                      .data = base::Json::object({{"exit_code", run::kAborted}})}));
+  TRY(journal.append({.text = "taken over by run " + successor,
+                      .data = run::RunFinished{{.reason = run::Reason::superseded}}}));
   return {};
 }
 

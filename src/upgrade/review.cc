@@ -72,14 +72,16 @@ int print_verdict(const Settings& settings,
                   const findings::Findings& found,
                   const findings::Acceptances& accepted) {
   const auto blocking = findings::blocking(found, accepted);
-  const int exit_code = blocking.empty() ? run::kSuccess : run::kRefused;
+  const auto reason = blocking.empty() ? run::Reason::succeeded : run::Reason::findings;
+  const int exit_code = exit_code_of(reason);
   if (settings.output == output::Output::text) {
     const auto terminal = settings.terminal();
     output::print(output::findings_text(found, accepted, terminal) +
                   verdict_on(blocking, terminal));
   } else {
-    const auto json = base::Json::object(
-        {{"exit_code", exit_code}, {"findings", output::findings_json(found, accepted)}});
+    const auto json = base::Json::object({{"reason", id_of(reason)},
+                                          {"exit_code", exit_code},
+                                          {"findings", output::findings_json(found, accepted)}});
     output::print_line(settings.output == output::Output::json ? json.dump_pretty() : json.dump());
   }
   return exit_code;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "upgrade/status.h"
 
+#include "cluster/server_status.h"
 #include "cluster/snapshot_summary.h"
 #include "output/cluster_table.h"
 #include "output/console.h"
@@ -55,7 +56,7 @@ output::Drains drains_of(const Session& session, const cluster::Snapshot& snapsh
 bool all_healthy(const Session& session, const cluster::Snapshot& snapshot) {
   return std::all_of(
       session.plan.nodes.begin(), session.plan.nodes.end(), [&](const plan::Node& node) {
-        return output::state_of(snapshot.find(node.name)) == "healthy";
+        return cluster::state_of(snapshot.find(node.name)) == "healthy";
       });
 }
 

@@ -68,7 +68,7 @@ int change_temp_node(const Settings& settings, const TempNodeOptions& options, b
   } else {
     new_run.steps.list = {removal_step(plan)};
   }
-  return execute_run(*session, new_run, options.run_options).exit_code;
+  return execute_run(*session, new_run, options.run_options).exit_code();
 }
 
 playbook::Steps with_access_node(const plan::Plan& plan, const std::vector<playbook::Step>& steps) {

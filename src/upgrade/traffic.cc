@@ -54,8 +54,4 @@ std::optional<std::string> Traffic::loss(run::Count count) {
   return probe::find_probe_violation(result, settings_, final_.has_value());
 }
 
-base::Json Traffic::ledger() {
-  return finish().to_json();
-}
-
 }  // namespace upgrade

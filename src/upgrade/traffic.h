@@ -28,11 +28,9 @@ class Traffic {
   std::optional<std::string> loss(run::Count count);
 
   // Stops the traffic and returns its ledger.
-  base::Json ledger();
-
- private:
   probe::ProbeResult finish();
 
+ private:
   std::vector<std::unique_ptr<probe::TrafficProbe>> probes_;  // one for each cluster
   std::optional<probe::ProbeResult> final_;
   plan::Probe settings_;

@@ -79,7 +79,7 @@ int execute_after(const run::RunState& previous,
     if (const auto done = abandon_run(session, previous.run, summary.run); !done)
       output::print_error(done.error().what);
   }
-  return summary.exit_code;
+  return summary.exit_code();
 }
 
 }  // namespace
@@ -94,9 +94,10 @@ int upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
   if (!playbook) return run::kUsageError;
   // The checks would only report the effects of the other run.
   if (const auto holder = settings.store().holder()) {
-    output::print_error(
+    return output::fail(
+        settings.output,
+        run::Reason::locked,
         fmt::format("{}: held by {}", (settings.state_dir / "lock").string(), holder->description));
-    return run::kRefused;
   }
   const auto review = review_cluster(*session, *playbook);
   const auto reviewed_at = session->clock->now();
@@ -106,10 +107,11 @@ int upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
                        .forecast = review.preview.chosen,
                        .playbook = playbook->name,
                        .command = "upgrade",
-                       .verified = success_message(session->plan)};
+                       .verified = success_message(session->plan),
+                       .findings = review.findings};
   if (review.previous_run)
     return execute_after(*review.previous_run, *session, new_run, run_options);
-  return execute_run(*session, new_run, run_options).exit_code;
+  return execute_run(*session, new_run, run_options).exit_code();
 }
 
 }  // namespace upgrade

@@ -6,6 +6,7 @@
 #include "tests/containers/natsctl.h"
 #include "tests/lab/lab.h"
 #include "tests/project_paths.h"
+#include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 
 #include <doctest/doctest.h>
@@ -174,7 +175,7 @@ TEST_SUITE("rehearsal: small deployments in containers") {
       CHECK(cluster.image_now(name).find(image_of(new_server())) != std::string::npos);
     }
     const auto back = cluster.natsctl.run({"rollback"});
-    CHECK_MESSAGE(back.exit_code == 6, back.text);
+    CHECK_MESSAGE(support::ended_with(back, run::Reason::rolled_back), back.text);
     for (const std::string name : {"a", "b"})
       CHECK(cluster.image_now(name).find(image_of(old_server())) != std::string::npos);
   }

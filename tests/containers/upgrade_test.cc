@@ -6,6 +6,7 @@
 #include "platform/container/container_set.h"
 #include "probe/probe_connection.h"
 #include "tests/containers/compose_cluster.h"
+#include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 #include "tests/support/findings.h"
 #include "tests/support/wire.h"
@@ -98,7 +99,7 @@ void upgrade_and_be_killed(const std::string& type) {
         2 * ComposeCluster::kNames.size());
   // A rollback restores the original containers.
   const auto back = cluster.natsctl.run({"rollback"});
-  CHECK_MESSAGE(back.exit_code == 6, back.text);
+  CHECK_MESSAGE(support::ended_with(back, run::Reason::rolled_back), back.text);
   CHECK(cluster.compose() == ComposeCluster::compose_with(old_server()));
   for (const auto& name : ComposeCluster::kNames) {
     CAPTURE(name);
@@ -156,7 +157,7 @@ void fail_and_recover(const std::string& type) {
   // The config is valid, but the server exits: this image lacks its log directory.
   cluster.write_plan(cluster.engine().archive_of(new_server(), containers::image_of(new_server())));
   const auto failed = cluster.natsctl.run({"upgrade", cluster.plan(), "--yes"});
-  CHECK_MESSAGE(failed.exit_code == 5, failed.text);
+  CHECK_MESSAGE(support::ended_with(failed, run::Reason::step_failed), failed.text);
   CHECK_MESSAGE(failed.has("/logs/nats.log"), failed.text);
   check_one_recovered(cluster);
 }
@@ -269,7 +270,7 @@ TEST_SUITE("rehearsal: containers") {
     plan.insert(plan.find(" drain: {"), " accept_config_changes: [credentials],");
     REQUIRE(base::write_file(cluster.plan(), plan));
     const auto failed = cluster.natsctl.run({"upgrade", cluster.plan(), "--yes"});
-    CHECK_MESSAGE(failed.exit_code == 5, failed.text);
+    CHECK_MESSAGE(support::ended_with(failed, run::Reason::step_failed), failed.text);
     CHECK_MESSAGE(failed.has("new authentication failures of 3 clients"), failed.text);
     check_one_recovered(cluster);
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/files.h"
 #include "tests/e2e/testbed.h"
+#include "tests/support/ended_with.h"
 #include "tests/support/server_process.h"
 
 #include <csignal>
@@ -194,7 +195,7 @@ void check_recovered(const std::string& instead, const std::string& expected_mes
   testbed.change_plan("use: always,", "use: always, binary: " + options.from.binary.string() + ",");
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CAPTURE(result.text);
-  CHECK(result.exit_code == 5);
+  CHECK(support::ended_with(result, run::Reason::step_failed));
   int restarted = 0;
   for (const auto& [node, id] : testbed.server_ids()) {
     CHECK(testbed.version(node) == options.from.version);
@@ -203,7 +204,7 @@ void check_recovered(const std::string& instead, const std::string& expected_mes
   }
   CHECK(restarted == 1);
   const auto report = testbed.natsctl({"report"});
-  CHECK(report.has("halted; nodes may run different versions"));
+  CHECK(report.has("step-failed (exit code 5)"));
   CHECK(report.has(expected_message));
 }
 

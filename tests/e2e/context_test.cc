@@ -5,6 +5,7 @@
 #include "tests/e2e/kills.h"
 #include "tests/e2e/testbed.h"
 #include "tests/project_paths.h"
+#include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 #include "tests/support/findings.h"
 #include "tests/support/other_shell.h"
@@ -97,7 +98,7 @@ TEST_CASE("a restarted server keeps its process context, also after kill -9 and 
   as_before(options.to.version);
   const auto back = testbed.natsctl({"rollback"});
   CAPTURE(back.text);
-  CHECK(back.exit_code == 6);
+  CHECK(support::ended_with(back, run::Reason::rolled_back));
   as_before(options.from.version);
 }
 

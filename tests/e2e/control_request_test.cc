@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/e2e/testbed.h"
+#include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 
 #include <algorithm>
@@ -59,7 +60,7 @@ TestbedOptions three_brokers() {
 
 TEST_SUITE_BEGIN("rehearsal: control requests");
 
-TEST_CASE("pause exits with 4 between two nodes, abort with 10 after removing the temporary node") {
+TEST_CASE("pause exits with 4 between two nodes, abort with 0 after removing the temporary node") {
   const auto setup = three_brokers();
   Testbed testbed(setup);
   testbed.up();
@@ -70,7 +71,7 @@ TEST_CASE("pause exits with 4 between two nodes, abort with 10 after removing th
   CHECK(asked.has("natsctl resume 2"));
   const auto paused = running->wait();
   CAPTURE(paused.text);
-  REQUIRE(paused.exit_code == 4);
+  REQUIRE(support::ended_with(paused, run::Reason::paused));
   CHECK(upgraded(testbed, setup) == 1);
   CHECK(testbed.answers("C"));
   const auto again = testbed.natsctl({"pause"});
@@ -79,7 +80,7 @@ TEST_CASE("pause exits with 4 between two nodes, abort with 10 after removing th
 
   const auto aborted = testbed.natsctl({"abort"});
   CAPTURE(aborted.text);
-  CHECK(aborted.exit_code == 10);
+  CHECK(support::ended_with(aborted, run::Reason::aborted));
   CHECK(aborted.has("runs " + setup.to.version));
   CHECK(upgraded(testbed, setup) == 1);
   CHECK_FALSE(testbed.answers("C"));
@@ -102,14 +103,14 @@ TEST_CASE("a live run handles abort and rollback requests") {
   CHECK(testbed.natsctl({"rollback"}).exit_code == 0);
   const auto back = running->wait();
   CAPTURE(back.text);
-  CHECK(back.exit_code == 6);
+  CHECK(support::ended_with(back, run::Reason::rolled_back_elsewhere));
   check_as_before(testbed, setup);
 
   auto second = upgrade_until_one_is_done(testbed, setup);
   CHECK(testbed.natsctl({"abort"}).exit_code == 0);
   const auto aborted = second->wait();
   CAPTURE(aborted.text);
-  CHECK(aborted.exit_code == 10);
+  CHECK(support::ended_with(aborted, run::Reason::aborted_elsewhere));
   CHECK_FALSE(testbed.answers("C"));
   CHECK(upgraded(testbed, setup) >= 1);
 }
@@ -125,7 +126,7 @@ TEST_CASE("real servers are rolled back one at a time under traffic after a succ
   REQUIRE_MESSAGE(there.exit_code == 0, there.text);
   const auto result = testbed.natsctl({"rollback"});
   CAPTURE(result.text);
-  CHECK(result.exit_code == 6);
+  CHECK(support::ended_with(result, run::Reason::rolled_back));
   check_as_before(testbed, setup);
   CHECK(testbed.natsctl({"report"}).has("handover subscribers lost 0"));
   const auto page = testbed.path("report.html");
@@ -147,7 +148,7 @@ TEST_CASE("a rollback without the previous release is rejected and changes nothi
   std::filesystem::remove_all(testbed.path("state/A/releases/" + setup.from.version));
   const auto result = testbed.natsctl({"rollback"});
   CAPTURE(result.text);
-  CHECK(result.exit_code == 7);
+  CHECK(support::ended_with(result, run::Reason::cannot_roll_back));
   CHECK(result.has("A: "));
   CHECK(result.has(setup.from.version));
   CHECK(testbed.server_ids() == ids);

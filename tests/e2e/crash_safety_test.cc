@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/files.h"
 #include "tests/e2e/kills.h"
+#include "tests/support/ended_with.h"
 #include "tests/support/environment.h"
 #include "tests/support/eventually.h"
 
@@ -99,7 +100,7 @@ TEST_CASE("killed at every event of a failing upgrade: the node is recovered, an
                                       "before run_paused"},
                                      kinds);
   CAPTURE(result.text);
-  CHECK(result.exit_code == 5);
+  CHECK(support::ended_with(result, run::Reason::step_failed));
   for (const auto* node : {"A", "B"}) {
     CHECK(testbed.version(node) == before);
     CHECK(testbed.varz(node)["routes"].integer() > 0);
@@ -133,7 +134,7 @@ TEST_CASE("killed at every event of a pause, an interrupt, a resume and a rollba
                                     "before run_finished"},
                                    kinds);
   CAPTURE(back.text);
-  CHECK(back.exit_code == 6);
+  CHECK(support::ended_with(back, run::Reason::rolled_back));
   for (const auto& node : options.members) {
     CHECK(testbed.version(node) == options.from.version);
     CHECK(testbed.starts(node, options.from.version) == 2);
@@ -146,7 +147,7 @@ TEST_CASE("Ctrl-C pauses at a safe point and prints how to resume") {
   const auto options = rehearsal::quick();
   Testbed testbed(options);
   testbed.up();
-  testbed.kill_at("before run_interrupted");
+  testbed.kill_at("before run_paused");
   auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
   support::eventually("C has joined", [&] { return testbed.answers("C"); });
   running->signal(SIGINT);
@@ -158,7 +159,7 @@ TEST_CASE("Ctrl-C pauses at a safe point and prints how to resume") {
   running->signal(SIGINT);
   const auto result = running->wait();
   CAPTURE(result.text);
-  CHECK(result.exit_code == 130);
+  CHECK(support::ended_with(result, run::Reason::interrupted));
   CHECK(result.has("natsctl resume 2"));
   for (const auto& node : options.members)
     CHECK(testbed.answers(node));

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "tests/e2e/jetstream_client.h"
 #include "tests/e2e/testbed.h"
+#include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 
 #include <atomic>
@@ -135,11 +136,12 @@ TEST_SUITE("rehearsal: data flow") {
                         "'shop.>' } ] }\n"));
     const auto paused = cluster.apply_config();
     CAPTURE(paused.text);
-    CHECK(paused.exit_code == 5);
+    CHECK(support::ended_with(paused, run::Reason::step_failed));
     CHECK(paused.has("listener"));
     // Servers that have not loaded their config yet discard the interest again.
     auto resumed = paused;
-    for (int again = 0; again < 2 && resumed.exit_code == 5; ++again) {
+    for (int again = 0; again < 2 && support::ended_with(resumed, run::Reason::step_failed);
+         ++again) {
       listener.reset();  // with two connections the interest is unchanged and not propagated again
       listener = listen();
       resumed = testbed.natsctl({"resume"});

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text.h"
 #include "tests/e2e/testbed.h"
+#include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 
 #include <regex>
@@ -85,7 +86,7 @@ TEST_SUITE("rehearsal: drill") {
     const auto servers = test.cluster.server_ids();
     const auto result = test.drill({"--yes"});
     CAPTURE(result.text);
-    CHECK(result.exit_code == 5);
+    CHECK(support::ended_with(result, run::Reason::drill_failed));
     CHECK(has_verdict(result.text, "orders", "ok"));
     CHECK(has_verdict(result.text, "quitter", "no-reconnect"));
     CHECK(has_verdict(result.text, "pinned", "same-server"));

@@ -6,6 +6,7 @@
 #include "tests/e2e/testbed.h"
 #include "tests/faults/small_disk/small_disk.h"
 #include "tests/skip.h"
+#include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 #include "tests/support/wire.h"
 
@@ -120,7 +121,7 @@ TEST_CASE("another node dies: the node in progress serves, and the run can be re
   ::kill(testbed.pid_of("D"), SIGKILL);
   const auto result = running->wait();
   CAPTURE(result.text);
-  CHECK(result.exit_code == 5);
+  CHECK(support::ended_with(result, run::Reason::step_failed));
   CHECK(testbed.is_reported(result, "D: no response: connection refused"));
   // A is not restarted for a failure of another node.
   CHECK(testbed.version("A") == options.to.version);
@@ -155,7 +156,7 @@ TEST_CASE("another node dies during a drain: the draining server keeps running: 
   ::kill(testbed.pid_of("D"), SIGKILL);
   const auto result = running->wait();
   CAPTURE(result.text);
-  CHECK(result.exit_code == 5);
+  CHECK(support::ended_with(result, run::Reason::step_failed));
   CHECK(testbed.is_reported(result, "A was not stopped: gate safe-to-stop"));
   CHECK(testbed.server_ids().at("A") == ids.at("A"));
   clients.clear();  // they do not reconnect
@@ -177,7 +178,7 @@ TEST_CASE("a node restarted outside the run is not changed: exit 5") {
   ::kill(testbed.pid_of("B"), SIGUSR2);
   const auto result = running->wait();
   CAPTURE(result.text);
-  CHECK(result.exit_code == 5);
+  CHECK(support::ended_with(result, run::Reason::step_failed));
   CHECK(testbed.is_reported(result, "lame duck mode, which this run did not request"));
   CHECK(testbed.version("A") == options.to.version);
   CHECK(testbed.version("B") == options.from.version);
@@ -192,7 +193,7 @@ TEST_CASE("a release that runs as another version than it reports is reverted: e
   with_fake_release(testbed, options, "exec " + options.from.binary.string() + " \"$@\"");
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CAPTURE(result.text);
-  CHECK(result.exit_code == 5);
+  CHECK(support::ended_with(result, run::Reason::step_failed));
   CHECK(testbed.is_reported(result, "on-target-version"));
   CHECK(testbed.version("A") == options.from.version);
   CHECK(testbed.starts("B", options.from.version) == 1);
@@ -211,7 +212,7 @@ TEST_CASE("a release that starts healthy but without routes is reverted: exit 5"
                   options.to.binary.string()));
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CAPTURE(result.text);
-  CHECK(result.exit_code == 5);
+  CHECK(support::ended_with(result, run::Reason::step_failed));
   CHECK(testbed.is_reported(result, "full-mesh"));
   check_first_recovered(testbed, options, "A");
 }
@@ -248,7 +249,7 @@ TEST_CASE("a release that rejects existing clients is reverted: exit 5") {
                       "policy: { accept_config_changes: [authorization, credentials],");
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CAPTURE(result.text);
-  CHECK(result.exit_code == 5);
+  CHECK(support::ended_with(result, run::Reason::step_failed));
   CHECK(testbed.is_reported(result,
                             "no-new-auth-failures: A: new authentication failures of 3 clients"));
   // The other members may be first: that depends on how many clients A has at the start.
@@ -268,7 +269,7 @@ TEST_CASE("unresponsive monitoring of a node halts the run: exit 5") {
   const auto result = running->wait();
   ::kill(frozen, SIGCONT);
   CAPTURE(result.text);
-  CHECK(result.exit_code == 5);
+  CHECK(support::ended_with(result, run::Reason::step_failed));
   CHECK(testbed.is_reported(result, "D: "));
   CHECK(testbed.version("A") == options.to.version);
   CHECK(testbed.starts("D", options.to.version) == 0);
@@ -305,7 +306,7 @@ TEST_CASE("a binary replaced before its activation is rejected, and the old one 
   }
   const auto result = running->wait();
   CAPTURE(result.text);
-  CHECK(result.exit_code == 5);
+  CHECK(support::ended_with(result, run::Reason::step_failed));
   CHECK(testbed.is_reported(result, "sha256"));
   check_first_recovered(testbed, options, "A");
 }
@@ -338,7 +339,7 @@ TEST_CASE("a supervisor that restarts the old binary is reported, and its server
   const auto id = testbed.varz("A")["server_id"].text();
   const auto result = running->wait();
   CAPTURE(result.text);
-  CHECK(result.exit_code == 7);
+  CHECK(support::ended_with(result, run::Reason::recovery_failed));
   CHECK(testbed.is_reported(result, "the server was restarted outside this run"));
   CHECK(testbed.varz("A")["server_id"].text() == id);
   CHECK(testbed.version("B") == options.from.version);
@@ -355,7 +356,7 @@ TEST_CASE("a second interrupt stops natsctl immediately, and the run can be resu
   running->signal(SIGTERM);
   const auto result = running->wait();
   CAPTURE(result.text);
-  CHECK(result.exit_code == 130);
+  CHECK(support::ended_with(result, run::Reason::interrupted));
   CHECK(testbed.is_reported(result, "while upgrading A"));
   CHECK(result.has("natsctl resume 2"));
   // The client moves to the other server, as a client library does.
@@ -373,7 +374,7 @@ TEST_CASE("the deadline pauses the run between two nodes: exit 124") {
   testbed.up();
   const auto result = testbed.natsctl({"upgrade", "--yes", "--deadline", "1ms", testbed.plan()});
   CAPTURE(result.text);
-  CHECK(result.exit_code == 124);
+  CHECK(support::ended_with(result, run::Reason::deadline_exceeded));
   for (const auto& node : options.members)
     CHECK(testbed.version(node) == options.from.version);
   CHECK(result.has("natsctl resume 2"));
@@ -386,7 +387,7 @@ TEST_CASE("a traffic gap above the plan's limit stops the run: exit 9") {
   testbed.up();
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CAPTURE(result.text);
-  CHECK(result.exit_code == 9);
+  CHECK(support::ended_with(result, run::Reason::messages_lost));
   CHECK(testbed.is_reported(result, "received nothing for"));
   CHECK(testbed.natsctl({"report"}).has("max gap"));
 }

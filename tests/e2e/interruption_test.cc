@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/files.h"
+#include "run/exit_code.h"
 #include "tests/e2e/jetstream_client.h"
 #include "tests/e2e/kills.h"
 #include "tests/e2e/testbed.h"
+#include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 #include "tests/support/wire.h"
 
@@ -235,7 +237,7 @@ TEST_CASE("a drain waits for clients that pause before they reconnect") {
 }
 
 TEST_CASE("a drain stops and fails when the other server is full") {
-  CHECK(drain_six({}, "max_connections: 2\n").exit_code == 5);
+  CHECK(drain_six({}, "max_connections: 2\n").exit_code == run::kFailed);
 }
 
 TEST_CASE("resume starts a stopped single server although the probe cannot connect") {
@@ -251,7 +253,7 @@ TEST_CASE("resume starts a stopped single server although the probe cannot conne
   REQUIRE_MESSAGE(!testbed.answers("A"), killed.text);
   testbed.kill_at("");
   const auto resumed = testbed.natsctl({"resume"});
-  CHECK_MESSAGE(resumed.exit_code == 4, resumed.text);
+  CHECK_MESSAGE(support::ended_with(resumed, run::Reason::paused), resumed.text);
   CHECK(testbed.version("A") == options.to.version);
 }
 

@@ -5,6 +5,7 @@
 #include "tests/e2e/kills.h"
 #include "tests/e2e/testbed.h"
 #include "tests/project_paths.h"
+#include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 
 #include <algorithm>
@@ -79,7 +80,7 @@ TEST_SUITE("rehearsal: failures") {
     const auto ids = testbed.server_ids();
     const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
     CAPTURE(result.text);
-    CHECK(result.exit_code == 5);
+    CHECK(support::ended_with(result, run::Reason::step_failed));
     CHECK(testbed.is_reported(result, "still leads 1 stream"));
     CHECK(testbed.server_ids() == ids);
   }
@@ -109,7 +110,7 @@ TEST_SUITE("rehearsal: failures") {
     const auto result = running->wait();
     ::kill(frozen, SIGCONT);
     CAPTURE(result.text);
-    CHECK(result.exit_code == 5);
+    CHECK(support::ended_with(result, run::Reason::step_failed));
     CHECK(testbed.is_reported(result, "jetstream-healthy"));
     CHECK(testbed.is_reported(result, other));
     CHECK(testbed.version(first) == options.to.version);
@@ -139,7 +140,7 @@ TEST_SUITE("rehearsal: failures") {
                         "use: always, binary: " + options.from.binary.string() + ",");
     const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
     CAPTURE(result.text);
-    CHECK(result.exit_code == 5);
+    CHECK(support::ended_with(result, run::Reason::step_failed));
     CHECK(testbed.is_reported(result, "no such folder"));
     int starts = 0;
     for (const auto& node : options.members) {
@@ -167,7 +168,7 @@ TEST_SUITE("rehearsal: failures") {
     const auto result = testbed.natsctl(
         {"upgrade", "--yes", "--playbook", testbed.file("never.yaml", playbook), testbed.plan()});
     CAPTURE(result.text);
-    CHECK(result.exit_code == 7);
+    CHECK(support::ended_with(result, run::Reason::recovery_failed));
     CHECK(testbed.is_reported(result, "was not recovered"));
     CHECK(testbed.is_reported(result, "2.9.10 cannot read the store that 2.10.27 writes"));
     int upgraded = 0;
@@ -177,7 +178,7 @@ TEST_SUITE("rehearsal: failures") {
     }
     CHECK(upgraded == 1);
     const auto back = testbed.natsctl({"rollback"});
-    CHECK(back.exit_code == 7);
+    CHECK(support::ended_with(back, run::Reason::cannot_roll_back));
     CHECK(back.has("cannot roll back"));
     CHECK(client.state("ORDERS")["messages"].integer() == 20);
   }

@@ -6,6 +6,7 @@
 #include "playbook/step.h"
 #include "run/journal.h"
 #include "run/run_state.h"
+#include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 
 #include <algorithm>
@@ -150,7 +151,7 @@ void pause_with_temp_node(Testbed& testbed) {
   support::eventually("C has joined", [&] { return testbed.answers("C"); });
   running->signal(SIGINT);
   const auto result = running->wait();
-  REQUIRE_MESSAGE(result.exit_code == 130, result.text);
+  REQUIRE_MESSAGE(support::ended_with(result, run::Reason::interrupted), result.text);
 }
 
 void check_each_upgraded(const Testbed& testbed, const TestbedOptions& options) {

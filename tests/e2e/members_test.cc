@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "tests/e2e/kills.h"
 #include "tests/e2e/testbed.h"
+#include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 
 #include <doctest/doctest.h>
@@ -71,7 +72,7 @@ TEST_CASE("servers that the plan lacks are found, excluded by name, and noticed 
     const support::ServerProcess late(settings);
     const auto upgraded = running->wait();
     CAPTURE(upgraded.text);
-    CHECK(upgraded.exit_code == 5);
+    CHECK(support::ended_with(upgraded, run::Reason::outdated_servers));
     CHECK(testbed.is_reported(upgraded, "E (127.0.0.1"));
   }
   const auto resumed = testbed.natsctl({"resume"});

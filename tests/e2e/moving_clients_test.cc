@@ -4,6 +4,7 @@
 #include "cluster/poller.h"
 #include "net/nats_connection.h"
 #include "tests/e2e/testbed.h"
+#include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 
 #include <atomic>
@@ -169,12 +170,12 @@ TEST_CASE("clients that know only one server are reported and not kicked endless
   CHECK(checked.has("are disconnected while their server restarts"));
   const auto rebalanced = cluster.testbed.natsctl({"rebalance", cluster.testbed.plan()});
   CAPTURE(rebalanced.text);
-  CHECK(rebalanced.exit_code == 5);
+  CHECK(rebalanced.exit_code == run::kFailed);
   CHECK(rebalanced.has("clients not balanced, n1 6, n2 0, n3 0"));
   CHECK(rebalanced.has("for example if they know only that one"));
   const auto drained = cluster.testbed.natsctl({"drain", "n1", cluster.testbed.plan()});
   CAPTURE(drained.text);
-  CHECK(drained.exit_code == 5);
+  CHECK(support::ended_with(drained, run::Reason::step_failed));
   CHECK(drained.has("6 × loyal (127.0.0.1)"));
   const auto planned = cluster.testbed.natsctl({"plan", cluster.testbed.plan()});
   CHECK(planned.has("the servers do not advertise others"));
@@ -200,7 +201,7 @@ TEST_CASE("a client that does not reconnect is reported, and a drained server ke
 
   const auto upgraded = cluster.testbed.natsctl({"upgrade", "--yes", cluster.testbed.plan()});
   CAPTURE(upgraded.text);
-  CHECK(upgraded.exit_code == 13);
+  CHECK(support::ended_with(upgraded, run::Reason::clients_missing));
   CHECK(upgraded.has("but disconnected clients have not returned: gone-for-good (127.0.0.1);"));
   CHECK(cluster.testbed.natsctl({"report"}).has("gone-for-good (127.0.0.1)"));
   const auto journal = cluster.testbed.natsctl({"journal"});
@@ -225,14 +226,14 @@ TEST_CASE(
   killed->wait();
   const auto resumed = cluster.testbed.natsctl({"resume"});
   CAPTURE(resumed.text);
-  CHECK(resumed.exit_code == 13);
+  CHECK(support::ended_with(resumed, run::Reason::clients_missing));
   CHECK(resumed.has("have not returned: gone-for-good"));
 
   // The retry of a CI job does not turn this into a success.
   const std::vector<std::string> upgrade = {"upgrade", "--yes", cluster.testbed.plan()};
   const auto repeated = cluster.testbed.natsctl(upgrade);
   CAPTURE(repeated.text);
-  CHECK(repeated.exit_code == 13);
+  CHECK(support::ended_with(repeated, run::Reason::clients_missing));
   CHECK(repeated.has("have not returned: gone-for-good"));
   cluster.connect("gone-for-good", cluster.url("n2"), net::ConnectSettings::Reconnect::none);
   CHECK(cluster.testbed.natsctl(upgrade).exit_code == 0);
@@ -255,7 +256,7 @@ TEST_CASE("a client that returns without one of its subscriptions is reported") 
   subscribe("n2", {"orders"});
   const auto result = drain->wait();
   CAPTURE(result.text);
-  CHECK(result.exit_code == 13);
+  CHECK(support::ended_with(result, run::Reason::clients_missing));
   CHECK(result.has("shop (127.0.0.1) without its subscription to refunds;"));
 }
 
@@ -278,7 +279,7 @@ TEST_CASE("clients come and go during a drain: only the one that it has cut off 
   cluster.connect("latecomer", cluster.url("n1"), Reconnect::none);
   const auto result = upgrade->wait();
   CAPTURE(result.text);
-  CHECK(result.exit_code == 13);
+  CHECK(support::ended_with(result, run::Reason::clients_missing));
   CHECK(result.has("have not returned: latecomer (127.0.0.1);"));
 }
 

@@ -7,6 +7,7 @@
 #include "tests/e2e/testbed.h"
 #include "tests/faults/small_disk/small_disk.h"
 #include "tests/skip.h"
+#include "tests/support/ended_with.h"
 #include "tests/support/server_process.h"
 #include "tests/support/wire.h"
 
@@ -108,10 +109,10 @@ TEST_SUITE("rehearsal: next start") {
     testbed.change_plan("policy: {", "policy: { accept_config_changes: [credentials],");
     const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
     CAPTURE(result.text);
-    CHECK(result.exit_code == 5);
+    CHECK(support::ended_with(result, run::Reason::step_failed));
     CHECK(result.has("reject the login of clients that were connected: billing"));
     const auto resumed = testbed.natsctl({"resume"});
-    CHECK(resumed.exit_code == 13);
+    CHECK(support::ended_with(resumed, run::Reason::clients_missing));
     CHECK_MESSAGE(resumed.has("have not returned: billing"), resumed.text);
   }
 

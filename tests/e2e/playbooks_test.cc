@@ -7,6 +7,7 @@
 #include "tests/e2e/testbed.h"
 #include "tests/project_paths.h"
 #include "tests/support/certificates.h"
+#include "tests/support/ended_with.h"
 
 #include <filesystem>
 
@@ -120,13 +121,13 @@ TEST_CASE("a hook that fails or makes the config harmful restarts no server") {
   const auto hook = testbed.file("hook", "exit 1\n");
   testbed.change_plan("policy:", "hooks: { before_node: 'sh " + hook + "' }\npolicy:");
   const auto failed = play(testbed, "rolling", testbed.plan());
-  CHECK_MESSAGE(failed.exit_code == 5, failed.text);
+  CHECK_MESSAGE(support::ended_with(failed, run::Reason::step_failed), failed.text);
   CHECK(testbed.server_ids() == ids);
 
   testbed.file("hook", "echo 'max_payload: 64' >>\"${0%/*}/$NATSCTL_NODE.conf\"\n");
   const auto edited = testbed.natsctl({"resume"});
   CAPTURE(edited.text);
-  CHECK(edited.exit_code == 5);
+  CHECK(support::ended_with(edited, run::Reason::step_failed));
   CHECK(edited.has("the next start changes max_payload"));
   CHECK(testbed.server_ids() == ids);
 }
@@ -155,7 +156,7 @@ TEST_CASE("canary: the other nodes are upgraded only after a successful soak") {
   testbed.change_plan("policy:", "hooks: { after_node: 'sh " + hook + "' }\npolicy:");
   const auto bad = play(testbed, playbook, testbed.plan());
   CAPTURE(bad.text);
-  CHECK(bad.exit_code == 5);
+  CHECK(support::ended_with(bad, run::Reason::step_failed));
   CHECK(bad.has("canary-healthy"));
   CHECK(testbed.version("A") == options.to.version);
   CHECK(testbed.version("B") == options.from.version);

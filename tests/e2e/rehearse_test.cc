@@ -125,7 +125,8 @@ TEST_SUITE("rehearsal: rehearse") {
     testbed.up();
     const auto result = testbed.natsctl({"rehearse", testbed.before(), "--playbook", "config"});
     CAPTURE(result.text);
-    CHECK(result.exit_code == 12);
+    CHECK(result.has("rehearsal: not-rehearsed (exit code 6)"));
+    CHECK(result.exit_code == 6);
     CHECK(result.has("not rehearsed: the change of the config"));
   }
 

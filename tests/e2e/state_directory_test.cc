@@ -5,6 +5,7 @@
 #include "tests/e2e/kills.h"
 #include "tests/faults/small_disk/small_disk.h"
 #include "tests/skip.h"
+#include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 #include "tests/support/findings.h"
 
@@ -38,7 +39,7 @@ TEST_CASE("a truncated last journal line is dropped, and a corrupt earlier line 
   for (const auto* command : {"resume", "abort", "rollback"}) {
     const auto refused = testbed.natsctl({command});
     CAPTURE(refused.text);
-    CHECK(refused.exit_code == 7);
+    CHECK(support::ended_with(refused, run::Reason::journal_failed));
     CHECK(refused.has(fmt::format("journal.jsonl:{}", line)));
   }
   CHECK(testbed.server_ids() == ids);
@@ -80,7 +81,7 @@ TEST_CASE("a run that ends while a server is down says so in its last line") {
   const auto result = testbed.natsctl({"resume"});
   testbed.file("A.conf", config);
   CAPTURE(result.text);
-  CHECK(result.exit_code == 7);
+  CHECK(support::ended_with(result, run::Reason::recovery_failed));
   CHECK(result.text.ends_with(fmt::format("A is down; restart it with: natsctl resume {}\n",
                                           testbed.newest_run().filename().string())));
 }
@@ -101,7 +102,7 @@ TEST_CASE("a full journal disk completes the node in progress and starts no othe
   REQUIRE((*disk)->fill());
   const auto result = running->wait();
   CAPTURE(result.text);
-  CHECK(result.exit_code == 5);
+  CHECK(support::ended_with(result, run::Reason::step_failed));
   CHECK(result.has("No space left on device; free disk space"));
   CHECK(result.has("natsctl resume 2"));
   CHECK(all_serve());
@@ -109,7 +110,7 @@ TEST_CASE("a full journal disk completes the node in progress and starts no othe
 
   const auto still_full = testbed.natsctl({"resume"});
   CAPTURE(still_full.text);
-  CHECK(still_full.exit_code == 5);
+  CHECK(support::ended_with(still_full, run::Reason::step_failed));
   CHECK(testbed.server_ids() == then);
   (*disk)->free_space();
   const auto resumed = testbed.natsctl({"resume"});
@@ -131,7 +132,7 @@ TEST_CASE("resume on another host is rejected while leases may be live, and then
   // The first process is still running, even if another one has a copy of its journal.
   const auto both = testbed.natsctl({"--state-dir", copy, "resume"});
   CAPTURE(both.text);
-  CHECK(both.exit_code == 8);
+  CHECK(support::ended_with(both, run::Reason::locked));
   // Another operator has a plan elsewhere, next to which natsctl keeps its files.
   std::filesystem::create_directory(testbed.path("other"));
   auto text = *base::read_file(testbed.plan());
@@ -141,7 +142,7 @@ TEST_CASE("resume on another host is rejected while leases may be live, and then
   const auto other =
       testbed.natsctl({"--state-dir", testbed.path("others"), "upgrade", "--yes", plan});
   CAPTURE(other.text);
-  CHECK(other.exit_code == 8);
+  CHECK(support::ended_with(other, run::Reason::locked));
   running->signal(SIGKILL);
   running->wait();
 
@@ -155,7 +156,7 @@ TEST_CASE("resume on another host is rejected while leases may be live, and then
   }
   const auto refused = testbed.natsctl({"--state-dir", copy, "resume"});
   CAPTURE(refused.text);
-  CHECK(refused.exit_code == 8);
+  CHECK(support::ended_with(refused, run::Reason::locked));
   CHECK(refused.has("another-machine"));
   CHECK(refused.has("--take-over"));
   const auto result = testbed.natsctl({"--state-dir", copy, "resume", "--take-over"});
@@ -173,7 +174,7 @@ TEST_CASE("a config edited during a pause is checked before its server stops: ex
   testbed.file("A.conf", config + "\nno_such_setting: 1\n");
   const auto result = testbed.natsctl({"resume"});
   CAPTURE(result.text);
-  CHECK(result.exit_code == 5);
+  CHECK(support::ended_with(result, run::Reason::step_failed));
   CHECK(result.has("no_such_setting"));
   CHECK(testbed.starts("A", options.from.version) == 1);
   CHECK(testbed.version("A") == options.from.version);
@@ -207,27 +208,27 @@ TEST_CASE("drift during a pause is reported by node, and nothing is changed: exi
     return text.replace(text.find(from), from.size(), to);
   };
   stop_b();
-  const auto expect_11 =
+  const auto expect_drift =
       [&](const Release& release, const std::string& text, const std::string& words) {
         const auto name = text.find("server_name: E") == std::string::npos ? "B" : "E";
         const auto other = started_instead(release, name, text);
         const auto id = testbed.varz("A")["server_id"].text();
         const auto result = testbed.natsctl({"resume"});
         CAPTURE(result.text);
-        CHECK(result.exit_code == 11);
+        CHECK(support::ended_with(result, run::Reason::drift));
         CHECK(result.has("cluster drift: B: "));
         CHECK(result.has(words));
         CHECK(testbed.varz("A")["server_id"].text() == id);
         CHECK(testbed.answers("B"));
       };
-  expect_11(options.from, renamed("server_name: B", "server_name: E"), "responds as server 'E'");
-  expect_11(options.from, renamed("name: demo", "name: test"), "cluster name is 'test'");
-  expect_11(Release::real("2.9"), config, "runs 2.9");
+  expect_drift(options.from, renamed("server_name: B", "server_name: E"), "responds as server 'E'");
+  expect_drift(options.from, renamed("name: demo", "name: test"), "cluster name is 'test'");
+  expect_drift(Release::real("2.9"), config, "runs 2.9");
   // The same member in a new process: the run continues.
   const auto own = started_instead(options.from, "B", config);
   const auto result = testbed.natsctl({"abort"});
   CAPTURE(result.text);
-  CHECK(result.exit_code == 10);
+  CHECK(support::ended_with(result, run::Reason::aborted));
 }
 
 // A StatefulSet does this if its template already has the new image.
@@ -257,14 +258,14 @@ TEST_CASE("of two concurrent natsctl processes one runs, and the other reports t
   auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
   support::eventually("the first run is active", [&] { return testbed.journal_lines() > 2; });
   const auto second = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
-  CHECK(second.exit_code == 8);
+  CHECK(support::ended_with(second, run::Reason::locked));
   CHECK(second.has("held by natsctl upgrade"));
   // As from another host: a different state directory and the same nodes.
   support::eventually("the nodes are locked", [&] { return testbed.journal_lines() > 5; });
   const auto third = testbed.natsctl(
       {"--state-dir", testbed.path("elsewhere"), "upgrade", "--yes", testbed.plan()});
   CAPTURE(third.text);
-  CHECK(third.exit_code == 8);
+  CHECK(support::ended_with(third, run::Reason::locked));
 }
 
 TEST_CASE("leases of a killed natsctl with another state directory are reported with a remedy") {
@@ -279,7 +280,7 @@ TEST_CASE("leases of a killed natsctl with another state directory are reported 
   const auto refused =
       testbed.natsctl({"--state-dir", elsewhere, "upgrade", "--yes", testbed.plan()});
   CAPTURE(refused.text);
-  CHECK(refused.exit_code == 8);
+  CHECK(support::ended_with(refused, run::Reason::locked));
   CHECK(refused.has("natsctl was killed"));
   CHECK(refused.has("natsctl resume"));
   CHECK(refused.has("--take-over"));

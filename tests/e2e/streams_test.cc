@@ -6,6 +6,7 @@
 #include "tests/e2e/jetstream_client.h"
 #include "tests/e2e/kills.h"
 #include "tests/e2e/testbed.h"
+#include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 
 #include <csignal>
@@ -93,6 +94,12 @@ struct Shop {
     return result;
   }
 
+  rehearsal::CommandOutput expect(run::Reason reason, const std::vector<std::string>& words) const {
+    auto result = testbed.natsctl(words);
+    REQUIRE_MESSAGE(support::ended_with(result, reason), result.text);
+    return result;
+  }
+
   void kill(const std::string& place, const std::vector<std::string>& words) {
     testbed.kill_at(place);
     expect(128 + SIGKILL, words);
@@ -175,7 +182,7 @@ void check_backup_and_restore(const std::string& from, const std::string& to) {
   const auto report = shop.testbed.natsctl({"report"});
   CHECK(report.has("nats stream restore " + directory.string()));
   CHECK(report.has("in memory or unhealthy: SHOP > MEMORY") == (from != "newest"));
-  shop.expect(run::kAborted, {"abort"});
+  shop.expect(run::Reason::aborted, {"abort"});
 
   REQUIRE(shop.client->api("STREAM.DELETE.FILE")["success"].boolean());
   restore(shop, directory / "SHOP/FILE");
@@ -228,7 +235,7 @@ TEST_SUITE("rehearsal: streams") {
     shop.client->api("STREAM.DELETE.DELETED");
     shop.client->api("STREAM.DELETE.REPLACED");
     shop.add_stream("REPLACED", 3);
-    const auto result = shop.expect(run::kAborted, {"abort"});
+    const auto result = shop.expect(run::Reason::aborted, {"abort"});
     CAPTURE(result.text);
     CHECK_FALSE(result.has("still have additional replicas"));
     CHECK(shop.replicas("EDITED") == 1);
@@ -315,7 +322,8 @@ TEST_SUITE("rehearsal: streams, slow" * doctest::skip()) {
     CHECK(shop.testbed.natsctl({"report"}).has("50 messages of 1 stream are identical"));
     shop.client->api("STREAM.MSG.DELETE.ORDERS", Json::object({{"seq", 7}}));
     REQUIRE(shop.client->publish("ORDERS.more"));
-    CHECK(shop.expect(run::kFailed, {"resume"}).has("ORDERS: lacks 1 message that it had before"));
+    CHECK(shop.expect(run::Reason::step_failed, {"resume"})
+              .has("ORDERS: lacks 1 message that it had before"));
   }
 
   TEST_CASE("streams stay online during the rollback of a finished upgrade") {
@@ -326,7 +334,7 @@ TEST_SUITE("rehearsal: streams, slow" * doctest::skip()) {
     shop.check_online({"FILE", "MEMORY"}, [&] {
       shop.expect(0, shop.upgrade());
       shop.kill("after step_finished recover/B/stop-node", {"rollback"});
-      shop.expect(run::kRolledBack, {"resume"});
+      shop.expect(run::Reason::rolled_back, {"resume"});
     });
   }
 
@@ -346,10 +354,10 @@ TEST_SUITE("rehearsal: streams, slow" * doctest::skip()) {
     shop.add_stream("FILE", 1);
     shop.testbed.change_plan("policy: {", "policy: { canary: { nodes: 1, soak: 1m },");
     shop.kill("after step_started cluster/soak", shop.upgrade());
-    const auto result = shop.expect(run::kAborted, {"abort"});
+    const auto result = shop.expect(run::Reason::aborted, {"abort"});
     CHECK(shop.testbed.is_reported(result, "`nats stream edit FILE --replicas 1` in account SHOP"));
     CHECK(shop.replicas("FILE") == 3);
-    shop.expect(run::kRolledBack, {"rollback"});
+    shop.expect(run::Reason::rolled_back, {"rollback"});
     CHECK(shop.replicas("FILE") == 1);
   }
 }

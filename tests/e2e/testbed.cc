@@ -215,8 +215,8 @@ std::string Testbed::plan_text(const support::Release& release) const {
   return text + options_.plan;
 }
 
-std::unique_ptr<NatsctlProcess> Testbed::start_natsctl(
-    const std::vector<std::string>& words) const {
+std::unique_ptr<NatsctlProcess> Testbed::start_natsctl(const std::vector<std::string>& words,
+                                                       int output) const {
   static int number = 0;
   const auto log = dir_ / fmt::format("natsctl-{}.log", ++number);
   std::vector<std::string> command = {support::in_build("natsctl")};
@@ -237,7 +237,7 @@ std::unique_ptr<NatsctlProcess> Testbed::start_natsctl(
       ::setenv("LD_PRELOAD", support::in_build("tests/e2e/kill_at.so").c_str(), 1);
     }
     ::dup2(in, STDIN_FILENO);
-    ::dup2(out, STDOUT_FILENO);
+    ::dup2(output < 0 ? out : output, STDOUT_FILENO);
     ::dup2(out, STDERR_FILENO);
     ::execv(arguments[0], arguments.data());
     ::_exit(127);
@@ -365,9 +365,11 @@ fs::path Testbed::newest_run() const {
 std::size_t Testbed::journal_lines() const {
   const auto run = newest_run();
   const auto text = base::read_file(run / "journal.jsonl");
-  return !run.empty() && text
-             ? static_cast<std::size_t>(std::count(text->begin(), text->end(), '\n'))
-             : 0;
+  if (run.empty() || !text) return 0;
+  const auto lines = base::split(*text, '\n');
+  return static_cast<std::size_t>(std::ranges::count_if(lines, [](const std::string& line) {
+    return !line.empty() && line.find(R"("event":"cluster_sampled")") == std::string::npos;
+  }));
 }
 
 std::string Testbed::kept() const {

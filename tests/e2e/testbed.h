@@ -88,7 +88,9 @@ class Testbed {
   Testbed& operator=(const Testbed&) = delete;
 
   CommandOutput natsctl(const std::vector<std::string>& words) const;
-  std::unique_ptr<NatsctlProcess> start_natsctl(const std::vector<std::string>& words) const;
+  // `output`: a descriptor for its stdout; by default that is part of CommandOutput::text.
+  std::unique_ptr<NatsctlProcess> start_natsctl(const std::vector<std::string>& words,
+                                                int output = -1) const;
   support::TerminalProcess natsctl_on_terminal(std::vector<std::string> words) const;
 
   // Returns whether both the output and the report of the newest run contain the words.
@@ -153,7 +155,7 @@ class Testbed {
   std::map<std::string, std::string> server_ids() const;
   int starts(const std::string& node,
              const std::string& version) const;  // number of starts by natsctl, from the node's log
-  std::size_t journal_lines() const;             // of the newest run
+  std::size_t journal_lines() const;             // of the newest run, without the samples
   std::filesystem::path newest_run() const;      // directory of the newest run; empty: none
 
   // Returns the files that natsctl keeps for the nodes, one per line, with link targets: "A/current

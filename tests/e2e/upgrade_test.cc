@@ -7,6 +7,7 @@
 #include "tests/e2e/testbed.h"
 #include "tests/skip.h"
 #include "tests/support/certificates.h"
+#include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 
 #include <algorithm>
@@ -219,7 +220,7 @@ TEST_CASE("an interrupted rehearsal cleans up") {
   running->signal(SIGINT);
   const auto result = running->wait();
   CAPTURE(result.text);
-  CHECK(result.exit_code == 130);
+  CHECK(support::ended_with(result, run::Reason::interrupted));
   CHECK(temporary.is_empty());
 }
 

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "tests/e2e/jetstream_client.h"
 #include "tests/e2e/testbed.h"
+#include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 
 #include <doctest/doctest.h>
@@ -144,7 +145,7 @@ TEST_CASE("such publishers fail the run if they appear after the preflight") {
       std::chrono::minutes(1));
   const auto result = running->wait();
   CAPTURE(result.text);
-  CHECK(result.exit_code == 5);
+  CHECK(support::ended_with(result, run::Reason::streams_unverified));
   CHECK(result.has("began to apply during the run"));
   const auto unverified = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CHECK_MESSAGE((unverified.exit_code == 3 && unverified.has("verify_content")), unverified.text);

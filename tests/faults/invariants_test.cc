@@ -5,7 +5,6 @@
 #include <doctest/doctest.h>
 
 using fault_tests::Scenario;
-using run::EventKind;
 using verify::Disturbance;
 using Numbers = std::set<int>;
 
@@ -20,10 +19,10 @@ Scenario two_upgraded() {
   return scenario;
 }
 
-base::Json lost_messages(std::int64_t count) {
+run::RunPaused lost_messages(std::int64_t count) {
   probe::ProbeResult ledger;
   ledger.handover.lost = count;
-  return base::Json::object({{"exit_code", 9}, {"traffic", ledger.to_json()}});
+  return {{.reason = run::Reason::messages_lost, .traffic = ledger}};
 }
 
 }  // namespace
@@ -100,16 +99,14 @@ TEST_CASE("the temporary node runs JetStream, or the meta group has another peer
   scenario.log("D", 102, "Starting JetStream");
   CHECK(scenario.violated() == Numbers{4});
   const auto peers = [](const char* name) {
-    return *base::Json::parse(R"({"":{"jetstream":{"peers":{"x":")" + std::string(name) +
-                              R"("}}}})");
+    cluster::Baseline baseline;
+    baseline[cluster::kWholeCluster].jetstream.emplace().peers = {{"x", name}};
+    return baseline;
   };
   auto changed = two_upgraded();
-  changed.event(EventKind::baseline_recorded, 117, "", peers("A"));
+  changed.event(run::BaselineRecorded{peers("A")}, 117);
   changed.upgrade("C", 120);
-  changed.event(EventKind::run_finished,
-                140,
-                "",
-                base::Json::object({{"exit_code", 0}, {"jetstream", peers("D")}}));
+  changed.event(run::RunFinished{{.reason = run::Reason::succeeded, .jetstream = peers("D")}}, 140);
   CHECK(changed.violated() == Numbers{4});
 }
 
@@ -131,12 +128,9 @@ TEST_CASE("natsctl waits for a gate, or ends, while a server is stopped: I7") {
   stopped.exit("A", 104);
   stopped.step("A/lame-duck", 101, 104.1);
   auto waits = stopped;
-  waits.event(EventKind::step_waiting,
-              105,
-              "A/wait",
-              base::Json(base::Json::Array{base::Json::object({{"met", false}})}));
+  waits.event(run::StepWaiting{{run::GateCondition{.met = false}}}, 105, "A/wait");
   CHECK(waits.violated() == Numbers{7});
-  stopped.event(EventKind::run_paused, 106);
+  stopped.event(run::RunPaused{}, 106);
   CHECK(stopped.violated() == Numbers{7});
 }
 
@@ -148,7 +142,7 @@ TEST_CASE("a release that hangs before its first log line was started: neither I
   scenario.step("A/lame-duck", 101, 104.1);
   scenario.step("A/activate-release", 104.2, 104.3);
   scenario.step("A/start-node", 105, 125);
-  scenario.event(EventKind::run_paused, 126, "", base::Json::object({{"exit_code", 7}}));
+  scenario.event(run::RunPaused{{.reason = run::Reason::recovery_failed}}, 126);
   scenario.start("A", 127, "2.0");
   CHECK(scenario.violated() == Numbers{7, 13});
   scenario.disturb(Disturbance::Effect::start_fails, "A", 100, 126.5);
@@ -157,12 +151,12 @@ TEST_CASE("a release that hangs before its first log line was started: neither I
 
 TEST_CASE("another node is changed after a failure: I8, unless an operator resumed the run") {
   auto scenario = two_upgraded();
-  scenario.event(EventKind::step_failed, 117, "B/wait");
+  scenario.event(run::StepFailed{}, 117, "B/wait");
   auto resumed = scenario;
   scenario.upgrade("C", 120);
   CHECK(scenario.violated() == Numbers{8});
-  resumed.event(EventKind::run_paused, 118);
-  resumed.event(EventKind::run_resumed, 119);
+  resumed.event(run::RunPaused{}, 118);
+  resumed.event(run::RunResumed{}, 119);
   resumed.upgrade("C", 120);
   CHECK(resumed.violated() == Numbers{});
 }
@@ -186,7 +180,7 @@ TEST_CASE("a server starts in another context than its predecessor: I10") {
 
 TEST_CASE("handover subscribers lose messages: I12, unless a fault took a server away") {
   auto scenario = two_upgraded();
-  scenario.event(EventKind::run_paused, 120, "", lost_messages(3));
+  scenario.event(lost_messages(3), 120);
   CHECK(scenario.violated() == Numbers{12});
   scenario.disturb(Disturbance::Effect::server_down, "C", 118, 130);
   CHECK(scenario.violated() == Numbers{});

@@ -11,8 +11,6 @@ namespace fault_tests {
 
 namespace {
 
-using run::EventKind;
-
 constexpr std::int64_t kBegin = 1'790'000'000;  // seconds since 1970
 
 base::WallTime time_at(double second) {
@@ -79,9 +77,9 @@ void Scenario::exit(const std::string& node, double second) {
   log(node, second, "Server Exiting..");
 }
 
-void Scenario::event(EventKind kind, double second, const std::string& step, base::Json data) {
+void Scenario::event(run::EventData data, double second, const std::string& step) {
   run::Event event;
-  event.kind = kind;
+
   event.time = time_at(second);
   event.run = evidence.runs.back().empty() ? "" : evidence.runs.back().front().run;
   event.step = step;
@@ -98,16 +96,13 @@ void Scenario::begin_run(double second, const std::string& id) {
           {.id = std::string(node) + "/" + action, .action = action, .node = node});
   }
   evidence.runs.emplace_back();
-  event(EventKind::run_started,
-        second,
-        "",
-        base::Json::object({{"command", "upgrade"}, {"steps", to_json(steps)}}));
+  event(run::RunStarted{.command = "upgrade", .steps = steps}, second);
   evidence.runs.back().front().run = id;
 }
 
 void Scenario::step(const std::string& id, double from, double until) {
-  event(EventKind::step_started, from, id, base::Json::object({{"changes", true}}));
-  event(EventKind::step_finished, until, id);
+  event(run::StepStarted{true}, from, id);
+  event(run::StepFinished{}, until, id);
 }
 
 void Scenario::upgrade(const std::string& node, double second) {
@@ -120,7 +115,7 @@ void Scenario::upgrade(const std::string& node, double second) {
 }
 
 void Scenario::finish(double second) {
-  event(EventKind::run_finished, second, "", base::Json::object({{"exit_code", 0}}));
+  event(run::RunFinished{{.reason = run::Reason::succeeded}}, second);
 }
 
 void Scenario::disturb(verify::Disturbance::Effect effect,

@@ -25,10 +25,7 @@ class Scenario {
   void exit(const std::string& node, double second);
 
   // Appends an event to the current journal.
-  void event(run::EventKind kind,
-             double second,
-             const std::string& step = {},
-             base::Json data = base::Json::object());
+  void event(run::EventData data, double second, const std::string& step = {});
   void begin_run(double second, const std::string& id = "first");
 
   // Both events of a step that changes its node.

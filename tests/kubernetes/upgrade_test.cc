@@ -5,6 +5,7 @@
 #include "base/files.h"
 #include "tests/kubernetes/kube_lab.h"
 #include "tests/project_paths.h"
+#include "tests/support/ended_with.h"
 #include "tests/support/environment.h"
 #include "tests/support/eventually.h"
 
@@ -248,7 +249,7 @@ TEST_SUITE("rehearsal: kubernetes") {
     upgrade_killed_at(cluster, random_kill_point(steps_of_members()));
     // 2.9 cannot read a store of 2.10, so the rollback is rejected and changes nothing.
     const auto back = cluster.natsctl({"rollback"});
-    CHECK_MESSAGE(back.exit_code == 7, back.text);
+    CHECK_MESSAGE(support::ended_with(back, run::Reason::cannot_roll_back), back.text);
     CHECK(back.text.find("2.9.10 cannot read the store that 2.10.27 writes") != std::string::npos);
     cluster.check_strategy();
     CHECK(cluster.ready() == 3);
@@ -261,7 +262,7 @@ TEST_SUITE("rehearsal: kubernetes") {
     CHECK_MESSAGE(there.exit_code == 0, there.text);
     // The template first, then each Pod.
     const auto back = cluster.natsctl({"rollback"});
-    CHECK_MESSAGE(back.exit_code == 6, back.text);
+    CHECK_MESSAGE(support::ended_with(back, run::Reason::rolled_back), back.text);
     cluster.check_all_old();
   }
 
@@ -366,7 +367,7 @@ TEST_SUITE("rehearsal: kubernetes") {
     cluster.lab.image(new_server().binary, "localhost/nats:no-log");
     cluster.write_plan("localhost/nats:no-log");
     const auto failed = cluster.natsctl({"upgrade", cluster.plan(), "--yes"});
-    CHECK_MESSAGE(failed.exit_code == 5, failed.text);
+    CHECK_MESSAGE(support::ended_with(failed, run::Reason::step_failed), failed.text);
     CHECK_MESSAGE(failed.has("/logs/nats.log"), failed.text);
     cluster.check_all_old();
   }
@@ -378,7 +379,7 @@ TEST_SUITE("rehearsal: kubernetes") {
     cluster.write_plan(image_of(new_server()));
     cluster.lab.kubectl({"cordon", "machine-1"});
     const auto stuck = cluster.natsctl({"upgrade", cluster.plan(), "--yes"});
-    CHECK_MESSAGE(stuck.exit_code == 7, stuck.text);
+    CHECK_MESSAGE(support::ended_with(stuck, run::Reason::recovery_failed), stuck.text);
     CHECK_MESSAGE(stuck.has("nodes are available"), stuck.text);
     cluster.lab.kubectl({"uncordon", "machine-1"});
     const auto resumed = cluster.natsctl({"resume"});

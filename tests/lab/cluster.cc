@@ -151,8 +151,7 @@ std::size_t Cluster::wait_for_step(const std::string& action,
           if (!events) continue;
           for (const auto& event : *events) {
             for (std::size_t i = 0; i < kNames.size(); ++i) {
-              if (event.kind == run::EventKind::step_started &&
-                  event.step == kNames[i] + "/" + action)
+              if (event.is<run::StepStarted>() && event.step == kNames[i] + "/" + action)
                 started.push_back(i);
             }
           }

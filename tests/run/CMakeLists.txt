@@ -1,1 +1,1 @@
-tests(run_tests DEPENDS cli output platform probe actions run test_support)
+tests(run_tests DEPENDS platform probe actions run test_support)

@@ -8,6 +8,7 @@
 #include <doctest/doctest.h>
 
 using run::ControlRequest;
+using run::Reason;
 using runner_fixture::Killed;
 using runner_fixture::RunnerFixture;
 
@@ -17,7 +18,7 @@ run::RunState stopped_run(run::Phase phase) {
   run::RunState state;
   state.run = "r1";
   state.phase = phase;
-  state.reason = "it is so";
+  state.message = "it is so";
   playbook::Step stop{.id = "A/lame-duck", .action = "lame-duck", .node = "A"};
   state.steps.list = {stop};
   return state;
@@ -45,14 +46,14 @@ void check_as_before(RunnerFixture& fixture) {
   CHECK_FALSE(fixture.servers["C"].running);
 }
 
-int despite_a_kill(RunnerFixture& fixture, ControlRequest request) {
+Reason despite_a_kill(RunnerFixture& fixture, ControlRequest request) {
   try {
-    return fixture.handle_request(request).exit_code;
+    return fixture.handle_request(request).reason;
   } catch (const Killed&) {
   }
   // If natsctl was killed before it recorded the request, the operator repeats it.
   const auto state = run::fold(fixture.events());
-  return state.request ? fixture.resume().exit_code : fixture.handle_request(request).exit_code;
+  return state.request ? fixture.resume().reason : fixture.handle_request(request).reason;
 }
 
 }  // namespace
@@ -92,19 +93,19 @@ TEST_CASE("an inapplicable request is rejected with an alternative") {
 TEST_CASE("a pause request stops between two nodes and exits with 4") {
   RunnerFixture fixture;
   request_during(fixture, "A/lame-duck", ControlRequest::pause);
-  CHECK(fixture.upgrade().exit_code == run::kPaused);
+  CHECK(fixture.upgrade().reason == Reason::paused);
   CHECK(fixture.servers["A"].version == "2.0");
   CHECK(fixture.servers["B"].starts.empty());
   CHECK(fixture.servers["C"].running);
   fixture.options.pending_request = nullptr;
-  CHECK(fixture.resume().exit_code == run::kSuccess);
+  CHECK(fixture.resume().reason == Reason::succeeded);
 }
 
-TEST_CASE("an abort completes the node in progress, removes the temporary node and exits with 10") {
+TEST_CASE("an abort completes the node in progress and removes the temporary node") {
   RunnerFixture fixture;
   request_during(fixture, "A/lame-duck", ControlRequest::abort);
   const auto outcome = fixture.upgrade();
-  CHECK(outcome.exit_code == run::kAborted);
+  CHECK(outcome.reason == Reason::aborted_elsewhere);
   CHECK(fixture.servers["A"].version == "2.0");
   CHECK(fixture.servers["B"].starts.empty());
   CHECK_FALSE(fixture.servers["C"].running);
@@ -118,7 +119,7 @@ TEST_CASE("an abort of a killed run recovers the node in progress") {
   fixture.killed_after_effect = 5;  // after A is drained
   CHECK_THROWS_AS(static_cast<void>(fixture.upgrade()), Killed);
   REQUIRE_FALSE(fixture.servers["A"].running);
-  CHECK(fixture.handle_request(ControlRequest::abort).exit_code == run::kAborted);
+  CHECK(fixture.handle_request(ControlRequest::abort).reason == Reason::aborted);
   check_as_before(fixture);
 }
 
@@ -129,26 +130,26 @@ TEST_CASE("an abort does not stop a restarted server that the quorum needs") {
   };
   CHECK_THROWS_AS(static_cast<void>(fixture.upgrade()), Killed);
   fixture.unmet_condition = "raft-quorum-without-node";
-  CHECK(fixture.handle_request(ControlRequest::abort).exit_code == run::kManualIntervention);
+  CHECK(fixture.handle_request(ControlRequest::abort).reason == Reason::recovery_failed);
   CHECK(fixture.servers["A"].running);
   CHECK(fixture.servers["A"].version == "2.0");
   fixture.unmet_condition.clear();
-  CHECK(fixture.handle_request(ControlRequest::abort).exit_code == run::kAborted);
+  CHECK(fixture.handle_request(ControlRequest::abort).reason == Reason::aborted);
   check_as_before(fixture);
 }
 
-TEST_CASE("a rollback request reverts all nodes and exits with 6") {
+TEST_CASE("a rollback request from another terminal reverts all nodes, and the upgrade fails") {
   RunnerFixture fixture;
   request_during(fixture, "B/lame-duck", ControlRequest::rollback);
-  CHECK(fixture.upgrade().exit_code == run::kRolledBack);
+  CHECK(fixture.upgrade().reason == Reason::rolled_back_elsewhere);
   check_as_before(fixture);
 }
 
 TEST_CASE("a successful run is rolled back in reverse order, draining each node first") {
   RunnerFixture fixture;
-  REQUIRE(fixture.upgrade().exit_code == run::kSuccess);
+  REQUIRE(fixture.upgrade().reason == Reason::succeeded);
   const auto started = fixture.started_steps().size();
-  CHECK(fixture.handle_request(ControlRequest::rollback).exit_code == run::kRolledBack);
+  CHECK(fixture.handle_request(ControlRequest::rollback).reason == Reason::rolled_back);
   check_as_before(fixture);
   auto steps = fixture.started_steps();
   steps.erase(steps.begin(), steps.begin() + static_cast<std::ptrdiff_t>(started));
@@ -169,16 +170,16 @@ TEST_CASE("a successful run is rolled back in reverse order, draining each node 
 
 TEST_CASE("killed after any event of a rollback, a resumed run reverts all nodes") {
   RunnerFixture whole;
-  REQUIRE(whole.upgrade().exit_code == run::kSuccess);
+  REQUIRE(whole.upgrade().reason == Reason::succeeded);
   const auto before = whole.events().size();
-  REQUIRE(whole.handle_request(ControlRequest::rollback).exit_code == run::kRolledBack);
+  REQUIRE(whole.handle_request(ControlRequest::rollback).reason == Reason::rolled_back);
   const auto records = static_cast<int>(whole.events().size());
   for (int record = static_cast<int>(before) + 1; record < records; ++record) {
     CAPTURE(record);
     RunnerFixture fixture;
-    REQUIRE(fixture.upgrade().exit_code == run::kSuccess);
+    REQUIRE(fixture.upgrade().reason == Reason::succeeded);
     fixture.killed_after_record = record;
-    REQUIRE(despite_a_kill(fixture, ControlRequest::rollback) == run::kRolledBack);
+    REQUIRE(despite_a_kill(fixture, ControlRequest::rollback) == Reason::rolled_back);
     check_as_before(fixture);
   }
 }
@@ -188,10 +189,10 @@ TEST_CASE("killed after any event of an abort, a resumed run still ends it") {
     CAPTURE(more);
     RunnerFixture fixture;
     request_during(fixture, "B/wait", ControlRequest::pause);
-    REQUIRE(fixture.upgrade().exit_code == run::kPaused);
+    REQUIRE(fixture.upgrade().reason == Reason::paused);
     fixture.options.pending_request = nullptr;
     fixture.killed_after_record = static_cast<int>(fixture.events().size()) + more;
-    REQUIRE(despite_a_kill(fixture, ControlRequest::abort) == run::kAborted);
+    REQUIRE(despite_a_kill(fixture, ControlRequest::abort) == Reason::aborted);
     CHECK(fixture.servers["A"].version == "2.0");
     CHECK(fixture.servers["B"].starts.empty());
     CHECK_FALSE(fixture.servers["C"].running);
@@ -200,12 +201,12 @@ TEST_CASE("killed after any event of an abort, a resumed run still ends it") {
 
 TEST_CASE("a rollback that fails at a node exits with 7, and can be tried again") {
   RunnerFixture fixture;
-  REQUIRE(fixture.upgrade().exit_code == run::kSuccess);
+  REQUIRE(fixture.upgrade().reason == Reason::succeeded);
   fixture.failing_gates = {"recover/B/start-node"};
-  CHECK(fixture.handle_request(ControlRequest::rollback).exit_code == run::kManualIntervention);
+  CHECK(fixture.handle_request(ControlRequest::rollback).reason == Reason::recovery_failed);
   CHECK(fixture.servers["A"].version == "2.0");
   fixture.failing_gates.clear();
-  CHECK(fixture.resume().exit_code == run::kRolledBack);
+  CHECK(fixture.resume().reason == Reason::rolled_back);
   CHECK(fixture.servers["A"].version == "1.0");
   CHECK(fixture.servers["B"].version == "1.0");
 }
@@ -215,26 +216,47 @@ TEST_CASE("a run that leaves servers on the old release fails and can be resumed
   std::string left = "the cluster has E, which runs 1.0";
   fixture.options.find_outdated_servers = [&] { return left; };
   const auto outcome = fixture.upgrade();
-  CHECK(outcome.exit_code == run::kFailed);
+  CHECK(outcome.reason == Reason::outdated_servers);
   CHECK(outcome.text == left);
   left.clear();
-  CHECK(fixture.resume().exit_code == run::kSuccess);
+  CHECK(fixture.resume().reason == Reason::succeeded);
 }
 
 TEST_CASE("an interrupted rollback pauses between two nodes and can be resumed") {
   RunnerFixture fixture;
-  REQUIRE(fixture.upgrade().exit_code == run::kSuccess);
+  REQUIRE(fixture.upgrade().reason == Reason::succeeded);
   std::stop_source signal;
   fixture.options.signal = signal.get_token();
   fixture.when_waiting = [&](const std::string& step) {
     if (step == "recover/B/start-node") signal.request_stop();
   };
-  CHECK(fixture.handle_request(ControlRequest::rollback).exit_code == run::kInterrupted);
+  CHECK(fixture.handle_request(ControlRequest::rollback).reason == Reason::interrupted);
   CHECK(fixture.servers["B"].version == "1.0");
   CHECK(fixture.servers["A"].version == "2.0");
   fixture.options.signal = {};
-  CHECK(fixture.resume().exit_code == run::kRolledBack);
+  CHECK(fixture.resume().reason == Reason::rolled_back);
   check_as_before(fixture);
+}
+
+TEST_CASE("a run that was rolled back as requested exits with 0, but has not succeeded") {
+  RunnerFixture fixture;
+  REQUIRE(fixture.upgrade().reason == Reason::succeeded);
+  CHECK(run::fold(fixture.events()).succeeded());
+  CHECK(exit_code_of(fixture.handle_request(ControlRequest::rollback).reason) == run::kSuccess);
+  CHECK_FALSE(run::fold(fixture.events()).succeeded());
+}
+
+TEST_CASE("an upgrade that another terminal rolls back does not exit with 0 after a kill either") {
+  RunnerFixture fixture;
+  request_during(fixture, "B/lame-duck", ControlRequest::rollback);
+  fixture.when_waiting = [](const std::string& step) {
+    if (step == "recover/B/start-node") throw Killed();
+  };
+  REQUIRE_THROWS_AS(static_cast<void>(fixture.upgrade()), Killed);
+  fixture.when_waiting = [](const std::string&) {};
+  fixture.options.pending_request = nullptr;
+  CHECK(fixture.resume().reason == Reason::rolled_back_elsewhere);
+  CHECK(exit_code_of(Reason::rolled_back_elsewhere) == run::kFailed);
 }
 
 TEST_SUITE_END();

@@ -6,6 +6,7 @@
 #include "tests/support/temp_dir.h"
 
 #include <csignal>
+#include <thread>
 
 #include <doctest/doctest.h>
 #include <sys/resource.h>
@@ -43,11 +44,8 @@ class JournalFixture {
   void write(int events) {
     auto journal = create();
     for (int number = 1; number <= events; ++number) {
-      run::Event event;
-      event.kind = run::EventKind::step_started;
-      event.step = "step " + std::to_string(number);
-      event.data = base::Json::object({{"changes", true}});
-      REQUIRE(journal.append(event));
+      REQUIRE(journal.append(
+          {.step = "step " + std::to_string(number), .data = run::StepStarted{true}}));
     }
   }
 
@@ -90,7 +88,7 @@ TEST_CASE_FIXTURE(JournalFixture, "appended events are read back in order") {
   CHECK(events[2].seq == 3);
   CHECK(events[2].run == "20260101-demo");
   CHECK(events[2].step == "step 3");
-  CHECK(events[2].data["changes"].boolean());
+  CHECK(events[2].as<run::StepStarted>()->changes);
   CHECK(events[2].time == clock_.wall());
 }
 
@@ -157,6 +155,85 @@ TEST_CASE_FIXTURE(JournalFixture,
   CHECK(text() == before);
   REQUIRE(journal.append({}));
   CHECK(count() == 2);
+}
+
+TEST_CASE_FIXTURE(JournalFixture,
+                  "a reader gets each event once, and only when its line is complete") {
+  write(2);
+  const auto whole = text();
+  replace(whole.substr(0, whole.size() - 5));
+  run::JournalReader reader(file_);
+  CHECK(reader.read()->size() == 1);
+  CHECK(reader.read()->empty());
+  replace(whole);
+  const auto rest = *reader.read();
+  REQUIRE(rest.size() == 1);
+  CHECK(rest[0].step == "step 2");
+}
+
+TEST_CASE_FIXTURE(JournalFixture, "samples are written only while this process executes the run") {
+  auto journal = create();
+  CHECK_FALSE(journal.append_sample({}));
+  REQUIRE(journal.append({}));
+  CHECK(journal.append_sample({}));
+  CHECK_FALSE(reopen()->append_sample({}));
+  REQUIRE(journal.append({.data = run::RunPaused{}}));
+  CHECK_FALSE(journal.append_sample({}));
+  CHECK(count() == 3);
+  CHECK(reopen()->events().size() == 2);
+}
+
+TEST_CASE_FIXTURE(JournalFixture, "samples of another thread keep the hash chain intact") {
+  constexpr std::size_t kEach = 50;
+  auto journal = create();
+  REQUIRE(journal.append({}));
+  {
+    const std::jthread sampler([&] {
+      for (std::size_t number = 0; number < kEach; ++number)
+        journal.append_sample({});
+    });
+    for (std::size_t number = 0; number < kEach; ++number)
+      REQUIRE(journal.append({.data = run::StepSkipped{}}));
+  }
+  REQUIRE(refusal() == "");
+  CHECK(count() == 1 + 2 * kEach);
+}
+
+TEST_CASE_FIXTURE(JournalFixture,
+                  "a hole in the last samples is dropped, one before an intent is damage") {
+  auto journal = create();
+  REQUIRE(journal.append({}));
+  const auto synced = text().size();
+  REQUIRE(journal.append_sample({}));
+  REQUIRE(journal.append_sample({}));
+  SUBCASE("only samples follow") {
+    replace(text().replace(synced, 40, 40, '\0'));
+    REQUIRE(reopen());
+    CHECK(text().size() == synced);
+  }
+  SUBCASE("an intent follows") {
+    REQUIRE(journal.append({.data = run::StepStarted{true}}));
+    replace(text().replace(synced, 40, 40, '\0'));
+    CHECK(refusal().find("journal.jsonl:2:") != std::string::npos);
+  }
+}
+
+TEST_CASE_FIXTURE(JournalFixture, "a sample of 100 servers is small, and is read back") {
+  run::ClusterSampled sample;
+  for (int number = 0; number < 100; ++number) {
+    sample.servers["nats-" + std::to_string(number)] = {.state = "healthy",
+                                                        .version = "2.10.27",
+                                                        .clients = 12'000,
+                                                        .routes = 99,
+                                                        .in_msgs = 4'000'000'000,
+                                                        .out_msgs = 9'000'000'000};
+  }
+  auto journal = create();
+  REQUIRE(journal.append({}));
+  const auto before = text().size();
+  REQUIRE(journal.append_sample(sample));
+  CHECK(text().size() - before < 8 * 1024);
+  CHECK(run::load_journal(file_)->back().as<run::ClusterSampled>()->servers == sample.servers);
 }
 
 TEST_SUITE_END();

@@ -6,6 +6,7 @@
 #include <doctest/doctest.h>
 
 using Holder = run::NodeLeases::Holder;
+using run::Reason;
 using runner_fixture::RunnerFixture;
 
 TEST_SUITE_BEGIN("run: node leases");
@@ -26,7 +27,7 @@ TEST_CASE("no node is changed if another run holds a lease") {
                                 .host = "there",
                                 .expires = fixture.clock.wall() + std::chrono::minutes(5)};
   const auto outcome = fixture.upgrade();
-  CHECK(outcome.exit_code == run::kLocked);
+  CHECK(outcome.reason == Reason::locked);
   CHECK(fixture.servers["A"].starts.empty());
   CHECK(fixture.servers["C"].starts.empty());
   CHECK_FALSE(fixture.executor("A").held);
@@ -40,14 +41,14 @@ TEST_CASE("a cluster that another run is changing is reported as locked, not as 
                                 .host = "there",
                                 .expires = fixture.clock.wall() + std::chrono::minutes(5)};
   const auto outcome = fixture.upgrade();
-  CHECK(outcome.exit_code == run::kLocked);
+  CHECK(outcome.reason == Reason::locked);
   CHECK(outcome.text == "run another on there is changing these servers; nothing was changed");
 
   RunnerFixture later;
   later.failing_steps = fixture.failing_steps;
   later.executor("B").held = fixture.executor("B").held;
   later.clock.advance(std::chrono::minutes(6));  // the lease has expired
-  CHECK(later.upgrade().exit_code == run::kRefused);
+  CHECK(later.upgrade().reason == Reason::not_ready);
 }
 
 TEST_CASE("the lease of a dead local run is taken over, a remote one only after its expiry") {
@@ -56,14 +57,14 @@ TEST_CASE("the lease of a dead local run is taken over, a remote one only after 
   fixture.executor("A").held =
       platform::Executor::Lease{.owner = "ours", .host = "here", .expires = expires};
   fixture.options.lease_owner_state = [](const std::string&) { return Holder::dead_and_resumable; };
-  CHECK(fixture.upgrade().exit_code == run::kSuccess);
+  CHECK(fixture.upgrade().reason == Reason::succeeded);
 
   RunnerFixture later;
   later.executor("A").held =
       platform::Executor::Lease{.owner = "ours", .host = "there", .expires = expires};
   later.options.lease_owner_state = [](const std::string&) { return Holder::dead_and_resumable; };
   later.clock.advance(std::chrono::minutes(6));
-  CHECK(later.upgrade().exit_code == run::kSuccess);
+  CHECK(later.upgrade().reason == Reason::succeeded);
 }
 
 TEST_CASE("a lease whose owner cannot be checked is taken over only on request") {
@@ -86,7 +87,7 @@ TEST_CASE("a lease whose owner cannot be checked is taken over only on request")
       fixture.options.lease_owner_state = [holder = holder](const std::string&) { return holder; };
       fixture.options.take_over = taken_over;
       const auto outcome = fixture.upgrade();
-      CHECK(outcome.exit_code == (taken_over && may ? run::kSuccess : run::kLocked));
+      CHECK(outcome.reason == (taken_over && may ? Reason::succeeded : Reason::locked));
       if (taken_over) continue;
       CHECK(fixture.servers["A"].starts.empty());
       CHECK((outcome.text.find("--take-over") != std::string::npos) == may);
@@ -103,7 +104,7 @@ TEST_CASE("a lease lost before a change stops the run") {
                                   .host = "there",
                                   .expires = fixture.clock.wall() + std::chrono::minutes(5)};
   };
-  CHECK(fixture.upgrade().exit_code == run::kLocked);
+  CHECK(fixture.upgrade().reason == Reason::lease_lost);
   CHECK(fixture.servers["B"].starts.empty());
 }
 

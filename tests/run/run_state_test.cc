@@ -22,10 +22,8 @@ class EventBuilder {
                   step("C/remove", "remove-temp-node", "C")};
     steps.recovery["A"] = {step("A/recover/start", "start-node", "A")};
     steps.recovery["B"] = {step("B/recover/start", "start-node", "B")};
-    run::Event started;
-    started.data = base::Json::object({{"cluster", "demo"}, {"playbook", "temp-node"}});
-    started.data.set("steps", to_json(steps));
-    add_event(started);
+    add_event(
+        {.data = run::RunStarted{.cluster = "demo", .playbook = "temp-node", .steps = steps}});
   }
 
   static playbook::Step step(std::string id, std::string action, std::string node) {
@@ -41,27 +39,22 @@ class EventBuilder {
   }
 
   EventBuilder& started(const std::string& id) {
-    run::Event event = of(run::EventKind::step_started, id);
-    event.data = base::Json::object({{"changes", changes(state_.find(id)->action)}});
-    return add_event(event);
+    return add_event(of(run::StepStarted{changes(state_.find(id)->action)}, id));
   }
 
   EventBuilder& done(const std::string& id) {
-    return started(id).add_event(of(run::EventKind::step_finished, id));
+    return started(id).add_event(of(run::StepFinished{}, id));
   }
 
   EventBuilder& failed(const std::string& id) {
-    auto event = of(run::EventKind::step_failed, id);
+    auto event = of(run::StepFailed{}, id);
     event.text = "it did not work";
     return started(id).add_event(event);
   }
 
   EventBuilder& recovered(const std::string& node, bool worked) {
-    run::Event event;
-    event.kind = run::EventKind::recovery_finished;
-    event.node = node;
-    event.data = base::Json::object({{"recovered", worked}, {"member", node != "C"}});
-    return add_event(event);
+    return add_event(
+        {.node = node, .data = run::RecoveryFinished{.recovered = worked, .member = node != "C"}});
   }
 
   EventBuilder& add_event(run::Event event) {
@@ -73,9 +66,9 @@ class EventBuilder {
   const run::RunState& state() const { return state_; }
 
  private:
-  run::Event of(run::EventKind kind, const std::string& id) {
+  run::Event of(run::EventData data, const std::string& id) {
     run::Event event;
-    event.kind = kind;
+    event.data = std::move(data);
     event.step = id;
     const auto* step = state_.find(id);
     if (step != nullptr) event.node = step->node;
@@ -149,23 +142,16 @@ TEST_CASE("a failed recovery leaves the node in progress") {
 
 TEST_CASE("a baseline of one node leaves those of the others as they were") {
   EventBuilder builder;
-  run::Event first;
-  first.kind = run::EventKind::baseline_recorded;
-  first.data = run::to_json(cluster::Baseline{{"A", before("A1", 1)}, {"B", before("B1", 3)}});
-  run::Event second;
-  second.kind = run::EventKind::baseline_recorded;
-  second.data = run::to_json(cluster::Baseline{{"B", before("B1", 5)}});
-  builder.add_event(first).add_event(second);
+  builder.add_event(
+      {.data = run::BaselineRecorded{{{"A", before("A1", 1)}, {"B", before("B1", 3)}}}});
+  builder.add_event({.data = run::BaselineRecorded{{{"B", before("B1", 5)}}}});
   CHECK(builder.state().before.at("A").server_id == "A1");
   CHECK(builder.state().before.at("B").clients == 5);
 }
 
 TEST_CASE("the remaining steps follow a changed node order") {
   EventBuilder builder;
-  run::Event event;
-  event.kind = run::EventKind::order_changed;
-  event.data = base::Json::object({{"order", base::Json(std::vector<std::string>{"B", "A"})}});
-  builder.add_event(event);
+  builder.add_event({.data = run::OrderChanged{{"B", "A"}}});
   const auto state = builder.state();
   const auto left = state.remaining_steps();
   const auto first = [&](const std::string& node) {

@@ -61,6 +61,7 @@ void RunnerFixture::add_action(const std::string& name, const Test& is_done, con
     };
   }
   action.apply = [this, effect](actions::Context& context) -> base::Result<void> {
+    kill_if_due();
     context.add_note("a remark of " + context.step.action);
     if (failing_steps.contains(context.step.id))
       return base::Error(base::ErrorCode::io, "it did not work");
@@ -70,7 +71,10 @@ void RunnerFixture::add_action(const std::string& name, const Test& is_done, con
     if (++effects_ == killed_after_effect) throw Killed{};
     return {};
   };
-  action.afterwards = [this](actions::Context& context) { followed.insert(context.step.id); };
+  action.afterwards = [this](actions::Context& context) {
+    kill_if_due();
+    followed.insert(context.step.id);
+  };
   actions_.push_back(std::move(action));
 }
 
@@ -121,6 +125,7 @@ void RunnerFixture::add_steps() {
 }
 
 base::Result<void> RunnerFixture::wait(const gates::GateRequest& request) {
+  kill_if_due();
   const auto& step = request.step;
   const auto& gate = step.gate->name;
   const bool is_of_step =
@@ -155,40 +160,44 @@ run::RunnerContext RunnerFixture::view() {
           .wait_at_gate = [this](const gates::GateRequest& request) { return wait(request); }};
 }
 
-void RunnerFixture::on_event(const run::Event&) {
-  if (++records_ == killed_after_record) throw Killed{};
+void RunnerFixture::kill_if_due() {
+  if (killed_after_record == 0 || records_ != killed_after_record) return;
+  killed_after_record = 0;
+  throw Killed{};
 }
 
 run::Outcome RunnerFixture::upgrade() {
-  auto journal = *run::Journal::create(journal_, "20260101-demo", clock);
+  auto journal = *run::Journal::create(journal_, "20260101-demo", journal_clock_);
   auto context = view();
-  run::Runner runner(context, options, journal, *this);
-  run::Event started;
-  started.data = base::Json::object(
-      {{"command", "upgrade"}, {"cluster", plan.cluster}, {"release", plan.release.version}});
-  started.data.set("verified", "every member runs 2.0");
-  started.data.set("steps", to_json(steps));
-  return *runner.begin(std::move(started));
+  run::Runner runner(context, options, journal);
+  return *runner.begin({.command = "upgrade",
+                        .cluster = plan.cluster,
+                        .release = plan.release.version,
+                        .servers = {"A", "B"},
+                        .temp_node = "C",
+                        .verified = "every member runs 2.0",
+                        .steps = steps},
+                       found);
 }
 
 run::Outcome RunnerFixture::resume() {
-  auto journal = *run::Journal::reopen(journal_, clock);
+  auto journal = *run::Journal::reopen(journal_, journal_clock_);
   auto context = view();
-  run::Runner runner(context, options, journal, *this);
+  run::Runner runner(context, options, journal);
   return *runner.resume();
 }
 
 run::Outcome RunnerFixture::handle_request(run::ControlRequest request) {
-  auto journal = *run::Journal::reopen(journal_, clock);
+  auto journal = *run::Journal::reopen(journal_, journal_clock_);
   auto context = view();
-  run::Runner runner(context, options, journal, *this);
+  run::Runner runner(context, options, journal);
   return *runner.handle_request(request);
 }
 
 std::vector<std::string> RunnerFixture::started_steps() const {
   std::vector<std::string> ids;
   for (const auto& event : events()) {
-    if (event.kind == run::EventKind::step_started) ids.push_back(event.step);
+    if (event.is<run::StepStarted>()) ids.push_back(event.step);
   }
   return ids;
 }

@@ -101,7 +101,7 @@ class FakeExecutor final : public platform::Executor {
 };
 
 // Members A and B, and the temporary node C.
-class RunnerFixture : public run::Observer {
+class RunnerFixture {
  public:
   RunnerFixture();
 
@@ -121,6 +121,7 @@ class RunnerFixture : public run::Observer {
   std::map<std::string, Server> servers;
   plan::Plan plan;
   playbook::Steps steps;
+  findings::Findings found;  // by the checks before the run
   run::RunnerOptions options;
   support::FakeClock clock{support::FakeClock::Waits::jump};
 
@@ -138,11 +139,29 @@ class RunnerFixture : public run::Observer {
   int killed_after_effect = 0;    // same, after that many effects
   std::function<void(const std::string& step)> when_waiting = [](const std::string&) {};
 
-  void on_event(const run::Event& event) override;
-
-  void on_snapshot(const cluster::Snapshot&) override {}
-
  private:
+  // The journal reads the time before it writes a record, which gives the fixture a chance to kill
+  // natsctl between two records.
+  class JournalClock final : public base::Clock {
+   public:
+    explicit JournalClock(RunnerFixture& fixture) : fixture_(fixture) {}
+
+    base::Time now() const override { return fixture_.clock.now(); }
+
+    base::WallTime wall() const override {
+      fixture_.kill_if_due();
+      ++fixture_.records_;
+      return fixture_.clock.wall();
+    }
+
+    bool wait(base::nanoseconds duration, const std::stop_token& stop) override {
+      return fixture_.clock.wait(duration, stop);
+    }
+
+   private:
+    RunnerFixture& fixture_;
+  };
+
   using Effect = std::function<void(Server&)>;
   using Test = std::function<bool(const Server&)>;
 
@@ -151,12 +170,14 @@ class RunnerFixture : public run::Observer {
   void add_steps();
   base::Result<void> wait(const gates::GateRequest& request);
   run::RunnerContext view();
+  void kill_if_due();  // called before each record, effect and wait
 
   support::TempDir dir_;
   std::filesystem::path journal_;
   std::map<std::string, std::unique_ptr<platform::Executor>> executors_;
   std::vector<actions::Action> actions_;
   cluster::Poller poller_{clock};
+  JournalClock journal_clock_{*this};
   int records_ = 0;
   int effects_ = 0;
 };

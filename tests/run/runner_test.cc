@@ -6,18 +6,19 @@
 
 #include <doctest/doctest.h>
 
+using run::Reason;
 using runner_fixture::Killed;
 using runner_fixture::RunnerFixture;
 
 namespace {
 
 // Runs an upgrade that is killed once, and resumes it until it completes.
-int upgrade_despite_a_kill(RunnerFixture& fixture) {
+Reason upgrade_despite_a_kill(RunnerFixture& fixture) {
   try {
-    return fixture.upgrade().exit_code;
+    return fixture.upgrade().reason;
   } catch (const Killed&) {
   }
-  return fixture.resume().exit_code;
+  return fixture.resume().reason;
 }
 
 void check_upgraded(RunnerFixture& fixture) {
@@ -50,7 +51,7 @@ TEST_CASE(
     "every member runs the release at the end, restarted once each, and the temporary node is "
     "gone") {
   RunnerFixture fixture;
-  CHECK(fixture.upgrade().exit_code == run::kSuccess);
+  CHECK(fixture.upgrade().reason == Reason::succeeded);
   check_upgraded(fixture);
   CHECK_FALSE(has_any_lease(fixture));
   CHECK(fixture.started_steps().front() == "cluster/preflight");
@@ -59,16 +60,16 @@ TEST_CASE(
 
 TEST_CASE("after an upgrade nothing is kept for the temporary node, after a failure its log is") {
   RunnerFixture good;
-  REQUIRE(good.upgrade().exit_code == run::kSuccess);
+  REQUIRE(good.upgrade().reason == Reason::succeeded);
   CHECK(good.executor("C").forgotten);
   CHECK_FALSE(good.executor("A").forgotten);
   RunnerFixture bad;
   bad.failing_steps = {"cluster/verify"};
-  REQUIRE(bad.upgrade().exit_code != run::kSuccess);
+  REQUIRE(bad.upgrade().reason != Reason::succeeded);
   CHECK_FALSE(bad.servers["C"].running);
   CHECK_FALSE(bad.executor("C").forgotten);
   bad.failing_steps.clear();
-  REQUIRE(bad.resume().exit_code == run::kSuccess);
+  REQUIRE(bad.resume().reason == Reason::succeeded);
   CHECK(bad.executor("C").forgotten);
 }
 
@@ -76,28 +77,28 @@ TEST_CASE("a server whose cluster cannot do without it when its clients have mov
   RunnerFixture fixture;
   fixture.failing_gates = {"A/lame-duck/safe-to-stop"};
   const auto outcome = fixture.upgrade();
-  CHECK(outcome.exit_code == run::kFailed);
+  CHECK(outcome.reason == Reason::step_failed);
   CHECK(outcome.text.find("A was not stopped: safe-to-stop") != std::string::npos);
   for (const auto* node : {"A", "B"}) {
     CHECK(fixture.servers[node].running);
     CHECK(fixture.servers[node].starts.empty());
   }
   for (const auto& event : fixture.events())
-    CHECK(event.kind != run::EventKind::recovery_started);
+    CHECK(!event.is<run::RecoveryStarted>());
   fixture.failing_gates.clear();
-  CHECK(fixture.resume().exit_code == run::kSuccess);
+  CHECK(fixture.resume().reason == Reason::succeeded);
   check_upgraded(fixture);
 }
 
 TEST_CASE("a rollback pauses rather than stop a server that the cluster needs") {
   RunnerFixture fixture;
-  REQUIRE(fixture.upgrade().exit_code == run::kSuccess);
+  REQUIRE(fixture.upgrade().reason == Reason::succeeded);
   fixture.failing_gates = {"recover/B/lame-duck/safe-to-stop"};
-  CHECK(fixture.handle_request(run::ControlRequest::rollback).exit_code == run::kFailed);
+  CHECK(fixture.handle_request(run::ControlRequest::rollback).reason == Reason::step_failed);
   CHECK(fixture.servers["B"].running);
   CHECK(fixture.servers["B"].version == "2.0");
   fixture.failing_gates.clear();
-  CHECK(fixture.resume().exit_code == run::kRolledBack);
+  CHECK(fixture.resume().reason == Reason::rolled_back);
   CHECK(fixture.servers["B"].version == "1.0");
 }
 
@@ -106,11 +107,11 @@ TEST_CASE("a server that exits at its gate fails the step immediately, with its 
   fixture.when_waiting = [&](const std::string& step) {
     if (step == "A/start-node") fixture.servers["A"].running = false;
   };
-  CHECK(fixture.upgrade().exit_code == run::kFailed);
+  CHECK(fixture.upgrade().reason == Reason::step_failed);
   check_a_is_back_and_b_untouched(fixture);
   std::string reason;
   for (const auto& event : fixture.events()) {
-    if (event.kind == run::EventKind::step_failed) reason = event.text;
+    if (event.is<run::StepFailed>()) reason = event.text;
   }
   CHECK(reason == "the server exited; last output:\npanic: no such thing\na remark of start-node");
 }
@@ -123,10 +124,10 @@ TEST_CASE("gate changes are reported within a second, changes of numbers less of
     seen.push_back("n2 is away for " + std::to_string(sample / 2) + "s");
   for (int sample = 0; sample < 8; ++sample)
     seen.push_back(sample % 4 < 2 ? "n3 is away" : "n4 is away");
-  CHECK(fixture.upgrade().exit_code == run::kSuccess);
+  CHECK(fixture.upgrade().reason == Reason::succeeded);
   std::vector<std::string> reported;
   for (const auto& event : fixture.events()) {
-    if (event.kind != run::EventKind::step_waiting || event.step != "A/start-node") continue;
+    if (!event.is<run::StepWaiting>() || event.step != "A/start-node") continue;
     if (event.text.find(" is away") != std::string::npos)
       reported.push_back(event.text.substr(event.text.rfind(": ") + 2));
   }
@@ -142,10 +143,10 @@ TEST_CASE("gate changes are reported within a second, changes of numbers less of
 TEST_CASE("the notes of a step are also reported if it fails") {
   RunnerFixture fixture;
   fixture.failing_steps = {"A/activate-release"};
-  CHECK(fixture.upgrade().exit_code == run::kFailed);
+  CHECK(fixture.upgrade().reason == Reason::step_failed);
   std::string reason;
   for (const auto& event : fixture.events()) {
-    if (event.kind == run::EventKind::step_failed) reason = event.text;
+    if (event.is<run::StepFailed>()) reason = event.text;
   }
   CHECK(reason.ends_with("; a remark of activate-release"));
 }
@@ -156,7 +157,7 @@ TEST_CASE("a server that exits once at its gate is started again") {
   fixture.when_waiting = [&](const std::string& step) {
     if (step == "A/start-node" && !std::exchange(ended, true)) fixture.servers["A"].running = false;
   };
-  CHECK(fixture.upgrade().exit_code == run::kSuccess);
+  CHECK(fixture.upgrade().reason == Reason::succeeded);
   CHECK(fixture.servers["A"].version == "2.0");
   CHECK(fixture.servers["A"].starts["2.0"] == 2);
   CHECK(fixture.servers["B"].starts["2.0"] == 1);
@@ -171,19 +172,19 @@ TEST_CASE("an intent is in the journal before its effect, and an outcome after i
     CHECK(fixture.started_steps().back() == "A/start-node");
     CHECK(fixture.servers["A"].running);
   };
-  CHECK(fixture.upgrade().exit_code == run::kSuccess);
+  CHECK(fixture.upgrade().reason == Reason::succeeded);
   CHECK(seen);
 }
 
 TEST_CASE("killed after any event, a resumed run reaches the same end with one restart per node") {
   RunnerFixture whole;
-  REQUIRE(whole.upgrade().exit_code == run::kSuccess);
+  REQUIRE(whole.upgrade().reason == Reason::succeeded);
   const auto records = static_cast<int>(whole.events().size());
   for (int record = 1; record < records; ++record) {
     CAPTURE(record);
     RunnerFixture fixture;
     fixture.killed_after_record = record;
-    REQUIRE(upgrade_despite_a_kill(fixture) == run::kSuccess);
+    REQUIRE(upgrade_despite_a_kill(fixture) == Reason::succeeded);
     check_upgraded(fixture);
     CHECK_FALSE(has_any_lease(fixture));
   }
@@ -194,7 +195,7 @@ TEST_CASE("killed after any effect, a resumed run reaches the same end with one 
     CAPTURE(effect);
     RunnerFixture fixture;
     fixture.killed_after_effect = effect;
-    REQUIRE(upgrade_despite_a_kill(fixture) == run::kSuccess);
+    REQUIRE(upgrade_despite_a_kill(fixture) == Reason::succeeded);
     check_upgraded(fixture);
   }
 }
@@ -203,7 +204,7 @@ TEST_CASE("a release that never becomes healthy is reverted, and no other node i
   RunnerFixture fixture;
   fixture.unhealthy_release = "2.0";
   const auto outcome = fixture.upgrade();
-  CHECK(outcome.exit_code == run::kFailed);
+  CHECK(outcome.reason == Reason::step_failed);
   CHECK(outcome.text.find("node-healthy stayed shut") != std::string::npos);
   check_a_is_back_and_b_untouched(fixture);
   CHECK_FALSE(has_any_lease(fixture));
@@ -213,14 +214,14 @@ TEST_CASE(
     "killed after any event of a failing upgrade, a resumed run recovers the node and halts") {
   RunnerFixture whole;
   whole.unhealthy_release = "2.0";
-  REQUIRE(whole.upgrade().exit_code == run::kFailed);
+  REQUIRE(whole.upgrade().reason == Reason::step_failed);
   const auto records = static_cast<int>(whole.events().size());
   for (int record = 1; record < records; ++record) {
     CAPTURE(record);
     RunnerFixture fixture;
     fixture.unhealthy_release = "2.0";
     fixture.killed_after_record = record;
-    REQUIRE(upgrade_despite_a_kill(fixture) == run::kFailed);
+    REQUIRE(upgrade_despite_a_kill(fixture) == Reason::step_failed);
     check_a_is_back_and_b_untouched(fixture);
   }
 }
@@ -238,21 +239,21 @@ TEST_CASE("a check that fails after all changes of a node leaves the node as it 
   list.insert(started + 1, check);
   fixture.failing_gates = {"A/wait-2"};
   const auto outcome = fixture.upgrade();
-  CHECK(outcome.exit_code == run::kFailed);
+  CHECK(outcome.reason == Reason::step_failed);
   CHECK(fixture.servers["A"].version == "2.0");
   CHECK(fixture.servers["A"].starts["2.0"] == 1);
   CHECK(fixture.servers["B"].starts.empty());
   fixture.failing_gates.clear();
-  CHECK(fixture.resume().exit_code == run::kSuccess);
+  CHECK(fixture.resume().reason == Reason::succeeded);
   check_upgraded(fixture);
 }
 
 TEST_CASE("a halted run resumes where it stopped once the cause is fixed") {
   RunnerFixture fixture;
   fixture.unhealthy_release = "2.0";
-  REQUIRE(fixture.upgrade().exit_code == run::kFailed);
+  REQUIRE(fixture.upgrade().reason == Reason::step_failed);
   fixture.unhealthy_release.clear();
-  CHECK(fixture.resume().exit_code == run::kSuccess);
+  CHECK(fixture.resume().reason == Reason::succeeded);
   CHECK(fixture.servers["A"].version == "2.0");
   CHECK(fixture.servers["B"].version == "2.0");
 }
@@ -260,7 +261,7 @@ TEST_CASE("a halted run resumes where it stopped once the cause is fixed") {
 TEST_CASE("a check that fails before any change ends the run with nothing changed") {
   RunnerFixture fixture;
   fixture.failing_steps = {"cluster/preflight"};
-  CHECK(fixture.upgrade().exit_code == run::kRefused);
+  CHECK(fixture.upgrade().reason == Reason::not_ready);
   CHECK(fixture.servers["A"].starts.empty());
   CHECK(fixture.servers["C"].starts.empty());
 }
@@ -268,7 +269,7 @@ TEST_CASE("a check that fails before any change ends the run with nothing change
 TEST_CASE("a temporary node that does not join is removed, and nothing else was changed") {
   RunnerFixture fixture;
   fixture.failing_gates = {"C/add-temp-node"};
-  CHECK(fixture.upgrade().exit_code == run::kRefused);
+  CHECK(fixture.upgrade().reason == Reason::not_ready);
   CHECK_FALSE(fixture.servers["C"].running);
   CHECK(fixture.servers["A"].starts.empty());
 }
@@ -276,7 +277,7 @@ TEST_CASE("a temporary node that does not join is removed, and nothing else was 
 TEST_CASE("a node is not changed while another one is unhealthy") {
   RunnerFixture fixture;
   fixture.failing_gates = {"B/lame-duck/other-nodes-healthy"};
-  CHECK(fixture.upgrade().exit_code == run::kFailed);
+  CHECK(fixture.upgrade().reason == Reason::step_failed);
   CHECK(fixture.servers["A"].version == "2.0");
   CHECK(fixture.servers["B"].starts.empty());
   CHECK(fixture.servers["B"].version == "1.0");
@@ -286,7 +287,7 @@ TEST_CASE("on_failure: rollback reverts all upgraded nodes") {
   RunnerFixture fixture;
   fixture.plan.policy.on_failure = plan::OnFailure::rollback;
   fixture.failing_gates = {"B/start-node"};
-  CHECK(fixture.upgrade().exit_code == run::kRolledBack);
+  CHECK(fixture.upgrade().reason == Reason::failed_and_rolled_back);
   CHECK(fixture.servers["A"].version == "1.0");
   CHECK(fixture.servers["B"].version == "1.0");
   CHECK(fixture.servers["A"].running);
@@ -299,7 +300,7 @@ TEST_CASE("no serving node is rolled back while another one is unhealthy") {
   fixture.plan.policy.on_failure = plan::OnFailure::rollback;
   fixture.failing_gates = {"B/start-node", "recover/A/wait/other-nodes-healthy"};
   const auto outcome = fixture.upgrade();
-  CHECK(outcome.exit_code == run::kFailed);
+  CHECK(outcome.reason == Reason::step_failed);
   CHECK(outcome.text.find("A was not rolled back because another node is unhealthy") !=
         std::string::npos);
   CHECK(fixture.servers["A"].version == "2.0");
@@ -314,14 +315,14 @@ TEST_CASE("a server is not left stopped because its lease cannot be written") {
     fixture.clock.advance(std::chrono::minutes(1));            // forces a lease renewal
     fixture.executor("A").lock_fails = step == "A/lame-duck";  // for example because of a full disk
   };
-  CHECK(fixture.upgrade().exit_code == run::kSuccess);
+  CHECK(fixture.upgrade().reason == Reason::succeeded);
   CHECK(fixture.servers["A"].running);
 }
 
 TEST_CASE("a resumed recovery starts its server although the lease of another node fails") {
   RunnerFixture whole;
   whole.unhealthy_release = "2.0";
-  REQUIRE(whole.upgrade().exit_code == run::kFailed);
+  REQUIRE(whole.upgrade().reason == Reason::step_failed);
   const auto events = whole.events();
   RunnerFixture fixture;
   fixture.unhealthy_release = "2.0";
@@ -330,14 +331,14 @@ TEST_CASE("a resumed recovery starts its server although the lease of another no
   REQUIRE_THROWS_AS(fixture.upgrade(), runner_fixture::Killed);
   REQUIRE_FALSE(fixture.servers["A"].running);
   fixture.executor("B").lock_fails = true;
-  CHECK(fixture.resume().exit_code == run::kLocked);
+  CHECK(fixture.resume().reason == Reason::lease_lost);
   check_a_is_back_and_b_untouched(fixture);
 }
 
 TEST_CASE("a recovery that fails half way starts what is installed") {
   RunnerFixture fixture;
   fixture.failing_steps = {"A/start-node", "recover/A/revert-release"};
-  CHECK(fixture.upgrade().exit_code == run::kManualIntervention);
+  CHECK(fixture.upgrade().reason == Reason::recovery_failed);
   CHECK(fixture.servers["A"].running);
   CHECK(fixture.servers["B"].starts.empty());
 }
@@ -346,7 +347,7 @@ TEST_CASE("a failed recovery requires manual intervention") {
   RunnerFixture fixture;
   fixture.unhealthy_release = "2.0";
   fixture.failing_gates = {"recover/A/start-node"};
-  CHECK(fixture.upgrade().exit_code == run::kManualIntervention);
+  CHECK(fixture.upgrade().reason == Reason::recovery_failed);
   CHECK(fixture.servers["B"].starts.empty());
 }
 
@@ -357,12 +358,12 @@ TEST_CASE("an interrupt completes the node in progress first") {
   fixture.when_waiting = [&](const std::string& step) {
     if (step == "A/lame-duck") graceful.request_stop();
   };
-  CHECK(fixture.upgrade().exit_code == run::kInterrupted);
+  CHECK(fixture.upgrade().reason == Reason::interrupted);
   CHECK(fixture.servers["A"].version == "2.0");
   CHECK(fixture.servers["A"].running);
   CHECK(fixture.servers["B"].starts.empty());
   fixture.options.graceful = {};
-  CHECK(fixture.resume().exit_code == run::kSuccess);
+  CHECK(fixture.resume().reason == Reason::succeeded);
   check_upgraded(fixture);
 }
 
@@ -374,21 +375,21 @@ TEST_CASE("a second interrupt stops at once, and the run can still be resumed") 
   fixture.when_waiting = [&](const std::string& step) {
     if (step == "A/lame-duck") both.request_stop();
   };
-  CHECK(fixture.upgrade().exit_code == run::kInterrupted);
+  CHECK(fixture.upgrade().reason == Reason::interrupted);
   CHECK_FALSE(fixture.servers["A"].running);
   fixture.options.graceful = {};
   fixture.options.immediate = {};
-  CHECK(fixture.resume().exit_code == run::kSuccess);
+  CHECK(fixture.resume().reason == Reason::succeeded);
   check_upgraded(fixture);
 }
 
 TEST_CASE("a deadline pauses the run between two nodes") {
   RunnerFixture fixture;
   fixture.options.deadline = fixture.clock.now() + std::chrono::seconds(7);
-  CHECK(fixture.upgrade().exit_code == run::kDeadlineExceeded);
+  CHECK(fixture.upgrade().reason == Reason::deadline_exceeded);
   CHECK(run::fold(fixture.events()).node_in_progress().empty());
   fixture.options.deadline.reset();
-  CHECK(fixture.resume().exit_code == run::kSuccess);
+  CHECK(fixture.resume().reason == Reason::succeeded);
 }
 
 TEST_CASE("a lost message stops the run before the next node") {
@@ -398,7 +399,7 @@ TEST_CASE("a lost message stops the run before the next node") {
     return lost ? std::optional<std::string>("1 message was lost") : std::nullopt;
   };
   fixture.when_waiting = [&](const std::string& step) { lost = lost || step == "A/start-node"; };
-  CHECK(fixture.upgrade().exit_code == run::kMessagesLost);
+  CHECK(fixture.upgrade().reason == Reason::messages_lost);
   CHECK(fixture.servers["A"].running);
   CHECK(fixture.servers["B"].starts.empty());
 }
@@ -407,16 +408,16 @@ TEST_CASE("a run that lost messages does not succeed by being resumed") {
   RunnerFixture fixture;
   fixture.plan.probe.emplace();
   probe::ProbeResult ledger;
-  fixture.options.traffic = [&] { return std::exchange(ledger, {}).to_json(); };
+  fixture.options.traffic = [&] { return std::exchange(ledger, {}); };
   fixture.options.loss = [&](run::Count) {
     return ledger.handover.lost > 0 ? std::optional<std::string>("lost") : std::nullopt;
   };
   fixture.when_waiting = [&](const std::string& step) {
     if (step == "A/start-node") ledger.handover.lost = 2;
   };
-  REQUIRE(fixture.upgrade().exit_code == run::kMessagesLost);
+  REQUIRE(fixture.upgrade().reason == Reason::messages_lost);
   const auto resumed = fixture.resume();
-  CHECK(resumed.exit_code == run::kMessagesLost);
+  CHECK(resumed.reason == Reason::messages_lost);
   CHECK(resumed.text.find("lost 2 confirmed messages") != std::string::npos);
   CHECK(fixture.servers["B"].version == "2.0");
 }
@@ -432,25 +433,25 @@ TEST_CASE("a run that lost messages does not succeed by being killed and resumed
   };
   REQUIRE_THROWS_AS(fixture.upgrade(), runner_fixture::Killed);
   const auto resumed = fixture.resume();
-  CHECK(resumed.exit_code == run::kMessagesLost);
+  CHECK(resumed.reason == Reason::messages_lost);
   CHECK(resumed.text.find("lost 2 confirmed messages") != std::string::npos);
 }
 
 TEST_CASE("a run that is resumed after its verification verifies again") {
   RunnerFixture fixture;
   fixture.options.find_outdated_servers = [] { return "E runs 1.0"; };
-  REQUIRE(fixture.upgrade().exit_code == run::kFailed);
+  REQUIRE(fixture.upgrade().reason == Reason::outdated_servers);
   fixture.options.find_outdated_servers = nullptr;
   fixture.failing_steps = {"cluster/verify"};
-  CHECK(fixture.resume().exit_code == run::kFailed);
+  CHECK(fixture.resume().reason == Reason::step_failed);
   fixture.failing_steps.clear();
-  CHECK(fixture.resume().exit_code == run::kSuccess);
+  CHECK(fixture.resume().reason == Reason::succeeded);
 }
 
 TEST_CASE("the quorum is checked before a stop although no gate of the playbook has it") {
   RunnerFixture fixture;
   fixture.unmet_condition = "raft-quorum-without-node";
-  CHECK(fixture.upgrade().exit_code == run::kFailed);
+  CHECK(fixture.upgrade().reason == Reason::step_failed);
   CHECK(fixture.servers["A"].running);
   CHECK(fixture.servers["A"].starts.empty());
 }
@@ -467,11 +468,11 @@ TEST_CASE("a server that is not safe to stop after a hook is not restarted by it
   SUBCASE("directly before the stop") {
     fixture.failing_gates = {"A/lame-duck/safe-to-stop"};
   }
-  CHECK(fixture.upgrade().exit_code == run::kFailed);
+  CHECK(fixture.upgrade().reason == Reason::step_failed);
   CHECK(fixture.servers["A"].running);
   CHECK(fixture.servers["A"].starts.empty());
   fixture.failing_gates.clear();
-  CHECK(fixture.resume().exit_code == run::kSuccess);
+  CHECK(fixture.resume().reason == Reason::succeeded);
 }
 
 TEST_CASE("a hook after the start does not cause the stop of a server that the cluster needs") {
@@ -486,11 +487,11 @@ TEST_CASE("a hook after the start does not cause the stop of a server that the c
   };
   SUBCASE("a check before the hook fails") {
     fixture.failing_steps = {"A/wait-2"};
-    CHECK(fixture.upgrade().exit_code == run::kFailed);
+    CHECK(fixture.upgrade().reason == Reason::step_failed);
   }
   SUBCASE("the hook fails") {
     fixture.failing_steps = {"A/after-1"};
-    CHECK(fixture.upgrade().exit_code == run::kManualIntervention);
+    CHECK(fixture.upgrade().reason == Reason::recovery_failed);
   }
   CHECK(fixture.servers["A"].running);
   CHECK(fixture.servers["A"].version == "2.0");
@@ -503,7 +504,7 @@ void interrupt_after_a(RunnerFixture& fixture) {
   fixture.when_waiting = [&](const std::string& step) {
     if (step == "A/start-node") graceful.request_stop();
   };
-  REQUIRE(fixture.upgrade().exit_code == run::kInterrupted);
+  REQUIRE(fixture.upgrade().reason == Reason::interrupted);
   fixture.options.graceful = {};
   fixture.when_waiting = [](const std::string&) {};
 }
@@ -516,7 +517,7 @@ TEST_CASE("a temporary node that died while the run was paused joins again") {
   fixture.when_waiting = [&](const std::string& step) {
     if (step == "B/lame-duck") was_there = fixture.servers["C"].running;
   };
-  CHECK(fixture.resume().exit_code == run::kSuccess);
+  CHECK(fixture.resume().reason == Reason::succeeded);
   CHECK(was_there);
 }
 
@@ -524,10 +525,29 @@ TEST_CASE("a member that was upgraded and died while the run was paused is start
   RunnerFixture fixture;
   interrupt_after_a(fixture);
   fixture.servers["A"].running = false;
-  CHECK(fixture.resume().exit_code == run::kSuccess);
+  CHECK(fixture.resume().reason == Reason::succeeded);
   CHECK(fixture.servers["A"].running);
   CHECK(fixture.servers["A"].starts["2.0"] == 2);
   CHECK(fixture.servers["B"].starts["2.0"] == 1);
+}
+
+TEST_CASE("findings and acceptances are journaled, and a resumed run adds only the new ones") {
+  RunnerFixture fixture;
+  fixture.found = {{.id = "no-rollback", .severity = findings::Severity::risk, .subject = "A"}};
+  fixture.plan.policy.accept.add("no-rollback");
+  interrupt_after_a(fixture);
+  CHECK(run::fold(fixture.events()).findings == fixture.found);
+  fixture.plan.policy.accept.add("stream-offline:ORDERS");
+  REQUIRE(fixture.resume().reason == Reason::succeeded);
+  fixture.plan.policy.accept.add("duplicate-messages");
+  REQUIRE(fixture.handle_request(run::ControlRequest::rollback).reason == Reason::rolled_back);
+  std::vector<std::string> entries;
+  for (const auto& event : fixture.events()) {
+    if (const auto* accepted = event.as<run::RisksAccepted>())
+      entries.insert(entries.end(), accepted->entries.begin(), accepted->entries.end());
+  }
+  CHECK(entries == fixture.plan.policy.accept.entries);
+  CHECK(run::fold(fixture.events()).accepted == fixture.plan.policy.accept);
 }
 
 TEST_SUITE_END();

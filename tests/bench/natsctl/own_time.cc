@@ -7,15 +7,13 @@ namespace bench {
 
 namespace {
 
-using run::EventKind;
-
 bool begins(const run::Event& event) {
-  return event.kind == EventKind::step_started;
+  return event.is<run::StepStarted>();
 }
 
 bool ends(const run::Event& event) {
-  return event.kind == EventKind::step_finished || event.kind == EventKind::step_skipped ||
-         event.kind == EventKind::step_failed;
+  return event.is<run::StepFinished>() || event.is<run::StepSkipped>() ||
+         event.is<run::StepFailed>();
 }
 
 // "B/activate-release": only installs the binary.

@@ -149,7 +149,7 @@ TEST_CASE("rehearsals of large clusters succeed") {
     const auto cost = measure(*natsctl);
     ::prctl(PR_SET_CHILD_SUBREAPER, 0);
     const auto result = natsctl->wait();
-    CHECK((result.exit_code == 0 || result.exit_code == run::kDeadlineExceeded));
+    CHECK((result.exit_code == 0 || result.exit_code == run::kPaused));
     const auto progress = progress_of(result.text);
     table += fmt::format("| {} | {} | {:.0f} s | {:.1f} s | {:.1f} s | {:.1f} s | {} MiB | {} |\n",
                          size,

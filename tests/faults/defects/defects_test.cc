@@ -72,7 +72,7 @@ bool reveals(const faults::Fault& fault, const Defect& defect) {
       !fault.step.starts_with(third.at(fault.node)))
     return false;
   return fault.kind == defect.fault &&
-         (defect.step.empty() || (fault.event == run::EventKind::step_started &&
+         (defect.step.empty() || (fault.event == run::StepStarted::kName &&
                                   fault.step.find(defect.step) != std::string::npos));
 }
 

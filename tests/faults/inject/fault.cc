@@ -14,8 +14,6 @@ namespace faults {
 
 namespace {
 
-using run::EventKind;
-
 // Reaches the records within a step and between two steps, such as waits and recoveries.
 constexpr std::size_t kMaxLaterRecords = 3;
 
@@ -62,7 +60,7 @@ class Draw {
     }
     Fault fault{.kind = std::string(one_of(kinds)->name)};
     const auto& step = steps_.list[number_below(steps_.list.size())];
-    fault.event = number_below(2) == 0 ? EventKind::step_started : EventKind::step_finished;
+    fault.event = number_below(2) == 0 ? run::StepStarted::kName : run::StepFinished::kName;
     fault.step = step.id;
     if (find_kind(fault.kind).begins_at_any_record)
       fault.later_records = number_below(kMaxLaterRecords + 1);
@@ -70,7 +68,7 @@ class Draw {
     fault.node = another_node(group == Group::server ? step.node : "");
     if (fault.node.empty()) return std::nullopt;
     if (group == Group::release) {
-      fault.event = EventKind::run_started;
+      fault.event = run::RunStarted::kName;
       fault.step.clear();
     }
     return group == Group::server && !is_tolerated(fault.node, step) ? std::nullopt
@@ -113,7 +111,7 @@ std::string Fault::text() const {
                      kind,
                      node.empty() ? "" : " " + node,
                      later_records == 0 ? "at" : base::count_of(later_records, "record") + " after",
-                     run::name_of(event),
+                     event,
                      step.empty() ? "" : " " + step);
 }
 

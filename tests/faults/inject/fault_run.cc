@@ -23,7 +23,6 @@ namespace {
 
 using namespace std::chrono_literals;
 using base::WallTime;
-using run::EventKind;
 using Clock = std::chrono::steady_clock;
 
 constexpr auto kTick = 20ms;
@@ -194,8 +193,7 @@ class FaultRun {
     const auto runs = store.runs();
     if (runs.empty()) return {};
     const auto events = run::load_journal(store.journal_of(runs.back()));
-    const bool resumable =
-        events && !events->empty() && events->back().kind != EventKind::run_finished;
+    const bool resumable = events && !events->empty() && !events->back().is<run::RunFinished>();
     return resumable ? runs.back() : std::string();
   }
 
@@ -226,8 +224,7 @@ class FaultRun {
       if (!event.text.empty()) last_text_ = event.text.substr(0, event.text.find('\n'));
       recorder_->update();
       if (!record->is_synced)
-        unsynced_.push_back(
-            fmt::format("{}: {} {}", event.run, run::name_of(event.kind), event.step));
+        unsynced_.push_back(fmt::format("{}: {} {}", event.run, event.name(), event.step));
       if (begin_faults(event)) wait_until_noticeable();
       if (sandbox_.kill_natsctl) break;
       if (std::exchange(sandbox_.start_second, false)) start_second();
@@ -241,7 +238,7 @@ class FaultRun {
   bool begin_faults(const run::Event& event) {
     bool affected = false;
     std::erase_if(pending_, [&](const Fault* fault) {
-      if (fault->event == event.kind && (fault->step.empty() || fault->step == event.step))
+      if (fault->event == event.name() && (fault->step.empty() || fault->step == event.step))
         records_left_.try_emplace(fault, fault->later_records);
       const auto left = records_left_.find(fault);
       if (left == records_left_.end() || left->second-- > 0) return false;

@@ -7,6 +7,7 @@
 // The library takes over stdin and stdout of the process, and natsctl's own output goes to stderr.
 // It writes "synced RECORD" to stdout when a record is on disk, and then waits for one byte on stdin.
 // If natsctl goes on to the next record without a sync, the line is "unsynced RECORD".
+// Samples of the cluster announce no effect, so they pass unnoticed.
 #include <array>
 #include <cstdlib>
 #include <mutex>
@@ -79,7 +80,8 @@ extern "C" {
 
 ssize_t write(int descriptor, const void* bytes, size_t count) {
   const std::string_view text(static_cast<const char*>(bytes), count);
-  if (!text.starts_with('{') || !is_journal(descriptor))
+  const bool is_sample = text.find(R"("event":"cluster_sampled")") != std::string_view::npos;
+  if (!text.starts_with('{') || is_sample || !is_journal(descriptor))
     return real_write(descriptor, bytes, count);
   announce("unsynced ");
   const auto result = real_write(descriptor, bytes, count);

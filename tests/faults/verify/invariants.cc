@@ -18,7 +18,6 @@ namespace {
 
 using base::WallTime;
 using Effect = Disturbance::Effect;
-using run::EventKind;
 
 // A violation without its ID, which find_violations() adds.
 findings::Finding found(const std::string& what, const std::string& evidence) {
@@ -26,13 +25,11 @@ findings::Finding found(const std::string& what, const std::string& evidence) {
 }
 
 bool is_end(const run::Event& event) {
-  return event.kind == EventKind::run_paused || event.kind == EventKind::run_interrupted ||
-         event.kind == EventKind::run_finished;
+  return event.ending() != nullptr;
 }
 
 bool succeeded(const run::Event& event) {
-  return event.kind == EventKind::run_finished &&
-         event.data["exit_code"].integer(-1) == run::kSuccess;
+  return is_end(event) && event.ending()->reason == run::Reason::succeeded;
 }
 
 // Returns when natsctl's runs began.
@@ -194,12 +191,12 @@ findings::Findings quorum_is_kept(const Timeline& timeline) {
 }
 
 // Returns the names of the meta group's peers in a recorded baseline; nothing if it has none.
-std::optional<std::set<std::string>> meta_peers(const base::Json& baseline) {
-  const auto* peers = baseline[""]["jetstream"].find("peers");
-  if (peers == nullptr) return std::nullopt;
+std::optional<std::set<std::string>> meta_peers(const cluster::Baseline& baseline) {
+  const auto whole = baseline.find(cluster::kWholeCluster);
+  if (whole == baseline.end() || !whole->second.jetstream) return std::nullopt;
   std::set<std::string> names;
-  for (const auto& [id, name] : peers->fields())
-    names.insert(name.text());
+  for (const auto& [id, name] : whole->second.jetstream->peers)
+    names.insert(name);
   return names;
 }
 
@@ -214,9 +211,10 @@ findings::Findings meta_group_is_unchanged(const Timeline& timeline) {
   for (const auto& events : timeline.evidence().runs) {
     std::optional<std::set<std::string>> before;
     for (const auto& event : events) {
-      if (event.kind == EventKind::baseline_recorded && !before) before = meta_peers(event.data);
+      const auto* recorded = event.as<run::BaselineRecorded>();
+      if (recorded != nullptr && !before) before = meta_peers(recorded->baseline);
       if (!succeeded(event) || !before) continue;
-      const auto after = meta_peers(event.data["jetstream"]);
+      const auto after = meta_peers(event.ending()->jetstream);
       if (after && *after != *before)
         result.push_back(
             found("the JetStream meta group has other peers than before",
@@ -293,18 +291,16 @@ findings::Findings no_gate_keeps_a_server_down(const Timeline& timeline) {
   findings::Findings result;
   for (std::size_t run = 0; run < timeline.evidence().runs.size(); ++run) {
     for (const auto& event : timeline.evidence().runs[run]) {
-      const auto& results = event.data.items();
+      const auto* waiting = event.as<run::StepWaiting>();
       const bool waits =
-          event.kind == EventKind::step_waiting &&
-          std::any_of(results.begin(), results.end(), [](const auto& condition_result) {
-            return !condition_result["met"].boolean(true);
-          });
+          waiting != nullptr && !std::ranges::all_of(waiting->conditions, &run::GateCondition::met);
       if (!waits && !is_end(event)) continue;
       for (const auto& node : timeline.plan().nodes) {
         const auto* starting = timeline.intent(node.name, event.time);
         const bool starts = waits && starting != nullptr && starting->action == "start-node";
         // The previous release must not return if it cannot read what the new one may have written.
-        const bool gives_up = event.data["exit_code"].integer() == run::kManualIntervention &&
+        const bool gives_up = is_end(event) &&
+                              exit_code_of(event.ending()->reason) == run::kManualIntervention &&
                               has_silent_start(timeline, node.name, event.time);
         if (starts || gives_up || !is_kept_down(timeline, run, node.name, event.time)) continue;
         result.push_back(
@@ -323,10 +319,9 @@ findings::Findings nothing_follows_a_failure(const Timeline& timeline) {
   for (std::size_t run = 0; run < timeline.evidence().runs.size(); ++run) {
     const run::Event* failure = nullptr;
     for (const auto& event : timeline.evidence().runs[run]) {
-      if (event.kind == EventKind::step_failed) failure = &event;
-      if (event.kind == EventKind::run_resumed || event.kind == EventKind::request_received)
-        failure = nullptr;
-      const bool changes = event.kind == EventKind::step_started && event.data["changes"].boolean();
+      if (event.is<run::StepFailed>()) failure = &event;
+      if (event.is<run::RunResumed>() || event.is<run::RequestReceived>()) failure = nullptr;
+      const bool changes = event.is<run::StepStarted>() && event.as<run::StepStarted>()->changes;
       if (failure == nullptr || !changes || !timeline.plan().is_member(event.node) ||
           event.node == failure->node)
         continue;
@@ -405,11 +400,10 @@ findings::Findings handover_clients_lose_nothing(const Timeline& timeline) {
   for (const auto& events : timeline.evidence().runs) {
     WallTime since{};
     for (const auto& event : events) {
-      if (event.kind == EventKind::run_started || event.kind == EventKind::run_resumed)
-        since = event.time;
-      const auto* ledger = is_end(event) ? event.data.find("traffic") : nullptr;
-      if (ledger == nullptr || timeline.lost_servers(since, event.time)) continue;
-      const auto lost = probe::ProbeResult::from_json(*ledger).handover.lost;
+      if (event.is<run::RunStarted>() || event.is<run::RunResumed>()) since = event.time;
+      const auto ledger = is_end(event) ? event.ending()->traffic : std::nullopt;
+      if (!ledger || timeline.lost_servers(since, event.time)) continue;
+      const auto lost = ledger->handover.lost;
       if (lost > 0)
         result.push_back(
             found(fmt::format("handover subscribers lost {} confirmed messages", lost),
@@ -462,7 +456,7 @@ findings::Findings success_means_upgraded(const Timeline& timeline) {
   const auto& plan = timeline.plan();
   for (const auto& events : timeline.evidence().runs) {
     if (events.empty() || !succeeded(events.back()) ||
-        events.front().data["command"].text() != "upgrade")
+        std::get<run::RunStarted>(events.front().data).command != "upgrade")
       continue;
     const auto time = events.back().time;
     // The final check is followed by the end of the traffic, which takes up to seven seconds.
@@ -509,7 +503,7 @@ findings::Findings nothing_is_left(const Timeline& timeline) {
   const auto& steps = timeline.steps();
   for (std::size_t run = 0; run < timeline.evidence().runs.size(); ++run) {
     const auto& events = timeline.evidence().runs[run];
-    if (!temp || events.empty() || events.back().kind != EventKind::run_finished) continue;
+    if (!temp || events.empty() || !events.back().is<run::RunFinished>()) continue;
     const auto& end = events.back();
     const auto& name = temp->node.name;
     // Another run may still need it.

@@ -10,7 +10,6 @@ namespace verify {
 namespace {
 
 using base::WallTime;
-using run::EventKind;
 
 constexpr auto kMinRouteLifetime =
     std::chrono::milliseconds(200);  // longer than a duplicate route exists
@@ -20,11 +19,10 @@ constexpr auto kClockTolerance = std::chrono::milliseconds(250);
 std::map<std::string, playbook::Step> planned_steps(const std::vector<run::Event>& events) {
   std::map<std::string, playbook::Step> result;
   if (events.empty()) return result;
-  const auto steps = playbook::steps_from_json(events.front().data["steps"]);
-  if (!steps) return result;
-  for (const auto& step : steps->list)
+  const auto& steps = std::get<run::RunStarted>(events.front().data).steps;
+  for (const auto& step : steps.list)
     result[step.id] = step;
-  for (const auto& [node, list] : steps->recovery) {
+  for (const auto& [node, list] : steps.recovery) {
     for (const auto& step : list)
       result[step.id] = step;
   }
@@ -41,42 +39,27 @@ std::vector<StepSpan> steps_of(std::size_t run, const std::vector<run::Event>& e
     open = false;
   };
   for (const auto& event : events) {
-    switch (event.kind) {
-      case EventKind::step_started: {
-        close(event.time);
-        const auto step = planned.find(event.step);
-        spans.push_back({.run = run,
-                         .id = event.step,
-                         .action = step == planned.end() ? std::string() : step->second.action,
-                         .node = event.node,
-                         .changes = event.data["changes"].boolean(),
-                         .recovery = !recovering.empty(),
-                         .failed = false,
-                         .started = event.time,
-                         .ended = WallTime::max()});
-        open = true;
-        break;
-      }
-      case EventKind::step_failed:
-        if (open) spans.back().failed = true;
-        close(event.time);
-        break;
-      case EventKind::recovery_started:
-        close(event.time);
-        recovering = event.node;
-        break;
-      case EventKind::recovery_finished:
-        recovering.clear();
-        close(event.time);
-        break;
-      case EventKind::step_finished:
-      case EventKind::run_paused:
-      case EventKind::run_interrupted:
-      case EventKind::run_finished:
-        close(event.time);
-        break;
-      default:
-        break;
+    if (const auto* started = event.as<run::StepStarted>()) {
+      close(event.time);
+      const auto step = planned.find(event.step);
+      spans.push_back({.run = run,
+                       .id = event.step,
+                       .action = step == planned.end() ? std::string() : step->second.action,
+                       .node = event.node,
+                       .changes = started->changes,
+                       .recovery = !recovering.empty(),
+                       .failed = false,
+                       .started = event.time,
+                       .ended = WallTime::max()});
+      open = true;
+    } else if (event.is<run::StepFailed>()) {
+      if (open) spans.back().failed = true;
+      close(event.time);
+    } else if (event.is<run::RecoveryStarted>() || event.is<run::RecoveryFinished>()) {
+      recovering = event.is<run::RecoveryStarted>() ? event.node : "";
+      close(event.time);
+    } else if (event.is<run::StepFinished>() || event.ending() != nullptr) {
+      close(event.time);
     }
   }
   return spans;

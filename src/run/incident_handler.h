@@ -7,15 +7,18 @@
 
 namespace run {
 
-// Ends a run early: after a failure, on drift, at the deadline or at the operator's request. Undoes
-// what the plan's policy or the request says.
-class Rollback {
+// Handles all that takes a run off its list of steps: a failed step, drift, a missing lease, a
+// signal, the deadline, a request of the operator, and a completed step whose effect is gone.
+//
+// They share one class because each can lead to another. A rollback adds the temporary node again,
+// that step can fail or be interrupted, and a failure can start a rollback.
+class IncidentHandler {
  public:
-  Rollback(Execution& run, Recovery& recovery) : run_(run), recovery_(recovery) {}
+  IncidentHandler(Execution& run, Recovery& recovery) : run_(run), recovery_(recovery) {}
 
   // Records the failure, recovers the node if its changes have started, and then pauses the run or
   // rolls back all nodes.
-  base::Result<Outcome> handle_failure(const playbook::Step& step, const base::Error& error);
+  base::Result<Outcome> handle_failure(const playbook::Step& step, const StepOutcome& failure);
 
   // Pauses the run, or rolls back all nodes if the plan says so (policy.on_failure).
   base::Result<Outcome> pause_or_roll_back(const std::string& cause);
@@ -27,7 +30,7 @@ class Rollback {
   base::Result<Outcome> interrupt();
 
   // Aborts or rolls back the run, after checking that this is possible.
-  base::Result<Outcome> handle_request(ControlRequest request);
+  base::Result<Outcome> handle_request(const RequestReceived& received);
 
   // Aborts: recovers the node in progress and removes the temporary node. Upgraded nodes stay.
   // Rolls back: recovers every changed node.
@@ -51,7 +54,7 @@ class Rollback {
   base::Result<EarlyOutcome> prepare_rollback(const playbook::Step& first,
                                               const std::string& cause);
   base::Result<EarlyOutcome> pause_if_requested();
-  Outcome reject(int exit_code, std::string cause);
+  Outcome reject(Reason reason, std::string cause);
   std::string missing_previous_release() const;
   std::string describe_versions() const;
   std::string next_to_roll_back(const std::vector<std::string>& nodes) const;

@@ -1,41 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "upgrade/session.h"
+#include "base/clock.h"
+#include "upgrade/settings.h"
 
 #include <functional>
-#include <memory>
-#include <mutex>
 #include <optional>
 #include <stop_token>
 #include <thread>
-#include <vector>
 
 namespace upgrade {
-
-// The progress view that --output selects. Samples the cluster four times a second during its
-// lifetime.
-//
-// Threads: runs its own thread; calls to observers are serialized.
-class LiveView {
- public:
-  // `session` must outlive this object.
-  explicit LiveView(Session& session);
-  ~LiveView();
-  LiveView(const LiveView&) = delete;
-  LiveView& operator=(const LiveView&) = delete;
-
-  run::Observer& observer();
-
-  // Stops sampling.
-  void end();
-
- private:
-  class SerializedObserver;
-  std::unique_ptr<run::Observer> view_;
-  std::unique_ptr<SerializedObserver> serialized_view_;
-  std::jthread poll_thread_;
-};
 
 // Requests the run to stop: on a signal, at the deadline, or on a control request from another
 // process.

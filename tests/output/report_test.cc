@@ -3,9 +3,8 @@
 #include "output/line_printer.h"
 #include "output/progress_state.h"
 #include "output/reports.h"
+#include "output/run_view.h"
 #include "output/table.h"
-#include "output/views.h"
-#include "run/baseline.h"
 #include "tests/run/runner_fixture.h"
 
 #include <sstream>
@@ -36,6 +35,10 @@ std::vector<run::Event> halted() {
   fixture.unhealthy_release = "2.0";
   fixture.upgrade();
   return fixture.events();
+}
+
+run::Ending& final_ending(std::vector<run::Event>& events) {
+  return std::get<run::RunFinished>(events.back().data).ending;
 }
 
 cluster::Sample sample(const std::string& node, const std::string& version, int clients) {
@@ -149,14 +152,10 @@ TEST_CASE("the progress view shows the current step, its gate values and each no
   fixture.when_waiting = [&](const std::string& step) {
     if (step != "B/lame-duck") return;
     progress = {};
-    for (auto event : fixture.events()) {
-      if (event.kind == run::EventKind::run_started) {
-        event.data.set("servers", base::Json(std::vector<std::string>{"A", "B"}));
-        event.data.set("temp_node", "C");
-      }
+    for (const auto& event : fixture.events())
       progress.apply(event);
-    }
-    progress.snapshot.nodes["A"] = sample("A", "2.0", 3);
+    const cluster::ServerStatus status{.state = "healthy", .version = "2.0", .clients = 3};
+    progress.apply({.data = run::ClusterSampled{{{"A", status}}}});
     seen = joined(output::render(progress, fixture.clock.wall(), {}));
   };
   fixture.upgrade();
@@ -185,15 +184,16 @@ TEST_CASE("an event is formatted as one line of text") {
 
 TEST_CASE("an event round-trips as one line of JSON") {
   CapturedOutput out;
-  output::EventPrinter printer(out.file());
+  output::RunView view(out.file(), output::Output::jsonl, {});
   const auto events = halted();
   for (const auto& event : events)
-    printer.on_event(event);
+    view.show(event);
   std::istringstream lines(out.text());
   std::vector<run::Event> read;
   for (std::string line; std::getline(lines, line);)
     read.push_back(*run::event_from_json(*base::Json::parse(line)));
-  CHECK(read == events);
+  CHECK(output::events_to_json(read) == output::events_to_json(events));
+  CHECK(read.size() == events.size());
 }
 
 TEST_CASE("the text report has the result, each step and how to continue") {
@@ -201,7 +201,7 @@ TEST_CASE("the text report has the result, each step and how to continue") {
   CHECK(has(good, "succeeded (exit code 0)"));
   CHECK_FALSE(has(good, "resume"));
   const auto bad = output::text_report(halted());
-  CHECK(has(bad, "halted; nodes may run different versions (exit code 5)"));
+  CHECK(has(bad, "step-failed (exit code 5)"));
   CHECK(has(bad, "A/start-node"));
   CHECK(has(bad, "node-healthy stayed shut"));
   CHECK(has(bad, "recover/A/start-node"));
@@ -223,7 +223,7 @@ TEST_CASE("traffic that lost messages is a failed case, with the ledger in words
   probe::ProbeResult traffic;
   traffic.confirmed = 120;
   traffic.handover.lost = 2;
-  events.back().data.set("traffic", traffic.to_json());
+  final_ending(events).traffic = traffic;
   CHECK(
       has(output::junit_report(events, "s"), "<failure message=\"2 lost\">120 messages confirmed"));
   CHECK(has(output::text_report(events), "handover subscribers lost 2"));
@@ -234,8 +234,8 @@ TEST_CASE("unconfirmed traffic is a failed case, with the reason") {
   probe::ProbeResult traffic;
   traffic.sent = 12;
   traffic.confirmed = 2;
-  events.back().data.set("traffic", traffic.to_json());
-  events.back().data.set("exit_code", run::kMessagesLost);
+  final_ending(events).traffic = traffic;
+  final_ending(events).reason = run::Reason::messages_lost;
   events.back().text = "10 of 12 messages were never confirmed";
   CHECK(has(output::junit_report(events, "s"),
             "<failure message=\"10 of 12 messages were never confirmed\">2 messages confirmed, 10 "
@@ -260,25 +260,42 @@ TEST_CASE("a report states whether JetStream data was preserved") {
   held.peers = {{"1", "A"}, {"2", "B"}, {"3", "D"}};
   held.streams["APP > ORDERS"] = {.messages = 90, .first_seq = 1, .last_seq = 90};
   held.consumers["APP > ORDERS > DUR"] = {.delivered = 10, .ack_floor = 9};
-  run::Event noted;
-  noted.kind = run::EventKind::baseline_recorded;
-  noted.data = run::to_json(baseline);
-  events.insert(events.begin() + 1, noted);
+  events.insert(events.begin() + 1, run::Event{.data = run::BaselineRecorded{baseline}});
   held.streams["APP > ORDERS"] = {.messages = 120, .first_seq = 1, .last_seq = 120};
-  events.back().data.set("jetstream", run::to_json(baseline));
+  final_ending(events).jetstream = baseline;
   CHECK(has(output::text_report(events),
             "peers A, B, D unchanged; 1 stream and 1 consumer, 90 messages before and 120 "
             "after; no data lost"));
   held.peers = {{"1", "A"}, {"2", "B"}};
   held.streams.clear();
   held.consumers["APP > ORDERS > DUR"].ack_floor = 3;
-  events.back().data.set("jetstream", run::to_json(baseline));
+  final_ending(events).jetstream = baseline;
   for (const auto& text : {output::text_report(events), output::html_report(events)}) {
     CHECK(has(text, "peers A, B changed"));
     CHECK(has(text, "ORDERS no longer exists"));
     CHECK(has(text, "DUR lost acknowledgments"));
   }
   CHECK_FALSE(has(output::text_report(upgraded()), "jetstream"));
+}
+
+TEST_CASE("the JSON document has the reason and the exit code") {
+  const auto document = output::events_to_json(halted());
+  CHECK(document["reason"].text() == "step-failed");
+  CHECK(document["exit_code"].integer() == run::kFailed);
+}
+
+TEST_CASE("the reports show the findings, and which risks were accepted") {
+  runner_fixture::RunnerFixture fixture;
+  fixture.found = {
+      {.id = "no-rollback", .severity = findings::Severity::risk, .what = "No way back."},
+      {.id = "old-clients", .severity = findings::Severity::note, .what = "They are old."}};
+  fixture.plan.policy.accept.add("no-rollback");
+  fixture.upgrade();
+  const auto events = fixture.events();
+  CHECK(has(output::text_report(events), "accepted  No way back. [no-rollback]"));
+  CHECK(has(output::text_report(events), "note      They are old. [old-clients]"));
+  CHECK(has(output::html_report(events), "<td>accepted</td><td><code>no-rollback</code>"));
+  CHECK(output::events_to_json(events)["findings"].items().size() == 2);
 }
 
 TEST_SUITE_END();

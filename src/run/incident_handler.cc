@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "run/rollback.h"
+#include "run/incident_handler.h"
 
 #include "cluster/snapshot_summary.h"
 #include "playbook/playbook.h"
@@ -22,87 +22,85 @@ using playbook::Step;
 namespace {
 
 Outcome recovery_failed(const std::string& node, const std::string& cause) {
-  return {
-      .exit_code = kManualIntervention,
-      .text = fmt::format("{}; recovery of {} failed; manual intervention required", cause, node)};
+  return Outcome::paused(
+      Reason::recovery_failed,
+      fmt::format("{}; recovery of {} failed; manual intervention required", cause, node));
 }
 
 }  // namespace
 
-Result<Outcome> Rollback::handle_failure(const Step& step, const Error& error) {
-  if (error.code == ErrorCode::canceled) return interrupt();
-  Event failed{
-      .kind = EventKind::step_failed, .step = step.id, .node = step.node, .text = error.what};
-  if (run_.steps.changed_nothing()) failed.data = base::Json::object({{"changed_nothing", true}});
-  TRY(run_.recorder.record(std::move(failed)));
+Result<Outcome> IncidentHandler::handle_failure(const Step& step, const StepOutcome& failure) {
+  if (failure.canceled()) return interrupt();
+  TRY(run_.recorder.record({.step = step.id,
+                            .node = step.node,
+                            .text = failure.error,
+                            .data = StepFailed{failure.changed_nothing}}));
   const auto& type = step.type();
   if (type.needs_leases() && !type.changes() && !changed_the_cluster(run_.state())) {
-    return Outcome{EventKind::run_finished, kFailed, error.what + "; no server was changed"};
+    return Outcome::finished(Reason::step_failed, failure.error + "; no server was changed");
   }
   const bool must_recover = !type.removes_temp_node() && !step.node.empty() &&
                             run_.state().has_started(step.node) &&
                             !is_final_check(run_.state(), step);
-  if (must_recover && !TRY(recovery_.recover(step.node, error.what))) {
+  if (must_recover && !TRY(recovery_.recover(step.node, failure.error)).succeeded()) {
     const auto reason = recovery_.blocker(step.node);
-    return Outcome{
-        .exit_code = kManualIntervention,
-        .text = fmt::format("{} failed and {}; manual intervention required",
-                            step.id,
-                            reason.empty()
-                                ? "the node could not be recovered"
-                                : fmt::format("{} was not recovered ({})", step.node, reason))};
+    return Outcome::paused(
+        Reason::recovery_failed,
+        fmt::format("{} failed and {}; manual intervention required",
+                    step.id,
+                    reason.empty() ? "the node could not be recovered"
+                                   : fmt::format("{} was not recovered ({})", step.node, reason)));
   }
   const bool ends_here = type.adds_temp_node() && !changed_the_cluster(run_.state());
-  return pause_or_roll_back(error.what + (ends_here ? run_.remove_temp_node_files() : ""));
+  return pause_or_roll_back(failure.error + (ends_here ? run_.remove_temp_node_files() : ""));
 }
 
-Result<Outcome> Rollback::pause_or_roll_back(const std::string& cause) {
+Result<Outcome> IncidentHandler::pause_or_roll_back(const std::string& cause) {
   const auto& state = run_.state();
   if (!changed_the_cluster(state) && !state.has_recovered_node) {
     // The server may be down because another run is changing it; then the result must not suggest
     // to start it.
     const auto other = run_.leases.held() ? std::string()
                                           : run_.leases.other_owner(run_.options.lease_owner_state);
-    return Outcome{EventKind::run_finished,
-                   other.empty() ? kRefused : kLocked,
-                   fmt::format("{}; nothing was changed", other.empty() ? cause : other)};
+    return Outcome::finished(other.empty() ? Reason::not_ready : Reason::locked,
+                             fmt::format("{}; nothing was changed", other.empty() ? cause : other));
   }
   if (run_.context.plan.policy.on_failure != plan::OnFailure::rollback ||
       keeps_release(state.steps)) {
-    return Outcome{.exit_code = kFailed, .text = cause};
+    return Outcome::paused(Reason::step_failed, cause);
   }
   if (auto early = TRY(roll_back_nodes(cause))) return *std::move(early);
-  return Outcome{EventKind::run_finished,
-                 kRolledBack,
-                 cause + "; all nodes run their previous release" + run_.remove_temp_node_files()};
+  return Outcome::finished(
+      Reason::failed_and_rolled_back,
+      cause + "; all nodes run their previous release" + run_.remove_temp_node_files());
 }
 
-Outcome Rollback::lease_outcome(const Error& error) const {
-  const bool changed = changed_the_cluster(run_.state());
-  const int otherwise = changed ? kFailed : kRefused;
-  return {changed ? EventKind::run_paused : EventKind::run_finished,
-          error.code == ErrorCode::refused ? kLocked : otherwise,
-          error.what};
+Outcome IncidentHandler::lease_outcome(const Error& error) const {
+  const bool is_taken = error.code == ErrorCode::refused;
+  if (!changed_the_cluster(run_.state()))
+    return Outcome::finished(is_taken ? Reason::locked : Reason::not_ready, error.what);
+  return Outcome::paused(is_taken ? run_.missing_lease_reason() : Reason::lease_lost, error.what);
 }
 
-Result<Outcome> Rollback::interrupt() {
+Result<Outcome> IncidentHandler::interrupt() {
   const auto& options = run_.options;
   const bool is_late = options.deadline && run_.context.clock.now() >= *options.deadline;
   const auto node = run_.state().node_in_progress();
   const auto request = options.pending_request ? options.pending_request() : std::nullopt;
   if (request && node.empty() && !is_late && !options.signal.stop_requested()) {
-    if (*request != ControlRequest::pause) return handle_request(*request);
-    return Outcome{.exit_code = kPaused, .text = "paused on request"};
+    if (*request != ControlRequest::pause)
+      return handle_request({.request = *request, .from_elsewhere = true});
+    return Outcome::paused(Reason::paused, "paused on request");
   }
   const auto where =
       node.empty() ? std::string("at a safe point") : fmt::format("while upgrading {}", node);
-  return Outcome{
-      EventKind::run_interrupted,
-      is_late ? kDeadlineExceeded : kInterrupted,
-      fmt::format("{} {}", is_late ? "deadline exceeded, stopped" : "interrupted", where)};
+  return Outcome::paused(
+      is_late ? Reason::deadline_exceeded : Reason::interrupted,
+      fmt::format("{} {}", is_late ? "deadline exceeded, stopped" : "interrupted", where));
 }
 
-Result<Outcome> Rollback::handle_request(ControlRequest request) {
+Result<Outcome> IncidentHandler::handle_request(const RequestReceived& received) {
+  const auto request = received.request;
   auto& poller = run_.context.poller;
   // Nodes that were recreated with the new release must be rolled back, too.
   for (const auto& node : find_recreated_nodes(run_, poller.poll_now()))
@@ -111,90 +109,88 @@ Result<Outcome> Rollback::handle_request(ControlRequest request) {
   requested.request = request;
   if (const auto drift = find_drift(run_.context.plan, requested, poller.poll_now())) {
     TRY(recovery_.restart_stopped_server(*drift));
-    return reject(kDrift, *drift);
+    return reject(Reason::drift, *drift);
   }
-  if (auto leased = recovery_.take_leases(); !leased) return reject(kLocked, leased.error().what);
+  if (auto leased = recovery_.take_leases(); !leased)
+    return reject(run_.missing_lease_reason(), leased.error().what);
   if (request == ControlRequest::rollback) {
     if (keeps_release(run_.state().steps))
-      return reject(kUsageError, "cannot roll back: this run changed no release");
+      return reject(Reason::usage_error, "cannot roll back: this run changed no release");
     if (const auto missing = missing_previous_release(); !missing.empty())
-      return reject(kManualIntervention, "cannot roll back: " + missing);
+      return reject(Reason::cannot_roll_back, "cannot roll back: " + missing);
   }
-  TRY(run_.recorder.record({.kind = EventKind::request_received,
-                            .text = name_of(request) + " requested",
-                            .data = base::Json::object({{"request", name_of(request)}})}));
+  TRY(run_.recorder.record({.text = name_of(request) + " requested", .data = received}));
+  TRY(run_.record_acceptances());
   return execute_request(request);
 }
 
 // Rejects a request before any change. A finished run keeps its result.
-Outcome Rollback::reject(int exit_code, std::string cause) {
-  return {.exit_code = exit_code,
+Outcome IncidentHandler::reject(Reason reason, std::string cause) {
+  return {.reason = reason,
           .text = std::move(cause),
           .is_recorded = run_.state().phase != Phase::finished};
 }
 
-Result<Outcome> Rollback::execute_request(ControlRequest request) {
+Result<Outcome> IncidentHandler::execute_request(ControlRequest request) {
   if (auto leased = recovery_.take_leases(); !leased)
-    return Outcome{.exit_code = kLocked, .text = leased.error().what};
+    return Outcome::paused(run_.missing_lease_reason(), leased.error().what);
   if (request == ControlRequest::abort) return abort();
   if (auto early = TRY(roll_back_nodes("rollback requested"))) return *std::move(early);
-  return Outcome{
-      EventKind::run_finished,
-      kRolledBack,
-      fmt::format("rolled back; {}", describe_versions() + run_.remove_temp_node_files())};
+  return Outcome::finished(
+      run_.state().request_is_from_elsewhere ? Reason::rolled_back_elsewhere : Reason::rolled_back,
+      fmt::format("rolled back; {}", describe_versions() + run_.remove_temp_node_files()));
 }
 
-Result<Outcome> Rollback::abort() {
+Result<Outcome> IncidentHandler::abort() {
   const std::string cause = "run aborted";
   const auto& state = run_.state();
   if (const auto node = state.node_in_progress(); !node.empty()) {
-    if (!TRY(recovery_.recover(node, cause))) return recovery_failed(node, cause);
+    if (!TRY(recovery_.recover(node, cause)).succeeded()) return recovery_failed(node, cause);
   }
   if (auto early = TRY(clean_up(cause))) return *std::move(early);
-  return Outcome{EventKind::run_finished,
-                 kAborted,
-                 fmt::format("aborted; {}", describe_versions() + run_.remove_temp_node_files())};
+  return Outcome::finished(
+      state.request_is_from_elsewhere ? Reason::aborted_elsewhere : Reason::aborted,
+      fmt::format("aborted; {}", describe_versions() + run_.remove_temp_node_files()));
 }
 
 // Restores the replica counts, and then removes the temporary node, which may give the access for
 // that. Additional replicas do no harm, so the run ends even if they remain; its result names them.
-Result<EarlyOutcome> Rollback::clean_up(const std::string& cause) {
+Result<EarlyOutcome> IncidentHandler::clean_up(const std::string& cause) {
   const auto& state = run_.state();
   const auto* restore = state.find(playbook::Effect::restores_replicas);
   if (restore != nullptr && !state.scaled.empty()) {
     if (auto early = TRY(restore_temp_node(true))) return early;
-    if (const auto done = run_.steps.execute(*restore, run_.options.immediate); !done) {
-      if (done.error().code == ErrorCode::canceled) return EarlyOutcome(TRY(interrupt()));
-      TRY(run_.recorder.record(
-          {.kind = EventKind::step_failed, .step = restore->id, .text = done.error().what}));
-    }
+    const auto outcome = run_.steps.execute(*restore, run_.options.immediate);
+    if (outcome.canceled()) return EarlyOutcome(TRY(interrupt()));
+    if (!outcome.succeeded())
+      TRY(run_.recorder.record({.step = restore->id, .text = outcome.error, .data = StepFailed{}}));
   }
   if (!state.temp_node_present) return EarlyOutcome();
   const auto node = nodes_to_roll_back(state).back();
-  return TRY(recovery_.recover(node, cause)) ? EarlyOutcome() : recovery_failed(node, cause);
+  return TRY(recovery_.recover(node, cause)).succeeded() ? EarlyOutcome()
+                                                         : recovery_failed(node, cause);
 }
 
 // Streams stay online during a rollback, too, if the run had already restored their replica counts.
-Result<EarlyOutcome> Rollback::add_replicas_again(const std::string& cause) {
+Result<EarlyOutcome> IncidentHandler::add_replicas_again(const std::string& cause) {
   const auto& state = run_.state();
   const auto* add = state.find(playbook::Effect::adds_replicas);
   const auto* restore = state.find(playbook::Effect::restores_replicas);
   if (add == nullptr || restore == nullptr || !state.touched.contains(restore->id))
     return EarlyOutcome();
-  const auto done = run_.steps.execute(*add, run_.options.immediate);
-  if (done) return EarlyOutcome();
-  if (done.error().code == ErrorCode::canceled) return EarlyOutcome(TRY(interrupt()));
-  return EarlyOutcome(
-      {.exit_code = kFailed,
-       .text = fmt::format("{}; {} failed: {}", cause, add->id, done.error().what)});
+  const auto outcome = run_.steps.execute(*add, run_.options.immediate);
+  if (outcome.succeeded()) return EarlyOutcome();
+  if (outcome.canceled()) return EarlyOutcome(TRY(interrupt()));
+  return EarlyOutcome(Outcome::paused(
+      Reason::step_failed, fmt::format("{}; {} failed: {}", cause, add->id, outcome.error)));
 }
 
-bool Rollback::is_upgraded(const std::string& node) const {
+bool IncidentHandler::is_upgraded(const std::string& node) const {
   return run_.context.plan.is_member(node) && run_.state().all_done(node);
 }
 
 // A node that is partly changed or down comes first, and the JetStream meta leader last (I9).
-std::string Rollback::next_to_roll_back(const std::vector<std::string>& nodes) const {
+std::string IncidentHandler::next_to_roll_back(const std::vector<std::string>& nodes) const {
   auto view = cluster::observe(run_.context.plan, run_.context.poller.poll_now());
   const auto rank = [&](const std::string& node) {
     const auto& seen = view.nodes[node];
@@ -209,7 +205,7 @@ std::string Rollback::next_to_roll_back(const std::vector<std::string>& nodes) c
 // Rolls back all changed nodes. As during the upgrade, the temporary node takes over clients, and a
 // serving node is stopped only while the others are healthy. A requested rollback can pause between
 // two nodes; one started by policy.on_failure cannot.
-Result<EarlyOutcome> Rollback::roll_back_nodes(const std::string& cause) {
+Result<EarlyOutcome> IncidentHandler::roll_back_nodes(const std::string& cause) {
   const auto& state = run_.state();
   auto nodes = nodes_to_roll_back(state);
   std::erase_if(nodes, [&](const auto& node) { return !run_.context.plan.is_member(node); });
@@ -230,11 +226,12 @@ Result<EarlyOutcome> Rollback::roll_back_nodes(const std::string& cause) {
     if (is_first_attempt && is_upgraded(node)) {
       if (auto early = TRY(prepare_rollback(steps.front(), cause))) return early;
     }
-    if (TRY(recovery_.recover(node, steps, cause))) continue;
-    if (run_.steps.changed_nothing()) {
-      return EarlyOutcome(
-          {.exit_code = kFailed,
-           .text = fmt::format("{}; {} was not rolled back and keeps running", cause, node)});
+    const auto outcome = TRY(recovery_.recover(node, steps, cause));
+    if (outcome.succeeded()) continue;
+    if (outcome.changed_nothing) {
+      return EarlyOutcome(Outcome::paused(
+          Reason::step_failed,
+          fmt::format("{}; {} was not rolled back and keeps running", cause, node)));
     }
     return EarlyOutcome(recovery_failed(node, cause));
   }
@@ -243,17 +240,18 @@ Result<EarlyOutcome> Rollback::roll_back_nodes(const std::string& cause) {
 
 // Waits until the other nodes are healthy (I1). Then records the baseline for the gates of the
 // rollback: the current process must be replaced, and the version must be the previous one again.
-Result<EarlyOutcome> Rollback::prepare_rollback(const Step& first, const std::string& cause) {
+Result<EarlyOutcome> IncidentHandler::prepare_rollback(const Step& first,
+                                                       const std::string& cause) {
   const auto others = run_.steps.wait_for_other_nodes(
       first, run_.context.plan.policy.gates.stable_for, run_.options.immediate);
   if (!others && others.error().code == ErrorCode::canceled) return EarlyOutcome(TRY(interrupt()));
   if (!others) {
-    return EarlyOutcome(
-        {.exit_code = kFailed,
-         .text = fmt::format("{}; {} was not rolled back because another node is unhealthy: {}",
-                             cause,
-                             first.node,
-                             others.error().what)});
+    return EarlyOutcome(Outcome::paused(
+        Reason::step_failed,
+        fmt::format("{}; {} was not rolled back because another node is unhealthy: {}",
+                    cause,
+                    first.node,
+                    others.error().what)));
   }
   const auto before = run_.state().before.find(first.node);
   TRY(run_.record_baseline(run_.context.poller.poll_now(),
@@ -263,23 +261,23 @@ Result<EarlyOutcome> Rollback::prepare_rollback(const Step& first, const std::st
   return EarlyOutcome();
 }
 
-Result<EarlyOutcome> Rollback::pause_if_requested() {
+Result<EarlyOutcome> IncidentHandler::pause_if_requested() {
   const auto& options = run_.options;
   if (options.signal.stop_requested() || options.immediate.stop_requested()) {
     return EarlyOutcome(
-        {EventKind::run_interrupted, kInterrupted, "rollback interrupted at a safe point"});
+        Outcome::paused(Reason::interrupted, "rollback interrupted at a safe point"));
   }
   const auto request = options.pending_request ? options.pending_request() : std::nullopt;
   if (request == ControlRequest::pause)
-    return EarlyOutcome({.exit_code = kPaused, .text = "rollback paused on request"});
+    return EarlyOutcome(Outcome::paused(Reason::paused, "rollback paused on request"));
   if (request == ControlRequest::abort)
-    return EarlyOutcome(TRY(handle_request(ControlRequest::abort)));
+    return EarlyOutcome(TRY(handle_request({.request = *request, .from_elsewhere = true})));
   return EarlyOutcome();
 }
 
 // Checks before the first node whether the rollback can be completed. Returns the first obstacle;
 // empty: none.
-std::string Rollback::missing_previous_release() const {
+std::string IncidentHandler::missing_previous_release() const {
   const auto& state = run_.state();
   for (const auto& node : nodes_to_roll_back(state)) {
     const auto before = state.before.find(node);
@@ -295,7 +293,7 @@ std::string Rollback::missing_previous_release() const {
 }
 
 // Returns "A runs 2.10.28, B runs 2.10.27", according to the journal.
-std::string Rollback::describe_versions() const {
+std::string IncidentHandler::describe_versions() const {
   const auto& state = run_.state();
   std::string text;
   for (const auto& node : run_.context.plan.nodes) {
@@ -312,24 +310,24 @@ std::string Rollback::describe_versions() const {
   return text;
 }
 
-Result<EarlyOutcome> Rollback::stop_on_drift() {
+Result<EarlyOutcome> IncidentHandler::stop_on_drift() {
   if (run_.state().before.empty()) return EarlyOutcome();
   const auto now = run_.context.poller.poll_now();
   const auto drift =
       find_drift(run_.context.plan, run_.state(), now, find_recreated_nodes(run_, now));
   if (!drift) return EarlyOutcome();
   TRY(recovery_.restart_stopped_server(*drift));
-  return EarlyOutcome({.exit_code = kDrift, .text = *drift});
+  return EarlyOutcome(Outcome::paused(Reason::drift, *drift));
 }
 
-Result<EarlyOutcome> Rollback::repeat(const Step& step) {
+Result<EarlyOutcome> IncidentHandler::repeat(const Step& step) {
   if (auto leased = run_.take_leases(); !leased) return EarlyOutcome(lease_outcome(leased.error()));
-  if (auto done = run_.steps.execute(step, run_.repeat_stop_token()); !done)
-    return EarlyOutcome(TRY(handle_failure(step, done.error())));
-  return EarlyOutcome();
+  const auto outcome = run_.steps.execute(step, run_.repeat_stop_token());
+  if (outcome.succeeded()) return EarlyOutcome();
+  return EarlyOutcome(TRY(handle_failure(step, outcome)));
 }
 
-Result<EarlyOutcome> Rollback::restore_temp_node(bool also_if_removed) {
+Result<EarlyOutcome> IncidentHandler::restore_temp_node(bool also_if_removed) {
   for (const auto& step : std::vector<Step>(run_.state().steps.list)) {
     if (!step.type().adds_temp_node()) continue;
     // An abort has undone the step, but a rollback after it needs the access to scale streams.

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+
+namespace actions {
+
+// How an application came back after the action test-reconnect had disconnected it.
+struct ReconnectVerdict {
+  std::string result;  // "ok", "slow", "same-server", "no-reconnect" or "not-tested"
+  std::string detail;
+
+  bool passed() const { return result == "ok"; }
+};
+
+}  // namespace actions

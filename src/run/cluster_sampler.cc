@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "run/cluster_sampler.h"
+
+#include <algorithm>
+#include <chrono>
+
+namespace run {
+
+namespace {
+
+constexpr base::milliseconds kComparisonInterval{250};  // the poller's fastest pace
+constexpr base::milliseconds kMinSampleInterval{2000};
+constexpr base::milliseconds kSampleIntervalPerServer{100};
+
+bool have_same_states(const cluster::ServerStatuses& one, const cluster::ServerStatuses& other) {
+  return std::ranges::equal(one, other, [](const auto& left, const auto& right) {
+    return left.second.state == right.second.state && left.second.version == right.second.version;
+  });
+}
+
+}  // namespace
+
+ClusterSampler::ClusterSampler(Journal& journal,
+                               base::Clock& clock,
+                               std::function<cluster::Snapshot()> latest)
+    : thread_([&journal, &clock, latest = std::move(latest)](const std::stop_token& stop) {
+        cluster::ServerStatuses written;
+        auto due = clock.now();
+        while (clock.wait(kComparisonInterval, stop)) {
+          auto servers = cluster::server_statuses(latest());
+          if (clock.now() < due && have_same_states(servers, written)) continue;
+          if (!journal.append_sample({servers})) continue;
+          due = clock.now() +
+                std::max(kMinSampleInterval, kSampleIntervalPerServer * std::ssize(servers));
+          written = std::move(servers);
+        }
+      }) {}
+
+}  // namespace run

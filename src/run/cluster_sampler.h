@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/clock.h"
+#include "cluster/sample.h"
+#include "run/journal.h"
+
+#include <functional>
+#include <thread>
+
+namespace run {
+
+// Writes samples of the cluster to the journal during its lifetime, on a thread of its own, so
+// that outputs stay current while a step blocks.
+//
+// It writes one every two seconds, and when a server changes its state or its release. Above 20
+// servers the interval grows with the cluster, which limits the samples to about 3 MB per hour.
+class ClusterSampler {
+ public:
+  // The journal and the clock must outlive the sampler. `latest` must not send requests.
+  ClusterSampler(Journal& journal, base::Clock& clock, std::function<cluster::Snapshot()> latest);
+
+ private:
+  std::jthread thread_;
+};
+
+}  // namespace run

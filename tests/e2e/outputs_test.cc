@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/descriptor.h"
+#include "run/journal.h"
+#include "run/run_state.h"
+#include "tests/e2e/kills.h"
+#include "tests/support/eventually.h"
+
+#include <algorithm>
+#include <array>
+#include <csignal>
+#include <cstdlib>
+
+#include <doctest/doctest.h>
+#include <fcntl.h>
+#include <pty.h>
+#include <unistd.h>
+
+namespace {
+
+// A pipe or a pseudo-terminal for the stdout of natsctl. Nothing is read until the test asks for it.
+class OutputChannel {
+ public:
+  static OutputChannel small_pipe() {
+    std::array<int, 2> ends{};
+    REQUIRE(::pipe2(ends.data(), O_CLOEXEC) == 0);
+    REQUIRE(::fcntl(ends[0], F_SETPIPE_SZ, 4096) > 0);
+    return OutputChannel(ends);
+  }
+
+  static OutputChannel terminal() {
+    ::setenv("TERM", "xterm", 1);  // NOLINT(concurrency-mt-unsafe)
+    std::array<int, 2> ends{};
+    const winsize size{.ws_row = 24, .ws_col = 80, .ws_xpixel = 0, .ws_ypixel = 0};
+    REQUIRE(::openpty(&ends[0], &ends[1], nullptr, nullptr, &size) == 0);
+    return OutputChannel(ends);
+  }
+
+  int descriptor() const { return *writing_; }
+
+  // Returns all that has been written so far.
+  const std::string& text() {
+    std::array<char, 4096> buffer{};
+    for (ssize_t size = 0; (size = ::read(*reading_, buffer.data(), buffer.size())) > 0;)
+      text_.append(buffer.data(), static_cast<std::size_t>(size));
+    return text_;
+  }
+
+  std::string text_until_exit(rehearsal::NatsctlProcess& natsctl) {
+    const auto has_ended = [&] {
+      text();
+      return natsctl.ended();
+    };
+    support::eventually("natsctl ends", has_ended, std::chrono::minutes(2));
+    return text();
+  }
+
+ private:
+  explicit OutputChannel(std::array<int, 2> ends) : reading_(ends[0]), writing_(ends[1]) {
+    REQUIRE(::fcntl(*reading_, F_SETFL, O_NONBLOCK) == 0);
+  }
+
+  base::Descriptor reading_;
+  base::Descriptor writing_;
+  std::string text_;
+};
+
+std::vector<run::Event> events_so_far(const rehearsal::Testbed& testbed) {
+  auto events = run::load_journal(testbed.newest_run() / "journal.jsonl");
+  return events ? *std::move(events) : std::vector<run::Event>();
+}
+
+void check_live_view(const std::string& screen, const rehearsal::TestbedOptions& options) {
+  for (const auto& part : {"to " + options.to.version,
+                           std::string("steps,"),
+                           std::string("ROLLOUT"),
+                           std::string("upgrading"),
+                           "B     " + options.from.version,
+                           std::string("finished: every node runs")})
+    CHECK_MESSAGE(screen.find(part) != std::string::npos, part);
+}
+
+}  // namespace
+
+TEST_SUITE_BEGIN("outputs");
+
+TEST_CASE("a resumed run has the live view, and so has another terminal that follows it") {
+  const auto options = rehearsal::quick();
+  rehearsal::Testbed testbed(options);
+  testbed.up();
+  rehearsal::pause_with_temp_node(testbed);
+  auto own = OutputChannel::terminal();
+  auto other = OutputChannel::terminal();
+  const auto resumed = testbed.start_natsctl({"resume"}, own.descriptor());
+  support::eventually("it resumes",
+                      [&] { return own.text().find("resumed") != std::string::npos; });
+  resumed->signal(SIGSTOP);  // the run must not end before the other terminal has begun
+  const auto follower = testbed.start_natsctl({"journal", "--follow"}, other.descriptor());
+  support::eventually("it follows",
+                      [&] { return other.text().find("ROLLOUT") != std::string::npos; });
+  resumed->signal(SIGCONT);
+  const auto have_ended = [&] {
+    own.text();
+    other.text();
+    return resumed->ended() && follower->ended();
+  };
+  support::eventually("both end", have_ended, std::chrono::minutes(2));
+  CHECK(resumed->wait().exit_code == 0);
+  CHECK(follower->wait().exit_code == 0);
+  check_live_view(own.text(), options);
+  check_live_view(other.text(), options);
+  CHECK(own.text().find("[interrupted]") == std::string::npos);
+  CHECK(other.text().find("[interrupted]") != std::string::npos);
+}
+
+TEST_CASE("a reader that blocks stdout does not delay the run, and gets every event later") {
+  const auto options = rehearsal::quick();
+  rehearsal::Testbed testbed(options);
+  testbed.up();
+  auto pipe = OutputChannel::small_pipe();
+  const auto running = testbed.start_natsctl(
+      {"--output", "jsonl", "upgrade", "--yes", testbed.plan()}, pipe.descriptor());
+  const auto has_stopped = [&] { return run::fold(events_so_far(testbed)).reason.has_value(); };
+  support::eventually("the run stops", has_stopped, std::chrono::minutes(2));
+  const auto events = events_so_far(testbed);
+  CHECK(run::fold(events).succeeded());
+  CHECK_FALSE(running->ended());
+  std::string lines;
+  for (const auto& event : events)
+    lines += to_json(event).dump() + "\n";
+  CHECK(pipe.text_until_exit(*running).ends_with(lines));
+  CHECK(running->wait().exit_code == 0);
+  CHECK(std::ranges::any_of(events, &run::Event::is<run::ClusterSampled>));
+}
+
+TEST_CASE("following a run ends when its natsctl is killed") {
+  rehearsal::Testbed testbed(rehearsal::quick());
+  testbed.up();
+  const auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
+  rehearsal::wait_for_step(testbed, *running, "C/add-temp-node");
+  running->signal(SIGSTOP);
+  auto pipe = OutputChannel::small_pipe();
+  const auto follower = testbed.start_natsctl({"journal", "--follow"}, pipe.descriptor());
+  support::eventually("it follows",
+                      [&] { return pipe.text().find("C/add-temp-node") != std::string::npos; });
+  CHECK_FALSE(follower->ended());
+  running->signal(SIGKILL);
+  pipe.text_until_exit(*follower);
+  CHECK(follower->wait().exit_code == 0);
+}
+
+TEST_SUITE_END();
