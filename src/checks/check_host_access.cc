@@ -20,7 +20,10 @@ const findings::Kind kHostUnreachable(
 }  // namespace
 
 findings::Finding host_unreachable(const std::string& node, const base::Error& error) {
-  return kHostUnreachable.at(node, fmt::format("The host cannot be inspected: {}.", error.what));
+  // Without the node's name, the findings about one engine or one Kubernetes cluster are equal.
+  const auto prefix = node + ": ";
+  const auto cause = error.what.substr(error.what.starts_with(prefix) ? prefix.size() : 0);
+  return kHostUnreachable.at(node, fmt::format("The host cannot be inspected: {}.", cause));
 }
 
 findings::Findings check_host_access(const Input& input) {

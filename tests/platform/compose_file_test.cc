@@ -33,7 +33,7 @@ std::string replaced(std::string text, const std::string& from, const std::strin
 
 }  // namespace
 
-TEST_SUITE("exec: the image line of a Compose file") {
+TEST_SUITE("platform: the image line of a Compose file") {
   TEST_CASE("one service gets another image, and every other byte stays") {
     const auto a = platform::replace_image("compose.yaml", kFile, "a", "nats:2.10.27");
     REQUIRE(a);

@@ -98,7 +98,7 @@ bool has(const base::Error& error, const std::string& part) {
 
 }  // namespace
 
-TEST_SUITE("exec: images are staged") {
+TEST_SUITE("platform: images are staged") {
   TEST_CASE("a local image with the right platform and version is staged") {
     ContainerFixture fixture;
     const auto staged = fixture.executor->stage(fixture.release);
@@ -127,13 +127,17 @@ TEST_SUITE("exec: images are staged") {
   TEST_CASE("an image whose binary reports another version is rejected") {
     ContainerFixture fixture;
     fixture.release.version = "2.10.27";
-    CHECK(has(fixture.refusal(), "reports the version 'nats-server: v2.9.10', expected 2.10.27"));
+    const auto refusal = fixture.refusal();
+    CHECK(has(refusal, "[wrong-release]"));
+    CHECK(has(refusal, "v2.9.10"));
   }
 
   TEST_CASE("an image with another ID than planned is rejected") {
     ContainerFixture fixture;
     fixture.release.image_id.assign(64, '0');
-    CHECK(has(fixture.refusal(), "expected sha256:000"));
+    const auto refusal = fixture.refusal();
+    CHECK(has(refusal, "[wrong-release]"));
+    CHECK(has(refusal, "sha256:000"));
   }
 
   TEST_CASE("a missing image is pulled by its exact name, and registry errors are reported") {

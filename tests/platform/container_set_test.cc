@@ -66,7 +66,7 @@ constexpr std::size_t kMaxChanges = 6;  // more than any switch requires
 
 }  // namespace
 
-TEST_SUITE("exec: container set") {
+TEST_SUITE("platform: container set") {
   TEST_CASE("the new container gets the name, and the old one is kept and can be restored") {
     Engine engine("old");
     engine.swap_to("old");

@@ -74,7 +74,7 @@ bool contains(const Json& list, const std::string& text) {
 
 }  // namespace
 
-TEST_SUITE("exec: container inspection") {
+TEST_SUITE("platform: container inspection") {
   TEST_CASE("Docker and Podman responses yield the same container") {
     for (const auto& engine : kEngines) {
       CAPTURE(engine);
@@ -151,7 +151,7 @@ TEST_SUITE("exec: container inspection") {
   }
 }
 
-TEST_SUITE("exec: container spec") {
+TEST_SUITE("platform: container spec") {
   TEST_CASE("a copied container differs only in its image") {
     for (const auto& engine : kEngines) {
       CAPTURE(engine);
@@ -285,7 +285,7 @@ TEST_SUITE("exec: container spec") {
   }
 }
 
-TEST_SUITE("exec: container audit") {
+TEST_SUITE("platform: container audit") {
   TEST_CASE("a well-configured container has no findings except its Compose file") {
     for (const auto& engine : kEngines) {
       CAPTURE(engine);

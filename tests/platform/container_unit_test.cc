@@ -21,7 +21,7 @@ constexpr const char* kQuadlet =
 
 }  // namespace
 
-TEST_SUITE("exec: container units") {
+TEST_SUITE("platform: container units") {
   TEST_CASE("the drop-in changes only the image of a unit") {
     const auto generated = drop_in_for(kGenerated, {"nats:2.9.10"}, "nats:2.10.27");
     REQUIRE(generated);

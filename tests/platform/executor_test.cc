@@ -57,7 +57,7 @@ struct LocalCommandHost : LocalHost {
 
 }  // namespace
 
-TEST_SUITE("exec: process executor") {
+TEST_SUITE("platform: process executor") {
   TEST_CASE("a local process meets the executor contract") {
     for (const auto& test : support::executor_contract()) {
       SUBCASE(test.sentence) {

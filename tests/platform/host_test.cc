@@ -45,7 +45,7 @@ findings::Findings audit_of(const std::string& from = "",
 
 }  // namespace
 
-TEST_SUITE("exec: hosts") {
+TEST_SUITE("platform: hosts") {
   TEST_CASE("quoted arguments reach a shell unchanged") {
     CHECK(base::shell_word("/etc/nats.conf") == "/etc/nats.conf");
     CHECK(base::shell_word("") == "''");

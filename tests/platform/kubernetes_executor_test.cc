@@ -122,7 +122,7 @@ std::string template_image(const Json& set) {
 
 }  // namespace
 
-TEST_SUITE("exec: kubernetes executor") {
+TEST_SUITE("platform: kubernetes executor") {
   TEST_CASE("a Pod of a StatefulSet meets the executor contract") {
     for (const auto& test : support::executor_contract()) {
       SUBCASE(test.sentence) {

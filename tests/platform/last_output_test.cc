@@ -3,7 +3,7 @@
 
 #include <doctest/doctest.h>
 
-TEST_SUITE("exec: last output") {
+TEST_SUITE("platform: last output") {
   TEST_CASE("the last output excludes lines of the previous process") {
     const std::string before =
         "[12] 2026/12/22 00:16:35 [INF] Initiating Shutdown...\n"

@@ -76,7 +76,7 @@ bool has(const std::string& text, const std::string& part) {
 
 }  // namespace
 
-TEST_SUITE("exec: pods") {
+TEST_SUITE("platform: pods") {
   TEST_CASE("a Pod's server is identified by its container, not by a reusable name") {
     const auto pod = pod_of();
     CHECK(pod.running);
