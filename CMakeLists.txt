@@ -141,7 +141,7 @@ add_subdirectory(src/base)
 add_subdirectory(src/nats)
 
 # nats-broker, in dependency order.
-foreach(directory net ocsp websocket s2 protocol subjects claims accounts dispatch sessions cluster gateway leaf server monitor system main)
+foreach(directory log net ocsp websocket s2 protocol subjects claims accounts dispatch sessions cluster gateway leaf server monitor system main)
   add_subdirectory(broker/${directory})
 endforeach()
 

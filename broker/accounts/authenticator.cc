@@ -2,10 +2,10 @@
 #include "broker/accounts/authenticator.h"
 
 #include "base/contains.h"
-#include "base/log.h"
 #include "broker/accounts/distinguished_name.h"
 #include "broker/accounts/password.h"
 #include "broker/accounts/pending_responses.h"
+#include "broker/log/log.h"
 #include "nats/nkey.h"
 
 #include <algorithm>
@@ -161,8 +161,7 @@ std::optional<Identity> Authenticator::authenticate(const Credentials& credentia
   if (has_nkeys_ && !credentials.nkey.empty()) return by_nkey(credentials);
   const auto claimed = claim(credentials);
   if (claimed && rules_.map_certificates && !credentials.user.empty()) {
-    base::log::warn("User \"{}\" found in connect proto, but user required from cert",
-                    credentials.user);
+    log::warn("User \"{}\" found in connect proto, but user required from cert", credentials.user);
   }
   if (!claimed || !password_matches(*claimed->stored, *claimed->given)) return std::nullopt;
   return *claimed->identity;

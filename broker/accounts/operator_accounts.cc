@@ -2,7 +2,7 @@
 #include "broker/accounts/operator_accounts.h"
 
 #include "base/contains.h"
-#include "base/log.h"
+#include "broker/log/log.h"
 #include "nats/nkey.h"
 
 namespace broker {
@@ -65,7 +65,7 @@ base::Result<Account*> OperatorAccounts::look_up(const std::string& key, Fetch f
   const auto token = is_cached ? resolver_->load_cached(key) : resolver_->fetch(key);
   if (!token) {
     if (token.error().code != ErrorCode::timeout || !is_cached) {
-      base::log::warn("Account fetch failed: {}", token.error().what);
+      log::warn("Account fetch failed: {}", token.error().what);
     }
     return token.error();
   }
@@ -86,10 +86,10 @@ void OperatorAccounts::look_up_exporters(const Account& account, Fetch fetch) {
     const Account* exporter = accounts_.find(import.account);
     if (exporter != nullptr && exporter->claims() != nullptr) continue;
     if (const auto found = look_up(import.account, fetch); !found) {
-      base::log::debug("Can't locate account [{}] for import of [{}]: {}",
-                       import.account,
-                       import.subject,
-                       found.error().what);
+      log::debug("Can't locate account [{}] for import of [{}]: {}",
+                 import.account,
+                 import.subject,
+                 found.error().what);
     }
   }
 }
@@ -99,7 +99,7 @@ base::Result<void> OperatorAccounts::update(Account& account, const std::string&
   const auto previous = account.claims();
   if (previous != nullptr && previous->token == token) return {};
   account.set_claims(TRY(verify(account.name(), token)));
-  base::log::debug("Updating account claims: {}/{}", account.name(), account.name_tag());
+  log::debug("Updating account claims: {}/{}", account.name(), account.name_tag());
   if (changed_) changed_(account);
   return {};
 }
@@ -108,7 +108,7 @@ void OperatorAccounts::retire(Account& account) {
   const std::lock_guard lock(mutex_);
   const auto known = account.claims();
   if (known == nullptr) return;
-  base::log::debug("Disable account {} due to remove", account.name());
+  log::debug("Disable account {} due to remove", account.name());
   auto expired = std::make_shared<KnownClaims>(*known);
   expired->claims.claims.expires = 1;
   expired->updated = now_();

@@ -2,8 +2,8 @@
 #include "broker/claims/authorization.h"
 
 #include "base/digest.h"
+#include "broker/claims/json_writer.h"
 #include "nats/json_reader.h"
-#include "nats/json_writer.h"
 #include "nats/nkey.h"
 
 namespace broker {
@@ -11,7 +11,6 @@ namespace broker {
 namespace {
 
 using base::Json;
-using nats::JsonWriter;
 using nats::NkeyKind;
 
 constexpr int kVersion = 2;

@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/cluster/cluster.h"
 
-#include "base/log.h"
+#include "broker/log/log.h"
 
 #include <algorithm>
 
 namespace broker {
-
-namespace log = base::log;
 
 namespace {
 

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/cluster/mesh.h"
 
-#include "base/log.h"
 #include "broker/cluster/route_session.h"
+#include "broker/log/log.h"
 #include "broker/protocol/lines.h"
 #include "nats/nkey.h"
 
 namespace broker {
-
-namespace log = base::log;
 
 Mesh::Mesh(ServerContext context, ClusterIdentity identity, ClusterSettings settings)
     : context_(context),

@@ -2,16 +2,14 @@
 #include "broker/cluster/route_connector.h"
 
 #include "base/contains.h"
-#include "base/log.h"
 #include "broker/cluster/gossip.h"
 #include "broker/cluster/route_session.h"
 #include "broker/dispatch/reconnector.h"
+#include "broker/log/log.h"
 
 #include <random>
 
 namespace broker {
-
-namespace log = base::log;
 
 namespace {
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/cluster/route_session.h"
 
-#include "base/log.h"
 #include "broker/accounts/pending_responses.h"
 #include "broker/cluster/gossip.h"
 #include "broker/cluster/route_authorization.h"
+#include "broker/log/log.h"
 #include "broker/protocol/lines.h"
 #include "broker/protocol/writer.h"
 #include "broker/s2/transport.h"
@@ -13,8 +13,6 @@
 #include <fmt/format.h>
 
 namespace broker {
-
-namespace log = base::log;
 
 namespace {
 
@@ -235,7 +233,7 @@ void RouteSession::on_close(CloseReason reason) {
   handshake_timeout_.stop();
   interest_sender_->stop();
   log::info("{} - Router connection closed: {}", label(), to_string(reason));
-  if (base::log::debug_on()) {
+  if (log::debug_on()) {
     for (const auto& [account, count] : remote_.counts())
       log::debug("{} - Removing {} subscriptions for account \"{}\"", label(), count, account);
   }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/dispatch/delivery.h"
 
-#include "base/log.h"
+#include "broker/log/log.h"
 
 namespace broker {
 
 void trace_delivery(const ConnectionHandle& to, std::string_view outgoing) {
-  base::log::trace("{} - ->> [{}]", to.label, outgoing.substr(0, outgoing.find('\r')));
+  log::trace("{} - ->> [{}]", to.label, outgoing.substr(0, outgoing.find('\r')));
 }
 
 bool write_to_server(Worker& worker,

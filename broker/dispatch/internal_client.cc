@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/dispatch/internal_client.h"
 
-#include "base/log.h"
+#include "broker/log/log.h"
 #include "broker/protocol/scan.h"
 
 namespace broker {
@@ -77,7 +77,7 @@ void InternalClient::deliver(Chunk chunk) {
 }
 
 void InternalClient::on_pending_limit() {
-  base::log::warn("internal request queue is full, dropping requests");
+  log::warn("internal request queue is full, dropping requests");
 }
 
 void InternalClient::on_iteration_end() {

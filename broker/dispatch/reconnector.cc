@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/dispatch/reconnector.h"
 
-#include "base/log.h"
+#include "broker/log/log.h"
 
 #include <algorithm>
 
 namespace broker {
-
-namespace log = base::log;
 
 Reconnector::Reconnector(Worker& worker) : dialer_(worker.loop()), timer_(worker.loop()) {}
 

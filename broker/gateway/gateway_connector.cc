@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/gateway/gateway_connector.h"
 
-#include "base/log.h"
 #include "broker/dispatch/reconnector.h"
 #include "broker/gateway/outbound_gateway.h"
+#include "broker/log/log.h"
 
 #include <algorithm>
 
 #include <fmt/format.h>
 
 namespace broker {
-
-namespace log = base::log;
 
 // A gateway that is being dialed.
 class GatewayConnector::Gateway final : public Reconnector {

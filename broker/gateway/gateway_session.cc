@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/gateway/gateway_session.h"
 
-#include "base/log.h"
+#include "broker/log/log.h"
 #include "broker/protocol/lines.h"
 #include "broker/protocol/writer.h"
 
 namespace broker {
-
-namespace log = base::log;
 
 namespace {
 

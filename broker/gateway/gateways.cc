@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/gateway/gateways.h"
 
-#include "base/log.h"
 #include "broker/gateway/inbound_gateway.h"
+#include "broker/log/log.h"
 
 #include <algorithm>
 
 namespace broker {
-
-namespace log = base::log;
 
 Gateways::Gateways(ServerContext context, GatewayIdentity identity, GatewaySettings settings)
     : context_(context, std::move(identity), std::move(settings)),

@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/gateway/inbound_gateway.h"
 
-#include "base/log.h"
 #include "broker/accounts/password.h"
+#include "broker/log/log.h"
 #include "broker/protocol/lines.h"
 #include "broker/protocol/writer.h"
 #include "broker/sessions/certificate_names.h"
 
 namespace broker {
-
-namespace log = base::log;
 
 void InboundGateway::make(Worker& worker, GatewayContext& context, Socket socket) {
   auto session = std::unique_ptr<InboundGateway>(

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/gateway/outbound_gateway.h"
 
-#include "base/log.h"
 #include "broker/gateway/commands.h"
+#include "broker/log/log.h"
 #include "broker/protocol/lines.h"
 #include "broker/protocol/writer.h"
 
 namespace broker {
-
-namespace log = base::log;
 
 void OutboundGateway::make(Worker& worker,
                            GatewayContext& context,

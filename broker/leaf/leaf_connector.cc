@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/leaf/leaf_connector.h"
 
-#include "base/log.h"
 #include "broker/leaf/leaf_session.h"
+#include "broker/log/log.h"
 #include "broker/net/socket.h"
 
 #include <algorithm>
 
 namespace broker {
-
-namespace log = base::log;
 
 namespace {
 

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/leaf/leaf_nodes.h"
 
-#include "base/log.h"
 #include "broker/leaf/leaf_session.h"
+#include "broker/log/log.h"
 
 #include <algorithm>
 
 namespace broker {
-
-namespace log = base::log;
 
 LeafNodes::LeafNodes(Workers& workers,
                      Clients& clients,

@@ -3,8 +3,9 @@
 
 #include "base/base64.h"
 #include "base/files.h"
-#include "base/log.h"
 #include "broker/dispatch/routed_reply_table.h"
+#include "broker/leaf/user_creds.h"
+#include "broker/log/log.h"
 #include "broker/protocol/headers.h"
 #include "broker/protocol/lines.h"
 #include "broker/protocol/writer.h"
@@ -15,14 +16,11 @@
 #include "broker/subjects/subject.h"
 #include "broker/websocket/transport.h"
 #include "nats/nkey.h"
-#include "nats/user_creds.h"
 #include "nats/version.h"
 
 #include <fmt/format.h>
 
 namespace broker {
-
-namespace log = base::log;
 
 namespace {
 
@@ -553,7 +551,7 @@ void LeafSession::on_first_info(const nats::ServerInfo& info) {
 void LeafSession::send_connect() {
   const LeafRemoteSettings& remote = dialed_->settings;
   Account& account = context_.clients().accounts().add(own_account(*dialed_));
-  nats::LeafConnect connect;
+  LeafConnect connect;
   connect.version = context_.identity().version;
   connect.server_id = context_.identity().server_id;
   connect.name = context_.identity().server_name;
@@ -571,7 +569,7 @@ void LeafSession::send_connect() {
   connect.user = url.has_user ? url.user : dialed_->user;
   connect.password = url.has_user ? url.password : dialed_->password;
   if (connect.password.empty()) connect.token = connect.user;
-  send_line(connect_line(nats::to_json(connect).dump()));
+  send_line(connect_line(to_json(connect).dump()));
   log::debug("{} - Remote leafnode connect msg sent", label());
   if (!hub_->info_on_connect) return on_connect_info({});
   handshake_timeout_.start(kConnectInfoTimeout, [this] {
@@ -581,14 +579,13 @@ void LeafSession::send_connect() {
 
 // Adds the user's JWT or public nkey and the signature of the hub's nonce. Returns false if the
 // credentials file or the seed is invalid.
-bool LeafSession::sign(nats::LeafConnect& connect) const {
+bool LeafSession::sign(LeafConnect& connect) const {
   const LeafRemoteSettings& remote = dialed_->settings;
   std::string seed = remote.seed;
   if (!remote.credentials.empty()) {
     log::debug("{} - Authenticating with credentials file \"{}\"", label(), remote.credentials);
     const auto text = base::read_file(remote.credentials);
-    const auto creds =
-        text ? nats::read_user_creds(*text) : base::Result<nats::UserCreds>(text.error());
+    const auto creds = text ? read_user_creds(*text) : base::Result<UserCreds>(text.error());
     if (!creds) {
       log::error("{} - {}", label(), creds.error().what);
       return false;
@@ -637,7 +634,7 @@ void LeafSession::on_connect(const Operation& operation) {
   if (dialed_) return;
   // A repeated CONNECT is answered like the first one. Observed on 2.10 and 2.15.
   if (account_ != nullptr) return exchange_interest();
-  auto connect = nats::read_leaf_connect(operation.text);
+  auto connect = read_leaf_connect(operation.text);
   if (!connect) {
     log::error("{} - {}", label(), connect.error().what);
     return close(CloseReason::protocol_violation);

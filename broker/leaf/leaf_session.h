@@ -3,12 +3,12 @@
 
 #include "broker/accounts/jwt_authentication.h"
 #include "broker/dispatch/dispatcher.h"
+#include "broker/leaf/leaf_connect.h"
 #include "broker/leaf/leaf_context.h"
 #include "broker/leaf/leaf_interest.h"
 #include "broker/leaf/leaf_interest_sender.h"
 #include "broker/leaf/leaf_permissions.h"
 #include "broker/sessions/session.h"
-#include "nats/leaf_connect.h"
 
 #include <functional>
 #include <memory>
@@ -102,7 +102,7 @@ class LeafSession final : public Session, private Requester {
   void learn_addresses(const nats::ServerInfo& info);
   void on_first_info(const nats::ServerInfo& info);
   void send_connect();
-  bool sign(nats::LeafConnect& connect) const;
+  bool sign(LeafConnect& connect) const;
   void on_connect_info(const nats::ServerInfo& info);
   void on_connect(const Operation& operation);
   bool reject(CloseReason reason, std::string_view err);
@@ -138,7 +138,7 @@ class LeafSession final : public Session, private Requester {
   LeafInterest interest_;
   Timer handshake_timeout_;  // timeout of the current handshake step
   std::string nonce_;
-  nats::LeafConnect connect_;            // accepting side: received CONNECT
+  LeafConnect connect_;                  // accepting side: received CONNECT
   std::optional<nats::ServerInfo> hub_;  // dialing side: the hub's INFO
   LeafPeerInfo peer_info_;
   LeafPeer peer_;

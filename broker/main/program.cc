@@ -70,7 +70,7 @@ int serve(const CommandLine& line, const std::string& version) {
   auto read = read_all(line, version, true);
   if (!read) return fail(read.error().what);
   if (const auto good = validate(read->options); !good) return fail(good.error().what);
-  if (const auto logging = base::log::configure(read->options.log); !logging) {
+  if (const auto logging = log::configure(read->options.log); !logging) {
     std::fprintf(stderr, "%s\n", logging.error().what.c_str());
     return kFailed;
   }
@@ -80,7 +80,7 @@ int serve(const CommandLine& line, const std::string& version) {
   Signals signals([&server](int number) { server.on_signal(number); });
 
   const auto fatal = [](const base::Error& error) {
-    base::log::fatal("{}", error.what);
+    log::fatal("{}", error.what);
     return kFailed;
   };
   if (const auto prepared = server.prepare(); !prepared) return fail(prepared.error().what);

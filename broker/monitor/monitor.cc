@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/monitor/monitor.h"
 
-#include "base/log.h"
+#include "broker/log/log.h"
 #include "broker/monitor/endpoints.h"
 #include "broker/monitor/http_server.h"
 #include "nats/url.h"
@@ -152,8 +152,7 @@ base::Result<std::unique_ptr<Monitor>> Monitor::open(Server& server,
   }
   state->http_server = *std::move(http_server);
   const int port = state->http_server->address().port;
-  base::log::info(
-      "Starting {} monitor on {}", state->scheme, nats::HostPort{state->host, port}.text());
+  log::info("Starting {} monitor on {}", state->scheme, nats::HostPort{state->host, port}.text());
   (is_https ? state->monitor_state->https_port : state->monitor_state->http_port) = port;
   return std::unique_ptr<Monitor>(new Monitor(std::move(state)));
 }

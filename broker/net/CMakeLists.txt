@@ -1,1 +1,1 @@
-module(broker_net DEPENDS base OpenSSL::SSL)
+module(broker_net DEPENDS base broker_log OpenSSL::SSL)

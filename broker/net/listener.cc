@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/net/listener.h"
 
-#include "base/log.h"
 #include "base/text.h"
+#include "broker/log/log.h"
 #include "broker/net/socket_address.h"
 
 #include <algorithm>
@@ -84,9 +84,9 @@ struct Listener::State final : private EventHandler, std::enable_shared_from_thi
       }
       if (errno == EAGAIN || errno == EWOULDBLOCK) return;
       if (errno == EINTR || errno == ECONNABORTED) continue;
-      base::log::error("Temporary accept error ({}), sleeping {}ms",
-                       base::reason_of(errno),
-                       kAcceptPause.count());
+      log::error("Temporary accept error ({}), sleeping {}ms",
+                 base::reason_of(errno),
+                 kAcceptPause.count());
       return pause.start(kAcceptPause, [this] { loop.reschedule(*this); });
     }
     if (descriptor >= 0) loop.reschedule(*this);

@@ -2,7 +2,7 @@
 #include "broker/ocsp/peer_status.h"
 
 #include "base/digest.h"
-#include "base/log.h"
+#include "broker/log/log.h"
 #include "broker/ocsp/responder.h"
 
 #include <algorithm>
@@ -10,8 +10,6 @@
 namespace broker {
 
 namespace {
-
-namespace log = base::log;
 
 // Whether the rules accept a certificate that failed the check; logs a warning if so.
 bool pass_with_warning(const OcspSubject& subject, const PeerStatusRules& rules) {

@@ -2,8 +2,8 @@
 #include "broker/ocsp/responder.h"
 
 #include "base/base64.h"
-#include "base/log.h"
 #include "base/text.h"
+#include "broker/log/log.h"
 #include "broker/ocsp/http_get.h"
 
 #include <fmt/format.h>
@@ -32,7 +32,7 @@ base::Result<std::string> query_responders(const std::vector<std::string>& urls,
   for (std::string url : urls) {
     while (url.ends_with('/'))
       url.pop_back();
-    base::log::debug("Trying OCSP responder url [{}]", url);
+    log::debug("Trying OCSP responder url [{}]", url);
     auto reply = http_get(url + "/" + encoded_request, timeout);
     if (reply && reply->status <= kMaxSuccessStatus) return std::move(reply->body);
     reason = reply ? fmt::format("non-ok http status on GET request (reqlen={}): {}",

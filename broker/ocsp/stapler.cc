@@ -3,7 +3,7 @@
 
 #include "base/digest.h"
 #include "base/files.h"
-#include "base/log.h"
+#include "broker/log/log.h"
 #include "broker/ocsp/responder.h"
 
 #include <algorithm>
@@ -13,7 +13,6 @@ namespace broker {
 
 namespace {
 
-namespace log = base::log;
 using base::Error;
 using base::ErrorCode;
 

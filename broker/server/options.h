@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "base/log.h"
 #include "base/units.h"
 #include "broker/accounts/account_rules.h"
 #include "broker/accounts/authenticator.h"
 #include "broker/cluster/settings.h"
 #include "broker/gateway/settings.h"
 #include "broker/leaf/settings.h"
+#include "broker/log/log.h"
 #include "broker/ocsp/stapler.h"
 #include "broker/server/tls_options.h"
 #include "broker/server/trust_options.h"
@@ -68,7 +68,7 @@ struct Options {
   base::nanoseconds lame_duck_duration = nats::kLameDuckDuration;
   base::nanoseconds lame_duck_grace_period = nats::kLameDuckGracePeriod;
 
-  base::log::Settings log = {};
+  log::Settings log = {};
   bool trace_verbose = false;
   std::size_t max_traced_msg_len = 0;  // 0: unlimited
   bool trace_headers = false;          // traces only the headers of messages

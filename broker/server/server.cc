@@ -41,9 +41,9 @@ unsigned worker_count(const Options& options) {
 void log_preload_issues(const Options& options) {
   const std::time_t now = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());
   for (const PreloadIssues& found : preload_issues(options.trust, now)) {
-    base::log::warn("Account [{}] has validation issues:", found.account);
+    log::warn("Account [{}] has validation issues:", found.account);
     for (const Issue& issue : found.issues.list)
-      base::log::warn("  - {}", issue.text);
+      log::warn("  - {}", issue.text);
   }
 }
 
@@ -104,31 +104,31 @@ base::WallTime Server::options_loaded() const {
 
 base::Result<void> Server::announce(const std::vector<std::string>& notices) {
   const auto options = this->options();
-  base::log::info("Starting nats-server");
-  base::log::info("  Version:  {}", options->version);
-  base::log::info("  Git:      [not set]");
+  log::info("Starting nats-server");
+  log::info("  Version:  {}", options->version);
+  log::info("  Git:      [not set]");
   const std::string cluster = route_settings(*options).name;
-  if (!cluster.empty()) base::log::info("  Cluster:  {}", cluster);
-  base::log::info("  Name:     {}", name_);
-  base::log::info("  ID:       {}", id_);
+  if (!cluster.empty()) log::info("  Cluster:  {}", cluster);
+  log::info("  Name:     {}", name_);
+  log::info("  ID:       {}", id_);
   if (has_plain_passwords(*options)) {
-    base::log::warn("Plaintext passwords detected, use nkeys or bcrypt");
+    log::warn("Plaintext passwords detected, use nkeys or bcrypt");
   }
   if (options->limits.max_payload > nats::kMaxPayloadWarnBytes) {
-    base::log::warn(
+    log::warn(
         "Maximum payloads over {} are generally discouraged and could lead to poor performance",
         "8.00 MB");
   }
   if (!options->config_file.empty()) {
-    base::log::info("Using configuration file: {}", options->config_file);
+    log::info("Using configuration file: {}", options->config_file);
   }
   for (const std::string& line : trust_lines(options->trust))
-    base::log::info("{}", line);
+    log::info("{}", line);
   if (!options->trust.operators.empty() && options->system_account.empty()) {
-    base::log::warn("Trusted Operators should utilize a System Account");
+    log::warn("Trusted Operators should utilize a System Account");
   }
   for (const std::string& notice : notices)
-    base::log::warn("{}", notice);
+    log::warn("{}", notice);
   log_preload_issues(*options);
   if (!options->pid_file.empty()) {
     auto written = write_pid_file(options->pid_file);
@@ -146,7 +146,7 @@ base::Result<void> Server::announce(const std::vector<std::string>& notices) {
                        "Can't start monitoring: TLS cert and key required for HTTPS");
   }
   if (options->has_system_account()) {
-    base::log::debug("Created system account: \"{}\"", accounts_.system().name());
+    log::debug("Created system account: \"{}\"", accounts_.system().name());
   }
   return {};
 }
@@ -171,7 +171,7 @@ base::Result<void> Server::open_listeners() {
   TRY(open_websocket_listener());
   TRY(open_leafs());
   TRY(open_client_listener());
-  base::log::info("Server is ready");
+  log::info("Server is ready");
   return open_cluster();
 }
 
@@ -192,14 +192,13 @@ base::Result<void> Server::open_client_listener() {
   client_port_ = client_listener_->address().port;
   accepting_ = true;
   push_client_info();  // with the actual port
-  base::log::info("Listening for client connections on {}",
-                  nats::HostPort{options->host, client_port_}.text());
-  if (options->proxy_protocol) base::log::info("PROXY protocol enabled for client connections");
+  log::info("Listening for client connections on {}",
+            nats::HostPort{options->host, client_port_}.text());
+  if (options->proxy_protocol) log::info("PROXY protocol enabled for client connections");
   if (options->tls) {
-    base::log::info("TLS required for client connections");
+    log::info("TLS required for client connections");
     if (options->tls->handshake_first && options->tls->handshake_first->count() == 0) {
-      base::log::warn(
-          "Clients that are not using \"TLS Handshake First\" option will fail to connect");
+      log::warn("Clients that are not using \"TLS Handshake First\" option will fail to connect");
     }
   }
   return {};
@@ -269,16 +268,16 @@ void Server::reload(std::function<void(base::Result<void>)> done) {
 
 void Server::reopen_log() {
   control_.post([] {
-    if (base::log::reopen()) {
-      base::log::info("File log re-opened");
+    if (log::reopen()) {
+      log::info("File log re-opened");
     } else {
-      base::log::info("File log re-open ignored, not a file logger");
+      log::info("File log re-open ignored, not a file logger");
     }
   });
 }
 
 void Server::on_signal(int number) {
-  base::log::debug("Trapped \"{}\" signal", signal_name(number));
+  log::debug("Trapped \"{}\" signal", signal_name(number));
   switch (number) {
     case SIGINT:
       return shut_down(0);
@@ -300,7 +299,7 @@ void Server::do_enter_lame_duck() {
   if (lame_duck_ || is_shut_down_) return;
   lame_duck_ = true;
   accepting_ = false;
-  base::log::info("Entering lame duck mode, stop accepting new clients");
+  log::info("Entering lame duck mode, stop accepting new clients");
   client_listener_.reset();
   close_websocket_listener();
   if (before_lame_duck_) before_lame_duck_();
@@ -323,16 +322,16 @@ void Server::do_enter_lame_duck() {
       control_,
       workers_,
       plan,
-      [] { base::log::info("Closing existing clients"); },
+      [] { log::info("Closing existing clients"); },
       [this] { shut_down(0); });
 }
 
 void Server::do_shut_down(int exit_code) {
   if (is_shut_down_) return;
   exit_code_ = exit_code;
-  base::log::info("Initiating Shutdown...");
+  log::info("Initiating Shutdown...");
   shut_down_workers();
-  base::log::info("Server Exiting..");
+  log::info("Server Exiting..");
   control_.stop();
 }
 
@@ -347,7 +346,7 @@ void Server::shut_down_workers() {
   if (leafs_ && running_) leafs_->stop();
   if (client_listener_) {
     client_listener_.reset();
-    base::log::debug("Client accept loop exiting..");
+    log::debug("Client accept loop exiting..");
   }
   close_websocket_listener();
   workers_.stop();
@@ -358,7 +357,7 @@ void Server::shut_down_workers() {
 void Server::remove_ports_file() {
   if (ports_file_.empty()) return;
   if (std::remove(ports_file_.c_str()) != 0) {
-    base::log::error("Error cleaning up ports file {}", ports_file_);
+    log::error("Error cleaning up ports file {}", ports_file_);
   }
   ports_file_.clear();
 }
@@ -384,7 +383,7 @@ void Server::write_ports_file() {
   ports_file_ = ports_file_path(options->ports_file_dir);
   const auto written = broker::write_ports_file(ports_file_, urls);
   if (!written) {
-    base::log::error("Error writing ports file ({}): {}", ports_file_, written.error().what);
+    log::error("Error writing ports file ({}): {}", ports_file_, written.error().what);
     ports_file_.clear();
   }
 }
@@ -643,9 +642,9 @@ base::Result<void> Server::do_reload(base::Result<NextConfig> next) {
   if (done) {
     // Waits until every worker has applied the new rules, before the log line reports success.
     workers_.call_all([](Worker&) { return true; });
-    base::log::info("Reloaded server configuration");
+    log::info("Reloaded server configuration");
   } else {
-    base::log::error("Failed to reload server configuration: {}", done.error().what);
+    log::error("Failed to reload server configuration: {}", done.error().what);
   }
   return done;
 }
@@ -664,14 +663,14 @@ base::Result<void> Server::try_reload(base::Result<NextConfig> next) {
   }
   use_tls(std::move(tls), after);
   for (const std::string& notice : read.notices)
-    base::log::warn("{}", notice);
-  if (plan.log_changed) TRY(base::log::configure(after.log));
+    log::warn("{}", notice);
+  if (plan.log_changed) TRY(log::configure(after.log));
   for (const std::string& line : plan.lines)
-    base::log::info("{}", line);
+    log::info("{}", line);
   apply_reload(*before, after, trusted);
   if (plan.pid_file_changed && !after.pid_file.empty()) {
     const auto written = write_pid_file(after.pid_file);
-    if (!written) base::log::error("Could not write pidfile: {}", written.error().what);
+    if (!written) log::error("Could not write pidfile: {}", written.error().what);
   }
   if (plan.ports_file_changed) {
     remove_ports_file();
@@ -757,7 +756,7 @@ void Server::close_unpinned(const Options& before, const Options& after) {
     return count;
   });
   const int total = std::accumulate(closed.begin(), closed.end(), 0);
-  if (total > 0) base::log::info("Disconnect {} clients due to pinned certs reload", total);
+  if (total > 0) log::info("Disconnect {} clients due to pinned certs reload", total);
 }
 
 // Selected at random, as in nats-server.
@@ -884,10 +883,10 @@ void Server::find_exporters(const Account& account, OperatorAccounts& trusted) {
     if (exporter != nullptr && exporter->claims() != nullptr) continue;
     const auto found = trusted.look_up(import.account, OperatorAccounts::Fetch::allow_blocking);
     if (!found) {
-      base::log::error("Can't locate account [{}] for import of [{}] (err={})",
-                       import.account,
-                       import.subject,
-                       found.error().what);
+      log::error("Can't locate account [{}] for import of [{}] (err={})",
+                 import.account,
+                 import.subject,
+                 found.error().what);
     }
   }
 }
@@ -954,9 +953,9 @@ void Server::reload_claims(OperatorAccounts& trusted) {
     if (!token && token.error().code == base::ErrorCode::timeout) continue;
     const bool is_valid = token && trusted.update(*account, *token);
     if (is_valid) continue;
-    base::log::info("Reloaded: deleting account [{}]: \"{}\"",
-                    token ? "bad claims" : "removed",
-                    account->name());
+    log::info("Reloaded: deleting account [{}]: \"{}\"",
+              token ? "bad claims" : "removed",
+              account->name());
     account->set_claims(nullptr);
   }
 }
@@ -983,11 +982,11 @@ base::Result<void> Server::open_websocket_listener() {
   }
   websocket_listener_ = *std::move(listener);
   websocket_port_ = websocket_listener_->address().port;
-  base::log::info("Listening for websocket clients on {}://{}",
-                  websocket.tls ? "wss" : "ws",
-                  nats::HostPort{websocket.host, websocket_port_}.text());
+  log::info("Listening for websocket clients on {}://{}",
+            websocket.tls ? "wss" : "ws",
+            nats::HostPort{websocket.host, websocket_port_}.text());
   if (!websocket.tls) {
-    base::log::warn("Websocket not configured with TLS. DO NOT USE IN PRODUCTION!");
+    log::warn("Websocket not configured with TLS. DO NOT USE IN PRODUCTION!");
   }
   return {};
 }
@@ -1005,7 +1004,7 @@ void Server::accept_upgrade(Worker& worker, AcceptedUpgrade accepted) {
   if (accepted.upgrade.kind == Upgrade::Kind::leafnode) {
     if (leafs_ && options()->leaf.listens())
       return leafs_->accept(worker, std::move(accepted.link));
-    base::log::error("Not configured to accept leaf node connections");
+    log::error("Not configured to accept leaf node connections");
     return;  // the destructor closes the connection
   }
   auto cookies = read_cookies(options()->websocket, accepted.upgrade);

@@ -2,8 +2,8 @@
 #include "broker/sessions/callout.h"
 
 #include "base/box.h"
-#include "base/log.h"
 #include "broker/accounts/jwt_authentication.h"
+#include "broker/log/log.h"
 #include "broker/protocol/headers.h"
 
 #include <cctype>
@@ -132,7 +132,7 @@ void Callout::authenticate(CalloutRequest callout_request, Done done) {
                                        callout_request.account->name() +
                                        "\": " + encrypted.error().what;
             done({std::nullopt, {callout_request.account, reason}});
-            return base::log::warn("{}", reason);
+            return log::warn("{}", reason);
           }
           MessageBody body = with_header(*encrypted, 0, kKeyHeader, curve_.public_key);
           message.body = std::move(body.bytes);
@@ -162,8 +162,8 @@ void Callout::send(const std::shared_ptr<Pending>& pending, InternalMessage mess
     pending->timer->start(pending->timeout, [this, reply = message.reply] {
       const auto expired = pending_.extract(reply).mapped();
       expired->timer.reset();
-      base::log::debug("Authorization callout response not received in time on account \"{}\"",
-                       expired->callout.account->name());
+      log::debug("Authorization callout response not received in time on account \"{}\"",
+                 expired->callout.account->name());
       expired->done({std::nullopt, {expired->callout.account}});
     });
     client_.publish(account, message);
@@ -195,7 +195,7 @@ void Callout::finish(const Pending& pending, std::string response) {
   const auto fail = [&](std::string reason) {
     reason.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(reason.front())));
     pending.done({std::nullopt, {pending.callout.account, reason}});
-    base::log::warn("{}", reason);
+    log::warn("{}", reason);
   };
   if (response.empty()) {
     return fail("Auth callout violation: \"no reason supplied\" on account \"" + account + "\"");

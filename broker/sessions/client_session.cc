@@ -3,10 +3,10 @@
 
 #include "base/contains.h"
 #include "base/json.h"
-#include "base/log.h"
 #include "base/text.h"
 #include "broker/dispatch/message_trace.h"
 #include "broker/dispatch/routed_reply_table.h"
+#include "broker/log/log.h"
 #include "broker/net/proxy_header.h"
 #include "broker/protocol/lines.h"
 #include "broker/sessions/callout.h"
@@ -142,7 +142,7 @@ void ClientSession::start() {
   ++clients_.total();
   const std::int64_t connections = ++clients_.connected();
   is_counted_ = true;
-  base::log::debug("{} - Client connection created", label());
+  log::debug("{} - Client connection created", label());
   if (rules_->proxy_protocol) {
     expect_preamble();
     tls_timer_.start(kPreambleTimeout, [this] { close(CloseReason::protocol_violation); });
@@ -153,7 +153,7 @@ void ClientSession::start() {
   begin();
   send_first_info();
   if (exceeds_limit) {
-    base::log::error("{} - maximum connections exceeded", label());
+    log::error("{} - maximum connections exceeded", label());
     return close(CloseReason::max_connections_exceeded, "maximum connections exceeded");
   }
   await_credentials();
@@ -168,7 +168,7 @@ std::optional<std::size_t> ClientSession::on_preamble(std::string_view bytes) {
   if (header.kind == ProxyHeader::Kind::incomplete) return std::nullopt;
   if (tls_ == nullptr) tls_timer_.stop();
   if (header.kind == ProxyHeader::Kind::invalid) {
-    base::log::warn(
+    log::warn(
         "Error reading PROXY protocol header from {}: {}", to_string(state_.remote), header.error);
     close(CloseReason::protocol_violation);
   }
@@ -250,7 +250,7 @@ void ClientSession::await_credentials() {
   // Clients that need no credentials must send any operation before the timeout.
   auth_timer_.start(rules_->limits.auth_timeout, [this, before = state_.last_activity] {
     if (identity_.account != nullptr && state_.last_activity != before) return;
-    base::log::debug("{} - Authorization timeout", label());
+    log::debug("{} - Authorization timeout", label());
     close(CloseReason::authentication_timeout, "Authentication Timeout");
   });
 }
@@ -284,7 +284,7 @@ void ClientSession::on_operation(const Operation& operation) {
     case Verb::connect:
       return on_connect(operation);
     case Verb::err:
-      base::log::error("{} - Client Error {}", label(), operation.text);
+      log::error("{} - Client Error {}", label(), operation.text);
       return close(CloseReason::parse_error);
     default:
       return;  // ignored: has no meaning from a client
@@ -294,7 +294,7 @@ void ClientSession::on_operation(const Operation& operation) {
 void ClientSession::on_connect(const Operation& operation) {
   auto connect = nats::read_client_connect(operation.text, *connect_);
   if (!connect) {
-    base::log::error("{} - {}", label(), connect.error().what);
+    log::error("{} - {}", label(), connect.error().what);
     return close(CloseReason::protocol_violation);
   }
   apply_cookies(*connect);
@@ -337,16 +337,16 @@ void ClientSession::on_parse_error(ParseError error) {
     case ParseError::none:
       return;
     case ParseError::unknown_operation:
-      base::log::error("{} - Client parser ERROR: unknown protocol operation", label());
+      log::error("{} - Client parser ERROR: unknown protocol operation", label());
       return close(CloseReason::protocol_violation, "Unknown Protocol Operation");
     case ParseError::bad_arguments:
-      base::log::error("{} - Client parser ERROR: wrong arguments", label());
+      log::error("{} - Client parser ERROR: wrong arguments", label());
       return close(CloseReason::protocol_violation);
     case ParseError::control_line:
-      base::log::error("{} - maximum control line exceeded", label());
+      log::error("{} - maximum control line exceeded", label());
       return close(CloseReason::max_control_line_exceeded, "maximum control line exceeded");
     case ParseError::payload:
-      base::log::error("{} - maximum payload exceeded", label());
+      log::error("{} - maximum payload exceeded", label());
       return close(CloseReason::max_payload_exceeded, "Maximum Payload Violation");
     case ParseError::connect_expected:
       return reject_login();
@@ -354,7 +354,7 @@ void ClientSession::on_parse_error(ParseError error) {
 }
 
 void ClientSession::on_close(CloseReason reason) {
-  base::log::debug("{} - Client connection closed: {}", label(), to_string(reason));
+  log::debug("{} - Client connection closed: {}", label(), to_string(reason));
   auth_timer_.stop();
   tls_timer_.stop();
   expiry_.stop();
@@ -513,7 +513,7 @@ void ClientSession::finish_connect(const Identity& identity) {
 }
 
 void ClientSession::reject_login(const AuthFailure& failure) {
-  base::log::error("{} - authentication error", label());
+  log::error("{} - authentication error", label());
   state_.user = redacted_user();
   if (state_.account.empty()) state_.account = nats::kGlobalAccount;
   if (keepalive().rtt().count() == 0) {
@@ -550,8 +550,8 @@ void ClientSession::finish_login(AuthTrigger trigger, const JwtLogin& login) {
   if (login.needs_fetch) return start_login(trigger, OperatorAccounts::Fetch::allow_blocking);
   if (is_outdated(login)) return start_login(trigger, OperatorAccounts::Fetch::cached_only);
   if (!login.identity) {
-    login.logs_as_error ? base::log::error("{} - {}", label(), login.error)
-                        : base::log::debug("{} - {}", label(), login.error);
+    login.logs_as_error ? log::error("{} - {}", label(), login.error)
+                        : log::debug("{} - {}", label(), login.error);
   }
   continue_authentication(trigger, login.identity);
 }
@@ -566,7 +566,7 @@ bool ClientSession::set_identity(const Identity& identity) {
         connections + identity.account->remote_clients() > max_connections) {
       --identity.account->clients();
       state_.account = identity.account->name();
-      base::log::error("{} - maximum account active connections exceeded", label());
+      log::error("{} - maximum account active connections exceeded", label());
       close(CloseReason::max_account_connections_exceeded,
             "maximum account active connections exceeded");
       return false;
@@ -630,7 +630,7 @@ bool ClientSession::at_subscription_limit() const {
 // Closes clients authenticated by JWT that have reached the subscription limit.
 void ClientSession::close_at_subscription_limit() {
   if (identity_.grant == nullptr || !at_subscription_limit()) return;
-  base::log::error("{} - maximum subscriptions exceeded", label());
+  log::error("{} - maximum subscriptions exceeded", label());
   close(CloseReason::max_subscriptions_exceeded, "maximum subscriptions exceeded");
 }
 
@@ -651,7 +651,7 @@ void ClientSession::start_expiry_timer() {
   const base::WallTime now = trusted ? trusted->now() : std::chrono::system_clock::now();
   const base::nanoseconds remaining = until - now;
   expiry_.start(std::max(remaining, base::nanoseconds(0)), [this, message] {
-    base::log::debug("{} - {}", label(), message);
+    log::debug("{} - {}", label(), message);
     close(CloseReason::authentication_expired, message);
   });
 }
@@ -667,10 +667,10 @@ void ClientSession::on_account_changed(const Account& account) {
     case ClaimStatus::valid:
       return;
     case ClaimStatus::revoked:
-      base::log::debug("{} - User Authentication Revoked", label());
+      log::debug("{} - User Authentication Revoked", label());
       return close(CloseReason::revocation, "User Authentication Revoked");
     case ClaimStatus::refused:
-      base::log::debug("{} - Bearer User JWT not allowed", label());
+      log::debug("{} - Bearer User JWT not allowed", label());
       return reject_login();
     case ClaimStatus::unknown_key:
       return close(CloseReason::authentication_violation);
@@ -718,7 +718,7 @@ void ClientSession::on_publish(const Operation& operation) {
   if (may_trace && publish_traced(operation)) [[unlikely]]
     return;
   if (operation.verb == Verb::hpub && !supports_headers()) {
-    base::log::error("{} - message headers not supported", label());
+    log::error("{} - message headers not supported", label());
     return close(CloseReason::msg_header_violation);
   }
   const auto mapped = map_subject(operation.subject);
@@ -739,8 +739,7 @@ std::optional<std::string> ClientSession::map_subject(std::string_view subject) 
   if (mappings_ == nullptr) [[likely]]
     return std::nullopt;
   auto mapped = clients_.dispatcher().map(*mappings_, subject, worker());
-  if (mapped && traced())
-    base::log::trace("{} - <<- [MAPPING {} -> {}]", label(), subject, *mapped);
+  if (mapped && traced()) log::trace("{} - <<- [MAPPING {} -> {}]", label(), subject, *mapped);
   return mapped;
 }
 
@@ -756,9 +755,9 @@ bool ClientSession::publish_traced(const Operation& operation) {
   if (!options) return false;
   MessageBody body;
   if (!options->to.empty() && !is_literal_subject(options->to)) {
-    base::log::error("{} - Destination \"{}\" is not valid, won't be able to trace events",
-                     label(),
-                     options->to);
+    log::error("{} - Destination \"{}\" is not valid, won't be able to trace events",
+               label(),
+               options->to);
     return options->only;
   }
   if (options->to.empty()) {
@@ -806,7 +805,7 @@ bool ClientSession::check_publish(const Operation& operation, std::string_view s
   if (connect_->pedantic && !is_literal_subject(operation.subject))
     write_err("Invalid Publish Subject");
   if (!may_publish(subject)) {
-    base::log::error(
+    log::error(
         "{} - Publish Violation - {}Subject \"{}\"",
         label(),
         identity_.user.empty() ? std::string() : fmt::format("User \"{}\", ", identity_.user),
@@ -872,7 +871,7 @@ bool ClientSession::check_subscribe(const Operation& operation,
   }
   permission = subscribe_permission(identity_, operation.subject, operation.queue);
   if (permission == Permissions::SubscribeAccess::denied) {
-    base::log::error(
+    log::error(
         "{} - Subscription Violation - {}Subject \"{}\", SID {}",
         label(),
         identity_.user.empty() ? std::string() : fmt::format("User \"{}\", ", identity_.user),
@@ -882,7 +881,7 @@ bool ClientSession::check_subscribe(const Operation& operation,
     return false;
   }
   if (at_subscription_limit()) {
-    base::log::error("{} - maximum subscriptions exceeded", label());
+    log::error("{} - maximum subscriptions exceeded", label());
     write_err("maximum subscriptions exceeded");
     return false;
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/sessions/handshake_rate.h"
 
-#include "base/log.h"
+#include "broker/log/log.h"
 
 #include <utility>
 
@@ -34,7 +34,7 @@ void HandshakeRate::log_rejected() {
   std::unique_lock lock(mutex_);
   const std::int64_t rejected = std::exchange(rejected_, 0);
   lock.unlock();
-  base::log::warn("Rejected {} connections due to TLS rate limiting", rejected);
+  log::warn("Rejected {} connections due to TLS rate limiting", rejected);
 }
 
 }  // namespace broker

@@ -3,9 +3,9 @@
 
 #include "base/base64.h"
 #include "base/box.h"
-#include "base/log.h"
 #include "base/text.h"
 #include "base/units.h"
+#include "broker/log/log.h"
 #include "broker/protocol/lines.h"
 #include "broker/protocol/secrets.h"
 #include "broker/protocol/writer.h"
@@ -107,7 +107,7 @@ Session::Session(SessionParams params)
       connection_(worker_.loop(), std::move(params.link), params.limits.write_deadline, *this),
       keepalive_(worker_.loop(), params.limits.keepalive, *this),
       stall_timer_(worker_.loop()),
-      traced_(base::log::trace_on()) {
+      traced_(log::trace_on()) {
   destination_->endpoint = this;
   destination_->max_pending = params.limits.max_pending;
   connection_.set_write_timeout(params.limits.write_timeout);
@@ -202,7 +202,7 @@ void Session::on_parse_error(ParseError error) {
     case ParseError::unknown_operation:
       return close(CloseReason::protocol_violation, "Unknown Protocol Operation");
     default:
-      base::log::error("{} - invalid arguments", label());
+      log::error("{} - invalid arguments", label());
       return close(CloseReason::protocol_violation);
   }
 }
@@ -272,12 +272,12 @@ std::size_t Session::on_bytes(std::string_view bytes) {
 void Session::secure(TlsStart start) {
   is_changing_transport_ = true;
   if (destination_->kind == ConnectionHandle::Kind::client) {
-    base::log::debug("{} - Starting TLS client connection handshake", label());
+    log::debug("{} - Starting TLS client connection handshake", label());
   } else {
-    base::log::debug("{} - Starting {} {} handshake",
-                     label(),
-                     tls_name(destination_->kind),
-                     start.dialed ? "client" : "server");
+    log::debug("{} - Starting {} {} handshake",
+               label(),
+               tls_name(destination_->kind),
+               start.dialed ? "client" : "server");
   }
   connection_.start_tls(std::move(start));
 }
@@ -292,15 +292,15 @@ void Session::on_secured() {
   const TlsPeer& peer = *connection_.tls_peer();
   state_.tls_version = peer.version;
   state_.tls_cipher = peer.cipher;
-  base::log::debug("{} - TLS handshake complete, version TLS {}, cipher suite {}",
-                   label(),
-                   peer.version,
-                   peer.cipher);
+  log::debug("{} - TLS handshake complete, version TLS {}, cipher suite {}",
+             label(),
+             peer.version,
+             peer.cipher);
   on_tls();
 }
 
 void Session::close_tls_timeout() {
-  base::log::error("{} - TLS handshake timeout", label());
+  log::error("{} - TLS handshake timeout", label());
   close(CloseReason::tls_handshake_error);
 }
 
@@ -334,16 +334,16 @@ void Session::on_error(ConnectionError error) {
       return close(CloseReason::client_closed);
     case ConnectionError::read_failed:
       if (const std::string& reason = connection_.failure(); !reason.empty()) {
-        base::log::error("{} - read error: {}", label(), reason);
+        log::error("{} - read error: {}", label(), reason);
       }
       return close(CloseReason::read_error);
     case ConnectionError::write_failed:
       return close(CloseReason::write_error);
     case ConnectionError::tls_handshake:
-      base::log::error("{} - {} handshake error: {}",
-                       label(),
-                       tls_name(destination_->kind),
-                       connection_.failure());
+      log::error("{} - {} handshake error: {}",
+                 label(),
+                 tls_name(destination_->kind),
+                 connection_.failure());
       return close(CloseReason::tls_handshake_error);
     case ConnectionError::write_deadline:
       on_write_timeout();
@@ -378,16 +378,16 @@ void Session::send_ping() {
 
 void Session::close_stale() {
   ++worker_.counters().stale_connections;
-  base::log::debug("{} - Stale Client Connection - Closing", label());
+  log::debug("{} - Stale Client Connection - Closing", label());
   close(CloseReason::stale_connection, "Stale Connection");
 }
 
 void Session::trace_out(std::string_view line) {
-  base::log::trace("{} - ->> [{}]", label(), without_secrets(line));
+  log::trace("{} - ->> [{}]", label(), without_secrets(line));
 }
 
 void Session::trace_in(const Operation& operation) {
-  base::log::trace("{} - <<- [{}]", label(), without_secrets(operation.line));
+  log::trace("{} - <<- [{}]", label(), without_secrets(operation.line));
   // Source: nats-server server/client.go (traceMsgInternal)
   const Workers::TraceLimits& limits = worker_.all().trace_limits();
   std::string_view payload = operation.body;
@@ -398,7 +398,7 @@ void Session::trace_in(const Operation& operation) {
   const bool is_truncated = max_bytes > 0 && payload.size() > max_bytes;
   std::string text = base::quoted(is_truncated ? payload.substr(0, max_bytes) : payload);
   if (is_truncated) text.insert(text.size() - 1, "...");
-  base::log::trace("{} - <<- MSG_PAYLOAD: [{}]", label(), text);
+  log::trace("{} - <<- MSG_PAYLOAD: [{}]", label(), text);
 }
 
 // OCSP responders are queried on a background thread, since they may be slow.
@@ -414,7 +414,7 @@ void Session::check_revocation(PeerStatus& status, const PeerStatusRules& rules,
       if (to->endpoint == nullptr) return;  // closed in the meantime
       auto& session = static_cast<Session&>(*to->endpoint);
       if (!is_valid) {
-        base::log::error("{} - TLS handshake error: client not OCSP valid", session.label());
+        log::error("{} - TLS handshake error: client not OCSP valid", session.label());
         return session.close(CloseReason::tls_handshake_error);
       }
       then();
@@ -427,7 +427,7 @@ void Session::check_revocation(PeerStatus& status, const PeerStatusRules& rules,
 
 void Session::on_write_timeout() {
   ++slow_consumer_counter(worker_.counters(), destination_->kind);
-  base::log::info(
+  log::info(
       "{} - Slow Consumer Detected: WriteDeadline of {} exceeded with {} chunks of {} total bytes.",
       label(),
       base::format_duration(connection_.write_deadline()),
@@ -438,9 +438,9 @@ void Session::on_write_timeout() {
 void Session::close_slow_consumer() {
   if (closed_) return;
   ++slow_consumer_counter(worker_.counters(), destination_->kind);
-  base::log::info("{} - Slow Consumer Detected: MaxPending of {} Exceeded",
-                  label(),
-                  destination_->max_pending.load());
+  log::info("{} - Slow Consumer Detected: MaxPending of {} Exceeded",
+            label(),
+            destination_->max_pending.load());
   close(CloseReason::slow_consumer_pending_bytes);
 }
 

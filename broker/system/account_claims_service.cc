@@ -2,8 +2,8 @@
 #include "broker/system/account_claims_service.h"
 
 #include "base/contains.h"
-#include "base/log.h"
 #include "base/text.h"
+#include "broker/log/log.h"
 #include "broker/system/claims_responses.h"
 #include "broker/system/other_servers.h"
 #include "nats/nkey.h"
@@ -105,9 +105,9 @@ AccountClaimsService::~AccountClaimsService() {
 }
 
 void AccountClaimsService::start() {
-  base::log::info("Managing {} jwt in exclusive directory {}",
-                  is_full() ? "all" : "some",
-                  resolver_.jwt_store().directory().string());
+  log::info("Managing {} jwt in exclusive directory {}",
+            is_full() ? "all" : "some",
+            resolver_.jwt_store().directory().string());
   tick();
   cleanup_timer_.start(kCleanupInterval, [this] { schedule_cleanup(); });
   find_system_account();
@@ -144,7 +144,7 @@ void AccountClaimsService::find_system_account() {
   Account& system = context_.server.accounts().system();
   const auto known = system.claims();
   if (known == nullptr || !known->token.empty()) return;
-  base::log::info("Using bootstrapping system account");
+  log::info("Using bootstrapping system account");
   poll_system_account();
 }
 
@@ -158,7 +158,7 @@ void AccountClaimsService::poll_system_account() {
       context_.server.control().post([this] {
         if (!system_account_timer_.is_running()) return;
         system_account_timer_.stop();
-        base::log::info("System account fetched and updated");
+        log::info("System account fetched and updated");
       });
     });
   });
@@ -211,10 +211,10 @@ void AccountClaimsService::on_jwt_changed(const std::string& key) {
   if (account == nullptr || account->claims() == nullptr) return;
   const auto token = resolver_.jwt_store().load(key);
   if (!token) {
-    return base::log::error("DirResolver - Update got error on load: {}", token.error().what);
+    return log::error("DirResolver - Update got error on load: {}", token.error().what);
   }
   if (const auto updated = trusted_->update(*account, *token); !updated) {
-    base::log::error(
+    log::error(
         "DirResolver - Update for account \"{}\" resulted in error {}", key, updated.error().what);
   }
 }
@@ -281,9 +281,9 @@ Reply AccountClaimsService::look_up(const ServiceRequest& request) {
   } else if (token.error().code == ErrorCode::not_found) {
     publish(request.reply, "", "");
   } else {
-    base::log::error("DirResolver - Error looking up account \"{}\": {}",
-                     claimed_account(request.subject),
-                     token.error().what);
+    log::error("DirResolver - Error looking up account \"{}\": {}",
+               claimed_account(request.subject),
+               token.error().what);
   }
   return std::nullopt;
 }
@@ -309,7 +309,7 @@ void AccountClaimsService::merge(const std::string& packed) {
                             ? resolver_.store(parts[0], parts[1])
                             : Error(ErrorCode::invalid, "line in package is no account and JWT");
     if (!stored) {
-      return base::log::error("DirResolver - Merging resulted in error: {}", stored.error().what);
+      return log::error("DirResolver - Merging resulted in error: {}", stored.error().what);
     }
   }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/system/claims_responses.h"
 
-#include "base/log.h"
 #include "base/text.h"
+#include "broker/log/log.h"
 
 namespace broker {
 
@@ -17,7 +17,7 @@ std::string claimed_account(const std::string& subject) {
 Json claims_accepted(const ServiceContext& context,
                      const std::string& account,
                      const std::string& message) {
-  base::log::debug("{} - {}", message, account);
+  log::debug("{} - {}", message, account);
   Json data = Json::object();
   if (!account.empty()) data.set("account", account);
   data.set("code", 200);
@@ -29,7 +29,7 @@ Json claims_rejected(const ServiceContext& context,
                      const std::string& account,
                      const std::string& message,
                      const std::string& reason) {
-  base::log::error("{} - {} - {}", message, account, reason);
+  log::error("{} - {} - {}", message, account, reason);
   Json error = Json::object();
   if (!account.empty()) error.set("account", account);
   error.set("code", 500);

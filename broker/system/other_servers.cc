@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/system/other_servers.h"
 
-#include "base/log.h"
 #include "base/text.h"
+#include "broker/log/log.h"
 
 namespace broker {
 
@@ -70,7 +70,7 @@ void OtherServers::remove_silent_servers(base::Time now) {
     if (now - other.last_contact > kMaxSilence) silent.push_back(id);
   }
   for (const std::string& id : silent) {
-    base::log::debug("Detected orphan remote server: \"{}\"", id);
+    log::debug("Detected orphan remote server: \"{}\"", id);
     remove(id);
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/websocket/acceptor.h"
 
-#include "base/log.h"
+#include "broker/log/log.h"
 #include "broker/websocket/transport.h"
 
 #include <array>
@@ -63,7 +63,7 @@ class WebsocketAcceptor::PendingUpgrade final
   void on_secured(const TlsPeer& peer) override { tls_peer_ = peer; }
 
   void on_failure_reason(const std::string& reason) override {
-    base::log::error("websocket: TLS handshake error from {}: {}", to_string(remote_), reason);
+    log::error("websocket: TLS handshake error from {}: {}", to_string(remote_), reason);
   }
 
   void on_writable() override {}
@@ -94,7 +94,7 @@ class WebsocketAcceptor::PendingUpgrade final
   }
 
   void log_error(const std::string& reason) const {
-    base::log::error("{} - websocket handshake error: {}", to_string(remote_), reason);
+    log::error("{} - websocket handshake error: {}", to_string(remote_), reason);
   }
 
   // Returns false if the socket does not accept the whole text: the peer does not read.

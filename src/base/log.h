@@ -3,90 +3,43 @@
 
 #include "base/result.h"
 
-#include <atomic>
-#include <optional>
-#include <string>
+#include <filesystem>
 #include <string_view>
+#include <utility>
 
 #include <fmt/core.h>
 
-// Logging. The only module that uses spdlog. Write one fact per line, and start with its subject.
+// The log of natsctl. It goes to stderr, and during a run also to the run's natsctl.log:
 //
-//   log::warn("cid:{} - slow consumer", cid);
-//   log::debug("route to {}", url);     // one atomic load and no formatting if debug is off
+//   11:42:07.193 debug run ssh h1 sh -c ... natsctl own facts /var/lib/natsctl 4222
 //
-// The line format is that of nats-server, so that log filters work for both programs:
-//   [pid] YYYY/MM/DD HH:MM:SS.uuuuuu [INF] text
+// The level `debug` shows every command and request. A line never contains a secret (I21), so log
+// no input, output, body or environment, and pass command lines through redacted_line().
 //
-// Thread-safe, including configure(), reopen(), set_debug() and set_trace().
+// Thread-safe.
 namespace base::log {
 
-enum class Level { trace, debug, info, warn, error, fatal };
+enum class Level { debug, info, warning, error };
 
-struct Settings {
-  std::string file = {};  // empty: stderr
-  bool time = true;       // false omits the time, like nats-server -T=false
-  bool utc = false;
-  bool debug = false;
-  bool trace = false;  // independent of the debug level
-  std::uint64_t rotate_at_bytes =
-      0;               // 0: never rotate. Rotated files are named file.YYYY.MM.DD.HH.MM.SS.uuuuuu
-  int keep_files = 0;  // 0: keep all
-  bool color = false;
-  bool syslog = false;  // log to the local syslog daemon instead of stderr
-  // log to this remote syslog daemon, see syslog.h. `file` takes precedence over both
-  std::string remote_syslog = {};
-};
+// Drops the lines below `level`. The default is `info`.
+void set_level(Level level);
+bool is_enabled(Level level);
 
-Result<void> configure(const Settings& settings);
-Result<void> reopen();  // call after the log file was moved; fails if the log is written to stderr
+// Also appends the following lines to `file`, in place of an earlier one. Only this user can read a
+// new file. A line that cannot be written is dropped.
+Result<void> copy_to_file(const std::filesystem::path& file);
 
-void set_debug(bool on);
-void set_trace(bool on);
-
-namespace internal {
-extern std::atomic<bool> debug_on;
-extern std::atomic<bool> trace_on;
 void write(Level level, std::string_view text);
-}  // namespace internal
-
-inline bool debug_on() {
-  return internal::debug_on.load(std::memory_order_relaxed);
-}
-
-inline bool trace_on() {
-  return internal::trace_on.load(std::memory_order_relaxed);
-}
-
-template <class... Args>
-void trace(fmt::format_string<Args...> format, Args&&... args) {
-  if (trace_on()) internal::write(Level::trace, fmt::format(format, std::forward<Args>(args)...));
-}
 
 template <class... Args>
 void debug(fmt::format_string<Args...> format, Args&&... args) {
-  if (debug_on()) internal::write(Level::debug, fmt::format(format, std::forward<Args>(args)...));
-}
-
-template <class... Args>
-void info(fmt::format_string<Args...> format, Args&&... args) {
-  internal::write(Level::info, fmt::format(format, std::forward<Args>(args)...));
+  if (is_enabled(Level::debug))
+    write(Level::debug, fmt::format(format, std::forward<Args>(args)...));
 }
 
 template <class... Args>
 void warn(fmt::format_string<Args...> format, Args&&... args) {
-  internal::write(Level::warn, fmt::format(format, std::forward<Args>(args)...));
-}
-
-template <class... Args>
-void error(fmt::format_string<Args...> format, Args&&... args) {
-  internal::write(Level::error, fmt::format(format, std::forward<Args>(args)...));
-}
-
-// Logs a fatal error. Does not terminate the process.
-template <class... Args>
-void fatal(fmt::format_string<Args...> format, Args&&... args) {
-  internal::write(Level::fatal, fmt::format(format, std::forward<Args>(args)...));
+  write(Level::warning, fmt::format(format, std::forward<Args>(args)...));
 }
 
 }  // namespace base::log

@@ -2,21 +2,30 @@
 #include "base/process.h"
 
 #include "base/descriptor.h"
+#include "base/log.h"
 #include "base/piped_process.h"
+#include "base/redact.h"
 #include "base/text.h"
+#include "base/wait.h"
 
+#include <array>
 #include <cerrno>
 #include <csignal>
 #include <fstream>
 #include <system_error>
 #include <utility>
 
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
+#include <boost/optional.hpp>
+#include <boost/type_traits.hpp>
+// Boost.Process 1.81 needs the two headers above, but does not include them.
+#include <boost/process/v2/environment.hpp>
+#include <boost/process/v2/process.hpp>
+#include <boost/process/v2/stdio.hpp>
 #include <fcntl.h>
 #include <fmt/core.h>
-#include <poll.h>
-#include <spawn.h>
 #include <sys/mman.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -24,26 +33,21 @@ namespace base {
 
 namespace {
 
+namespace asio = boost::asio;
+namespace bp = boost::process::v2;
+using boost::system::error_code;
+using Strings = std::vector<std::string>;
+
 constexpr std::size_t kMaxOutput = 1024 * 1024;  // more than any expected output
 
-std::vector<char*> pointers(const std::vector<std::string>& texts) {
-  std::vector<char*> result;
-  for (const auto& text : texts)
-    result.push_back(const_cast<char*>(text.c_str()));
-  result.push_back(nullptr);
-  return result;
+Error errno_error(const std::string& what) {
+  return {ErrorCode::io, what + ": " + std::generic_category().message(errno)};
 }
 
-std::vector<std::string> inherited_environment() {
-  std::vector<std::string> result;
+Strings environment_with(const std::vector<std::pair<std::string, std::string>>& variables) {
+  Strings environment;
   for (char** entry = environ; *entry; ++entry)
-    result.emplace_back(*entry);
-  return result;
-}
-
-std::vector<std::string> environment_with(
-    const std::vector<std::pair<std::string, std::string>>& variables) {
-  auto environment = inherited_environment();
+    environment.emplace_back(*entry);
   for (const auto& [name, value] : variables) {
     const auto assignment = name + "=";
     std::erase_if(environment, [&](const auto& entry) { return entry.starts_with(assignment); });
@@ -52,233 +56,253 @@ std::vector<std::string> environment_with(
   return environment;
 }
 
-// Settings for posix_spawn: default signals, empty stdin, and no inherited descriptors above
-// stderr.
-class Spawn {
- public:
-  explicit Spawn(short flags) {
-    posix_spawn_file_actions_init(&files_);
-    posix_spawnattr_init(&attributes_);
+std::vector<const char*> pointers(const Strings& texts) {
+  std::vector<const char*> result;
+  for (const auto& text : texts)
+    result.push_back(text.c_str());
+  result.push_back(nullptr);
+  return result;
+}
+
+// A process to start. It leads a process group, so Ctrl-C does not reach it, and natsctl can kill
+// its descendants with it.
+struct Launch {
+  const Strings& argv;
+  Strings environment;
+  int input;
+  int output;
+  int errors;
+  fs::path directory = {};
+  bool has_own_session = false;
+
+  // Boost.Process calls these two in the child, where only async-signal-safe functions are allowed.
+  error_code on_exec_setup(bp::posix::default_launcher&,
+                           const fs::path&,
+                           const char* const*) const {
+    if ((has_own_session ? ::setsid() : ::setpgid(0, 0)) < 0 ||
+        (!directory.empty() && ::chdir(directory.c_str()) < 0))
+      return {errno, boost::system::system_category()};
+    // natsctl blocks and ignores some signals, see base/interrupt.h.
+    for (int number = 1; number < NSIG; ++number)
+      std::signal(number, SIG_DFL);
     sigset_t none;
-    sigset_t all;
     sigemptyset(&none);
-    sigfillset(&all);
-    posix_spawnattr_setsigmask(&attributes_, &none);
-    posix_spawnattr_setsigdefault(&attributes_, &all);
-    posix_spawnattr_setpgroup(&attributes_, 0);
-    posix_spawnattr_setflags(
-        &attributes_, static_cast<short>(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | flags));
-    posix_spawn_file_actions_addopen(&files_, 0, "/dev/null", O_RDONLY, 0);
-  }
-
-  ~Spawn() {
-    posix_spawn_file_actions_destroy(&files_);
-    posix_spawnattr_destroy(&attributes_);
-  }
-
-  Spawn(const Spawn&) = delete;
-  Spawn& operator=(const Spawn&) = delete;
-
-  void set_output(int descriptor, int errors) {
-    posix_spawn_file_actions_adddup2(&files_, descriptor, 1);
-    posix_spawn_file_actions_adddup2(&files_, errors, 2);
-  }
-
-  void set_input(int descriptor) { posix_spawn_file_actions_adddup2(&files_, descriptor, 0); }
-
-  void set_directory(const fs::path& directory) {
-    posix_spawn_file_actions_addchdir_np(&files_, directory.c_str());
-  }
-
-  Result<int> start(const std::vector<std::string>& argv,
-                    const std::vector<std::string>& environment) {
-    posix_spawn_file_actions_addclosefrom_np(&files_, 3);
-    pid_t pid = 0;
-    const int failed = posix_spawnp(&pid,
-                                    argv.front().c_str(),
-                                    &files_,
-                                    &attributes_,
-                                    pointers(argv).data(),
-                                    pointers(environment).data());
-    if (failed) {
-      return Error(
-          failed == ENOENT ? ErrorCode::not_found : ErrorCode::io,
-          argv.front() + ": cannot be started: " + std::generic_category().message(failed));
+    ::pthread_sigmask(SIG_SETMASK, &none, nullptr);
+    // Boost 1.81 closes only some descriptors. The loop is for Linux before 5.11.
+    if (::close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC) != 0) {
+      for (int descriptor = STDERR_FILENO + 1; descriptor < FD_SETSIZE; ++descriptor)
+        ::fcntl(descriptor, F_SETFD, FD_CLOEXEC);
     }
-    return pid;
+    return {};
   }
 
- private:
-  posix_spawn_file_actions_t files_{};
-  posix_spawnattr_t attributes_{};
+  // Otherwise Boost would call exit(), which runs the destructors of natsctl. The versions of Boost
+  // disagree about the parameters.
+  template <class... Ignored>
+  void on_exec_error(const Ignored&...) const {
+    ::_exit(EXIT_FAILURE);
+  }
 };
 
-// Reads the available data. Returns false at the end of the stream.
-bool drain(int descriptor, std::string& output) {
-  char buffer[16 * 1024];
-  for (;;) {
-    const ssize_t count = ::read(descriptor, buffer, sizeof buffer);
-    if (count == 0) return false;
-    if (count < 0) return errno == EAGAIN || errno == EINTR;
-    const auto available = kMaxOutput - std::min(kMaxOutput, output.size());
-    output.append(buffer, std::min(static_cast<std::size_t>(count), available));
+// `io` must be unused so far, because Boost.Process rebuilds its services in the child.
+Result<bp::process> launch(asio::io_context& io, const Launch& child) {
+  if (child.argv.empty()) return Error(ErrorCode::invalid, "empty command line");
+  const auto& name = child.argv.front();
+  auto argv = pointers(child.argv);
+  const auto environment = pointers(child.environment);
+  bp::posix::default_launcher launcher;
+  launcher.env = environment.data();
+  error_code failure;
+  try {
+    const bool is_path = name.find('/') != std::string::npos;
+    const auto program = is_path ? fs::path(name) : bp::environment::find_executable(name);
+    auto process = launcher(asio::any_io_executor(io.get_executor()),
+                            failure,
+                            program,
+                            argv.data(),
+                            bp::process_stdio{child.input, child.output, child.errors},
+                            child);
+    if (!failure) return process;
+  } catch (const boost::system::system_error& error) {  // no descriptor is left to watch the child
+    failure = error.code();
+    if (launcher.pid > 0) ::kill(-launcher.pid, SIGKILL);
   }
+  if (launcher.pid > 0) ::waitpid(launcher.pid, nullptr, 0);
+  return Error(failure.value() == ENOENT ? ErrorCode::not_found : ErrorCode::io,
+               name + ": cannot be started: " + failure.message());
 }
 
-struct OutputReader {
-  int pipe = -1;
-  std::string& text;
-  bool open = true;
-
-  void read_available() { open = open && drain(pipe, text); }
-};
-
-// Reads output until the process exits or the timeout expires. Returns whether it has exited.
-bool read_until_exit(int pid, nanoseconds timeout, OutputReader output, OutputReader errors) {
-  const auto deadline = std::chrono::steady_clock::now() + timeout;
-  const Descriptor process(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));
-  for (;;) {
-    const auto left = std::chrono::ceil<milliseconds>(deadline - std::chrono::steady_clock::now());
-    if (left.count() <= 0) return false;
-    pollfd descriptors[3] = {{process.get(), POLLIN, 0},
-                             {output.open ? output.pipe : -1, POLLIN, 0},
-                             {errors.open ? errors.pipe : -1, POLLIN, 0}};
-    ::poll(descriptors, 3, static_cast<int>(std::min<long>(left.count(), 60'000)));
-    if (descriptors[1].revents) output.read_available();
-    if (descriptors[2].revents) errors.read_available();
-    if (descriptors[0].revents) {
-      output.read_available();  // read only the available data: a grandchild may keep the pipe open
-      errors.read_available();
-      return true;
-    }
-  }
-}
-
-int status_of(int wait_status) {
-  return WIFSIGNALED(wait_status) ? 128 + WTERMSIG(wait_status) : WEXITSTATUS(wait_status);
-}
-
-std::string truncate_output(const std::string& output) {
-  const auto text = std::string(trim(output));
-  return text.size() <= 300 ? text : "..." + text.substr(text.size() - 300);
+// Starts a process that the caller reaps. Returns its PID.
+Result<int> launch_and_release(const Launch& child) {
+  log::debug("start {}", redacted_line(child.argv));
+  asio::io_context io;
+  return TRY(launch(io, child)).detach().id();
 }
 
 struct Pipe {
   Descriptor reading;
   Descriptor writing;
-
-  Result<void> open() {
-    int descriptors[2];
-    if (::pipe2(descriptors, O_CLOEXEC) != 0) {
-      return Error(ErrorCode::io,
-                   std::string("cannot create a pipe: ") + std::generic_category().message(errno));
-    }
-    reading.reset(descriptors[0]);
-    writing.reset(descriptors[1]);
-    ::fcntl(reading.get(), F_SETFL, O_NONBLOCK);
-    return {};
-  }
 };
 
-// Returns a descriptor for the command's stdin, or -1 if it has none. Text is passed in a memfd,
-// because a pipe would have to be written while the output is read.
-Result<int> open_input(const Command& command) {
-  if (!command.input_file.empty()) {
-    const int file = ::open(command.input_file.c_str(), O_RDONLY | O_CLOEXEC);
-    if (file < 0 || ::lseek(file, static_cast<off_t>(command.input_at), SEEK_SET) < 0) {
-      return Error(ErrorCode::io,
-                   command.input_file.string() +
-                       ": cannot be read: " + std::generic_category().message(errno));
+Result<Pipe> open_pipe() {
+  std::array<int, 2> ends{};
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return errno_error("cannot create a pipe");
+  return Pipe{Descriptor(ends[0]), Descriptor(ends[1])};
+}
+
+// Collects what arrives at a pipe while `io` runs, up to kMaxOutput.
+class PipeReader {
+ public:
+  PipeReader(asio::io_context& io, Descriptor pipe) : pipe_(io, pipe.release()) {
+    pipe_.non_blocking(true);
+    read_when_ready();
+  }
+
+  // Returns all that has arrived. Does not wait for the end, which a grandchild may delay.
+  const std::string& text() {
+    while (text_.size() < kMaxOutput && read_some()) {
     }
+    return text_;
+  }
+
+  bool has_ended() const { return has_ended_; }
+
+ private:
+  bool read_some() {
+    std::array<char, 16 * 1024> buffer{};
+    error_code error;
+    const auto count = pipe_.read_some(asio::buffer(buffer), error);
+    text_.append(buffer.data(), std::min(count, kMaxOutput - text_.size()));
+    has_ended_ = error && error != asio::error::would_block && error != asio::error::interrupted;
+    return !error;
+  }
+
+  void read_when_ready() {
+    pipe_.async_wait(asio::posix::stream_descriptor::wait_read, [this](const error_code& error) {
+      if (error) return;
+      read_some();
+      if (!has_ended_) read_when_ready();
+    });
+  }
+
+  asio::posix::stream_descriptor pipe_;
+  std::string text_;
+  bool has_ended_ = false;
+};
+
+// Like wait_until(), for a condition that the handlers of `io` bring about.
+Result<bool> run_until(asio::io_context& io,
+                       std::string progress,
+                       nanoseconds timeout,
+                       const std::function<bool()>& is_done) {
+  constexpr milliseconds kMaxCancelDelay(50);
+  return wait_until({std::move(progress), timeout, nanoseconds(0)}, [&] {
+    io.run_one_for(kMaxCancelDelay);
+    return is_done();
+  });
+}
+
+// Returns the command's stdin. A text is passed in a memfd, so nothing blocks if it is not read.
+Result<Descriptor> open_input(const Command& command) {
+  if (!command.input_file.empty() || command.input.empty()) {
+    const auto path = command.input_file.empty() ? "/dev/null" : command.input_file;
+    Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    if (!file || ::lseek(*file, static_cast<off_t>(command.input_at), SEEK_SET) < 0)
+      return errno_error(path.string() + ": cannot be read");
     return file;
   }
-  if (command.input.empty()) return -1;
-  const int memory = ::memfd_create("input", MFD_CLOEXEC);
-  std::string_view left = command.input;
-  while (memory >= 0 && !left.empty()) {
-    const ssize_t written = ::write(memory, left.data(), left.size());
-    if (written < 0) break;
-    left.remove_prefix(static_cast<std::size_t>(written));
-  }
-  if (memory < 0 || !left.empty() || ::lseek(memory, 0, SEEK_SET) < 0) {
-    if (memory >= 0) ::close(memory);
-    return Error(
-        ErrorCode::io,
-        std::string("cannot buffer a command's input: ") + std::generic_category().message(errno));
-  }
+  Descriptor memory(::memfd_create("input", MFD_CLOEXEC));
+  const auto& text = command.input;
+  if (!memory || ::pwrite(*memory, text.data(), text.size(), 0) != std::ssize(text))
+    return errno_error("cannot buffer a command's input");
   return memory;
+}
+
+Error timeout_error(const Command& command, std::string_view output) {
+  constexpr std::size_t kMaxShown = 300;
+  auto what = command.argv.front() + ": timed out after " + format_duration(command.timeout);
+  output = trim(output);
+  const auto omitted = output.size() - std::min(output.size(), kMaxShown);
+  if (!output.empty())
+    what += fmt::format("; last output: {}{}", omitted > 0 ? "..." : "", output.substr(omitted));
+  return {ErrorCode::timeout, std::move(what)};
+}
+
+Result<CommandResult> launch_and_wait(const Command& command) {
+  auto output_pipe = TRY(open_pipe());
+  auto error_pipe = TRY(open_pipe());
+  auto input = TRY(open_input(command));
+  asio::io_context io;
+  auto process =
+      TRY(launch(io,
+                 {.argv = command.argv,
+                  .environment = environment_with(command.environment),
+                  .input = *input,
+                  .output = *output_pipe.writing,
+                  .errors = *(command.separate_stderr ? error_pipe : output_pipe).writing}));
+  for (auto* childs_end : {&input, &output_pipe.writing, &error_pipe.writing})
+    childs_end->reset();
+
+  PipeReader output(io, std::move(output_pipe.reading));
+  PipeReader errors(io, std::move(error_pipe.reading));
+  bool has_exited = false;
+  process.async_wait([&](const error_code&, int) { has_exited = true; });
+  const auto waited = run_until(io, command.progress, command.timeout, [&] { return has_exited; });
+  if (!has_exited) {
+    ::kill(-process.id(), SIGKILL);
+    return waited ? timeout_error(command, output.text()) : waited.error();
+  }
+  const int status = process.native_exit_code();
+  return CommandResult{.status = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status),
+                       .output = output.text(),
+                       .errors = errors.text()};
 }
 
 }  // namespace
 
 Result<CommandResult> run_command(const Command& command) {
-  if (command.argv.empty()) return Error(ErrorCode::invalid, "empty command line");
-  Pipe output;
-  Pipe errors;
-  TRY(output.open());
-  if (command.separate_stderr) TRY(errors.open());
-  const Descriptor input(TRY(open_input(command)));
-
-  // own process group, so that a timeout kills its descendants too
-  Spawn spawn(POSIX_SPAWN_SETPGROUP);
-  const auto& stderr_pipe = command.separate_stderr ? errors : output;
-  spawn.set_output(output.writing.get(), stderr_pipe.writing.get());
-  if (input.get() >= 0) spawn.set_input(input.get());
-  const int pid = TRY(spawn.start(command.argv, environment_with(command.environment)));
-  output.writing.reset();
-  errors.writing.reset();
-
-  CommandResult result;
-  const bool has_exited =
-      read_until_exit(pid,
-                      command.timeout,
-                      {output.reading.get(), result.output},
-                      {errors.reading.get(), result.errors, command.separate_stderr});
-  if (!has_exited) ::kill(-pid, SIGKILL);
-  int wait_status = 0;
-  while (::waitpid(pid, &wait_status, 0) < 0 && errno == EINTR) {
-  }
-  if (!has_exited) {
-    auto what = command.argv.front() + ": timed out after " + format_duration(command.timeout);
-    if (!result.output.empty()) what += "; last output: " + truncate_output(result.output);
-    return Error(ErrorCode::timeout, std::move(what));
-  }
-  result.status = status_of(wait_status);
+  TRY(check_canceled());
+  const auto shown = command.logged_as.empty() ? redacted_line(command.argv) : command.logged_as;
+  log::debug("run {}", shown);
+  const auto started = real_clock().now();
+  auto result = launch_and_wait(command);
+  // The text of an error is not logged, because it may contain output.
+  log::debug("{} after {}: {}",
+             result ? fmt::format("exit status {}", result->status) : "no exit status",
+             format_duration(real_clock().now() - started),
+             shown);
   return result;
 }
 
 Result<int> start_detached(const Detached& server) {
-  if (server.argv.empty()) return Error(ErrorCode::invalid, "empty server command line");
   std::error_code failed;
   if (fs::is_symlink(server.log, failed))
     fs::remove(server.log, failed);  // do not write through a link of unknown origin
-  const Descriptor log(
+  const Descriptor output(
       ::open(server.log.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644));
-  if (log.get() < 0) {
-    return Error(
-        ErrorCode::io,
-        server.log.string() + ": cannot be written: " + std::generic_category().message(errno));
-  }
-  Spawn spawn(POSIX_SPAWN_SETSID);
-  spawn.set_output(log.get(), log.get());
-  if (!server.directory.empty()) spawn.set_directory(server.directory);
-  return spawn.start(server.argv,
-                     server.environment ? *server.environment : inherited_environment());
+  if (!output) return errno_error(server.log.string() + ": cannot be written");
+  const auto input = TRY(open_input({}));
+  return launch_and_release({.argv = server.argv,
+                             .environment = server.environment.value_or(environment_with({})),
+                             .input = *input,
+                             .output = *output,
+                             .errors = *output,
+                             .directory = server.directory,
+                             .has_own_session = true});
 }
 
 Result<PipedProcess> start_piped(
     const std::vector<std::string>& argv,
     int errors,
     const std::vector<std::pair<std::string, std::string>>& environment) {
-  Pipe input;
-  Pipe output;
-  TRY(input.open());
-  TRY(output.open());
-  ::fcntl(input.reading.get(), F_SETFL, 0);
-  Spawn spawn(POSIX_SPAWN_SETPGROUP);
-  spawn.set_output(output.writing.get(), errors);
-  spawn.set_input(input.reading.get());
-  const int pid = TRY(spawn.start(argv, environment_with(environment)));
+  auto input = TRY(open_pipe());
+  auto output = TRY(open_pipe());
+  ::fcntl(*output.reading, F_SETFL, O_NONBLOCK);
+  const int pid = TRY(launch_and_release({.argv = argv,
+                                          .environment = environment_with(environment),
+                                          .input = *input.reading,
+                                          .output = *output.writing,
+                                          .errors = errors}));
   return PipedProcess{
       .pid = pid, .input = std::move(input.writing), .output = std::move(output.reading)};
 }
@@ -286,42 +310,31 @@ Result<PipedProcess> start_piped(
 Result<std::unique_ptr<ScopedProcess>> ScopedProcess::start(const std::vector<std::string>& argv,
                                                             const std::string& marker,
                                                             nanoseconds timeout) {
-  // never blocks the command, even if nothing reads it
+  // A file never blocks the command, even if nothing reads it.
   const Descriptor errors(::memfd_create("errors", MFD_CLOEXEC));
-  auto piped = TRY(start_piped(argv, errors.get()));
+  auto piped = TRY(start_piped(argv, *errors));
   std::unique_ptr<ScopedProcess> process(
       new ScopedProcess(piped.pid, piped.input.release(), piped.output.release()));
-  TRY(process->wait_for_line(marker, errors.get(), timeout));
-  return process;
-}
-
-Result<void> ScopedProcess::wait_for_line(const std::string& marker,
-                                          int errors,
-                                          nanoseconds timeout) {
-  const auto deadline = std::chrono::steady_clock::now() + timeout;
-  std::string received;
-  for (bool open = true;;) {
-    const auto at = received.find(marker);
-    const auto end = at == std::string::npos ? at : received.find('\n', at);
-    if (end != std::string::npos) {
-      answer_ =
-          trim(std::string_view(received).substr(at + marker.size(), end - at - marker.size()));
-      return {};
-    }
-    if (!open) break;
-    const auto left = std::chrono::ceil<milliseconds>(deadline - std::chrono::steady_clock::now());
-    if (left.count() <= 0) {
-      return Error(ErrorCode::timeout,
-                   fmt::format("no response within {}", format_duration(timeout)));
-    }
-    pollfd descriptors{output_, POLLIN, 0};
-    ::poll(&descriptors, 1, static_cast<int>(left.count()));
-    if (descriptors.revents) open = drain(output_, received);
+  asio::io_context io;
+  PipeReader output(io, Descriptor(::fcntl(process->output_, F_DUPFD_CLOEXEC, 0)));
+  std::optional<std::string> answer;
+  const auto has_answered_or_ended = [&] {
+    const auto& text = output.text();
+    const auto at = text.find(marker);
+    if (const auto end = text.find('\n', at); end != std::string::npos)
+      answer = trim(text.substr(at + marker.size(), end - at - marker.size()));
+    return answer || output.has_ended();
+  };
+  if (!TRY(run_until(io, "", timeout, has_answered_or_ended)))
+    return Error(ErrorCode::timeout, "no response within " + format_duration(timeout));
+  if (!answer) {
+    std::string text(kMaxOutput, '\0');
+    const auto count = ::pread(*errors, text.data(), text.size(), 0);
+    text.resize(count > 0 ? static_cast<std::size_t>(count) : 0);
+    return Error(ErrorCode::io, std::string(trim(text)));
   }
-  std::string error_output(kMaxOutput, '\0');
-  const ssize_t count = ::pread(errors, error_output.data(), error_output.size(), 0);
-  error_output.resize(count > 0 ? static_cast<std::size_t>(count) : 0);
-  return Error(ErrorCode::io, std::string(trim(error_output)));
+  process->answer_ = *std::move(answer);
+  return process;
 }
 
 bool ScopedProcess::is_alive() {

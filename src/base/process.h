@@ -12,12 +12,8 @@
 #include <utility>
 #include <vector>
 
-// Runs child processes: commands to wait for, and detached servers.
-//
-// Uses posix_spawn instead of Boost.Process. A server must inherit no descriptors, and needs its
-// own session and a default signal mask (natsctl blocks SIGINT and SIGTERM, see base/interrupt.h).
-// Boost 1.81 supports this only by running code between fork and exec, which is unsafe in a
-// multithreaded program.
+// Runs child processes: commands to wait for, and detached servers. The only module that uses
+// Boost.Process. A child inherits no descriptors, and no blocked or ignored signals.
 //
 // Thread-safe.
 namespace base {
@@ -44,11 +40,14 @@ struct Command {
   bool separate_stderr = false;  // returns stderr in CommandResult::errors
   // Executor::run(): use the environment and directory of the node's server
   bool as_server = false;
+  std::string progress = {};   // reported while it runs, see Wait::progress
+  std::string logged_as = {};  // replaces the command line in the log, and has no secrets
 };
 
 // Runs a command and waits for it. stdin is empty unless specified. After the timeout, kills the
 // command's process group and returns ErrorCode::timeout with its last lines. Returns
-// ErrorCode::not_found if the binary does not exist.
+// ErrorCode::not_found if the binary does not exist. The WaitContext of the thread applies: a
+// cancellation also kills the process group, and returns ErrorCode::canceled.
 Result<CommandResult> run_command(const Command& command);
 
 struct Detached {
@@ -84,8 +83,6 @@ class ScopedProcess {
 
  private:
   ScopedProcess(int pid, int input, int output) : pid_(pid), input_(input), output_(output) {}
-
-  Result<void> wait_for_line(const std::string& marker, int errors, nanoseconds timeout);
 
   int pid_;  // 0 after the process has been reaped
   int input_;

@@ -40,6 +40,11 @@ void add_globals(CLI::App& app, Globals& globals) {
   const std::map<std::string, output::UseColor> colors = {{"auto", output::UseColor::automatic},
                                                           {"always", output::UseColor::always},
                                                           {"never", output::UseColor::never}};
+  using base::log::Level;
+  const std::map<std::string, Level> levels = {{"debug", Level::debug},
+                                               {"info", Level::info},
+                                               {"warning", Level::warning},
+                                               {"error", Level::error}};
   const std::string group = "Global options";
   app.add_option(
          "--output", globals.output, "Output format: text, jsonl (one event per line) or json")
@@ -51,8 +56,11 @@ void add_globals(CLI::App& app, Globals& globals) {
       ->transform(enum_value(colors))
       ->type_name("WHEN")
       ->group(group);
-  app.add_option("--log-level", globals.log_level, "Log level: info, debug or trace")
-      ->check(one_of({"info", "debug", "trace"}))
+  app.add_option_function<Level>(
+         "--log-level",
+         base::log::set_level,
+         "Log level: error, warning, info, or debug for every command and request")
+      ->transform(enum_value(levels))
       ->type_name("LEVEL")
       ->group(group);
   app.add_option("--state-dir",
@@ -124,8 +132,6 @@ void complete_globals(Globals& globals) {
   globals.state_dir = run::fs::absolute(globals.state_dir);
   set_password_source(globals.auth, "NATS_PASSWORD");
   set_password_source(globals.system, "NATS_SYSTEM_PASSWORD");
-  base::log::set_debug(globals.log_level != "info");
-  base::log::set_trace(globals.log_level == "trace");
 }
 
 void add_accept_option(CLI::App& command, std::vector<std::string>& lists) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/poller.h"
 
+#include "base/wait.h"
 #include "cluster/http_monitoring_client.h"
 #include "cluster/system_monitoring_client.h"
 #include "cluster/take_sample.h"
@@ -11,6 +12,7 @@
 #include <cstdint>
 #include <map>
 #include <mutex>
+#include <stop_token>
 #include <thread>
 #include <utility>
 
@@ -82,7 +84,8 @@ struct Poller::State {
   bool has_access = false;  // to the system account; protected by mutex, as all that follows
   std::condition_variable follower_wakeup;  // there is no leader, or shutdown
   std::condition_variable leader_wakeup;    // the leader's next node may have changed, or shutdown
-  std::condition_variable polled;           // a node was polled or removed
+  std::condition_variable_any polled;       // a node was polled or removed
+  std::stop_source cancel_requests;         // at shutdown
   Pace pace = Pace::normal;
   bool is_stopping = false;
   bool has_leader = false;
@@ -132,6 +135,7 @@ struct Poller::State {
   }
 
   void run_thread() {
+    const base::WaitScope scope({.stop = cancel_requests.get_token()});
     std::unique_lock lock(mutex);
     for (;;) {
       follower_wakeup.wait(lock, [this] { return is_stopping || !has_leader; });
@@ -189,6 +193,7 @@ Poller::Poller(base::Clock& clock, std::optional<SystemSettings> system)
     : state_(std::make_unique<State>(clock, std::move(system))) {}
 
 Poller::~Poller() {
+  state_->cancel_requests.request_stop();
   {
     const std::lock_guard lock(state_->mutex);
     state_->is_stopping = true;
@@ -244,7 +249,7 @@ Snapshot Poller::poll_now(const std::string& only) {
       if (only.empty() || node == only) requests.emplace_back(poller, ++poller->requested);
     }
     state_->leader_wakeup.notify_one();
-    state_->polled.wait(lock, [&] {
+    state_->polled.wait(lock, base::wait_context().stop, [&] {
       return std::all_of(requests.begin(), requests.end(), [&](const auto& request) {
         const auto at = state_->pollers.find(request.first->node.name);
         const bool is_removed = at == state_->pollers.end() || at->second != request.first;

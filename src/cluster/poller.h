@@ -38,7 +38,8 @@ class Poller {
   // Returns the latest samples. The caller checks their age (policy.gates.max_sample_age).
   Snapshot latest() const;
 
-  // Polls every node now; blocks until each has responded or failed.
+  // Polls every node now; blocks until each has responded or failed. If the WaitContext of the thread
+  // is canceled, returns the latest samples at once.
   // With `only`, polls just that node and returns the latest samples of the others.
   Snapshot poll_now(const std::string& only = {});
 

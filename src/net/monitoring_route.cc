@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/monitoring_route.h"
 
+#include "base/wait.h"
 #include "net/host_names.h"
 #include "net/listeners.h"
 #include "net/transport.h"
@@ -43,8 +44,12 @@ Result<void> MonitoringRoute::open_ssh(const std::string& destination) {
     ssh_ = SshSocket::to(executor_, destination);
   }
   if (!pending_open_.valid() && ssh_->is_open()) return {};
-  if (!pending_open_.valid())
-    pending_open_ = std::async(std::launch::async, [ssh = ssh_] { return ssh->open(); });
+  if (!pending_open_.valid()) {
+    pending_open_ = std::async(std::launch::async, [ssh = ssh_, stop = base::wait_context().stop] {
+      const base::WaitScope scope({.stop = stop});
+      return ssh->open();
+    });
+  }
   const auto timeout = was_connected_ ? kReopenTimeout : kFirstTimeout;
   if (pending_open_.wait_for(timeout) != std::future_status::ready)
     return Error(ErrorCode::timeout, executor_.host + ": no ssh connection yet");

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/nats_connection.h"
 
+#include "base/log.h"
 #include "base/text.h"
+#include "base/wait.h"
 #include "nats/nkey.h"
 #include "nats/url.h"
 #include "net/host_names.h"
@@ -127,12 +129,12 @@ struct NatsConnection::State {
   std::string seed;  // nkey seed
 
   std::mutex mutex;
-  std::condition_variable changed;
+  std::condition_variable_any changed;
   bool closed = false;           // protected by mutex
   int active_subscriptions = 0;  // subscriptions that may still invoke handlers; protected by mutex
   std::vector<std::unique_ptr<Handler>> handlers;  // protected by mutex
 
-  // All requests with multiple responses share one subscription that lives as long as the
+  // All requests share one subscription that lives as long as the
   // connection. With one subscription per request, libnats 3.4.1 crashes if a response arrives
   // while the subscription is destroyed: about once in some thousand requests that did not wait for
   // their last responses.
@@ -246,6 +248,8 @@ NatsConnection::NatsConnection(std::unique_ptr<State> state) : state_(std::move(
 NatsConnection::~NatsConnection() = default;
 
 Result<std::unique_ptr<NatsConnection>> NatsConnection::open(const ConnectSettings& settings) {
+  TRY(base::check_canceled());
+  base::log::debug("nats connect to {} as {}", redacted(settings.servers), settings.name);
   natsOptions* created = nullptr;
   TRY(check(natsOptions_Create(&created), "connection options"));
   const Options options(created, natsOptions_Destroy);
@@ -314,19 +318,9 @@ Result<void> NatsConnection::subscribe(const std::string& subject,
 Result<Message> NatsConnection::request(const std::string& subject,
                                         std::string_view data,
                                         base::nanoseconds timeout) {
-  natsMsg* reply = nullptr;
-  TRY(check(natsConnection_Request(&reply,
-                                   state_->connection,
-                                   subject.c_str(),
-                                   data.data(),
-                                   static_cast<int>(data.size()),
-                                   to_millis(timeout)),
-            "request to " + subject));
-  Message message{natsMsg_GetSubject(reply),
-                  {},
-                  {natsMsg_GetData(reply), static_cast<std::size_t>(natsMsg_GetDataLength(reply))}};
-  natsMsg_Destroy(reply);
-  return message;
+  auto responses = TRY(request_many(subject, data, 1, timeout));
+  if (responses.empty()) return libnats_error(NATS_TIMEOUT, "request to " + subject);
+  return std::move(responses.front());
 }
 
 Result<void> NatsConnection::open_inbox() {
@@ -348,21 +342,29 @@ Result<std::vector<Message>> NatsConnection::request_many(const std::string& sub
                                                           base::nanoseconds timeout) {
   const auto operation = "request to " + subject;
   TRY(open_inbox());
+  const auto started = base::real_clock().now();
   const auto reply = state_->add_pending_request();
   const auto sent = publish(subject, data, reply);
   std::unique_lock lock(state_->mutex);
   auto& pending = state_->pending_requests.at(reply);
   if (sent) {
-    state_->changed.wait_for(lock, timeout, [&] {
+    state_->changed.wait_for(lock, base::wait_context().stop, timeout, [&] {
       return state_->closed || pending.has_no_responders ||
              pending.responses.size() >= max_responses;
     });
   }
   auto [responses, has_no_responders] = std::move(pending);
   state_->pending_requests.erase(reply);
+  const bool is_closed = state_->closed;
+  lock.unlock();
+  base::log::debug("nats request {}: {} after {}",
+                   subject,
+                   base::count_of(responses.size(), "response"),
+                   base::format_duration(base::real_clock().now() - started));
   if (!sent) return sent.error();
+  if (responses.size() < max_responses) TRY(base::check_canceled());
   if (has_no_responders) return libnats_error(NATS_NO_RESPONDERS, operation);
-  if (state_->closed && responses.size() < max_responses)
+  if (is_closed && responses.size() < max_responses)
     return libnats_error(NATS_CONNECTION_CLOSED, operation);
   if (responses.size() > max_responses) responses.resize(max_responses);
   return responses;

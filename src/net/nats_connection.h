@@ -46,7 +46,7 @@ struct ConnectSettings {
   bool shares_threads = false;
 };
 
-// Thread-safe.
+// Thread-safe. The WaitContext of the thread cancels a request.
 class NatsConnection {
  public:
   static base::Result<std::unique_ptr<NatsConnection>> open(const ConnectSettings& settings);

@@ -28,7 +28,8 @@ Result<std::string> read_json_field(const plan::Secret& secret) {
 }
 
 Result<std::string> run_secret_command(const std::string& text) {
-  auto outcome = base::run_command({{"/bin/sh", "-c", text}});
+  auto outcome = base::run_command(
+      {.argv = {"/bin/sh", "-c", text}, .logged_as = "the command that prints a secret"});
   // The output is not reported because it may contain the secret.
   if (!outcome) {
     return Error(outcome.error().code, fmt::format("command `{}` did not finish", text));

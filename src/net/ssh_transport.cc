@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/redact.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "net/ssh_command.h"
@@ -28,6 +29,7 @@ class SshTransport final : public Transport {
     over_ssh.argv = options_;
     over_ssh.argv.insert(over_ssh.argv.end(), {"--", host_, base::shell_line(command.argv)});
     over_ssh.separate_stderr = true;
+    over_ssh.logged_as = fmt::format("ssh {} {}", host_, base::redacted_line(command.argv));
     auto result = base::run_command(over_ssh);
     if (!result && result.error().code == ErrorCode::not_found) {
       return Error(ErrorCode::not_found,

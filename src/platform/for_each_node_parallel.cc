@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/for_each_node_parallel.h"
 
+#include "base/wait.h"
+
 #include <atomic>
 #include <map>
 #include <thread>
@@ -14,8 +16,8 @@ namespace {
 constexpr std::size_t kMaxLocalThreads = 32;
 
 // Limit for remote hosts, which do the work themselves: a waiting ssh client takes one or two MiB
-// and no CPU time. 200 hosts take about as long as the slowest one.
-constexpr std::size_t kMaxRemoteThreads = 256;
+// and no CPU time. But each command takes six descriptors, of which a process often has only 1024.
+constexpr std::size_t kMaxRemoteThreads = 128;
 
 using Nodes = std::vector<const plan::Node*>;
 
@@ -54,6 +56,7 @@ class ThreadPool {
 
  private:
   void process_groups() {
+    const base::WaitScope scope(wait_context_);
     for (auto at = next_++; at < groups_.size(); at = next_++) {
       for (const auto* node : groups_[at])
         work_(*node);
@@ -62,6 +65,7 @@ class ThreadPool {
 
   std::vector<Nodes> groups_;
   const std::function<void(const plan::Node&)>& work_;
+  const base::WaitContext& wait_context_ = base::wait_context();  // of the calling thread
   std::atomic<std::size_t> next_ = 0;
   std::vector<std::jthread> threads_;  // last, so that the threads are joined first
 };

@@ -12,6 +12,7 @@ namespace platform {
 // sequentially over one connection; local nodes are not serialized. Blocks until all are done.
 //
 // `work` is called concurrently from several threads, but not for nodes of the same remote host.
+// These threads have the WaitContext of the caller.
 void for_each_node_parallel(const std::vector<const plan::Node*>& nodes,
                             const std::function<void(const plan::Node&)>& work);
 

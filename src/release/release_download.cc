@@ -9,7 +9,8 @@
 #include "base/tar.h"
 #include "base/text.h"
 #include "base/units.h"
-#include "net/http_client.h"
+#include "base/wait.h"
+#include "net/download.h"
 #include "platform/go_arch.h"
 #include "platform/version_line.h"
 
@@ -164,19 +165,20 @@ class Fetch {
         options_.on_progress(fmt::format(
             "{}: {} of {}", file, base::format_bytes(received), base::format_bytes(total)));
       }
-      return !options_.stop.stop_requested();
     };
-    auto response =
-        net::download({.url = url(file), .max_bytes = kMaxArchive, .progress = progress});
-    if (options_.stop.stop_requested())
+    const base::WaitScope scope({.stop = options_.stop});
+    auto fetched =
+        net::download({.url = url(file), .max_bytes = kMaxArchive, .on_progress = progress});
+    if (!fetched && fetched.error().code == ErrorCode::canceled)
       return Error(ErrorCode::canceled, "the download of " + file + " was canceled");
-    if (response.failure != net::HttpResponse::Failure::none) {
+    if (!fetched) {
       return download_error(
           ErrorCode::io,
           fmt::format("{} cannot be downloaded: {}; check the network and $https_proxy",
                       url(file),
-                      response.body));
+                      fetched.error().what));
     }
+    auto& response = *fetched;
     if (response.status == 404) {
       return download_error(ErrorCode::not_found,
                             url(file) + " does not exist (404); correct release.version");

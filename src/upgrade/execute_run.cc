@@ -66,15 +66,10 @@ struct ActiveRun {
   std::string run;
 };
 
-// Writes the log next to the journal; the console shows only progress.
-void configure_run_log(const ActiveRun& active_run, const Settings& settings) {
-  base::log::Settings log;
-  log.file = (active_run.store.run_directory(active_run.run) / "natsctl.log").string();
-  log.debug = settings.log_level != "info";
-  log.trace = settings.log_level == "trace";
-  static_cast<void>(base::AppendFile::open(log.file));  // readable only by this user
-  if (auto configured = base::log::configure(log); !configured)
-    output::print_error(configured.error().what);
+void open_run_log(const ActiveRun& active_run) {
+  const auto file = active_run.store.run_directory(active_run.run) / "natsctl.log";
+  if (auto opened = base::log::copy_to_file(file); !opened)
+    output::print_error(opened.error().what);
 }
 
 // Formats a process ID with its start time, "4711.123456", because PIDs are reused.
@@ -270,7 +265,7 @@ RunSummary run_steps(Session& session,
           active_run.store.name_holder({.description = active_run.holder, .run = active_run.run});
       !updated)
     output::print_error(updated.error().what);
-  configure_run_log(active_run, session.settings);
+  open_run_log(active_run);
   const StopConditions stops(session.settings, *session.clock, time_limit, [&active_run] {
     return active_run.store.pending_request(active_run.run).has_value();
   });

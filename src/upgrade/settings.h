@@ -17,7 +17,6 @@ namespace upgrade {
 struct Settings {
   output::Output output = output::Output::text;
   output::UseColor color = output::UseColor::automatic;
-  std::string log_level = "info";
   run::fs::path state_dir;       // never empty
   plan::Auth auth;               // from the command line; overrides the plan
   plan::Auth system;             // same, for the system account

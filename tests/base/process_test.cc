@@ -10,7 +10,9 @@
 #include "tests/support/temp_dir.h"
 
 #include <algorithm>
+#include <atomic>
 #include <csignal>
+#include <thread>
 
 #include <arpa/inet.h>
 #include <doctest/doctest.h>
@@ -76,6 +78,30 @@ TEST_SUITE("exec: process") {
     REQUIRE_FALSE(outcome);
     CHECK(outcome.error().code == base::ErrorCode::not_found);
     CHECK(outcome.error().what.find("/nowhere/nats-server") != std::string::npos);
+  }
+
+  TEST_CASE("a file that is no program cannot be started") {
+    support::TempDir dir;
+    const auto file = dir.file("program", "no machine code");
+    std::filesystem::permissions(file, std::filesystem::perms::owner_all);
+    const auto outcome = base::run_command({{file.string()}});
+    REQUIRE_FALSE(outcome);
+    CHECK(outcome.error().code == base::ErrorCode::io);
+    CHECK(base::run_command({{"no-such-program"}}).error().code == base::ErrorCode::not_found);
+  }
+
+  TEST_CASE("commands of several threads get their own input and all of their output") {
+    std::atomic<int> correct = 0;
+    {
+      std::vector<std::jthread> threads;
+      for (char letter = 'a'; letter < 'i'; ++letter) {
+        threads.emplace_back([&correct, text = std::string(500'000, letter)] {
+          const auto outcome = base::run_command({.argv = {"cat"}, .input = text});
+          if (outcome && outcome->output == text) ++correct;
+        });
+      }
+    }
+    CHECK(correct == 8);
   }
 
   TEST_CASE("a command's variable overrides the inherited one") {

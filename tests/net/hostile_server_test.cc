@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/wait.h"
 #include "cluster/http_monitoring_client.h"
 #include "net/certificate.h"
+#include "net/download.h"
+#include "net/http_client.h"
+#include "tests/support/eventually.h"
 #include "tests/support/wire.h"
 
 #include <thread>
@@ -72,6 +76,34 @@ TEST_SUITE("monitor: hostile servers") {
     const auto answer = client.request(cluster::MonitoringEndpoint::varz, {}, 200ms);
     REQUIRE_FALSE(answer);
     CHECK(answer.error().code == base::ErrorCode::timeout);
+    CHECK(std::chrono::steady_clock::now() - started < 5s);
+  }
+
+  TEST_CASE("a download is limited in size") {
+    for (const auto& head : {std::string(kHead) + "X: ", std::string(kHead) + "\r\n"}) {
+      const HostileServer server(head, std::string(kMiB, 'x'), 0ms);
+      CHECK_FALSE(net::download({.url = "http://" + server.address().text(), .max_bytes = kMiB}));
+      CHECK(server.sent() < 64 * kMiB);
+    }
+  }
+
+  TEST_CASE("a request and a download that hang can be canceled") {
+    const HostileServer server(kHead, "x", 20ms);
+    std::stop_source stop;
+    const base::WaitScope scope({.stop = stop.get_token()});
+    const std::jthread canceler([&] {
+      support::eventually("the response has begun", [&] { return server.sent() > 0; });
+      stop.request_stop();
+    });
+    const auto started = std::chrono::steady_clock::now();
+    SUBCASE("a request") {
+      net::HttpClient client({.host = "127.0.0.1", .port = server.address().port});
+      CHECK(client.request({.path = "/"}).failure == net::HttpResponse::Failure::canceled);
+    }
+    SUBCASE("a download") {
+      const auto result = net::download({.url = "http://" + server.address().text()});
+      CHECK((!result && result.error().code == base::ErrorCode::canceled));
+    }
     CHECK(std::chrono::steady_clock::now() - started < 5s);
   }
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "nats/leaf_connect.h"
+#include "broker/leaf/leaf_connect.h"
 
 #include "nats/json_fields.h"
 #include "nats/json_reader.h"
 
-namespace nats {
+namespace broker {
 
-template <class Fields, Is<LeafConnect> T>
+template <class Fields, nats::Is<LeafConnect> T>
 void describe_fields(Fields& fields, T& connect) {
   fields.omit_empty("version", connect.version);
   fields.omit_empty("nkey", connect.nkey);
@@ -32,18 +32,18 @@ void describe_fields(Fields& fields, T& connect) {
 }
 
 base::Json to_json(const LeafConnect& connect) {
-  return write_all(connect);
+  return nats::write_all(connect);
 }
 
 base::Result<LeafConnect> read_leaf_connect(std::string_view text) {
   const base::Json json = TRY(base::Json::parse(text));
   LeafConnect connect;
-  JsonReader in(json);
-  StrictFieldReader fields(in);
+  nats::JsonReader in(json);
+  nats::StrictFieldReader fields(in);
   describe_fields(fields, connect);
   in.get("lang", connect.lang).get("gateway", connect.gateway);  // never written
   TRY(in.done());
   return connect;
 }
 
-}  // namespace nats
+}  // namespace broker

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace nats {
+namespace broker {
 
 // A credentials file: the JWT of a user and the seed of its key.
 //
@@ -27,4 +27,4 @@ struct UserCreds {
 // Parses a credentials file. Errors never contain secrets.
 base::Result<UserCreds> read_user_creds(std::string_view text);
 
-}  // namespace nats
+}  // namespace broker

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/syslog.h"
+#include "broker/log/syslog.h"
 
 #include "base/host_name.h"
 #include "base/text.h"
@@ -16,7 +16,7 @@
 
 // The line format is that of nats-server 2.10.27: facility 0, a full date and the host name for
 // remote daemons; facility `daemon` and a short date for the local one.
-namespace base {
+namespace broker {
 
 namespace {
 
@@ -86,34 +86,36 @@ std::string format_date() {
 
 }  // namespace
 
-Result<Syslog> Syslog::open(const std::string& target) {
+base::Result<Syslog> Syslog::open(const std::string& target) {
   Syslog result(target);
   TRY(result.connect());
   return result;
 }
 
-Result<void> Syslog::connect() {
+base::Result<void> Syslog::connect() {
   socket_.reset();
   if (target_.empty()) {
     socket_.reset(connect_to_file(kLocalSocket));
     if (socket_) return {};
-    return Error(ErrorCode::io, "error connecting to syslog: \"Unix syslog delivery error\"");
+    return base::Error(base::ErrorCode::io,
+                       "error connecting to syslog: \"Unix syslog delivery error\"");
   }
   const auto scheme_end = target_.find("://");
   const auto scheme = target_.substr(0, scheme_end);
   if (scheme_end == std::string::npos || (scheme != "udp" && scheme != "tcp" && scheme != "unix"))
-    return Error(ErrorCode::invalid,
-                 fmt::format("error invalid network type: \"{}\"",
-                             scheme_end == std::string::npos ? "" : scheme));
+    return base::Error(base::ErrorCode::invalid,
+                       fmt::format("error invalid network type: \"{}\"",
+                                   scheme_end == std::string::npos ? "" : scheme));
   const auto address = target_.substr(scheme_end + 3);
   socket_.reset(scheme == "unix"
                     ? connect_to_file(address)
                     : connect_to_host(scheme == "udp" ? SOCK_DGRAM : SOCK_STREAM, address));
   if (socket_) return {};
-  return Error(
-      ErrorCode::io,
-      fmt::format(
-          "error connecting to syslog: \"dial {} {}: {}\"", scheme, address, reason_of(errno)));
+  return base::Error(base::ErrorCode::io,
+                     fmt::format("error connecting to syslog: \"dial {} {}: {}\"",
+                                 scheme,
+                                 address,
+                                 base::reason_of(errno)));
 }
 
 std::string Syslog::line(Severity severity, std::string_view text) const {
@@ -122,7 +124,8 @@ std::string Syslog::line(Severity severity, std::string_view text) const {
   return target_.empty()
              ? fmt::format(
                    "<{}>{} {}: {}\n", kDaemonFacility + number, date("%b %e %H:%M:%S"), tag, text)
-             : fmt::format("<{}>{} {} {}: {}\n", number, format_date(), host_name(), tag, text);
+             : fmt::format(
+                   "<{}>{} {} {}: {}\n", number, format_date(), base::host_name(), tag, text);
 }
 
 void Syslog::write(Severity severity, std::string_view text) {
@@ -137,4 +140,4 @@ void Syslog::write(Severity severity, std::string_view text) {
   }
 }
 
-}  // namespace base
+}  // namespace broker

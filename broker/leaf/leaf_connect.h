@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-namespace nats {
+namespace broker {
 
 // CONNECT message of a server that dials a leaf node port. Fields unknown to a release are absent.
 // Source: nats-server server/leafnode.go (leafConnectInfo), 2.9 to 2.15
@@ -46,4 +46,4 @@ struct LeafConnect {
 base::Json to_json(const LeafConnect& connect);
 base::Result<LeafConnect> read_leaf_connect(std::string_view text);
 
-}  // namespace nats
+}  // namespace broker

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-namespace nats {
+namespace broker {
 
 // Builds a JSON object. always() writes every value, omit_empty() only non-empty ones.
 class JsonWriter {
@@ -55,4 +55,4 @@ class JsonWriter {
   base::Json json_ = base::Json::object();
 };
 
-}  // namespace nats
+}  // namespace broker

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-namespace base {
+namespace broker {
 
 // Writes to the syslog daemon of this host (/dev/log) or of a remote one. A failed write is retried
 // once on a new connection. If that fails too, the line and those of the next ten seconds are
@@ -22,19 +22,19 @@ class Syslog {
 
   // `target` is "udp://host:port", "tcp://host:port" or "unix:///path"; empty selects the local
   // daemon. Error texts match nats-server's.
-  static Result<Syslog> open(const std::string& target);
+  static base::Result<Syslog> open(const std::string& target);
 
   void write(Severity severity, std::string_view text);
 
  private:
   explicit Syslog(std::string target) : target_(std::move(target)) {}
 
-  Result<void> connect();
+  base::Result<void> connect();
   std::string line(Severity severity, std::string_view text) const;
 
   std::string target_;
-  Descriptor socket_;
+  base::Descriptor socket_;
   std::chrono::steady_clock::time_point next_try_ = {};  // no reconnect before this time
 };
 
-}  // namespace base
+}  // namespace broker

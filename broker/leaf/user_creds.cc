@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "nats/user_creds.h"
+#include "broker/leaf/user_creds.h"
 
 #include "base/text.h"
 
 #include <vector>
 
-namespace nats {
+namespace broker {
 
 namespace {
 
@@ -34,4 +34,4 @@ base::Result<UserCreds> read_user_creds(std::string_view text) {
   return UserCreds{lines[0], lines[1]};
 }
 
-}  // namespace nats
+}  // namespace broker

@@ -1,0 +1,2 @@
+module(broker_log DEPENDS base)
+target_compile_definitions(broker_log PRIVATE SPDLOG_FMT_EXTERNAL)

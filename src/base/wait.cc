@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/wait.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace base {
+
+namespace {
+
+// Most waits are shorter, and reporting them would bury the others.
+constexpr nanoseconds kSilentWait = std::chrono::seconds(1);
+
+thread_local const WaitContext* innermost_context = nullptr;
+
+WaitContext cleanup_context() {
+  auto context = wait_context();
+  context.stop = context.stop_cleanup;
+  return context;
+}
+
+Error canceled() {
+  return {ErrorCode::canceled, "stopped on request"};
+}
+
+}  // namespace
+
+// The clock and the default context are never destroyed, because threads may wait during exit().
+Clock& real_clock() {
+  static Clock* const kClock = system_clock().release();
+  return *kClock;
+}
+
+const WaitContext& wait_context() {
+  static const auto* const kDefaults = new WaitContext();
+  return innermost_context != nullptr ? *innermost_context : *kDefaults;
+}
+
+WaitScope::WaitScope(WaitContext context)
+    : context_(std::move(context)), outer_(std::exchange(innermost_context, &context_)) {}
+
+WaitScope::~WaitScope() {
+  innermost_context = outer_;
+}
+
+CleanupScope::CleanupScope() : scope_(cleanup_context()) {}
+
+Result<bool> wait_until(const Wait& wait,
+                        const std::function<Result<bool>()>& is_done,
+                        const WaitContext& context) {
+  const auto started = context.clock->now();
+  for (;;) {
+    if (TRY(is_done())) return true;
+    // The poll may have failed only because it was canceled, which must not count as a timeout.
+    if (context.stop.stop_requested()) return canceled();
+    const nanoseconds waited = context.clock->now() - started;
+    if (waited >= wait.timeout) return false;
+    context.keep_alive();
+    if (waited >= kSilentWait && !wait.progress.empty()) context.on_progress(wait.progress);
+    if (!context.clock->wait(std::min(wait.interval, wait.timeout - waited), context.stop))
+      return canceled();
+  }
+}
+
+Result<void> check_canceled() {
+  if (wait_context().stop.stop_requested()) return canceled();
+  return {};
+}
+
+}  // namespace base

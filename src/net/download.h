@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/result.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+
+namespace net {
+
+struct DownloadRequest {
+  std::string url = {};
+  std::size_t max_bytes = 0;
+  // Called with the received and the total size, which is 0 if it is unknown.
+  std::function<void(std::uint64_t received, std::uint64_t total)> on_progress =
+      [](std::uint64_t, std::uint64_t) {};
+};
+
+struct Download {
+  int status = 0;
+  std::string body = {};
+};
+
+// Downloads a file from the Internet or from a company's mirror. Follows redirects, but not from
+// https to http. Verifies certificates with the system's certificates, or those in $SSL_CERT_FILE.
+// Uses the proxy in $https_proxy, $http_proxy or $all_proxy, except for the hosts in $no_proxy, with
+// the rules of curl. Fails after 30 s without data, and after 15 minutes. The WaitContext of the
+// thread cancels it. Thread-safe.
+//
+// It uses Boost.Beast, because cpp-httplib 0.11 decodes the Location header, which breaks the signed
+// URLs of GitHub. That library also deadlocks if a proxy refuses a tunnel and closes the connection.
+base::Result<Download> download(const DownloadRequest& request);
+
+}  // namespace net
