@@ -5,6 +5,7 @@
 #include "actions/scaled_group.h"
 #include "base/clock.h"
 #include "base/result.h"
+#include "base/wait.h"
 #include "cluster/poller.h"
 #include "plan/plan.h"
 #include "platform/executor.h"
@@ -57,11 +58,12 @@ struct Context {
   // Writes a new value of `scaled` to the journal.
   std::function<base::Result<void>(const ScaledGroups&)> record_scaled = {};
 
-  // Blocks for `duration`. ErrorCode::canceled: a stop was requested.
-  base::Result<void> wait(base::nanoseconds duration) const {
-    if (clock.wait(duration, stop)) return {};
-    return base::Error(base::ErrorCode::canceled, "stopped on request");
-  }
+  // base::wait_until() with the clock, the stop token and the progress of this step.
+  base::Result<bool> wait_until(const base::Wait& wait,
+                                const std::function<base::Result<bool>()>& is_done) const;
+
+  // Blocks for `duration`, to pace requests. ErrorCode::canceled: a stop was requested.
+  base::Result<void> pause(base::nanoseconds duration) const;
 };
 
 struct Action {

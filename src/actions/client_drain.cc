@@ -69,24 +69,26 @@ bool moves_by_itself(const nats::ConnInfo& client) {
 
 // Returns when a request that is sent at once reaches the server at the start of a pause in the
 // client's traffic. The server's clock is only compared with itself.
-void wait_for_pause(const Context& context, const std::string& id, const nats::ConnInfo& client) {
+Result<void> wait_for_pause(const Context& context,
+                            const std::string& id,
+                            const nats::ConnInfo& client) {
   const auto interval = clients::message_interval(client);
   for (int attempt = 1; interval; ++attempt) {
     const auto requested = context.clock.now();
     const auto response = context.poller.system()->request_server(
         id, "CONNZ", base::Json::object({{"cid", client.cid}}));
-    if (!response) return;
+    if (!response) break;
     const auto connz = nats::Connz::from_json(*response);
-    if (!connz || connz->connections.empty()) return;
+    if (!connz || connz->connections.empty()) break;
     const auto idle = connz->now - connz->connections.front().last_activity;
     const auto round_trip = context.clock.now() - requested;
     // While the server is busy, its timing is irregular and a reconnect is slow.
     const bool is_irregular = round_trip > *interval / 4 || idle > *interval;
     if (is_irregular && attempt < kMaxTimingAttempts) continue;
-    if (idle < 2 * *interval)  // else it is in a long pause already
-      context.clock.wait(clients::delay_until_pause(*interval, idle + round_trip), context.stop);
-    return;
+    if (idle >= 2 * *interval) break;  // it is in a long pause already
+    return context.pause(clients::delay_until_pause(*interval, idle + round_trip));
   }
+  return {};
 }
 
 // A poll keeps the servers busy for milliseconds, which delays the reconnects in progress. Steps
@@ -184,15 +186,16 @@ class ClientDrain {
     std::erase_if(notified, moves_by_itself);
     clients::Departures departures(notified);
     auto last_reaction = context_.clock.now();
-    const auto end = std::min(end_, last_reaction + drain_.grace);
-    for (;;) {
+    const auto have_stopped_leaving = [&]() -> Result<bool> {
       const auto clients = TRY(clients_to_move(context_.poller, node_));
       const auto now = context_.clock.now();
       if (departures.update(clients)) last_reaction = now;
-      const auto left = std::min(end, last_reaction + kReactionTime) - now;
-      if (clients.empty() || left <= base::nanoseconds(0)) return {};
-      TRY(context_.wait(std::min(left, kPollInterval)));
-    }
+      return clients.empty() || now - last_reaction >= kReactionTime;
+    };
+    const auto grace = std::min<base::nanoseconds>(end_ - last_reaction, drain_.grace);
+    TRY(context_.wait_until({node_ + ": waiting for clients to leave", grace, kPollInterval},
+                            have_stopped_leaving));
+    return {};
   }
 
   const Context& context_;
@@ -231,12 +234,12 @@ Result<void> disconnect(const Context& context,
   const SlowPolling slow_polling(context.poller);
   for (const auto& client : clients) {
     const bool has_time = context.clock.now() < deadline;
-    if (has_time) wait_for_pause(context, id, client);
+    if (has_time) TRY(wait_for_pause(context, id, client));
     TRY(request_for_client(*system, id, "KICK", client.cid));
     // A reconnect takes several times as long if many happen at once.
     const auto interval = std::min(kKickInterval, kMaxKickSpread / std::ssize(clients));
-    TRY(context.wait(has_time && clients::is_busy_tls_subscriber(client) ? kTlsKickInterval
-                                                                         : interval));
+    TRY(context.pause(has_time && clients::is_busy_tls_subscriber(client) ? kTlsKickInterval
+                                                                          : interval));
   }
   return {};
 }
@@ -255,9 +258,8 @@ Result<Batch> close_batch(const Context& context,
   const bool has_unmonitored_servers = context.plan.has_unmonitored_servers();
   clients::Backpressure backpressure;
   int polls_with_slow_logins = 0;
-  const auto end = context.clock.now() + context.plan.policy.drain.duration;
   auto last_activity = context.clock.now();
-  for (;;) {
+  const auto has_settled = [&] {
     const auto current = expected ? count_clients_elsewhere(context.poller, node) : std::nullopt;
     const auto missing_clients =
         current ? clients::missing(closed_counts, *expected, *current) : closed_counts;
@@ -272,9 +274,12 @@ Result<Batch> close_batch(const Context& context,
     backpressure = clients::measure_backpressure(node, before, context.poller.latest());
     backpressure.sent = static_cast<int>(closed.size());
     backpressure.accepted = accepted;
-    if (!backpressure.is_high() || time - last_activity >= kAcceptTimeout || time >= end) break;
-    TRY(context.wait(kPollInterval));
-  }
+    return !backpressure.is_high() || time - last_activity >= kAcceptTimeout;
+  };
+  TRY(context.wait_until({node + ": waiting for the other servers to accept its clients",
+                          context.plan.policy.drain.duration,
+                          kPollInterval},
+                         has_settled));
   backpressure.has_slow_logins = polls_with_slow_logins > 1;
   return Batch{.closed = backpressure.sent,
                .accepted = backpressure.accepted,

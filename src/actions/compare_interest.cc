@@ -179,58 +179,63 @@ Causes find_causes(const cluster::Poller& poller,
 
 // Makes the stream's leader step down and waits for another one. Returns false if natsctl has no
 // user in the stream's account.
-bool change_leader(const Context& context,
-                   const LeaderOverview& leaders,
-                   const cluster::RaftGroupView& stream) {
+Result<bool> change_leader(const Context& context,
+                           const LeaderOverview& leaders,
+                           const cluster::RaftGroupView& stream) {
   auto api = open_api(context.plan, context.poller, leaders.snapshot, stream.domain);
   if (!api) return false;
   const auto is_accessible = api->has(stream);
   if (!is_accessible || !*is_accessible || !api->step_down(stream)) return false;
-  const auto started = context.clock.now();
-  while (context.clock.now() - started < kElectionTimeout) {
+  const auto has_new_leader = [&] {
     const auto leader = api->leader_of(stream);
-    const bool is_new_leader = leader && !leader->empty() && *leader != stream.leader()->node;
-    if (is_new_leader || !context.clock.wait(kPollInterval, context.stop)) break;
-  }
+    return leader && !leader->empty() && *leader != stream.leader()->node;
+  };
+  TRY(context.wait_until(
+      {"waiting for a new leader of " + stream.name(), kElectionTimeout, kPollInterval},
+      has_new_leader));
   return true;
 }
 
 // Waits until the subscriptions exist again on any server. The new leader may never subscribe if
 // its server has not loaded the config with the import yet.
-void wait_for_leaders(Context& context,
-                      const std::vector<const plan::Node*>& members,
-                      const Missing& missing) {
-  const auto started = context.clock.now();
-  while (context.clock.now() - started < kSubscribeTimeout) {
+Result<void> wait_for_leaders(Context& context,
+                              const std::vector<const plan::Node*>& members,
+                              const Missing& missing) {
+  const auto have_subscribed = [&] {
     const auto subscriptions = fetch_subscriptions(context.poller, members);
-    const bool all = std::all_of(missing.begin(), missing.end(), [&](const MissingInterest& one) {
+    return std::all_of(missing.begin(), missing.end(), [&](const MissingInterest& one) {
       return std::any_of(
           subscriptions.servers.begin(), subscriptions.servers.end(), [&](const auto& server) {
             return server.second.own.contains(one.subscription);
           });
     });
-    if (all || !context.clock.wait(kPollInterval, context.stop)) return;
-  }
+  };
+  TRY(context.wait_until(
+      {"waiting for the new leaders to subscribe", kSubscribeTimeout, kPollInterval},
+      have_subscribed));
+  return {};
 }
 
 // Like find_missing_subscriptions(), until all members have responded.
 Result<std::pair<Missing, Subscriptions>> compare_all_members(
     const Context& context, const std::vector<const plan::Node*>& servers) {
-  const auto end = context.clock.now() + context.plan.policy.gates.timeout;
-  for (;;) {
-    auto found = find_missing_subscriptions(
+  base::Wait wait{.timeout = context.plan.policy.gates.timeout, .interval = kPollInterval};
+  std::pair<Missing, Subscriptions> found;
+  std::string problem;
+  const auto have_all_responded = [&]() -> Result<bool> {
+    found = find_missing_subscriptions(
         context.poller, context.clock, context.stop, servers, context.step.node);
-    if (context.stop.stop_requested())
-      return Error(ErrorCode::canceled, "stopped waiting for subscriptions to propagate");
+    if (context.stop.stop_requested()) return false;
     const auto& members = context.plan.nodes;
     const auto silent = std::ranges::find_if(
         members, [&](const auto& node) { return found.second.failed.contains(node.name); });
-    if (silent == members.end()) return found;
-    const auto what = silent->name + ": " + found.second.unchecked.at(silent->name);
-    if (context.clock.now() >= end) return Error(ErrorCode::refused, what);
-    context.report_progress("waiting for the subscriptions of " + silent->name);
-    TRY(context.wait(kPollInterval));
-  }
+    if (silent == members.end()) return true;
+    problem = silent->name + ": " + found.second.unchecked.at(silent->name);
+    wait.progress = "waiting for the subscriptions of " + silent->name;
+    return false;
+  };
+  if (!TRY(context.wait_until(wait, have_all_responded))) return Error(ErrorCode::refused, problem);
+  return found;
 }
 
 Result<void> apply(Context& context) {
@@ -250,7 +255,7 @@ Result<void> apply(Context& context) {
     const bool has_time = context.clock.now() - started < context.plan.policy.gates.timeout;
     std::set<std::string> now;
     for (const auto* stream : causes.streams) {
-      if (has_time && change_leader(context, leaders, *stream)) now.insert(stream->name());
+      if (has_time && TRY(change_leader(context, leaders, *stream))) now.insert(stream->name());
     }
     if (now.empty()) {
       std::vector<std::string> sentences;
@@ -261,7 +266,7 @@ Result<void> apply(Context& context) {
     context.report_progress(base::join({now.begin(), now.end()}, ", ") +
                             ": leadership transferred");
     moved.insert(now.begin(), now.end());
-    wait_for_leaders(context, members, missing);
+    TRY(wait_for_leaders(context, members, missing));
   }
   if (moved.empty()) return {};
   context.add_note(

@@ -75,10 +75,11 @@ base::Result<void> notify_and_stop(Context& context,
        .reconnect = net::ConnectSettings::Reconnect::none,
        .events = {.lame_duck = [&] { notified = true; }, .closed = [&] { notified = true; }}});
   TRY(executor.signal(platform::Signal::lame_duck, id));
-  const auto end = context.clock.now() + (observer ? kNoticeTimeout : kUnobservedNoticeDelay);
-  while (!notified && context.clock.now() < end) {
-    if (!context.clock.wait(kNoticePollInterval, context.stop)) break;
-  }
+  const auto is_notified = [&] { return notified.load(); };
+  TRY(context.wait_until({node.name + ": waiting for the lame duck notification",
+                          observer ? kNoticeTimeout : kUnobservedNoticeDelay,
+                          kNoticePollInterval},
+                         is_notified));
   context.add_note(
       "no other server can accept its clients: notified them and stopped the server immediately");
   return stop_with_escalation(context, node, id);

@@ -56,35 +56,31 @@ base::Result<void> restart_if_raft_responses_lost(Context& context, const plan::
   if (const auto* own = first.find(node.name); own && own->varz && !cluster::has_jetstream(*own))
     return {};
   const auto started = context.clock.now();
-  for (;;) {
-    const auto contact = find_raft_contact(context.poller.poll_now(), node.name);
-    const auto waited = context.clock.now() - started;
-    if (contact.leader.empty() && contact.has_all_samples) return {};
-    if (!contact.leader.empty() && contact.since_contact <= waited) return {};
-    if (waited >= kContactTimeout && !contact.knows_leader) return {};
-    if (waited >= kContactTimeout) {
-      if (const auto dispensable = context.wait_until_dispensable(); !dispensable) {
-        context.add_note(
-            fmt::format("{}: restart required, because the JetStream meta leader {} receives no "
-                        "responses from it: {}",
-                        node.name,
-                        contact.leader,
-                        dispensable.error().what));
-        return {};
-      }
-      context.add_note(
-          fmt::format("{}: restarted once, because the JetStream meta leader {} had received no "
-                      "responses from it for {} (a startup bug of nats-server 2.10.23 to 2.10.29)",
-                      node.name,
-                      contact.leader,
-                      base::format_duration(contact.since_contact)));
-      return restart(context, node);
-    }
-    if (!context.clock.wait(kContactPollInterval, context.stop)) {
-      return base::Error(base::ErrorCode::canceled,
-                         node.name + ": stopped waiting for contact with its peers");
-    }
+  RaftContact contact;
+  const auto has_contact = [&] {
+    contact = find_raft_contact(context.poller.poll_now(), node.name);
+    return contact.leader.empty() ? contact.has_all_samples
+                                  : contact.since_contact <= context.clock.now() - started;
+  };
+  const base::Wait wait{
+      node.name + ": waiting for contact with its peers", kContactTimeout, kContactPollInterval};
+  if (TRY(context.wait_until(wait, has_contact)) || !contact.knows_leader) return {};
+  if (const auto dispensable = context.wait_until_dispensable(); !dispensable) {
+    context.add_note(
+        fmt::format("{}: restart required, because the JetStream meta leader {} receives no "
+                    "responses from it: {}",
+                    node.name,
+                    contact.leader,
+                    dispensable.error().what));
+    return {};
   }
+  context.add_note(
+      fmt::format("{}: restarted once, because the JetStream meta leader {} had received no "
+                  "responses from it for {} (a startup bug of nats-server 2.10.23 to 2.10.29)",
+                  node.name,
+                  contact.leader,
+                  base::format_duration(contact.since_contact)));
+  return restart(context, node);
 }
 
 }  // namespace actions

@@ -41,18 +41,15 @@ Result<std::string> meta_leader_now(const Context& context) {
 // Waits until another member is the leader, or until the request should be repeated. Returns
 // whether another member is the leader.
 Result<bool> wait_for_new_leader(const Context& context, const std::string& node) {
-  const auto started = context.clock.now();
-  for (;;) {
-    if (!context.clock.wait(kLeaderPollInterval, context.stop))
-      return Error(ErrorCode::canceled, node + ": stopped waiting for another meta leader");
+  const auto has_new_leader = [&] {
     const auto leader = meta_leader_now(context);
-    if (leader && !leader->empty() && *leader != node) {
-      context.add_note(
-          fmt::format("{}: transferred JetStream meta leadership to {}", node, *leader));
-      return true;
-    }
-    if (context.clock.now() - started >= kMetaElectionTimeout) return false;
-  }
+    if (!leader || leader->empty() || *leader == node) return false;
+    context.add_note(fmt::format("{}: transferred JetStream meta leadership to {}", node, *leader));
+    return true;
+  };
+  return context.wait_until(
+      {node + ": waiting for another meta leader", kMetaElectionTimeout, kLeaderPollInterval},
+      has_new_leader);
 }
 
 bool was_leader_in_last_sample(const Context& context, const std::string& node) {

@@ -28,12 +28,15 @@ Result<base::nanoseconds> soak_time(const plan::Plan& plan, const playbook::Step
 
 Result<void> wait_for_soak(Context& context) {
   const auto time = TRY(soak_time(context.plan, context.step));
-  constexpr base::nanoseconds kReportInterval = std::chrono::seconds(30);
-  for (auto left = time; left > base::nanoseconds(0); left -= kReportInterval) {
-    // Also renews the node leases.
-    context.report_progress("waiting " + base::format_duration(left) + " before the next node");
-    TRY(context.wait(std::min(left, kReportInterval)));
-  }
+  const auto end = context.clock.now() + time;
+  base::Wait wait{.timeout = time, .interval = std::chrono::seconds(30)};
+  const auto count_down = [&] {
+    const auto left = std::chrono::ceil<std::chrono::seconds>(end - context.clock.now());
+    wait.progress = "waiting " + base::format_duration(left) + " before the next node";
+    return left.count() <= 0;
+  };
+  if (!count_down()) context.report_progress(wait.progress);
+  TRY(context.wait_until(wait, count_down));
   return {};
 }
 
@@ -82,19 +85,20 @@ std::vector<gates::ConditionResult> evaluate_final_conditions(Context& context) 
 // A sample may be late or inconsistent on a busy host, so conditions have the time of a gate to be
 // met.
 Result<void> wait_until_verified(Context& context) {
-  const auto end = context.clock.now() + context.plan.policy.gates.timeout;
-  for (;;) {
+  base::Wait wait{.timeout = context.plan.policy.gates.timeout, .interval = kVerifyPollInterval};
+  std::vector<std::string> unmet;
+  const auto is_verified = [&] {
     const auto results = evaluate_final_conditions(context);
-    if (gates::all_met(results)) return wait_for_reconnects(context);
-    std::vector<std::string> unmet;
+    unmet.clear();
     for (const auto& result : results) {
       if (result.status != gates::ConditionStatus::met) unmet.push_back(result.sentence());
     }
-    Error error(ErrorCode::protocol, base::join(unmet, "; "));
-    if (context.clock.now() >= end) return error;
-    context.report_progress("verify: " + error.what);
-    if (!context.clock.wait(kVerifyPollInterval, context.stop)) return error;
-  }
+    wait.progress = "verify: " + base::join(unmet, "; ");
+    return gates::all_met(results);
+  };
+  if (!TRY(context.wait_until(wait, is_verified)))
+    return Error(ErrorCode::protocol, base::join(unmet, "; "));
+  return wait_for_reconnects(context);
 }
 
 std::vector<std::string> verification_commands(const plan::Plan& plan, const playbook::Step&) {
@@ -123,6 +127,7 @@ Result<void> run_hook(Context& context) {
   if (text.empty()) return Error(ErrorCode::invalid, "run-command has no `command`");
   base::Command command{{"/bin/sh", "-c", text}, kHookTimeout};
   command.environment = {{"NATSCTL_NODE", context.step.node}, {"NATSCTL_RUN", context.run_id}};
+  command.progress = "waiting for the command to finish";
   const auto outcome = TRY(base::run_command(command));
   if (outcome.ok()) return {};
   return Error(

@@ -58,13 +58,14 @@ Result<void> close_excess(const Context& context,
 Result<clients::Load> wait_for_reconnected_clients(const Context& context,
                                                    const std::string& cluster,
                                                    int total) {
-  const auto end = context.clock.now() + kSettleTimeout;
-  for (;;) {
-    auto load = clients::clients_by_node(context.poller, context.plan, cluster);
-    if (load && clients::summarize_load(*load).total >= total) return load;
-    if (context.clock.now() >= end) return load;
-    TRY(context.wait(kPollInterval));
-  }
+  Result<clients::Load> load = clients::Load();
+  const auto are_back = [&] {
+    load = clients::clients_by_node(context.poller, context.plan, cluster);
+    return load && clients::summarize_load(*load).total >= total;
+  };
+  TRY(context.wait_until({"waiting for clients to reconnect", kSettleTimeout, kPollInterval},
+                         are_back));
+  return load;
 }
 
 // Runs one round and returns the new load.

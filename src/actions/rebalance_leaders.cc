@@ -85,8 +85,7 @@ Result<void> rebalance_domain(Context& context, LeaderOverview leaders, const st
   }
   for (int round = 0; round < kRounds; ++round) {
     if (move_surplus_leaders(*api, context, leaders, domain) == 0) break;
-    if (!context.clock.wait(kElectionDuration, context.stop))
-      return base::Error(ErrorCode::canceled, "stopped waiting for other leaders");
+    TRY(context.pause(kElectionDuration));
     leaders = find_leaders(context.poller);
   }
   context.report_progress(fmt::format("JetStream leaders{}: {}",

@@ -90,7 +90,7 @@ Result<void> record_clients_of(const Context& context,
       expected.add_unlisted(node.empty() ? "the cluster" : node);
       break;
     }
-    TRY(context.wait(kPollInterval));
+    TRY(context.pause(kPollInterval));
   }
   if (expected.empty() && expected.unlisted_nodes().empty()) return {};
   return save_record(context.run_directory, expected);
@@ -150,13 +150,15 @@ clients::ClientCounts find_rejected(const Context& context,
 // Returns the clients that are still missing.
 Result<clients::MissingClients> wait_for_clients(const Context& context,
                                                  clients::ExpectedClients& expected) {
-  const auto end = context.clock.now() + kReconnectTimeout;
-  for (;;) {
-    auto missing_clients = find_missing(context.poller, expected);
-    if (!expected.is_waiting() || context.clock.now() >= end) return missing_clients;
-    context.report_progress("waiting for clients to reconnect: " + missing_clients.text());
-    TRY(context.wait(kPollInterval));
-  }
+  base::Wait wait{.timeout = kReconnectTimeout, .interval = kPollInterval};
+  clients::MissingClients missing_clients;
+  const auto are_back = [&] {
+    missing_clients = find_missing(context.poller, expected);
+    wait.progress = "waiting for clients to reconnect: " + missing_clients.text();
+    return !expected.is_waiting();
+  };
+  TRY(context.wait_until(wait, are_back));
+  return missing_clients;
 }
 
 }  // namespace

@@ -90,14 +90,13 @@ Result<void> apply(Context& context) {
   TRY(executor->signal(platform::Signal::reload, server.id));
   context.report_progress(
       fmt::format("{}: process {} reloads its configuration", node->name, server.id.pid));
-  const auto started = context.clock.now();
-  while (context.clock.now() - started < kReloadTimeout) {
+  const auto has_reloaded = [&] {
     const auto now = fetch_varz(context, *node);
-    if (now && before && now->config_load_time != before->config_load_time)
-      return wait_for_reconnects(context);
-    if (!context.clock.wait(kPollInterval, context.stop))
-      return Error(ErrorCode::canceled, node->name + ": stopped waiting for the config reload");
-  }
+    return now && before && now->config_load_time != before->config_load_time;
+  };
+  const base::Wait wait{
+      node->name + ": waiting for the config reload", kReloadTimeout, kPollInterval};
+  if (TRY(context.wait_until(wait, has_reloaded))) return wait_for_reconnects(context);
   return handle_rejection(context, *node, *executor);
 }
 

@@ -23,6 +23,11 @@ constexpr base::nanoseconds kStartTimeout = std::chrono::seconds(20);  // until 
 constexpr base::nanoseconds kExitTimeout =
     std::chrono::seconds(10);  // a busy server exits about one second after SIGINT
 
+// A server usually starts or exits within milliseconds, and is down until this is noticed.
+base::nanoseconds growing_interval(base::nanoseconds waited) {
+  return std::min<base::nanoseconds>(kPollInterval / 10 + waited, kPollInterval);
+}
+
 }  // namespace
 
 Result<const plan::Node*> node_of(const Context& context) {
@@ -97,33 +102,29 @@ Result<void> wait_for_exit(Context& context,
                            const std::function<bool()>& should_give_up) {
   auto* executor = TRY(executor_of(context, node.name));
   const auto started = context.clock.now();
-  std::string reported;
-  for (;;) {
-    if (!TRY(executor->runs(id))) return {};
+  base::Wait wait{.timeout = timeout};
+  bool runs = true;
+  std::string connected;
+  const auto is_over = [&]() -> Result<bool> {
+    runs = TRY(executor->runs(id));
+    if (!runs) return true;
     const auto snapshot = context.poller.latest();
     const auto* sample = snapshot.find(node.name);
-    auto connected = sample && sample->varz ? cluster::describe_clients(*sample)
-                                            : std::string("monitoring does not respond");
-    const auto waited = context.clock.now() - started;
-    if (waited >= timeout || (should_give_up && should_give_up())) {
-      return Error(ErrorCode::timeout,
-                   fmt::format("{}: process {} still running after {}; {}",
-                               node.name,
-                               id.pid,
-                               base::format_duration(std::min(waited, timeout)),
-                               connected));
-    }
-    if (connected != reported) {
-      reported = connected;
-      context.report_progress(
-          fmt::format("{}: waiting for the server to exit: {}", node.name, connected));
-    }
-    // A drained server exits within milliseconds, and is down until this is noticed.
-    const auto pause = std::min({kPollInterval / 10 + waited, kPollInterval, timeout - waited});
-    if (!context.clock.wait(pause, context.stop)) {
-      return Error(ErrorCode::canceled, node.name + ": stopped waiting for the server to exit");
-    }
-  }
+    connected = sample && sample->varz ? cluster::describe_clients(*sample)
+                                       : std::string("monitoring does not respond");
+    wait.progress = fmt::format("{}: waiting for the server to exit: {}", node.name, connected);
+    wait.interval = growing_interval(context.clock.now() - started);
+    return should_give_up && should_give_up();
+  };
+  TRY(context.wait_until(wait, is_over));
+  if (!runs) return {};
+  const base::nanoseconds waited = context.clock.now() - started;
+  return Error(ErrorCode::timeout,
+               fmt::format("{}: process {} still running after {}; {}",
+                           node.name,
+                           id.pid,
+                           base::format_duration(std::min(waited, timeout)),
+                           connected));
 }
 
 Result<void> confirm_stop(Context& context) {
@@ -138,7 +139,8 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
   context.report_progress(fmt::format("{}: started (process {})", node.name, id.pid));
   context.poller.add(node);
   const auto started = context.clock.now();
-  for (;;) {
+  base::Wait wait{node.name + ": waiting for the server to respond", kStartTimeout};
+  const auto responds = [&]() -> Result<bool> {
     const auto snapshot = context.poller.poll_now(node.name);
     const auto* sample = snapshot.find(node.name);
     if (!TRY(executor->runs(id))) {
@@ -147,19 +149,14 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
                                node.name,
                                platform::last_output_of(*executor, id)));
     }
-    if (sample && sample->varz) {
-      const auto difference = checks::config_mismatch(*executor, node, *sample->varz);
-      return difference.empty()
-                 ? Result<void>()
-                 : Error(ErrorCode::refused, fmt::format("{}: {}", node.name, difference));
-    }
-    if (context.clock.now() - started >= kStartTimeout) return {};
-    const auto pause =
-        std::min(kPollInterval / 10 + (context.clock.now() - started), kPollInterval);
-    if (!context.clock.wait(pause, context.stop)) {
-      return Error(ErrorCode::canceled, node.name + ": stopped waiting for the server to respond");
-    }
-  }
+    wait.interval = growing_interval(context.clock.now() - started);
+    if (!sample || !sample->varz) return false;
+    const auto difference = checks::config_mismatch(*executor, node, *sample->varz);
+    if (difference.empty()) return true;
+    return Error(ErrorCode::refused, fmt::format("{}: {}", node.name, difference));
+  };
+  TRY(context.wait_until(wait, responds));  // after the timeout, the gate of the step decides
+  return {};
 }
 
 Result<void> stop_with_escalation(Context& context,

@@ -56,18 +56,17 @@ Result<void> wait_for_new_leaders(Context& context,
                                   const std::string& node,
                                   const std::vector<std::string>& requested,
                                   LeaderOverview& leaders) {
-  const auto started = context.clock.now();
-  for (;;) {
-    if (!context.clock.wait(kPollInterval, context.stop))
-      return Error(ErrorCode::canceled, node + ": stopped waiting for other leaders");
+  TRY(context.pause(kPollInterval));  // also paces repeated requests
+  const auto have_moved = [&] {
     leaders = find_leaders(context.poller);
     const auto led = leaders.led_by(node);
-    const bool moved =
-        std::none_of(requested.begin(), requested.end(), [&](const std::string& key) {
-          return std::find(led.begin(), led.end(), key) != led.end();
-        });
-    if (moved || context.clock.now() - started >= kElectionTimeout) return {};
-  }
+    return std::none_of(requested.begin(), requested.end(), [&](const std::string& key) {
+      return std::find(led.begin(), led.end(), key) != led.end();
+    });
+  };
+  TRY(context.wait_until({node + ": waiting for other leaders", kElectionTimeout, kPollInterval},
+                         have_moved));
+  return {};
 }
 
 std::string describe_remaining(const LeaderOverview& leaders, const std::string& node) {

@@ -100,13 +100,15 @@ Result<void> retry(Context& context,
                    base::nanoseconds timeout,
                    const std::function<Result<void>()>& attempt) {
   constexpr auto kRetryInterval = std::chrono::milliseconds(400);
-  const auto end = context.clock.now() + timeout;
-  for (;;) {
-    auto result = attempt();
-    if (result || context.clock.now() >= end) return result;
-    context.report_progress(result.error().what);
-    TRY(context.wait(kRetryInterval));
-  }
+  base::Wait wait{.timeout = timeout, .interval = kRetryInterval};
+  Result<void> result;
+  const auto succeeds = [&] {
+    result = attempt();
+    if (!result) wait.progress = result.error().what;
+    return static_cast<bool>(result);
+  };
+  TRY(context.wait_until(wait, succeeds));
+  return result;
 }
 
 Result<void> wait_for_replicas(Context& context,

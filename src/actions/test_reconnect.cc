@@ -40,7 +40,7 @@ class ReconnectTest {
     const auto from = connection.node;
     const auto client = clients::ClientKey{connection.client.name, connection.client.ip, {}}.text();
     for (int test = 0; test < kMaxReconnectTests; ++test) {
-      TRY(context_.wait(duration_argument("interval", kDefaultTestInterval)));
+      TRY(context_.pause(duration_argument("interval", kDefaultTestInterval)));
       const auto reconnect = TRY(disconnect_and_follow(connection));
       if (!reconnect) {
         return ReconnectVerdict{"no-reconnect",
@@ -120,18 +120,22 @@ class ReconnectTest {
       return Error(ErrorCode::not_found, "the connection closed by itself");
     TRY(disconnect(context_, connection.node, {connection.client}));
     const auto start = context_.clock.now();
-    for (base::nanoseconds absent_for{}; absent_for < timeout_;) {
+    base::nanoseconds absent_for{};
+    std::optional<Reconnect> reconnect;
+    const auto is_decided = [&]() -> Result<bool> {
       const auto polled = context_.clock.now();
       const auto now = TRY(connections_like(connection.client));
       const auto added = std::find_if(
           now.begin(), now.end(), [&](const auto& other) { return !contains(before, other); });
-      if (added != now.end() && now.size() >= before.size())
-        return std::optional(Reconnect{*added, absent_for});
+      if (added != now.end() && now.size() >= before.size()) reconnect = {*added, absent_for};
       absent_for = polled - start;
-      if (absent_for >= kSlowReconnect)
-        context_.report_progress("waiting for " + argument("application") + " to reconnect");
-      TRY(context_.wait(kReconnectPollInterval));
-    }
+      return reconnect || absent_for >= timeout_;
+    };
+    // The time counts from the start of a poll, so that a slow poll does not fail the client.
+    TRY(context_.wait_until({.progress = "waiting for " + argument("application") + " to reconnect",
+                             .interval = kReconnectPollInterval},
+                            is_decided));
+    if (reconnect) return reconnect;
     if (context_.plan.has_unmonitored_servers())
       return Error(ErrorCode::not_found, "it may be on a server that the plan excludes");
     return std::optional<Reconnect>();

@@ -175,10 +175,7 @@ class ContentVerifier {
                                            content.last_sequence));
       const base::nanoseconds share(text.size() * std::nano::den /
                                     context_.plan.policy.jetstream.verify_rate);
-      if (!context_.clock.wait(
-              std::max(requested + share - context_.clock.now(), base::nanoseconds()),
-              context_.stop))
-        return Error(ErrorCode::canceled, "stopped on request");
+      TRY(context_.pause(requested + share - context_.clock.now()));
     }
     return {};
   }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gates/gate_waiter.h"
 
+#include "base/wait.h"
+
 #include <utility>
 
 #include <fmt/core.h>
@@ -57,11 +59,12 @@ GateResult GateWaiter::wait(const GateRequest& request) {
   bool is_met = earlier.has_value();
   auto since = earlier.value_or(started);
   GateResult result;
-  for (;;) {
+  base::Wait wait;
+  const auto has_ended = [&] {
     result.took = clock_.now() - started;
     if (request.find_failure) result.failure = request.find_failure();
     result.end = End::failed;
-    if (!result.failure.empty()) return result;
+    if (!result.failure.empty()) return true;
     const auto now = poll_();
     const auto time = clock_.now();
     const auto evaluate = [&](const playbook::Step& step) {
@@ -82,15 +85,17 @@ GateResult GateWaiter::wait(const GateRequest& request) {
     result.took = time - started;
     if (request.on_results) request.on_results(result.results);
 
-    result.end = End::passed;
-    if (is_met && time - since >= gate.stable_for) return result;
-    result.end = End::timed_out;
-    if (!is_met && result.took >= gate.timeout) return result;
-    result.end = End::canceled;
-    const auto pause =
+    result.end = is_met ? End::passed : End::timed_out;
+    wait.interval =
         is_met ? std::min(kPollInterval, gate.stable_for - (time - since)) : kPollInterval;
-    if (!clock_.wait(pause, request.stop)) return result;
-  }
+    // A stable period may outlast the timeout, so the wait itself has none.
+    return is_met ? time - since >= gate.stable_for : result.took >= gate.timeout;
+  };
+  auto context = base::wait_context();
+  context.clock = &clock_;
+  context.stop = request.stop;
+  if (!base::wait_until(wait, has_ended, context)) result.end = End::canceled;
+  return result;
 }
 
 }  // namespace gates

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "actions/action.h"
+
+namespace actions {
+
+base::Result<bool> Context::wait_until(const base::Wait& wait,
+                                       const std::function<base::Result<bool>()>& is_done) const {
+  auto context = base::wait_context();
+  context.clock = &clock;
+  context.stop = stop;
+  if (report_progress) context.on_progress = report_progress;
+  return base::wait_until(wait, is_done, context);
+}
+
+base::Result<void> Context::pause(base::nanoseconds duration) const {
+  const auto never = [] { return false; };
+  TRY(wait_until({.timeout = duration, .interval = std::chrono::seconds(30)}, never));
+  return {};
+}
+
+}  // namespace actions
