@@ -1,7 +1,6 @@
 # Distribute the new files first (Ansible, a ConfigMap, an editor). Servers keep the old configuration until they reload it.
-# A lowered limit must be accepted by name; `natsctl check --playbook config` prints the line.
-# If the config contains permissions, whose effect no gate can see, add `permissions` to policy.accept_config_changes;
-# likewise `credentials`, if it has passwords that no connected client uses.
+# natsctl cannot see everything that an edit changes, such as passwords and permissions. So it asks you to accept the risk
+# `config-edited`, and `config-change:KEY` for each harmful change that it does see, such as a lowered limit.
 apiVersion: natsctl/v1
 kind: Playbook
 name: config

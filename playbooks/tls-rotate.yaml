@@ -1,6 +1,6 @@
 # Connections stay open. Distribute the new files first. To replace the certificate authority as well, use three runs: with
 # a ca_file that contains the old and the new authority, with the new certificates, and with the new authority only.
-# The last run needs `certificates` in policy.accept_config_changes: natsctl cannot see who still uses the old one.
+# In the last run you accept the risk `certificate-change`: natsctl cannot see who still uses the old authority.
 apiVersion: natsctl/v1
 kind: Playbook
 name: tls-rotate

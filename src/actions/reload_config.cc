@@ -4,8 +4,7 @@
 #include "actions/reconnects.h"
 #include "actions/server.h"
 #include "base/text.h"
-#include "checks/config_digest.h"
-#include "checks/preflight.h"
+#include "config/config_files.h"
 
 #include <fmt/core.h>
 
@@ -37,17 +36,17 @@ std::optional<nats::Varz> fetch_varz(Context& context, const plan::Node& node) {
 Result<ActionStatus> probe(Context& context) {
   const auto* node = TRY(node_of(context));
   if (!has_argument(context, "force"))
-    return checks::has_loaded_config(context, *node) ? ActionStatus::yes : ActionStatus::no;
+    return has_loaded_config(context, *node) ? ActionStatus::yes : ActionStatus::no;
   const auto before = context.before.find(node->name);
   const auto now = fetch_varz(context, *node);
   const bool done =
-      before != context.before.end() && now && checks::has_loaded_since(before->second, *now);
+      before != context.before.end() && now && config::has_loaded_since(before->second, *now);
   return done ? ActionStatus::yes : ActionStatus::no;
 }
 
 // Returns the reason for a rejected reload from the server's last output: "config reload not
 // supported for Port: old=4222, new=4333".
-std::string find_rejection(platform::Executor& executor) {
+std::string find_logged_rejection(platform::Executor& executor) {
   std::string found;
   for (const auto& line : base::split(executor.last_output(kLastLines), '\n')) {
     const auto at = line.find("reload");
@@ -66,8 +65,8 @@ Result<void> handle_rejection(Context& context,
   const auto facts = TRY(executor.facts());
   const auto binary = executor.program(facts.active_release);
   const auto config_problem =
-      binary ? checks::config_error(&executor, node, *binary, facts.active_release) : std::string();
-  const auto reason = config_problem.empty() ? find_rejection(executor) : config_problem;
+      binary ? config::find_rejection(executor, node, *binary) : std::string();
+  const auto reason = config_problem.empty() ? find_logged_rejection(executor) : config_problem;
   if (!config_problem.empty() || !has_argument(context, "fallback")) {
     return Error(
         ErrorCode::refused,

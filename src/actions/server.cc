@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/server.h"
 
-#include "checks/config_digest.h"
 #include "cluster/snapshot_summary.h"
-#include "config/server_config.h"
-#include "plan/lame_duck_settings.h"
+#include "config/config_files.h"
+#include "config/read_config.h"
 #include "platform/last_output.h"
 #include "platform/platform.h"
 
@@ -151,9 +150,10 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
     }
     wait.interval = growing_interval(context.clock.now() - started);
     if (!sample || !sample->varz) return false;
-    const auto difference = checks::config_mismatch(*executor, node, *sample->varz);
-    if (difference.empty()) return true;
-    return Error(ErrorCode::refused, fmt::format("{}: {}", node.name, difference));
+    if (config::has_same_digest({node, *sample->varz, *executor}).value_or(true)) return true;
+    return Error(
+        ErrorCode::refused,
+        fmt::format("{}: its running config differs from {}", node.name, node.config.string()));
   };
   TRY(context.wait_until(wait, responds));  // after the timeout, the gate of the step decides
   return {};
@@ -198,9 +198,20 @@ Result<void> adopt(Context& context, const plan::Node& node) {
   return executor->adopt(sample->varz->version);
 }
 
+bool has_loaded_config(Context& context, const plan::Node& node) {
+  const auto snapshot = context.poller.poll_now();
+  const auto* sample = snapshot.find(node.name);
+  const auto executor = executor_of(context, node.name);
+  if (!sample || !sample->varz || !executor) return false;
+  if (const auto is_same = config::has_same_digest({node, *sample->varz, **executor}))
+    return *is_same;
+  const auto before = context.before.find(node.name);
+  return before != context.before.end() && config::has_loaded_since(before->second, *sample->varz);
+}
+
 base::nanoseconds drain_limit(const plan::Plan& plan, const plan::Node& node) {
   const auto config = config::read_server_config(node);
-  const auto own = config ? plan::lame_duck_settings(*config) : plan::Policy::Drain();
+  const auto own = config ? config->lame_duck() : config::LameDuck();
   // In addition to its duration, lame duck mode shuts down JetStream and closes the remaining
   // connections, which takes less than 15 s.
   return std::max(plan.policy.drain.duration, own.duration) + std::chrono::seconds(15);

@@ -3,7 +3,7 @@
 #include "actions/manual_commands.h"
 #include "actions/server.h"
 #include "base/text.h"
-#include "checks/preflight.h"
+#include "config/config_files.h"
 #include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
 #include "release/complete_releases.h"
@@ -59,9 +59,10 @@ base::Result<void> stage_and_test(Context& context, const plan::Node& node) {
     return std::move(staged).error().in(node.name);
   if (!platform::traits_of(node.executor).has_foreign_paths) return {};  // tested by preflight
   const auto binary = TRY(executor->program(release.version));
-  const auto config_problem = checks::config_error(executor, node, binary, release.version);
-  if (config_problem.empty()) return {};
-  return base::Error(base::ErrorCode::refused, node.name + ": " + config_problem);
+  const auto rejection = config::find_rejection(*executor, node, binary);
+  if (rejection.empty()) return {};
+  return base::Error(base::ErrorCode::refused,
+                     node.name + ": " + release.version + " rejects its config: " + rejection);
 }
 
 base::Result<void> apply(Context& context) {

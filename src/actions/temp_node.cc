@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "checks/preflight.h"
 #include "cluster/temp_node_access.h"
-#include "config/server_config.h"
+#include "config/read_config.h"
 #include "config/temp_node_config.h"
 #include "platform/platform.h"
 #include "playbook/playbook.h"

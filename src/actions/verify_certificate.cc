@@ -2,8 +2,7 @@
 #include "actions/action_factories.h"
 #include "actions/manual_commands.h"
 #include "actions/server.h"
-#include "checks/check_certificates.h"
-#include "config/server_config.h"
+#include "config/read_config.h"
 #include "net/certificate.h"
 
 #include <fmt/core.h>
@@ -22,17 +21,16 @@ Result<void> apply(Context& context) {
   const auto* node = TRY(node_of(context));
   auto* executor = TRY(executor_of(context, node->name));
   const auto config = TRY(config::read_server_config(*node));
-  const auto* tls = config.find("tls");
-  const auto files = tls ? checks::certificate_files(*tls) : std::vector<std::string>();
-  if (tls == nullptr || files.empty()) {
+  const auto tls = config.tls(config::Listener::clients);
+  if (!tls || tls->certificates.empty()) {
     context.add_note("no TLS certificate configured for clients");
     return {};
   }
-  const plan::fs::path file = files.front();
+  const plan::fs::path file = tls->certificates.front();
   auto expected = net::certificate_in(TRY(executor->read_file(file)));
   if (!expected) return std::move(expected).error().in(file.string());
-  const auto actual =
-      TRY(net::served_tls(node->client, checks::client_handshake(*tls))).certificate;
+  const auto handshake = tls->handshake_first ? net::Handshake::first : net::Handshake::after_info;
+  const auto actual = TRY(net::served_tls(node->client, handshake)).certificate;
   if (actual == *expected) {
     context.add_note("certificate expires on " + actual.expires_at);
     return {};

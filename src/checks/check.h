@@ -4,7 +4,7 @@
 #include "base/clock.h"
 #include "cluster/poller.h"
 #include "cluster/sample.h"
-#include "config/server_config.h"
+#include "config/read_config.h"
 #include "findings/finding.h"
 #include "plan/plan.h"
 #include "platform/executor.h"
@@ -65,11 +65,6 @@ struct Input {
   const platform::Facts* host(const std::string& node) const {
     const auto at = hosts.find(node);
     return at != hosts.end() && at->second ? &*at->second : nullptr;
-  }
-
-  // Returns whether the run exists to load edited configs.
-  bool reloads_config() const {
-    return playbook::has_effect(steps, playbook::Effect::reloads_config);
   }
 };
 

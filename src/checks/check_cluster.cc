@@ -3,9 +3,7 @@
 #include "base/text.h"
 #include "checks/preflight.h"
 #include "cluster/snapshot_summary.h"
-#include "config/server_config.h"
 #include "config/server_settings.h"
-#include "gates/auth_comparison.h"
 #include "gates/conditions.h"
 #include "nats/version.h"
 
@@ -271,31 +269,6 @@ std::vector<Finding> check_release_change(playbook::ReleaseChange release,
                           "first server and for each store to be read again",
                           Severity::warning});
     }
-  }
-  return findings;
-}
-
-std::vector<Finding> check_users(const plan::Plan& plan, const config::ServerConfigs& configs) {
-  std::vector<Finding> findings;
-  std::map<std::string, const plan::Node*> firsts;  // by cluster
-  for (const auto& node : plan.nodes) {
-    const auto& config = configs.at(node.name);
-    if (!config) {
-      findings.push_back(
-          {node.name,
-           config.error().what,
-           "the config is required to compare its users with those of the other nodes"});
-      continue;
-    }
-    const auto [at, is_first] = firsts.try_emplace(plan.cluster_of(node.name), &node);
-    if (is_first) continue;
-    const auto& first = at->second->name;
-    const auto differences = gates::auth_differences(*configs.at(first), *config);
-    if (differences.empty()) continue;
-    findings.push_back({node.name,
-                        fmt::format("compared with {}: {}", first, base::join(differences, "; ")),
-                        "configure the same users: clients that reconnect to the other server "
-                        "would be rejected or gain permissions"});
   }
   return findings;
 }

@@ -1,23 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/first_few.h"
 #include "base/text.h"
-#include "base/yaml_writer.h"
-#include "checks/preflight.h"
+#include "checks/config_checks.h"
+#include "checks/running_node.h"
 #include "cluster/interest.h"
+#include "config/access.h"
+#include "config/flows.h"
 #include "config/server_settings.h"
-#include "platform/for_each_node_parallel.h"
 
 #include <algorithm>
 #include <array>
+#include <iterator>
+#include <map>
+#include <mutex>
 #include <set>
+#include <string>
+#include <vector>
 
 #include <fmt/core.h>
 
-// Reports config changes that a restart would activate: all changes since the servers loaded their
-// config files, regardless of their author and purpose.
 namespace checks {
 
 namespace {
+
+const findings::Kind kConfigChange(
+    {.id = plan::kConfigChangeRisk,
+     .severity = findings::Severity::risk,
+     .why = "The change can cost data, quorum or clients.",
+     .explanation =
+         "A server loads its config file at every start, so an upgrade also activates every edit "
+         "that was made since, by anybody. natsctl compares the file with the settings, accounts, "
+         "imports, mappings and clients that the running server shows.\n\n"
+         "The subject is the setting, for example `config-change:max_payload`. Imports and "
+         "mappings have the subject `imports_and_mappings`."});
+
+const findings::Kind kHarmlessConfigChange(
+    {.id = "harmless-config-change",
+     .severity = findings::Severity::note,
+     .why = "The server will load this change.",
+     .explanation = "The config on disk differs from the running server in a way that is not known "
+                    "to cost data, quorum or clients, such as a higher limit."});
+
+const findings::Kind kConfigNotCompared(
+    {.id = "config-not-compared",
+     .severity = findings::Severity::error,
+     .why = "The config on disk may reject clients or drop imports.",
+     .explanation = "natsctl asks each server for its accounts (/accountz) and its clients "
+                    "(/connz), to compare them with the config that the server will load."});
 
 // Returns whether a change loses data, quorum, clients or authentication, limits what clients may
 // do, or makes servers incompatible.
@@ -28,11 +57,11 @@ bool always(const std::string&, const std::string&) {
 }
 
 bool when_off(const std::string&, const std::string& on_disk) {
-  return on_disk == "off";
+  return on_disk == config::kOff;
 }
 
 bool when_on(const std::string&, const std::string& on_disk) {
-  return on_disk == "on";
+  return on_disk == config::kOn;
 }
 
 bool when_fewer(const std::string& running, const std::string& on_disk) {
@@ -74,286 +103,222 @@ std::string port_of(const std::string& address) {
 bool when_moved(const std::string& running, const std::string& on_disk) {
   const bool wider = on_disk.starts_with("0.0.0.0:") || on_disk.starts_with("[::]:");
   const bool stays = wider && port_of(running) == port_of(on_disk);
-  return running != "off" && !stays;
+  return running != config::kOff && !stays;
 }
 
-struct Rule {
+struct HarmfulChange {
   std::string_view key;
-  HarmFunction is_harmful;
-  std::string_view reason;
+  HarmFunction applies;
+  std::string_view harm;
 };
+
+constexpr std::string_view kClientsLoseAddress = "Clients use the present address.";
 
 // Changes of keys that are not listed are harmless.
-constexpr auto kRules = std::to_array<Rule>({
-    {"server_name",
-     always,
-     "JetStream treats it as a new server, and waits for the replicas of the previous one: a run "
-     "would pause after this server"},
-    {"listen", when_moved, "clients use the previous address"},
-    {"http",
-     when_moved,
-     "your monitoring and natsctl use the previous address: a run would pause after this server"},
-    {"https", when_moved, "your monitoring uses the previous address"},
-    {"tls", always, "servers with TLS reject clients without it, and vice versa"},
-    {"tls.verify", when_on, "clients without a certificate are rejected"},
-    {"tls.verify", when_off, "clients no longer need a certificate"},
-    {"cluster.name",
-     always,
-     "servers with different cluster names do not connect to each other: a run would pause after "
-     "the first server"},
-    {"cluster.listen", when_moved, "the other servers use the previous address"},
-    {"cluster.tls",
-     always,
-     "servers with and without TLS do not connect to each other: a run would pause after the first "
-     "server"},
-    {"cluster.routes", when_none, "it joins the cluster only if the other servers connect to it"},
-    {"cluster.no_advertise",
-     when_on,
-     "clients no longer discover other servers, and those with a single URL cannot reconnect "
-     "elsewhere"},
-    {"gateway.name", always, "other clusters use the previous name"},
-    {"gateway.listen", when_moved, "other clusters use the previous address"},
-    {"leafnodes.listen", when_moved, "leaf nodes use the previous address"},
-    {"leafnodes.remotes", when_fewer, "messages no longer flow to and from the removed remote"},
-    {"websocket.listen", when_moved, "clients use the previous address"},
-    {"mqtt.listen", when_moved, "clients use the previous address"},
-    {"system_account",
-     always,
-     "servers with different system accounts cannot communicate, and JetStream loses its quorum: "
-     "the run would pause after the first server"},
-    {"authorization",
-     when_on,
-     "clients without credentials are rejected, or assigned to the account of no_auth_user"},
-    {"authorization", when_off, "anybody can connect without credentials"},
-    {"max_connections", when_lower, "clients beyond the limit are rejected"},
-    {"max_subscriptions", when_lower, "clients with more subscriptions are disconnected"},
-    {"max_payload", when_lower, "clients that send larger messages are disconnected"},
-    {"max_control_line", when_lower, "clients that send longer lines are disconnected"},
-    {"max_pending", when_under_8_mib, "subscribers are disconnected by bursts of messages"},
-    {"write_deadline", when_under_a_second, "subscribers that pause briefly are disconnected"},
-    {"ping_interval", when_under_a_second, "clients that pause briefly are disconnected"},
-    {"jetstream", when_off, "the cluster loses its stream replicas"},
-    {"jetstream.store_dir", always, "it starts without its stored messages"},
-    {"jetstream.domain", always, "clients, mirrors and leaf nodes use the previous domain"},
+constexpr auto kHarmfulChanges = std::to_array<HarmfulChange>({
+    {"server_name", always, "JetStream takes it for a new server and waits for the previous one."},
+    {"listen", when_moved, kClientsLoseAddress},
+    {"client_advertise", always, "Clients that discover this server must reach the new address."},
+    {"http", when_moved, "Your monitoring and natsctl use the present address."},
+    {"https", when_moved, "Your monitoring uses the present address."},
+    {"tls", always, "Servers with TLS reject clients without it, and vice versa."},
+    {"tls.verify", when_on, "Clients without a certificate are rejected."},
+    {"tls.verify", when_off, "Clients no longer need a certificate."},
+    {"cluster.name", always, "Servers with different cluster names do not connect to each other."},
+    {"cluster.listen", when_moved, "The other servers use the present address."},
+    {"cluster.tls", always, "Servers with and without TLS do not connect to each other."},
+    {"cluster.routes", when_none, "It joins the cluster only if the other servers connect to it."},
+    {"cluster.no_advertise", when_on, "Clients with a single URL cannot reconnect elsewhere."},
+    {"gateway.name", always, "Other clusters use the present name."},
+    {"gateway.listen", when_moved, "Other clusters use the present address."},
+    {"leafnodes.listen", when_moved, "Leaf nodes use the present address."},
+    {"leafnodes.remotes", when_fewer, "Messages no longer flow to and from the removed remote."},
+    {"websocket.listen", when_moved, kClientsLoseAddress},
+    {"mqtt.listen", when_moved, kClientsLoseAddress},
+    {"system_account", always, "JetStream loses its quorum while the system accounts differ."},
+    {"authorization", when_on, "Clients without credentials are rejected or change their account."},
+    {"authorization", when_off, "Anybody can connect without credentials."},
+    {"max_connections", when_lower, "Clients beyond the limit are rejected."},
+    {"max_subscriptions", when_lower, "Clients with more subscriptions are disconnected."},
+    {"max_payload", when_lower, "Clients that send larger messages are disconnected."},
+    {"max_control_line", when_lower, "Clients that send longer lines are disconnected."},
+    {"max_pending", when_under_8_mib, "Bursts of messages disconnect subscribers."},
+    {"write_deadline", when_under_a_second, "Subscribers that pause briefly are disconnected."},
+    {"ping_interval", when_under_a_second, "Clients that pause briefly are disconnected."},
+    {"jetstream", when_off, "The cluster loses the replicas on this server."},
+    {"jetstream.store_dir", always, "The server starts without its stored messages."},
+    {"jetstream.domain", always, "Clients, mirrors and leaf nodes use the present domain."},
 });
 
-struct Change {
+// A difference between one server and its config.
+struct ConfigChange {
   std::string key;
-  std::string what;  // "running 'a', on disk 'b'"
-  std::string harm;  // the effect; empty: harmless
+  std::string what;       // continues "The config of A ..."
+  std::string harm = {};  // empty: harmless
+  std::string remedy = "Restore the present setting unless you intend this.";
 
-  auto operator<=>(const Change&) const = default;
+  auto operator<=>(const ConfigChange&) const = default;
 };
+
+using ConfigChanges = std::vector<ConfigChange>;
 
 std::string text_or_none(const std::string& value) {
   return value.empty() ? "none" : value;
 }
 
-std::vector<Change> changed_settings(const config::Settings& now, const nats::ConfigValue& config) {
-  std::vector<Change> changes;
-  for (const auto& setting : config::settings_in(config)) {
-    const auto& key = setting.first;
-    const auto& on_disk = setting.second;
-    const auto running = now.find(key);
-    if (running == now.end() || running->second == on_disk) continue;
-    Change change{
-        .key = key,
-        .what = fmt::format(
-            "running {}, on disk {}", text_or_none(running->second), text_or_none(on_disk)),
-        .harm = {}};
-    for (const auto& rule : kRules) {
-      if (rule.key == key && rule.is_harmful(running->second, on_disk)) change.harm = rule.reason;
+void add_changed_settings(ConfigChanges& changes,
+                          const RunningNode& running,
+                          const std::vector<std::string>& accounts) {
+  auto settings = config::settings_of(running.sample);
+  if (const auto store = settings.find("jetstream.store_dir"); store != settings.end())
+    store->second = config::absolute_path(running.node, store->second).string();
+  settings["accounts"] = config::accounts_text(accounts, settings["system_account"]);
+  for (const auto& [key, on_disk] : config::settings_in(running.config)) {
+    if (!settings.contains(key) || settings.at(key) == on_disk) continue;
+    const auto& present = settings.at(key);
+    const bool only_advertises =
+        key == "listen" && present == running.config.address(config::Listener::clients).text();
+    ConfigChange change{
+        only_advertises ? "client_advertise" : key,
+        fmt::format("changes it from {} to {}", text_or_none(present), text_or_none(on_disk))};
+    for (const auto& harmful : kHarmfulChanges) {
+      if (harmful.key == change.key && harmful.applies(present, on_disk))
+        change.harm = harmful.harm;
     }
-    // It still listens there, and only advertises another address.
-    if (key == "listen" && running->second == config::client_address(config).text()) {
-      change.key = "client_advertise";
-      change.harm = "clients that discover this server must be able to reach that address";
+    // See cluster/interest.h.
+    if (key == "accounts" && running.varz.subscriptions.value_or(0) > cluster::kMaxSubscriptions) {
+      change.harm =
+          "A server drops the subscriptions in an account that it does not have yet, and "
+          "there are too many to verify them.";
+      change.remedy = "Add subscribers and imports only after all servers have the account.";
     }
     changes.push_back(std::move(change));
   }
-  return changes;
 }
 
 // Streams belong to an account. If the next start disables JetStream for it, they remain on disk,
 // but are inaccessible.
-std::vector<Change> hidden_streams(const cluster::Sample& sample, const nats::ConfigValue& config) {
-  const auto accounts = config::jetstream_accounts(config);
-  if (!accounts || !sample.jetstream || !config::jetstream_options(config).enabled) return {};
-  std::vector<Change> changes;
-  for (const auto& account : sample.jetstream->jsz.account_details) {
+void add_hidden_streams(ConfigChanges& changes, const RunningNode& running) {
+  const auto accounts = running.config.jetstream_accounts();
+  if (!accounts || !running.sample.jetstream || !running.config.jetstream().enabled) return;
+  for (const auto& account : running.sample.jetstream->jsz.account_details) {
     if (account.stream_detail.empty() || accounts->contains(account.name)) continue;
     std::vector<std::string> names;
     for (const auto& stream : account.stream_detail)
       names.push_back(stream.name);
+    std::ranges::sort(names);
     changes.push_back(
-        {.key = "accounts",
-         .what = fmt::format("running: account {} has {} ({}); on disk: no JetStream for {}",
-                             account.name,
-                             base::count_of(names.size(), "stream"),
-                             base::first_few(names, 5),
-                             account.name),
-         .harm = "these streams become inaccessible, and each restarted server leaves their Raft "
-                 "groups; back them up (nats stream backup) and restore them in an account of the "
-                 "new configuration"});
+        {"accounts",
+         fmt::format("has no JetStream for account {}, which has {} ({})",
+                     account.name,
+                     base::count_of(names.size(), "stream"),
+                     base::first_few(names, 5)),
+         "These streams become inaccessible.",
+         "Back them up with `nats stream backup`, and restore them in a new account."});
   }
-  return changes;
 }
 
 // Omits user names, since some servers report a client's token as its user name.
-std::vector<Change> lost_clients(const std::vector<nats::ConnInfo>& clients,
-                                 const nats::ConfigValue& config) {
-  const auto logins = config::logins_in(config);
-  if (!logins || logins->token) return {};
+void add_lost_clients(ConfigChanges& changes,
+                      const RunningNode& running,
+                      const std::vector<nats::ConnInfo>& clients) {
+  const auto logins = running.config.logins();
+  if (!logins || logins->token) return;
   std::vector<std::string> rejected;
   std::vector<std::string> moved;
   for (const auto& client : clients) {
     if (!client.kind.empty() && client.kind != "Client") continue;
     const auto next = config::next_account(client, *logins);
-    if (next && *next == config::account_of(client)) continue;
+    if (next == config::account_of(client)) continue;
     const auto name = client.name.empty() ? fmt::format("cid:{}", client.cid) : client.name;
     (next ? moved : rejected).push_back(fmt::format("{} ({})", name, client.ip));
   }
-  std::vector<Change> changes;
-  const auto add = [&](const std::vector<std::string>& names, const char* key, const char* reason) {
-    if (names.empty()) return;
-    changes.push_back({.key = key,
-                       .what = fmt::format("running: {} connected: {}",
-                                           base::count_of(names.size(), "client"),
-                                           base::first_few(names, 5)),
-                       .harm = reason});
-  };
-  add(rejected, "authorization", "the config on disk rejects these clients");
-  add(moved, "accounts", "the config on disk assigns these clients to another account");
-  return changes;
+  if (!rejected.empty()) {
+    changes.push_back({"authorization",
+                       "has no login for " + base::first_few(rejected, 5),
+                       "These clients are connected now, and would be rejected."});
+  }
+  if (!moved.empty()) {
+    changes.push_back({"accounts",
+                       "has another account for " + base::first_few(moved, 5),
+                       "These clients lose access to their subjects and streams."});
+  }
 }
 
 // With other imports or mappings, servers, streams and clients are all healthy, and receive nothing.
-base::Result<std::vector<Change>> lost_flows(const cluster::Poller& poller,
-                                             const std::string& node,
-                                             const std::vector<std::string>& accounts,
-                                             const nats::ConfigValue& config) {
-  const auto on_disk = config::flows_in(config);
-  if (!on_disk) return std::vector<Change>();
+base::Result<void> add_changed_flows(ConfigChanges& changes,
+                                     const RunningNode& running,
+                                     const std::vector<std::string>& accounts) {
+  const auto on_disk = config::flows_in(running.config);
+  if (!on_disk) return {};
   std::vector<std::string> lost;
   std::vector<std::string> added;
   for (const auto& account : accounts) {
-    const auto accountz = TRY(poller.request(
-        node, cluster::MonitoringEndpoint::accountz, base::Json::object({{"account", account}})));
-    const auto running = config::flows_of(accountz["account_detail"]);
-    std::ranges::set_difference(running.imports, on_disk->imports, std::back_inserter(lost));
-    std::ranges::set_difference(running.mappings, on_disk->mappings, std::back_inserter(lost));
+    const auto accountz =
+        TRY(running.input.poller->request(running.node.name,
+                                          cluster::MonitoringEndpoint::accountz,
+                                          base::Json::object({{"account", account}})));
+    const auto present = config::flows_of(accountz["account_detail"]);
+    std::ranges::set_difference(present.imports, on_disk->imports, std::back_inserter(lost));
+    std::ranges::set_difference(present.mappings, on_disk->mappings, std::back_inserter(lost));
     std::ranges::copy_if(on_disk->mappings, std::back_inserter(added), [&](const auto& mapping) {
-      return mapping.starts_with(account + " maps ") && !running.mappings.contains(mapping);
+      return mapping.starts_with(account + " maps ") && !present.mappings.contains(mapping);
     });
   }
-  std::vector<Change> changes;
-  const auto add = [&](const std::vector<std::string>& flows, const std::string& where) {
+  const auto add = [&](const std::string& verb, const std::vector<std::string>& flows) {
     if (flows.empty()) return;
-    changes.push_back(
-        {.key = "imports_and_mappings",
-         .what = where + base::first_few(flows, 5),
-         .harm = "streams and subscribers no longer receive these messages, without any error"});
+    changes.push_back({"imports_and_mappings",
+                       fmt::format("{} this: {}", verb, base::first_few(flows, 5)),
+                       "Streams and subscribers no longer get these messages, without any error."});
   };
-  add(lost, "running, but not on disk: ");
-  add(added, "on disk, but not running: ");
+  add("removes", lost);
+  add("adds", added);
+  return {};
+}
+
+base::Result<ConfigChanges> find_config_changes(const RunningNode& running) {
+  const auto accounts = TRY(running.input.poller->accounts(running.node.name));
+  const auto clients = TRY(running.input.poller->clients(running.node.name));
+  ConfigChanges changes;
+  add_changed_settings(changes, running, accounts);
+  add_hidden_streams(changes, running);
+  add_lost_clients(changes, running, clients);
+  TRY(add_changed_flows(changes, running, accounts));
   return changes;
 }
 
-base::Result<std::vector<Change>> changes_of(const plan::Node& node,
-                                             const cluster::Sample& sample,
-                                             const nats::ConfigValue& config,
-                                             const cluster::Poller* poller) {
-  auto settings = config::settings_of(sample);
-  if (const auto store = settings.find("jetstream.store_dir"); store != settings.end())
-    store->second = config::absolute_path(node, store->second).string();
-  std::vector<nats::ConnInfo> connected;
-  std::vector<Change> changes;
-  if (poller) {
-    const auto names = TRY(poller->accounts(node.name));
-    settings["accounts"] = config::accounts_text(names, settings["system_account"]);
-    connected = TRY(poller->clients(node.name));
-    changes = TRY(lost_flows(*poller, node.name, names, config));
-  }
-  for (auto& change : changed_settings(settings, config)) {
-    // See cluster/interest.h.
-    if (change.key == "accounts" &&
-        sample.varz->subscriptions.value_or(0) > cluster::kMaxSubscriptions)
-      change.harm =
-          "a server drops the subscriptions in an account that it does not have yet, and there are "
-          "too many to verify them; add subscribers and imports only after all servers have the "
-          "account";
-    changes.push_back(std::move(change));
-  }
-  for (auto& change : hidden_streams(sample, config))
-    changes.push_back(std::move(change));
-  for (auto& change : lost_clients(connected, config))
-    changes.push_back(std::move(change));
-  return changes;
+// The subject is the key, so that accepting it once covers all servers.
+findings::Finding finding_about(const ConfigChange& change, const std::vector<std::string>& nodes) {
+  const auto what = fmt::format("The config of {} {}.", base::first_few(nodes, 5), change.what);
+  if (change.harm.empty()) return kHarmlessConfigChange.at(change.key, what);
+  auto finding = kConfigChange.at(change.key, what, change.remedy);
+  finding.why = change.harm;
+  return finding;
 }
 
 }  // namespace
 
-std::string accept_setting(const plan::Plan& plan, const std::set<std::string>& keys) {
-  auto all = plan.policy.accept_config_changes;
-  all.insert(all.end(), keys.begin(), keys.end());
-  return "policy.accept_config_changes: " + base::yaml_list(all);
-}
-
-std::vector<Finding> check_config_changes(const plan::Plan& plan,
-                                          const cluster::Snapshot& now,
-                                          const config::ServerConfigs& configs,
-                                          const cluster::Poller* poller) {
-  std::map<Change, std::vector<std::string>> found;  // merges equal changes of several nodes
-  std::vector<const plan::Node*> nodes;
-  std::map<std::string, base::Result<std::vector<Change>>> changes;
-  for (const auto& node : plan.nodes) {
-    const auto* sample = now.find(node.name);
-    if (!configs.at(node.name) || !sample || !sample->varz) continue;  // a separate finding
-    if (node.config.empty() && node.args.empty()) continue;  // the plan does not specify its config
-    nodes.push_back(&node);
-    changes.emplace(node.name, std::vector<Change>());
-  }
-  platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
-    changes.at(node.name) = changes_of(node, *now.find(node.name), *configs.at(node.name), poller);
+findings::Findings check_config_changes(const Input& input) {
+  std::map<ConfigChange, std::set<std::string>> nodes_by_change;
+  std::mutex mutex;
+  auto found = check_running_nodes(input, [&](const RunningNode& running) -> findings::Findings {
+    const auto& node = running.node;
+    if (node.config.empty() && node.args.empty()) return {};  // the plan does not name its config
+    const auto changes = find_config_changes(running);
+    if (!changes) {
+      return {kConfigNotCompared.at(
+          node.name,
+          fmt::format("It does not list its accounts and clients: {}.", changes.error().what),
+          "Try again when its monitoring responds.")};
+    }
+    const std::lock_guard guard(mutex);
+    for (const auto& change : *changes)
+      nodes_by_change[change].insert(node.name);
+    return {};
   });
-  std::vector<Finding> findings;
-  for (const auto* node : nodes) {
-    const auto& of_node = changes.at(node->name);
-    if (!of_node) {
-      findings.push_back(
-          {node->name,
-           "cannot compare its clients with the config on disk: " + of_node.error().what,
-           "try again when its /connz and /accountz respond",
-           Severity::error});
-      continue;
-    }
-    for (const auto& change : *of_node)
-      found[change].push_back(node->name);
-  }
-  std::set<std::string> rejected;
-  for (const auto& [change, affected] : found) {
-    const bool accepted = plan.policy.accepts_config_change(change.key);
-    const auto if_harmful = accepted ? Severity::warning : Severity::error;
-    const auto severity = change.harm.empty() ? Severity::note : if_harmful;
-    auto hint = change.harm;
-    if (severity == Severity::error) {
-      rejected.insert(change.key);
-      hint += "; restore the previous value, or accept the change: " +
-              accept_setting(plan, {change.key});
-    }
-    findings.push_back({base::join(affected, ", "),
-                        fmt::format("the next start changes {}: {}", change.key, change.what),
-                        std::move(hint),
-                        severity});
-  }
-  if (rejected.size() > 1) {
-    findings.push_back(
-        {"",
-         "the plan accepts all of these changes with " + accept_setting(plan, rejected),
-         {},
-         Severity::note});
-  }
-  return findings;
+  for (const auto& [change, nodes] : nodes_by_change)
+    found.push_back(finding_about(change, {nodes.begin(), nodes.end()}));
+  return found;
 }
 
 }  // namespace checks

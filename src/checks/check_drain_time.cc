@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/units.h"
 #include "checks/host_checks.h"
-#include "plan/lame_duck_settings.h"
 
 #include <fmt/core.h>
 
@@ -27,7 +26,7 @@ findings::Findings check_drain_time(const Input& input) {
   for (const auto* node : input.nodes) {
     const auto& config = input.configs.at(node->name);
     if (!config) continue;
-    const auto own = plan::lame_duck_settings(*config);
+    const auto own = config->lame_duck();
     if (own.duration <= planned.duration && own.grace <= planned.grace) continue;
     found.push_back(kSlowDrain.at(
         node->name,

@@ -24,11 +24,11 @@ const findings::Kind kClientPortChanges(
 findings::Findings check_addresses_of(const plan::Node& node,
                                       const cluster::Sample& sample,
                                       const platform::Facts& facts,
-                                      const nats::ConfigValue& config) {
+                                      const config::ServerConfig& config) {
   findings::Findings found;
   const auto& listens = facts.running->listens;
-  const auto port = config::client_address(config).port;
-  if (config.find("client_advertise") && port > 0 && !base::contains(listens, port)) {
+  const auto port = config.address(config::Listener::clients).port;
+  if (config.advertised(config::Listener::clients) && port > 0 && !base::contains(listens, port)) {
     found.push_back(kClientPortChanges.at(
         node.name,
         fmt::format("The config changes the client port from {} to {}.", node.client.port, port),

@@ -3,7 +3,7 @@
 #include "base/yaml_writer.h"
 #include "checks/preflight.h"
 #include "cluster/raft_groups.h"
-#include "config/server_settings.h"
+#include "config/server_config.h"
 
 #include <algorithm>
 
@@ -41,9 +41,9 @@ std::vector<std::string> unreplicated_streams(const plan::Plan& plan,
 std::vector<Finding> check_store(const plan::Plan& plan,
                                  const plan::Node& node,
                                  const platform::Facts& facts,
-                                 const nats::ConfigValue& config,
+                                 const config::ServerConfig& config,
                                  const cluster::Snapshot& now) {
-  const auto jetstream = config::jetstream_options(config);
+  const auto jetstream = config.jetstream();
   if (!jetstream.enabled || !facts.persistent_directories) return {};
   const auto& store = jetstream.store_dir;
   const auto& persistent_directories = *facts.persistent_directories;

@@ -4,8 +4,10 @@
 #include "base/contains.h"
 #include "checks/check_previous_run.h"
 #include "checks/check_streams.h"
+#include "checks/config_checks.h"
 #include "checks/host_checks.h"
 #include "checks/preflight.h"
+#include "checks/running_node.h"
 #include "platform/for_each_node_parallel.h"
 #include "release/complete_releases.h"
 
@@ -41,16 +43,21 @@ const std::vector<Check>& check_table() {
       {[](const Input& in) { return legacy(check_streams(in.plan, in.steps, in.now, in.poller).findings); }, snapshot, {before_run}},
       {[](const Input& in) { return legacy(check_jetstream(check_streams(in.plan, in.steps, in.now, in.poller).plan, in.now, in.release_change)); }, snapshot, {before_run}},
       {[](const Input& in) { return legacy(check_leaders(in.plan, *in.poller)); }, live_cluster, {before_run}},
+      {[](const Input& in) { return check_running_nodes(in, [](const RunningNode& n) { return legacy(check_store(n.input.plan, n.node, n.host, n.config, n.input.now)); }); }, live_cluster, {before_run}},
 
       // Compatibility of the releases
       {[](const Input& in) { return legacy(check_release_change(in.release_change, in.plan, in.now)); }, snapshot, {before_run}},
       {[](const Input& in) { return legacy(check_versions(in.plan, in.now, in.executors, in.configs)); }, snapshot, {before_run}},
 
       // Configs
-      {[](const Input& in) { return legacy(check_users(in.plan, in.configs)); }, snapshot, {before_run}},
-      {[](const Input& in) { return legacy(check_configs(in.plan, in.configs)); }, snapshot, {before_run}},
-      {[](const Input& in) { return legacy(check_config_changes(in.plan, in.now, in.configs, in.poller)); }, live_cluster, {before_run}},
-      {[](const Input& in) { return legacy(check_next_config(in.plan, in.nodes.front()->name, in.executors, in.steps, *in.poller)); }, live_cluster, {before_node}},
+      {check_configs, snapshot, {before_run, before_node}},
+      {check_users, snapshot, {before_run}},
+      {check_release_accepts_configs, live_cluster, {before_run, before_node}},
+      {check_edited_configs, live_cluster, {before_run, before_node}},
+      {check_config_changes, live_cluster, {before_run, before_node}},
+      {check_certificates, live_cluster, {before_run, before_node}},
+      {check_directories, live_cluster, {before_run}},
+      {check_resources, live_cluster, {before_run}},
 
       // Hosts
       {check_host_access, live_cluster, {before_run, before_node}},
@@ -61,8 +68,6 @@ const std::vector<Check>& check_table() {
       {check_new_addresses, live_cluster, {before_run}},
       {check_binary, live_cluster, {before_run}},
       {check_temp_node, live_cluster, {before_run}},
-      {[](const Input& in) { return legacy(check_hosts(in.plan, in.now, in.executors, in.configs, in.reloads_config() ? in.poller : nullptr)); }, live_cluster, {before_run}},
-      {[](const Input& in) { return legacy(check_release(in.plan, in.executors)); }, live_cluster, {before_run}},
 
       // Earlier runs
       {check_previous_run, live_cluster, {before_run}},

@@ -6,6 +6,8 @@
 #include "platform/platform.h"
 #include "release/binary_version.h"
 
+#include <algorithm>
+
 #include <fmt/core.h>
 
 namespace checks {
@@ -27,7 +29,7 @@ findings::Findings check_temp_host(const plan::Node& node, platform::Executor& e
   // natsctl has started it already, so it uses the ports itself.
   if (facts->running && !facts->running->release.empty()) return {};
   if (platform::traits_of(node.executor).has_own_network) {
-    const auto audit = executor.audit();
+    const auto audit = executor.audit({});
     return audit ? *audit : findings::Findings{host_unreachable(node.name, audit.error())};
   }
   findings::Findings found;
@@ -47,11 +49,11 @@ findings::Findings check_temp_node(const Input& input) {
   if (!temp || temp->use == plan::TempNode::Use::never) return {};
   const auto& node = temp->node;
   auto found = check_temp_host(node, *input.executors.at(node.name));
-  const auto model = input.configs.find(temp->copy_from);
-  const bool is_model_unreadable =
-      model != input.configs.end() && !model->second;  // another finding
+  // Configs that cannot be read are another finding.
+  const bool has_configs =
+      std::ranges::all_of(input.configs, [](const auto& named) { return bool(named.second); });
   const auto config = config::write_temp_config(input.plan, input.configs);
-  if (!config && !is_model_unreadable)
+  if (!config && has_configs)
     found.push_back(kTempNodeConfig.at(
         node.name, fmt::format("Its config cannot be created: {}.", config.error().what)));
   if (const auto release = release::release_of_temp(input.plan); !release) {

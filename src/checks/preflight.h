@@ -3,7 +3,7 @@
 
 #include "cluster/poller.h"
 #include "cluster/sample.h"
-#include "config/server_config.h"
+#include "config/read_config.h"
 #include "plan/plan.h"
 #include "platform/executor.h"
 #include "playbook/playbook.h"
@@ -43,8 +43,6 @@ bool any_error(const std::vector<Finding>& findings);
 
 using platform::Executors;
 
-bool reloads_config(const playbook::Steps& steps);
-
 // Checks that the plan's release is the change that the playbook requires.
 std::vector<Finding> check_release_change(playbook::ReleaseChange release,
                                           const plan::Plan& plan,
@@ -71,23 +69,6 @@ std::vector<Finding> check_jetstream(
     const cluster::Snapshot& now,
     playbook::ReleaseChange release = playbook::ReleaseChange::any);
 
-// Checks that all members have the same users, since clients may reconnect to any of them.
-std::vector<Finding> check_users(const plan::Plan& plan, const config::ServerConfigs& configs);
-
-// Reports the effects of config changes that the next start activates, where the config on disk
-// differs from the one that the server has loaded. Loss of data, quorum or clients is an error
-// unless the plan accepts the config key.
-std::vector<Finding> check_config_changes(const plan::Plan& plan,
-                                          const cluster::Snapshot& now,
-                                          const config::ServerConfigs& configs,
-                                          const cluster::Poller* poller = nullptr);
-
-// Returns the plan's setting that accepts these config changes in addition to the accepted ones.
-std::string accept_setting(const plan::Plan& plan, const std::set<std::string>& keys);
-
-// Checks for config errors that a server rejects at its start, but not with -t.
-std::vector<Finding> check_configs(const plan::Plan& plan, const config::ServerConfigs& configs);
-
 // Checks each login of the plan (`auth`, `probe.auth`, `system_auth`) on every server that answers.
 std::vector<Finding> check_logins(const plan::Plan& plan, const cluster::Snapshot& now);
 
@@ -109,44 +90,12 @@ std::vector<Finding> check_interest(const plan::Plan& plan,
 // requests to every member.
 std::vector<Finding> check_clients(const plan::Plan& plan, const cluster::Poller& poller);
 
-// Checks the hosts: the process behind each port, disk space, service configuration. Checks several
-// hosts in parallel. `poller`: see check_modified_files().
-std::vector<Finding> check_hosts(const plan::Plan& plan,
-                                 const cluster::Snapshot& now,
-                                 Executors& executors,
-                                 const config::ServerConfigs& configs,
-                                 const cluster::Poller* poller = nullptr);
-
 // Checks that the node's JetStream data is stored outside its container or Pod. Pure.
 std::vector<Finding> check_store(const plan::Plan& plan,
                                  const plan::Node& node,
                                  const platform::Facts& facts,
-                                 const nats::ConfigValue& config,
+                                 const config::ServerConfig& config,
                                  const cluster::Snapshot& now);
-
-// Checks the version that the release's binary reports, and that it accepts every node's config.
-std::vector<Finding> check_release(const plan::Plan& plan, Executors& executors);
-
-// Checks what the next start of one node activates, directly before the node is changed: its config
-// file may have been edited since the preflight, for example while the run was paused.
-std::vector<Finding> check_next_config(const plan::Plan& plan,
-                                       const std::string& node,
-                                       Executors& executors,
-                                       const playbook::Steps& steps,
-                                       const cluster::Poller& poller);
-
-// Returns why the release rejects the node's config; empty if it accepts it, or if that cannot be
-// determined yet.
-std::string find_config_error(const plan::Plan& plan,
-                              const plan::Node& node,
-                              platform::Executor* executor);
-
-// Returns why the binary, run on the node's host, rejects the node's config; empty if it accepts
-// it.
-std::string config_error(platform::Executor* executor,
-                         const plan::Node& node,
-                         const plan::fs::path& binary,
-                         const std::string& version);
 
 // Applies the compatibility rules (src/rules) to the running releases and the plan's, for the
 // upgrade and for its rollback. Uses monitoring data and the config test (-t) of each running

@@ -2,7 +2,7 @@
 #include "checks/version_facts.h"
 
 #include "cluster/snapshot_summary.h"
-#include "config/server_config.h"
+#include "config/read_config.h"
 #include "nats/version.h"
 #include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
@@ -121,7 +121,7 @@ rules::ServerFacts server_of(const plan::Node& node,
   rules::ServerFacts server{.name = node.name,
                             .has_unit = platform::traits_of(node.executor).has_unit};
   if (const auto at = configs.find(node.name); at != configs.end() && at->second)
-    server.config = *at->second;
+    server.config = at->second->tree();
   if (!sample || !sample->varz) return server;
   const auto& varz = *sample->varz;
   server.cluster = varz.cluster.name;
@@ -191,7 +191,8 @@ void test_running_binaries(rules::Facts& facts,
   std::map<std::string, std::pair<rules::ServerFacts*, std::vector<Finding>>> tests;
   for (auto& server : facts.servers) {
     const auto* node = plan.find(server.name);
-    if (!node || !executors.contains(server.name) || !is_another_release(server, facts.target))
+    if (!node || !server.config || !executors.contains(server.name) ||
+        !is_another_release(server, facts.target))
       continue;
     nodes.push_back(node);
     tests[server.name].first = &server;

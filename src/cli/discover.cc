@@ -2,7 +2,6 @@
 
 // The discover command: writes a plan from a running cluster.
 #include "base/text.h"
-#include "checks/loaded_config.h"
 #include "cli/command.h"
 #include "discover/discover_cluster.h"
 #include "plan/plan_writer.h"
@@ -58,12 +57,10 @@ int discover_cluster(const Globals& globals, const DiscoverOptions& options) {
   auto& result = *discovered;
   for (const auto& note : result.notes)
     print_error(note);
-  Session session(globals, result.plan);
-  if (!options.snapshot.empty()) return write_snapshot(session, options.snapshot);
-  result.plan.loaded_config =
-      checks::record_loaded_config(session.plan, *session.poller, session.executors);
-  result.comments["loaded_config"] =
-      "Optional: what the servers do not show. `check` compares edited configs with it.";
+  if (!options.snapshot.empty()) {
+    Session session(globals, result.plan);
+    return write_snapshot(session, options.snapshot);
+  }
   const auto text = plan::write_plan(result.plan, result.comments);
   if (options.out.empty()) {
     print(text);

@@ -1,1 +1,1 @@
-module(config DEPENDS base nats plan platform cluster gates)
+module(config DEPENDS base nats plan net platform cluster)

@@ -3,88 +3,92 @@
 
 #include "base/contains.h"
 #include "base/text.h"
+#include "config/key_paths.h"
 #include "nats/url.h"
 
 #include <algorithm>
 #include <array>
+#include <string_view>
 
 namespace config {
 
-namespace {
-
 using nats::ConfigValue;
 
-// A flag and the config key that it sets: "cluster.name" is the key `name` of the block `cluster`.
+namespace {
+
+enum class FlagType { text, number, boolean, block, routes, cluster };
+
+// A flag and the config key that it sets.
 struct Flag {
-  std::string_view name;
+  std::string_view names;  // separated by spaces
   std::string_view key;
-  enum class Kind { text, number, flag, routes, cluster } kind = Kind::text;
-  std::string_view alias = {};    // an alternative name of the key in the same block
+  FlagType type = FlagType::text;
   std::string_view address = {};  // a key for host and port together, which takes precedence
 };
 
-using FlagKind = Flag::Kind;
 constexpr auto kFlags = std::to_array<Flag>({
-    {"a", "host", FlagKind::text, "net", "listen"},
-    {"addr", "host", FlagKind::text, "net", "listen"},
-    {"net", "host", FlagKind::text, "net", "listen"},
-    {"p", "port", FlagKind::number, "", "listen"},
-    {"port", "port", FlagKind::number, "", "listen"},
-    {"n", "server_name"},
-    {"name", "server_name"},
-    {"server_name", "server_name"},
+    {"a addr net", "host", FlagType::text, "listen"},
+    {"p port", "port", FlagType::number, "listen"},
+    {"n name server_name", "server_name"},
     {"client_advertise", "client_advertise"},
-    {"m", "http_port", FlagKind::number, "monitor_port", "http"},
-    {"http_port", "http_port", FlagKind::number, "monitor_port", "http"},
-    {"ms", "https_port", FlagKind::number, "", "https"},
-    {"https_port", "https_port", FlagKind::number, "", "https"},
-    {"user", "authorization.user", FlagKind::text, "username"},
-    {"pass", "authorization.password", FlagKind::text, "pass"},
+    {"m http_port", "http_port", FlagType::number, "http"},
+    {"ms https_port", "https_port", FlagType::number, "https"},
+    {"user", "authorization.user"},
+    {"pass", "authorization.password"},
     {"auth", "authorization.token"},
-    {"cluster", "cluster", FlagKind::cluster},
-    {"cluster_listen", "cluster", FlagKind::cluster},
+    {"cluster cluster_listen", "cluster", FlagType::cluster},
     {"cluster_name", "cluster.name"},
-    {"cluster_advertise", "cluster.advertise", FlagKind::text, "cluster_advertise"},
-    {"connect_retries", "cluster.connect_retries", FlagKind::number},
-    {"no_advertise", "cluster.no_advertise", FlagKind::flag},
-    {"routes", "cluster.routes", FlagKind::routes},
-    {"tls", "tls", FlagKind::flag},
-    {"tlsverify", "tls.verify", FlagKind::flag},
+    {"cluster_advertise", "cluster.advertise"},
+    {"connect_retries", "cluster.connect_retries", FlagType::number},
+    {"no_advertise", "cluster.no_advertise", FlagType::boolean},
+    {"routes", "cluster.routes", FlagType::routes},
+    {"tls", "tls", FlagType::block},
+    {"tlsverify", "tls.verify", FlagType::boolean},
     {"tlscert", "tls.cert_file"},
     {"tlskey", "tls.key_file"},
     {"tlscacert", "tls.ca_file"},
-    {"js", "jetstream", FlagKind::flag},
-    {"jetstream", "jetstream", FlagKind::flag},
-    {"sd", "store_dir", FlagKind::text, "storedir"},
-    {"store_dir", "store_dir", FlagKind::text, "storedir"},
+    {"js jetstream", "jetstream", FlagType::block},
+    {"sd store_dir", "store_dir"},
 });
 
-// Flags of nats-server without a value.
-constexpr auto kFlagsWithoutValue = std::to_array<std::string_view>({"D",
-                                                                     "V",
-                                                                     "DV",
-                                                                     "VV",
-                                                                     "DVV",
-                                                                     "T",
-                                                                     "t",
-                                                                     "debug",
-                                                                     "trace",
-                                                                     "logtime",
-                                                                     "logtime_utc",
-                                                                     "s",
-                                                                     "syslog"});
+// The other flags that take no value.
+constexpr std::string_view kLogFlags = "D V DV VV DVV T t debug trace logtime logtime_utc s syslog";
 
-void replace(ConfigValue& map, std::string_view key, std::string_view alias, ConfigValue value) {
-  map.remove(key);
-  map.remove(alias);
-  map.set(key, std::move(value));
+const Flag* find_flag(const std::string& name) {
+  const auto* found = std::ranges::find_if(
+      kFlags, [&](const Flag& flag) { return base::contains(base::split(flag.names, ' '), name); });
+  return found == kFlags.end() ? nullptr : found;
 }
 
-// Replaces the host or port of an address like "127.0.0.1:4222" by the flag's. Returns false if the
-// config has no such key.
-bool change_address(ConfigValue& config, const Flag& flag, const ConfigValue& value) {
-  auto* address = flag.address.empty() ? nullptr : config.find(flag.address);
-  if (!address) return false;
+bool takes_value(const std::string& name) {
+  if (const auto* flag = find_flag(name))
+    return flag->type != FlagType::boolean && flag->type != FlagType::block;
+  return !base::contains(base::split(kLogFlags, ' '), name);
+}
+
+struct Argument {
+  std::string name;
+  std::string value;
+};
+
+std::vector<Argument> parse_arguments(const std::vector<std::string>& args) {
+  std::vector<Argument> result;
+  for (std::size_t i = 0; i < args.size(); ++i) {
+    if (!args[i].starts_with("-")) continue;
+    const auto name = args[i].substr(args[i].starts_with("--") ? 2 : 1);
+    if (const auto equals = name.find('='); equals != std::string::npos) {
+      result.push_back({name.substr(0, equals), name.substr(equals + 1)});
+    } else {
+      result.push_back({name, takes_value(name) && i + 1 < args.size() ? args[++i] : ""});
+    }
+  }
+  return result;
+}
+
+// If the config has an address like "127.0.0.1:4222", the flag replaces its host or its port.
+void apply_value(ConfigValue& tree, const Flag& flag, ConfigValue value) {
+  auto* address = flag.address.empty() ? nullptr : tree.find(flag.address);
+  if (!address) return put(tree, flag.key, std::move(value));
   nats::HostPort changed;
   if (address->is(ConfigValue::Kind::integer)) {
     changed.port = static_cast<int>(address->as_integer());
@@ -97,114 +101,56 @@ bool change_address(ConfigValue& config, const Flag& flag, const ConfigValue& va
     changed.host = value.as_text();
   }
   *address = ConfigValue::text(changed.text());
-  return true;
 }
 
-void set_value(ConfigValue& config, const Flag& flag, ConfigValue value) {
-  if (change_address(config, flag, value)) return;
-  const auto dot = flag.key.find('.');
-  if (dot == std::string_view::npos) {
-    replace(config, flag.key, flag.alias, std::move(value));
-  } else {
-    auto& inner = find_or_add_block(config, flag.key.substr(0, dot));
-    replace(inner, flag.key.substr(dot + 1), flag.alias, std::move(value));
-  }
-}
-
-// An address without a login removes the login of the config; an empty address disables clustering.
-void set_cluster(ConfigValue& config, const std::string& text) {
+// An address without a login removes the login of the config. An empty address disables clustering.
+void apply_cluster(ConfigValue& tree, const std::string& text) {
   const auto url = nats::Url::parse(text);
-  if (text.empty() || !url) {
-    config.remove("cluster");
-    return;
-  }
-  auto& cluster = find_or_add_block(config, "cluster");
-  for (const auto* key : {"host", "net", "port"})
-    cluster.remove(key);
-  replace(cluster, "listen", "", ConfigValue::text(url->address().text()));
-  if (!url->has_user && !cluster.find("authorization")) return;
-  auto& login = find_or_add_block(cluster, "authorization");
-  for (const auto* key : {"user", "username", "password", "pass"})
-    login.remove(key);
+  if (text.empty() || !url) return erase_keys(tree, {"cluster"});
+  auto& cluster = block_at(tree, "cluster");
+  erase_keys(cluster, {"host", "port", "authorization.user", "authorization.password"});
+  put(cluster, "listen", url->address().text());
   if (!url->has_user) return;
-  login.set("user", ConfigValue::text(url->user));
-  login.set("password", ConfigValue::text(url->password));
+  put(cluster, "authorization.user", url->user);
+  put(cluster, "authorization.password", url->password);
 }
 
-void apply_flag(ConfigValue& config, const Flag& flag, const std::string& value) {
-  switch (flag.kind) {
-    case FlagKind::text:
-      return set_value(config, flag, ConfigValue::text(value));
-    case FlagKind::number:
+void apply_flag(ConfigValue& tree, const Flag& flag, const std::string& value) {
+  const bool is_on = value.empty() || value == "1" || value == "t" || base::lower(value) == "true";
+  switch (flag.type) {
+    case FlagType::text:
+      return apply_value(tree, flag, ConfigValue::text(value));
+    case FlagType::number:
       if (const auto number = base::parse_int(value))
-        set_value(config, flag, ConfigValue::integer(*number));
+        apply_value(tree, flag, ConfigValue::integer(*number));
       return;
-    case FlagKind::flag: {
-      const bool is_enabled =
-          value.empty() || value == "1" || value == "t" || base::lower(value) == "true";
-      if (flag.key == "tls" || flag.key == "jetstream") {
-        if (is_enabled) find_or_add_block(config, flag.key);
-        if (!is_enabled) config.remove(flag.key);
-        return;
-      }
-      return set_value(config, flag, ConfigValue::boolean(is_enabled));
-    }
-    case FlagKind::routes: {
-      std::vector<ConfigValue> routes;
+    case FlagType::boolean:
+      return put(tree, flag.key, ConfigValue::boolean(is_on));
+    case FlagType::block:
+      if (!is_on) return erase_keys(tree, {flag.key});
+      block_at(tree, flag.key);
+      return;
+    case FlagType::routes: {
+      auto routes = ConfigValue::list();
       for (const auto& route : base::split(value, ','))
-        routes.push_back(ConfigValue::text(route));
-      return set_value(config, flag, ConfigValue::list(std::move(routes)));
+        routes.items().push_back(ConfigValue::text(route));
+      return put(tree, flag.key, std::move(routes));
     }
-    case FlagKind::cluster:
-      return set_cluster(config, value);
+    case FlagType::cluster:
+      return apply_cluster(tree, value);
   }
-}
-
-struct Argument {
-  std::string name;
-  std::string value;
-};
-
-std::vector<Argument> parse_arguments(const std::vector<std::string>& args) {
-  std::vector<Argument> result;
-  for (std::size_t i = 0; i < args.size(); ++i) {
-    if (!args[i].starts_with("-")) continue;
-    auto name = args[i].substr(args[i].starts_with("--") ? 2 : 1);
-    if (const auto equals = name.find('='); equals != std::string::npos) {
-      result.push_back({name.substr(0, equals), name.substr(equals + 1)});
-      continue;
-    }
-    const auto* flag =
-        std::find_if(kFlags.begin(), kFlags.end(), [&](const Flag& f) { return f.name == name; });
-    const bool has_no_value = base::contains(kFlagsWithoutValue, name) ||
-                              (flag != kFlags.end() && flag->kind == FlagKind::flag);
-    std::string value;
-    if (!has_no_value && i + 1 < args.size()) value = args[++i];
-    result.push_back({std::move(name), std::move(value)});
-  }
-  return result;
 }
 
 // nats-server adds a user or token of the command line to those of the config, and then uses only
 // the users, or, if there are none, only the token. A single config with both is rejected.
-void remove_unused_logins(ConfigValue& config) {
-  auto* login = config.find("authorization");
-  if (!login || !login->is(ConfigValue::Kind::map)) return;
-  const bool has_users = login->find("users") != nullptr;
-  if (has_users) login->remove("token");
-  if (!has_users && !login->find("token")) return;
-  for (const auto* key : {"user", "username", "password", "pass"})
-    login->remove(key);
+void remove_unused_logins(ConfigValue& tree) {
+  const bool has_users = has_key(tree, "authorization.users");
+  if (has_users) erase_keys(tree, {"authorization.token"});
+  if (has_users || has_key(tree, "authorization.token"))
+    erase_keys(tree, {"authorization.user", "authorization.password"});
 }
 
 }  // namespace
-
-ConfigValue& find_or_add_block(ConfigValue& config, std::string_view key) {
-  auto* found = config.find(key);
-  if (found && found->is(ConfigValue::Kind::map)) return *found;
-  config.remove(key);
-  return config.set(key, ConfigValue::map()).value;
-}
 
 std::string find_config_argument(const std::vector<std::string>& args) {
   std::string file;
@@ -214,18 +160,15 @@ std::string find_config_argument(const std::vector<std::string>& args) {
   return file;
 }
 
-void apply_arguments(ConfigValue& config, const std::vector<std::string>& args) {
+void apply_arguments(ConfigValue& tree, const std::vector<std::string>& args) {
   const auto arguments = parse_arguments(args);
-  const bool has_tls = std::any_of(arguments.begin(), arguments.end(), [](const auto& argument) {
-    return argument.name.starts_with("tls");
-  });
-  if (has_tls) config.remove("tls");  // the arguments override the whole block
+  const bool has_tls = std::ranges::any_of(
+      arguments, [](const Argument& argument) { return argument.name.starts_with("tls"); });
+  if (has_tls) tree.remove("tls");  // the arguments override the whole block
   for (const auto& [name, value] : arguments) {
-    for (const auto& flag : kFlags) {
-      if (flag.name == name) apply_flag(config, flag, value);
-    }
+    if (const auto* flag = find_flag(name)) apply_flag(tree, *flag, value);
   }
-  if (!arguments.empty()) remove_unused_logins(config);
+  if (!arguments.empty()) remove_unused_logins(tree);
 }
 
 }  // namespace config

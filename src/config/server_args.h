@@ -4,7 +4,6 @@
 #include "nats/config_value.h"
 
 #include <string>
-#include <string_view>
 #include <vector>
 
 // nats-server's command line arguments, where they have an equivalent in the config.
@@ -13,16 +12,13 @@ namespace config {
 // Returns the file after the last -c or --config; empty if there is none.
 std::string find_config_argument(const std::vector<std::string>& args);
 
-// Applies the arguments to the config, which they override; the last occurrence of a repeated flag
-// wins. Accepts "-p 4222" and "-p=4222". Skips flags without a config key (-D, -l ...).
+// Applies the arguments to a tree without aliases, which they override. The last occurrence of a
+// repeated flag wins. Accepts "-p 4222" and "-p=4222". Skips flags without a config key (-D, -l).
 //
 //   -p 4222 --user a --pass s --cluster nats://127.0.0.1:6222
 //   port: 4222, authorization { user: a, password: s }, cluster { listen: "127.0.0.1:6222" }
 //
 // Source: nats-server server/opts.go, ConfigureOptions; logins tested with 2.9.10, 2.10.27, 2.15.1.
-void apply_arguments(nats::ConfigValue& config, const std::vector<std::string>& args);
-
-// Returns the map stored under `key`; replaces a value of another type by an empty map.
-nats::ConfigValue& find_or_add_block(nats::ConfigValue& config, std::string_view key);
+void apply_arguments(nats::ConfigValue& tree, const std::vector<std::string>& args);
 
 }  // namespace config

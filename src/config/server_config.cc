@@ -1,204 +1,299 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/server_config.h"
 
-#include "base/contains.h"
 #include "base/text.h"
+#include "config/key_aliases.h"
+#include "config/key_paths.h"
 #include "config/server_args.h"
-#include "nats/config_parser.h"
-#include "plan/secret_arguments.h"
-#include "platform/for_each_node_parallel.h"
-#include "platform/platform.h"
+#include "nats/config_writer.h"
+#include "nats/protocol.h"
 
-#include <array>
-#include <mutex>
+#include <algorithm>
+#include <filesystem>
+#include <string_view>
 
 namespace config {
 
+using nats::ConfigValue;
+using nats::HostPort;
+
 namespace {
 
-using nats::ConfigValue;
+constexpr int kDefaultClientPort = 4222;
 
-// The working directory and environment of the node's server. Fetched once, on first use.
-class ServerProcessContext {
- public:
-  explicit ServerProcessContext(const plan::Node& node) : node_(node) {}
+// Parses 1000 or "10M", whose units are powers of 1024. Source: getStorageSize.
+std::optional<std::uint64_t> size_at(const ConfigValue& block, std::string_view key) {
+  auto text = text_at(block, key);
+  if (text.empty()) return std::nullopt;
+  const auto unit = std::string_view("KMGT").find(text.back());
+  if (unit != std::string_view::npos) text.pop_back();
+  const auto number = base::parse_int(text);
+  if (!number || *number < 0) return std::nullopt;
+  const auto shift = unit == std::string_view::npos ? 0U : 10U * (static_cast<unsigned>(unit) + 1);
+  return static_cast<std::uint64_t>(*number) << shift;
+}
 
-  std::optional<std::string> variable(const std::string& name) {
-    const auto& context = fetch();
-    if (!context) return std::nullopt;
-    const auto at = context->environment.find(name);
-    return at == context->environment.end() ? std::optional<std::string>() : at->second;
-  }
-
-  // Resolves relative paths against the server's working directory, or, if that is unknown, against
-  // the directory of its config.
-  plan::fs::path absolute(const plan::fs::path& path) {
-    if (path.is_absolute()) return path;
-    const auto& context = fetch();
-    const bool is_known = context && !context->directory.empty();
-    const auto directory = is_known ? context->directory : node_.config.parent_path();
-    return (directory / path).lexically_normal();
-  }
-
-  // Returns the node's arguments with their secrets.
-  base::Result<std::vector<std::string>> arguments() {
-    if (!plan::has_secret_marks(node_.args)) return node_.args;
-    const auto& context = fetch();
-    if (!context) return context.error();
-    return plan::with_secrets(node_.args, context->arguments);
-  }
-
-  // Returns why the server's environment is unavailable, which may explain an undefined variable;
-  // empty if it is available or was not needed.
-  std::string fetch_error() const { return context_ && !*context_ ? context_->error().what : ""; }
-
- private:
-  const base::Result<platform::ServerContext>& fetch() {
-    if (!context_) context_ = platform::make_executor(node_)->context();
-    return *context_;
-  }
-
-  const plan::Node& node_;
-  std::optional<base::Result<platform::ServerContext>> context_;
+// The keys that make up an address. If they contradict each other, the last one applies.
+struct AddressKeys {
+  std::string_view address = "listen";
+  std::string_view port = "port";
+  std::string_view host = "host";
 };
 
-constexpr auto kPathKeys = std::to_array<std::string_view>(
-    {"cert_file", "key_file", "ca_file", "store_dir", "storedir", "dir"});
-
-// Blocks whose keys are chosen by users and which contain no paths.
-constexpr auto kBlocksWithoutPaths =
-    std::to_array<std::string_view>({"accounts", "mappings", "maps", "resolver_preload"});
-
-void make_absolute(ConfigValue& value, ServerProcessContext& process) {
-  for (auto& item : value.items())
-    make_absolute(item, process);
-  for (auto& field : value.fields()) {
+HostPort address_in(const ConfigValue& block, HostPort address, const AddressKeys& keys = {}) {
+  for (const auto& field : block.fields()) {
     const auto key = base::lower(field.key);
-    if (base::contains(kBlocksWithoutPaths, key)) continue;
-    if (base::contains(kPathKeys, key) && field.value.is(ConfigValue::Kind::text)) {
-      field.value = ConfigValue::text(process.absolute(field.value.as_text()).string());
-    } else {
-      make_absolute(field.value, process);
+    const auto text = text_at(field.value, "");
+    if (key == keys.host) address.host = text;
+    if (key != keys.address && key != keys.port) continue;
+    if (const auto port = base::parse_int(text)) {
+      address.port = static_cast<int>(*port);
+    } else if (const auto parsed = HostPort::parse(text)) {
+      address = {parsed->host.empty() ? address.host : parsed->host, parsed->port};
     }
   }
+  return address;
 }
 
-constexpr auto kOperatorKeys = std::to_array<std::string_view>(
-    {"operator", "operators", "roots", "root", "root_operators", "root_operator"});
-
-constexpr std::string_view kJwtStart = "eyJ";  // the start of every JWT, in base64
-
-// Extracts the JWT from the lines that nsc writes around it.
-std::string extract_jwt(const std::string& text) {
-  const auto begin = text.find(kJwtStart);
-  return begin == std::string::npos
-             ? ""
-             : text.substr(begin, text.find_first_of(" \r\n", begin) - begin);
+void collect_certificates(const ConfigValue& value, std::vector<std::string>& files) {
+  if (const auto file = text_at(value, "cert_file"); !file.empty()) files.push_back(file);
+  for (const auto& item : value.items())
+    collect_certificates(item, files);
+  for (const auto& field : value.fields())
+    collect_certificates(field.value, files);
 }
 
-// Replaces an operator given as a JWT file by its JWT, since other servers may store the file
-// elsewhere.
-void load_operators(ConfigValue& value, ServerProcessContext& process, const nats::ReadText& read) {
-  for (auto& item : value.items())
-    load_operators(item, process, read);
-  if (!value.is(ConfigValue::Kind::text) || value.as_text().starts_with(kJwtStart)) return;
-  const auto text = read(process.absolute(value.as_text()));
-  if (const auto jwt = text ? extract_jwt(*text) : ""; !jwt.empty()) value = ConfigValue::text(jwt);
+std::optional<TlsOptions> tls_in(const ConfigValue& block) {
+  const auto& tls = value_at(block, "tls");
+  if (!tls.is(ConfigValue::Kind::map)) return std::nullopt;
+  TlsOptions options{.ca_file = text_at(tls, "ca_file"), .insecure = has_key(tls, "insecure")};
+  collect_certificates(tls, options.certificates);
+  for (const auto* key : {"verify", "verify_and_map", "verify_cert_and_check_known_urls"})
+    options.verifies = options.verifies || value_at(tls, key).as_boolean();
+  // A text is a fallback, such as "auto", with which the server accepts both orders.
+  const auto& first = value_at(tls, "handshake_first");
+  options.handshake_first = first.as_boolean() || !first.as_text().empty();
+  return options;
 }
 
-base::Error describe_config_error(const base::Error& error, const ServerProcessContext& process) {
-  auto what = redact_variables(error.what);
-  if (!process.fetch_error().empty()) {
-    what += "; the server's environment is unavailable: " + process.fetch_error();
-  } else if (what.find("variable reference") != std::string::npos &&
-             what.ends_with("can not be found")) {
-    what += "; set it in the server's environment";
+// For the server or an account: `jetstream: enabled`, `jetstream: true`, or a block.
+bool enables_jetstream(const ConfigValue& block) {
+  const auto& jetstream = value_at(block, "jetstream");
+  const auto* flag = jetstream.is(ConfigValue::Kind::map) ? jetstream.find("enabled") : &jetstream;
+  return !flag || flag->as_boolean() || base::lower(flag->as_text()).starts_with("enable");
+}
+
+// Leaves out variables, which may also be defined in the accounts block.
+std::vector<const nats::ConfigField*> account_fields(const ConfigValue& tree) {
+  std::vector<const nats::ConfigField*> accounts;
+  for (const auto& field : value_at(tree, "accounts").fields()) {
+    if (!field.used_as_variable) accounts.push_back(&field);
   }
-  return {error.code, what};
+  return accounts;
+}
+
+void add_login(Logins& logins, const ConfigValue& user, const std::string& account) {
+  const auto name = text_at(user, "user", text_at(user, "nkey"));
+  if (!name.empty()) logins.accounts[name] = account;
 }
 
 }  // namespace
 
-plan::fs::path absolute_path(const plan::Node& node, const plan::fs::path& path) {
-  return ServerProcessContext(node).absolute(path);
+std::string block_of(Listener listener) {
+  constexpr const char* kBlocks[] = {"", "cluster", "gateway", "leafnodes", "websocket", "mqtt"};
+  return kBlocks[static_cast<int>(listener)];
 }
 
-base::Result<ConfigValue> read_server_config(const plan::Node& node) {
-  ServerProcessContext process(node);
-  const auto read = platform::reader_for(node);
-  const plan::fs::path argument = find_config_argument(node.args);
-  const auto file = argument.empty() ? node.config : process.absolute(argument);
-  auto config = ConfigValue::map();
-  if (!file.empty()) {
-    const auto variable = [&](const std::string& name) { return process.variable(name); };
-    auto parsed = nats::parse_config(TRY(read(file)), file, variable, read);
-    if (!parsed) return describe_config_error(parsed.error(), process);
-    config = *std::move(parsed);
+bool is_application_account(const std::string& account, const std::string& system_account) {
+  return account != nats::kGlobalAccount && account != nats::kSystemAccount &&
+         account != system_account;
+}
+
+ServerConfig::ServerConfig(ConfigValue file, const std::vector<std::string>& args)
+    : tree_(std::move(file)) {
+  replace_aliases(tree_);
+  apply_arguments(tree_, args);
+}
+
+std::string ServerConfig::text() const {
+  return nats::write_config(tree_);
+}
+
+std::string ServerConfig::name() const {
+  return text_at(tree_, "server_name");
+}
+
+std::string ServerConfig::cluster_name() const {
+  return text_at(tree_, "cluster.name");
+}
+
+LameDuck ServerConfig::lame_duck() const {
+  const LameDuck defaults;
+  return {.duration = duration("lame_duck_duration", defaults.duration),
+          .grace = duration("lame_duck_grace_period", defaults.grace)};
+}
+
+base::nanoseconds ServerConfig::duration(const std::string& key, base::nanoseconds fallback) const {
+  const auto& value = value_at(tree_, key);
+  if (value.is(ConfigValue::Kind::integer)) return std::chrono::seconds(value.as_integer());
+  const auto parsed = base::parse_duration(value.as_text());
+  return parsed ? *parsed : fallback;
+}
+
+std::vector<std::string> ServerConfig::output_files() const {
+  std::vector<std::string> paths = {text_at(tree_, "log_file"), text_at(tree_, "pid_file")};
+  std::erase(paths, "");
+  return paths;
+}
+
+bool ServerConfig::has(Listener listener) const {
+  return value_at(tree_, block_of(listener)).is(ConfigValue::Kind::map);
+}
+
+HostPort ServerConfig::address(Listener listener) const {
+  const int port = listener == Listener::clients ? kDefaultClientPort : 0;
+  return address_in(value_at(tree_, block_of(listener)), {nats::kDefaultHost, port});
+}
+
+HostPort ServerConfig::http_address() const {
+  return address_in(tree_, {address(Listener::clients).host, 0}, {"http", "http_port", ""});
+}
+
+HostPort ServerConfig::https_address() const {
+  return address_in(tree_, {address(Listener::clients).host, 0}, {"https", "https_port", ""});
+}
+
+std::optional<HostPort> ServerConfig::advertised(Listener listener) const {
+  const auto text = text_at(
+      tree_,
+      listener == Listener::clients ? "client_advertise" : block_of(listener) + ".advertise");
+  const auto parsed = HostPort::parse(text, address(listener).port);
+  return !text.empty() && parsed ? std::optional(*parsed) : std::nullopt;
+}
+
+std::vector<std::string> ServerConfig::gateways() const {
+  std::vector<std::string> clusters;
+  for (const auto& gateway : value_at(tree_, "gateway.gateways").items())
+    clusters.push_back(text_at(gateway, "name"));
+  return clusters;
+}
+
+std::optional<TlsOptions> ServerConfig::tls(Listener listener) const {
+  return tls_in(value_at(tree_, block_of(listener)));
+}
+
+std::vector<TlsOptions> ServerConfig::tls_of_remotes() const {
+  std::vector<TlsOptions> all;
+  for (const auto* path : {"gateway.gateways", "leafnodes.remotes"}) {
+    for (const auto& remote : value_at(tree_, path).items()) {
+      if (const auto options = tls_in(remote)) all.push_back(*options);
+    }
   }
-  apply_arguments(config, TRY(process.arguments()));
-  make_absolute(config, process);
-  for (const auto key : kOperatorKeys) {
-    if (auto* value = config.find(key)) load_operators(*value, process, read);
+  return all;
+}
+
+std::set<std::string> ServerConfig::certificate_files() const {
+  std::vector<std::string> paths;
+  collect_certificates(tree_, paths);
+  return {paths.begin(), paths.end()};
+}
+
+bool ServerConfig::is_operator_mode() const {
+  return has_key(tree_, "operator") || has_key(tree_, "trusted_keys") || has_key(tree_, "resolver");
+}
+
+std::string ServerConfig::operator_jwt() const {
+  const auto& value = value_at(tree_, "operator");
+  return (value.items().empty() ? value : value.items().front()).as_text();
+}
+
+std::string ServerConfig::account_directory() const {
+  return text_at(tree_, "resolver.dir");
+}
+
+std::map<std::string, std::string> ServerConfig::preloaded_accounts() const {
+  std::map<std::string, std::string> jwts;
+  for (const auto& field : value_at(tree_, "resolver_preload").fields())
+    jwts[field.key] = field.value.as_text();
+  return jwts;
+}
+
+std::vector<std::string> ServerConfig::accounts() const {
+  std::vector<std::string> names;
+  for (const auto* account : account_fields(tree_))
+    names.push_back(account->key);
+  return names;
+}
+
+std::string ServerConfig::system_account() const {
+  return text_at(tree_, "system_account", nats::kSystemAccount);
+}
+
+std::string ServerConfig::client_account() const {
+  if (has_key(tree_, "authorization.users")) return nats::kGlobalAccount;
+  for (const auto& account : value_at(tree_, "resolver_preload").fields()) {
+    if (account.key != system_account()) return account.key;
   }
-  return config;
-}
-
-bool is_operator_mode(const ConfigValue& config) {
-  return std::any_of(
-      kOperatorKeys.begin(), kOperatorKeys.end(), [&](const auto key) { return config.find(key); });
-}
-
-std::string redact_variables(std::string_view error) {
-  constexpr std::string_view kParseError = "could not be parsed";
-  const auto at = error.find(kParseError);
-  if (at == std::string_view::npos) return std::string(base::trim(error));
-  return std::string(base::trim(error.substr(0, at + kParseError.size()))) +
-         "; quote the value within the variable: NAME='\"value\"'";
-}
-
-ConfigValue* resolver_directory(ConfigValue& config) {
-  for (const auto* key : {"resolver", "account_resolver", "accounts_resolver"}) {
-    auto* resolver = config.find(key);
-    if (resolver && resolver->find("dir")) return resolver->find("dir");
+  for (const auto* account : account_fields(tree_)) {
+    if (account->key != system_account() && has_key(account->value, "users")) return account->key;
   }
-  return nullptr;
+  return nats::kGlobalAccount;
 }
 
-void preload_accounts(ConfigValue& config,
-                      const plan::Node& node,
-                      std::vector<std::string> accounts) {
-  const auto* found = resolver_directory(config);
-  if (!found) return;
-  const plan::fs::path directory = found->as_text();
-  const auto read = platform::reader_for(node);
-  for (const auto* key : {"system_account", "system"}) {
-    if (const auto* account = config.find(key)) accounts.push_back(account->as_text());
+bool ServerConfig::has_no_auth_user() const {
+  return has_key(tree_, "no_auth_user");
+}
+
+bool ServerConfig::has_token() const {
+  return has_key(tree_, "authorization.token");
+}
+
+std::optional<Logins> ServerConfig::logins() const {
+  if (is_operator_mode() || has_key(tree_, "authorization.auth_callout") ||
+      value_at(tree_, "tls.verify_and_map").as_boolean())
+    return std::nullopt;
+  Logins result{.token = has_token()};
+  add_login(result, value_at(tree_, "authorization"), nats::kGlobalAccount);
+  for (const auto& user : value_at(tree_, "authorization.users").items())
+    add_login(result, user, nats::kGlobalAccount);
+  for (const auto* account : account_fields(tree_)) {
+    for (const auto& user : value_at(account->value, "users").items())
+      add_login(result, user, account->key);
   }
-  auto& preloaded = find_or_add_block(config, "resolver_preload");
-  for (const auto& field : preloaded.fields())
-    accounts.push_back(field.key);
-  for (const auto& account : accounts) {
-    if (const auto jwt = read(directory / (account + ".jwt")))
-      preloaded.set(account, ConfigValue::text(std::string(base::trim(*jwt))));
+  result.needed = result.token || !result.accounts.empty();
+  const auto no_auth_user = result.accounts.find(text_at(tree_, "no_auth_user"));
+  const auto is_system_user = [&](const auto& user) { return user.second == system_account(); };
+  if (no_auth_user != result.accounts.end()) {
+    result.anonymous = no_auth_user->second;
+  } else if (!result.token && std::ranges::all_of(result.accounts, is_system_user)) {
+    result.anonymous = nats::kGlobalAccount;
   }
+  return result;
 }
 
-ServerConfigs read_server_configs(const std::vector<const plan::Node*>& nodes) {
-  ServerConfigs configs;
-  std::mutex mutex;
-  platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
-    auto config = read_server_config(node);
-    const std::lock_guard guard(mutex);
-    configs.emplace(node.name, std::move(config));
-  });
-  return configs;
+JetStreamOptions ServerConfig::jetstream() const {
+  if (!has_key(tree_, "jetstream")) return {};
+  const auto& block = value_at(tree_, "jetstream");
+  const std::filesystem::path store =
+      text_at(block, "store_dir", text_at(tree_, "store_dir", kDefaultStore));
+  return {.enabled = enables_jetstream(tree_),
+          .encrypted = !text_at(block, "key").empty(),
+          .store_dir = store.lexically_normal().string(),
+          .limits = {size_at(block, "max_file_store"), size_at(block, "max_memory_store")}};
 }
 
-ServerConfigs read_server_configs(const plan::Plan& plan) {
-  std::vector<const plan::Node*> nodes;
-  for (const auto& node : plan.nodes)
-    nodes.push_back(&node);
-  return read_server_configs(nodes);
+std::optional<std::map<std::string, StorageLimits>> ServerConfig::jetstream_accounts() const {
+  if (is_operator_mode()) return std::nullopt;
+  std::map<std::string, StorageLimits> result;
+  bool has_applications = false;
+  for (const auto* account : account_fields(tree_)) {
+    has_applications = has_applications || is_application_account(account->key, system_account());
+    if (!enables_jetstream(account->value)) continue;
+    result[account->key] = {size_at(account->value, "jetstream.max_file"),
+                            size_at(account->value, "jetstream.max_memory")};
+  }
+  if (!has_applications) result.try_emplace(nats::kGlobalAccount);
+  return result;
 }
 
 }  // namespace config

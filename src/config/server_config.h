@@ -1,47 +1,160 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "base/result.h"
+#include "base/units.h"
 #include "nats/config_value.h"
-#include "plan/plan.h"
+#include "nats/url.h"
 
+#include <chrono>
+#include <cstdint>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
-// The effective config of a server: its config file, overridden by its arguments, as one tree.
+// The effective config of a nats-server: its config file, overridden by its arguments. Only this
+// directory knows the names of keys, their aliases and their defaults.
+//
+//   read_config.h       reads it from a node's host
+//   config_editor.h     changes it
+//   access.h            compares the users of two configs
+//   server_settings.h   compares it with a running server, as does flows.h
+//   config_files.h      asks a host and a binary about its files
+//
+// Source: nats-server server/opts.go and server/const.go.
 namespace config {
 
-// Reads the config file (the plan's, or the one after -c) as the node's server does, with includes,
-// the variables of the server's environment, and its arguments. Paths are made absolute, and an
-// operator given as a file is replaced by its JWT. The result contains secrets.
-base::Result<nats::ConfigValue> read_server_config(const plan::Node& node);
+// The kinds of connections that a server accepts.
+enum class Listener { clients, cluster, gateway, leafnodes, websocket, mqtt };
 
-// Returns whether accounts and users are JWTs, signed by an operator, and not part of the config.
-bool is_operator_mode(const nats::ConfigValue& config);
+inline constexpr Listener kListeners[] = {Listener::clients,
+                                          Listener::cluster,
+                                          Listener::gateway,
+                                          Listener::leafnodes,
+                                          Listener::websocket,
+                                          Listener::mqtt};
 
-// Resolves a relative path against the working directory of the node's server.
-plan::fs::path absolute_path(const plan::Node& node, const plan::fs::path& path);
+// Returns the key of the listener's block. It is empty for clients, whose keys are at the top.
+std::string block_of(Listener listener);
 
-// Removes the values of the server's environment variables from an error message about its config.
-std::string redact_variables(std::string_view error);
+struct TlsOptions {
+  std::vector<std::string> certificates = {};  // files; the first one is the default
+  std::string ca_file = {};
+  bool verifies = false;         // peers need a certificate
+  bool insecure = false;         // it does not verify the servers to which it connects
+  bool handshake_first = false;  // it accepts a handshake before its INFO line
+};
 
-// Operator mode: returns the resolver's account directory; nullptr if it has none.
-nats::ConfigValue* resolver_directory(nats::ConfigValue& config);
+struct LameDuck {
+  base::nanoseconds duration = std::chrono::minutes(2);
+  base::nanoseconds grace = std::chrono::seconds(10);  // before the first client is disconnected
+};
 
-// Preloads the system account and the accounts with these public keys from the directory of the
-// node's resolver, since a server with a new directory starts without accounts. Does nothing for a
-// config without a resolver directory.
-void preload_accounts(nats::ConfigValue& config,
-                      const plan::Node& node,
-                      std::vector<std::string> accounts);
+// In bytes. A server chooses absent limits at its start. An account has none then.
+struct StorageLimits {
+  std::optional<std::uint64_t> file = {};
+  std::optional<std::uint64_t> memory = {};
+};
 
-// By node name.
-using ServerConfigs = std::map<std::string, base::Result<nats::ConfigValue>>;
+// The store of a server whose config names none.
+inline constexpr const char* kDefaultStore = "/tmp/nats/jetstream";
 
-// Reads the configs of several nodes in parallel.
-ServerConfigs read_server_configs(const std::vector<const plan::Node*>& nodes);
-ServerConfigs read_server_configs(const plan::Plan& plan);  // of all members
+struct JetStreamOptions {
+  bool enabled = false;
+  bool encrypted = false;
+  std::string store_dir = {};
+  StorageLimits limits = {};
+};
+
+struct Logins {
+  std::map<std::string, std::string> accounts = {};  // by user name or public key
+  std::optional<std::string> anonymous = {};         // the account of clients without credentials
+  bool token = false;
+  bool needed = false;  // clients need credentials, or no_auth_user applies
+};
+
+// A value that may contain secrets.
+class ServerConfig {
+ public:
+  ServerConfig() = default;
+  explicit ServerConfig(nats::ConfigValue file, const std::vector<std::string>& args = {});
+
+  // All keys, also unknown ones, without aliases (key_aliases.h).
+  const nats::ConfigValue& tree() const { return tree_; }
+
+  // Returns a config file with the same effect, without includes.
+  std::string text() const;
+
+  // The config file and all files that it includes.
+  const std::set<std::string>& files() const { return tree_.files(); }
+
+  // Both are empty if the server generates one at its start.
+  std::string name() const;
+  std::string cluster_name() const;
+
+  LameDuck lame_duck() const;
+
+  // Returns a duration at the top of the config, given as "30s" or as a number of seconds.
+  base::nanoseconds duration(const std::string& key, base::nanoseconds fallback) const;
+
+  // Returns the log file and the PID file, as far as it has them.
+  std::vector<std::string> output_files() const;
+
+  // ---- Connections
+
+  // Returns whether it has the listener's block, which may also just name remote servers.
+  bool has(Listener listener) const;
+
+  // The port is 0 if the server does not listen, and -1 if the system chooses it.
+  nats::HostPort address(Listener listener) const;
+  nats::HostPort http_address() const;
+  nats::HostPort https_address() const;
+
+  // Returns the address that it announces instead, if any.
+  std::optional<nats::HostPort> advertised(Listener listener) const;
+
+  // Returns the clusters to which it has configured gateways.
+  std::vector<std::string> gateways() const;
+
+  std::optional<TlsOptions> tls(Listener listener) const;
+  std::vector<TlsOptions> tls_of_remotes() const;   // of its connections to gateways and hubs
+  std::set<std::string> certificate_files() const;  // of all blocks
+
+  // ---- Accounts and users
+
+  // Returns whether accounts and users are JWTs, signed by an operator, and not part of the config.
+  bool is_operator_mode() const;
+  std::string operator_jwt() const;       // of the first operator; empty if there is none
+  std::string account_directory() const;  // of the resolver; empty if it has none
+  std::map<std::string, std::string> preloaded_accounts() const;  // JWTs by public key
+
+  std::vector<std::string> accounts() const;  // those that it defines, in their order
+  std::string system_account() const;
+
+  // Returns an account for ordinary clients: the first one with users, or else the global one.
+  std::string client_account() const;
+
+  bool has_no_auth_user() const;
+  bool has_token() const;
+
+  // Absent if JWTs, certificates or an authorization service decide who may connect.
+  std::optional<Logins> logins() const;
+
+  // ---- JetStream
+
+  JetStreamOptions jetstream() const;
+
+  // Returns the accounts with JetStream: "$G" if it defines none. Absent in operator mode.
+  std::optional<std::map<std::string, StorageLimits>> jetstream_accounts() const;
+
+ private:
+  friend class ConfigEditor;
+
+  nats::ConfigValue tree_ = nats::ConfigValue::map();
+};
+
+// Returns whether an account is neither the global account nor the system account.
+bool is_application_account(const std::string& account, const std::string& system_account);
 
 }  // namespace config

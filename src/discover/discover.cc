@@ -3,7 +3,6 @@
 
 #include "base/text.h"
 #include "plan/image_reference.h"
-#include "plan/lame_duck_settings.h"
 #include "plan/secret_arguments.h"
 #include "platform/platform.h"
 
@@ -250,14 +249,17 @@ class Discovery {
 
   // Reads lame duck settings from the config files, because monitoring does not report them.
   void read_policy() {
-    auto& drain = result_.plan.policy.drain;
-    bool has_config = false;
+    std::optional<config::LameDuck> longest;
     for (const auto* server : servers_) {
       if (!server->server_config) continue;
-      has_config = true;
-      drain = plan::lame_duck_settings(*server->server_config, drain);
+      const auto own = server->server_config->lame_duck();
+      if (!longest || own.duration > longest->duration) longest = own;
     }
-    if (has_config) return;
+    if (longest) {
+      result_.plan.policy.drain.duration = longest->duration;
+      result_.plan.policy.drain.grace = longest->grace;
+      return;
+    }
     result_.notes.emplace_back(
         "no config file could be read; if one sets lame_duck_duration or lame_duck_grace_period, "
         "set the same values in policy.drain");
@@ -288,7 +290,7 @@ class Discovery {
     // Servers report auth_required even if only the system account has users.
     const auto& first = *servers_.front();
     const bool has_anonymous_access =
-        first.server_config && first.server_config->find("no_auth_user") != nullptr;
+        first.server_config && first.server_config->has_no_auth_user();
     const auto& client = result_.plan.nodes.front().client;
     if (first.varz.auth_required && !has_anonymous_access &&
         !(options_.accepts_login && options_.accepts_login(client))) {

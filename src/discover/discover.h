@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "nats/config_value.h"
+#include "config/server_config.h"
 #include "nats/links.h"
 #include "nats/monitoring.h"
 #include "plan/plan.h"
@@ -29,7 +29,7 @@ struct DiscoveredServer {
   bool is_reported_only = false;
 
   platform::Installation installation = {};
-  std::optional<nats::ConfigValue> server_config = {};  // its config file; absent if not readable
+  std::optional<config::ServerConfig> server_config = {};  // absent if it cannot be read
 };
 
 // Returns the address at which natsctl reaches the server's client port.

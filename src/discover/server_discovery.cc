@@ -5,7 +5,7 @@
 #include "cluster/system_account.h"
 #include "cluster/system_monitoring_client.h"
 #include "cluster/take_sample.h"
-#include "config/server_config.h"
+#include "config/read_config.h"
 #include "discover/reported_servers.h"
 #include "discover/server_lookup.h"
 #include "net/http_client.h"

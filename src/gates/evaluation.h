@@ -79,7 +79,7 @@ std::vector<Condition> link_conditions();             // links.cc
 std::vector<Condition> client_conditions();           // clients.cc
 std::vector<Condition> capacity_conditions();         // capacity.cc
 std::vector<Condition> temp_node_conditions();        // temp_node.cc
-std::vector<Condition> auth_config_conditions();      // auth_comparison.cc
+std::vector<Condition> auth_config_conditions();      // auth_config.cc
 std::vector<Condition> baseline_conditions();         // error_baselines.cc
 std::vector<Condition> auth_failure_conditions();     // auth_failures.cc
 std::vector<Condition> jetstream_meta_conditions();   // jetstream_meta.cc

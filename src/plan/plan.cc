@@ -43,7 +43,7 @@ fs::path TempNode::config_file() const {
 }
 
 bool Policy::accepts_config_change(const std::string& key) const {
-  return base::contains(accept_config_changes, key);
+  return accept.covers(kConfigChangeRisk, key);
 }
 
 const std::string& Plan::cluster_of(const std::string& node) const {

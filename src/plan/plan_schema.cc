@@ -85,56 +85,6 @@ Codec<std::vector<Node>> nodes_value() {
           }};
 }
 
-Codec<base::WallTime> time_value() {
-  return {
-      text_value().schema,
-      [](base::WallTime& value, const base::Yaml& yaml, Source&) {
-        if (const auto time = base::parse_time(yaml.text())) {
-          value = *time;
-        } else {
-          yaml.add_problem("expected a time like 2026-01-31T12:00:00Z");
-        }
-      },
-      [](base::WallTime value, const fs::path&) { return base::Json(base::format_time(value)); }};
-}
-
-Codec<std::map<std::string, std::string>> text_map_value() {
-  using Map = std::map<std::string, std::string>;
-  return {base::Json::object({{"type", "object"}, {"additionalProperties", text_value().schema}}),
-          [](Map& value, const base::Yaml& yaml, Source&) {
-            for (const auto& [name, field] : yaml.fields())
-              value[name] = field.text();
-          },
-          [](const Map& value, const fs::path&) {
-            auto map = base::Json::object();
-            for (const auto& [name, text] : value)
-              map.set(name, text);
-            return map;
-          }};
-}
-
-const MapSchema<LoadedConfig>& loaded_config_map() {
-  static const MapSchema<LoadedConfig> shape{
-      key<LoadedConfig>("as_of",
-                        &LoadedConfig::as_of,
-                        time_value(),
-                        "When the last server loaded its config; a later load outdates the record",
-                        Need::required),
-      key<LoadedConfig>(
-          "users", &LoadedConfig::users, text_map_value(), "Account of each user or NKey"),
-      key<LoadedConfig>("anonymous",
-                        &LoadedConfig::anonymous,
-                        text_value(),
-                        "User of clients without credentials, or $G if none is needed; default: "
-                        "they are rejected"),
-      key<LoadedConfig>("digests",
-                        &LoadedConfig::digests,
-                        text_map_value(),
-                        "Digest of each other setting; none is derived from a secret"),
-  };
-  return shape;
-}
-
 }  // namespace
 
 const MapSchema<Release>& release_map() {
@@ -213,11 +163,6 @@ const MapSchema<Plan>& plan_map() {
                 "Login of natsctl in the system account, with the same keys as `auth`; default: "
                 "access through temp_node, if possible"),
       key<Plan>("hooks", &Plan::hooks, map_value(hooks_map()), "Custom commands, run on this host"),
-      key<Plan>("loaded_config",
-                &Plan::loaded_config,
-                optional_value(map_value(loaded_config_map())),
-                "What the running servers do not show of their configs, written by `natsctl "
-                "discover`; `check` compares edited configs with it"),
   };
   return shape;
 }

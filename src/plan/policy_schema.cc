@@ -234,12 +234,6 @@ const MapSchema<Policy>& policy_map() {
           &Policy::accept_rules,
           rules_value(),
           "IDs of compatibility rules whose warnings are accepted; natsctl check lists them"),
-      key<Policy>("accept_config_changes",
-                  &Policy::accept_config_changes,
-                  texts_value(),
-                  "Changed settings in config files that a restart may activate although they can "
-                  "affect clients, data or quorum, such as server_name or jetstream.store_dir; "
-                  "natsctl check lists them"),
       key<Policy>("accept_missing_clients",
                   &Policy::accept_missing_clients,
                   texts_value(),

@@ -84,6 +84,12 @@ struct StartSpec {
   std::vector<std::string> args;
 };
 
+// What an audit needs to know of the server's config. The defaults are those of nats-server.
+struct ConfigSummary {
+  base::nanoseconds lame_duck_duration = std::chrono::minutes(2);
+  bool has_jetstream = false;
+};
+
 class Executor {
  public:
   virtual ~Executor() = default;
@@ -96,7 +102,9 @@ class Executor {
   virtual base::Result<ServerContext> context() { return ServerContext(); }
 
   // Checks the configuration of the host beyond facts(). Read-only.
-  virtual base::Result<findings::Findings> audit() { return findings::Findings(); }
+  virtual base::Result<findings::Findings> audit(const ConfigSummary& /*config*/) {
+    return findings::Findings();
+  }
 
   // Returns the resources for the next start of the running server, whose files are in `directory`.
   // Read-only.

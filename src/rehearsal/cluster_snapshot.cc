@@ -5,12 +5,11 @@
 #include "base/files.h"
 #include "base/text.h"
 #include "cluster/take_sample.h"
-#include "config/server_config.h"
+#include "config/config_editor.h"
+#include "config/read_config.h"
 #include "nats/config_parser.h"
-#include "nats/config_writer.h"
 #include "nats/version.h"
 #include "platform/platform.h"
-#include "rehearsal/config_secrets.h"
 
 #include <array>
 #include <cmath>
@@ -182,33 +181,15 @@ std::string only_certificates(const std::string& pem) {
   return kept;
 }
 
-// Returns the certificates that a config names.
-void read_certificates(const nats::ConfigValue& value,
-                       const nats::ReadText& read,
-                       std::map<std::string, std::string>& certificates) {
-  for (const auto& item : value.items())
-    read_certificates(item, read, certificates);
-  for (const auto& field : value.fields()) {
-    if (base::lower(field.key) == "cert_file") {
-      if (auto pem = read(field.value.as_text()))
-        certificates[field.value.as_text()] = *std::move(pem);
-    } else {
-      read_certificates(field.value, read, certificates);
-    }
-  }
-}
-
 // Operator mode: adds the JWTs of all accounts to the config, wherever the server has them from.
-Result<void> preload_accounts(nats::ConfigValue& config,
+Result<void> preload_accounts(config::ServerConfig& config,
                               const plan::Node& node,
                               const cluster::Poller& poller) {
-  auto* found = config.find("resolver_preload");
-  auto& preloaded = found ? *found : config.set("resolver_preload", nats::ConfigValue::map()).value;
   for (const auto& account : TRY(poller.accounts(node.name))) {
     const auto answer = TRY(poller.request(
         node.name, MonitoringEndpoint::accountz, Json::object({{"account", account}})));
     const auto jwt = answer["account_detail"]["jwt"].text();
-    if (!jwt.empty()) preloaded.set(account, nats::ConfigValue::text(jwt));
+    if (!jwt.empty()) config::ConfigEditor(config).preload_account(account, jwt);
   }
   return {};
 }
@@ -216,11 +197,14 @@ Result<void> preload_accounts(nats::ConfigValue& config,
 Result<NodeSnapshot> read_node(const plan::Node& node,
                                const cluster::Poller& poller,
                                platform::Executor& executor,
-                               Result<nats::ConfigValue> config) {
+                               Result<config::ServerConfig> config) {
   NodeSnapshot snapshot{.name = node.name};
   snapshot.config = TRY(std::move(config));
-  if (snapshot.config.find("operator")) TRY(preload_accounts(snapshot.config, node, poller));
-  read_certificates(snapshot.config, platform::reader_for(node), snapshot.certificates);
+  if (snapshot.config.is_operator_mode()) TRY(preload_accounts(snapshot.config, node, poller));
+  const auto read = platform::reader_for(node);
+  for (const auto& file : snapshot.config.certificate_files()) {
+    if (auto pem = read(file)) snapshot.certificates[file] = *std::move(pem);
+  }
   for (const auto& [name, endpoint] : kEndpoints) {
     auto answer = poller.request(node.name, endpoint, request_options(endpoint));
     if (answer)
@@ -237,10 +221,9 @@ Result<NodeSnapshot> read_node(const plan::Node& node,
 }
 
 // One line of the config is one string, so that a change shows as one line.
-Json lines_of(const nats::ConfigValue& config) {
-  auto copy = config;
-  remove_secrets(copy);
-  const auto text = nats::write_config(copy);
+Json lines_of(config::ServerConfig config) {
+  config::ConfigEditor(config).remove_secrets();
+  const auto text = config.text();
   return Json(base::split(base::trim(text), '\n'));
 }
 
@@ -271,7 +254,7 @@ Json to_json(const NodeSnapshot& node) {
 Result<NodeSnapshot> node_from_json(const Json& json) {
   NodeSnapshot node{.name = json["name"].text()};
   const auto text = base::join(json["config"].texts(), "\n");
-  node.config = TRY(nats::parse_config(text, node.name + ".conf"));
+  node.config = config::ServerConfig(TRY(nats::parse_config(text, node.name + ".conf")));
   for (const auto& [file, pem] : json["certificates"].fields())
     node.certificates[file] = pem.text();
   for (const auto& [name, answer] : json["monitoring"].fields())

@@ -4,7 +4,7 @@
 #include "base/json.h"
 #include "checks/preflight.h"
 #include "cluster/poller.h"
-#include "nats/config_value.h"
+#include "config/server_config.h"
 #include "rehearsal/jetstream_contents.h"
 
 #include <filesystem>
@@ -18,7 +18,7 @@ namespace rehearsal {
 
 struct NodeSnapshot {
   std::string name = {};
-  nats::ConfigValue config = {};  // see config::read_server_config()
+  config::ServerConfig config = {};
   // The certificates that the config names, as PEM, by path.
   std::map<std::string, std::string> certificates = {};
   // Responses of the monitoring endpoints, by endpoint: "varz", "routez", "jsz".

@@ -111,7 +111,7 @@ void note_omissions(const Model& model, std::vector<std::string> parts, Verdict&
   if (has(playbook::Effect::runs_command)) parts.emplace_back("hooks and run-command steps");
   const auto& nodes = model.cluster.nodes;
   if (std::any_of(nodes.begin(), nodes.end(), [](const auto& node) {
-        return node.config.find("leafnodes") || node.config.find("leaf");
+        return node.config.has(config::Listener::leafnodes);
       }))
     parts.emplace_back("leaf nodes that are not in the plan");
   for (const auto& part : parts)

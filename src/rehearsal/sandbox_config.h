@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "base/json.h"
-#include "nats/config_value.h"
+#include "config/server_config.h"
 #include "plan/plan.h"
 
 #include <filesystem>
@@ -27,13 +26,13 @@ inline constexpr const char* kSandboxHost = "127.0.0.1";
 struct SandboxServer {
   // Name, cluster, and the addresses in the sandbox. `executor.dir` is its directory.
   plan::Node node = {};
-  plan::Node original = {};                              // the node that it stands for
-  std::string cluster = {};                              // plan::Plan::cluster_of()
-  nats::ConfigValue original_config = {};                // see config::read_server_config()
+  plan::Node original = {};  // the node that it stands for
+  std::string cluster = {};  // plan::Plan::cluster_of()
+  config::ServerConfig original_config = {};
   std::map<std::string, std::string> certificates = {};  // of the original, as PEM, by path
-  // Storage limits of the running server, "max_memory" and "max_storage" of /varz. A config without
-  // limits gets these, because the default depends on the host. Null: unknown.
-  base::Json jetstream_limits = {};
+  // The limits of the running server. A config without limits gets these, because the default
+  // depends on the host.
+  config::StorageLimits jetstream_limits = {};
   // Ports for the listeners that a plan does not describe.
   int gateway_port = 0;
   int leaf_port = 0;
@@ -43,8 +42,8 @@ struct SandboxServer {
 
 // Returns the config of each server, in the same order. `left_out` receives a sentence for each
 // link to a server outside the plan.
-std::vector<nats::ConfigValue> make_sandbox_configs(const std::vector<SandboxServer>& servers,
-                                                    std::vector<std::string>& left_out);
+std::vector<config::ServerConfig> make_sandbox_configs(const std::vector<SandboxServer>& servers,
+                                                       std::vector<std::string>& left_out);
 
 // Directory of a server's JetStream data.
 std::filesystem::path store_directory(const plan::Node& node);

@@ -19,12 +19,4 @@ base::Result<std::map<std::string, plan::Auth>> add_users(std::vector<SandboxSer
                                                           const std::set<std::string>& accounts,
                                                           const std::filesystem::path& directory);
 
-// The accounts of natsctl's own clients.
-struct OwnAccounts {
-  std::string clients;  // of ordinary clients: the first account with users
-  std::string system;
-};
-
-OwnAccounts own_accounts(const nats::ConfigValue& config);
-
 }  // namespace rehearsal

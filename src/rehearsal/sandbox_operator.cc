@@ -5,6 +5,7 @@
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/text.h"
+#include "config/config_editor.h"
 #include "nats/nkey.h"
 
 #include <fmt/format.h>
@@ -17,7 +18,6 @@ using base::Error;
 using base::ErrorCode;
 using base::Json;
 using base::Result;
-using nats::ConfigValue;
 using nats::NkeyKind;
 using nats::NkeyPair;
 
@@ -54,11 +54,9 @@ Result<std::string> adopt_account(const std::string& jwt,
 }
 
 // The system account may be named by the operator only.
-Json operator_claims(const ConfigValue& config) {
+Json operator_claims(const config::ServerConfig& config) {
   auto own = Json::object({{"type", "operator"}, {"version", kClaimsVersion}});
-  const auto* original = config.find("operator");
-  if (!original->items().empty()) original = &original->items().front();
-  const auto claims = claims_in(original->as_text());
+  const auto claims = claims_in(config.operator_jwt());
   const auto system = claims ? (*claims)["nats"]["system_account"].text() : std::string();
   if (!system.empty()) own.set("system_account", system);
   return own;
@@ -100,18 +98,16 @@ Result<std::map<std::string, plan::Auth>> replace_operator(std::vector<SandboxSe
                own_operator));
   std::map<std::string, std::string> adopted;  // by public key
   for (auto& server : servers) {
-    auto& config = server.original_config;
-    config.set("operator", ConfigValue::text(operator_jwt));
-    auto* preloaded = config.find("resolver_preload");
-    if (!preloaded) continue;
-    for (auto& field : preloaded->fields()) {
-      auto& jwt = adopted[field.key];
+    config::ConfigEditor editor(server.original_config);
+    editor.set_operator(operator_jwt);
+    for (const auto& [account, original] : server.original_config.preloaded_accounts()) {
+      auto& jwt = adopted[account];
       if (jwt.empty()) {
-        auto signed_again = adopt_account(field.value.as_text(), own_operator, signing_key);
-        if (!signed_again) return std::move(signed_again).error().in("account " + field.key);
+        auto signed_again = adopt_account(original, own_operator, signing_key);
+        if (!signed_again) return std::move(signed_again).error().in("account " + account);
         jwt = *std::move(signed_again);
       }
-      field.value = ConfigValue::text(jwt);
+      editor.preload_account(account, jwt);
     }
   }
   for (const auto& account : accounts) {

@@ -3,7 +3,6 @@
 
 #include "base/files.h"
 #include "base/proc.h"
-#include "nats/config_writer.h"
 #include "rehearsal/sandbox_certificates.h"
 #include "rehearsal/sandbox_config.h"
 #include "rehearsal/sandbox_logins.h"
@@ -55,6 +54,14 @@ void shorten(plan::Policy& policy) {
   if (soak) soak = std::min<base::nanoseconds>(*soak, kMaxStableFor);
 }
 
+config::StorageLimits storage_limits_in(const base::Json& varz) {
+  const auto limit = [&](const char* key) {
+    const auto bytes = varz["jetstream"]["config"][key].integer();
+    return bytes > 0 ? std::optional(static_cast<std::uint64_t>(bytes)) : std::nullopt;
+  };
+  return {.file = limit("max_storage"), .memory = limit("max_memory")};
+}
+
 Result<std::vector<SandboxServer>> place_servers(const SandboxSource& source,
                                                  const std::vector<PortBlock>& ports,
                                                  const fs::path& directory) {
@@ -72,7 +79,7 @@ Result<std::vector<SandboxServer>> place_servers(const SandboxSource& source,
     server.certificates = original->certificates;
     const auto varz = original->monitoring.find("varz");
     if (varz != original->monitoring.end())
-      server.jetstream_limits = varz->second["jetstream"]["config"];
+      server.jetstream_limits = storage_limits_in(varz->second);
     servers.push_back(std::move(server));
   }
   return servers;
@@ -90,25 +97,24 @@ Result<void> log_in(const SandboxSource& source,
     if (plan.system_auth) plan.system_auth = plan::Auth();
   }
   const auto& config = servers.front().original_config;
-  const bool has_operator = config.find("operator");
-  const auto own = own_accounts(config);
-  const auto* login = config.find("authorization");
+  const bool has_operator = config.is_operator_mode();
+  const auto client_account = config.client_account();
+  const auto system_account = config.system_account();
   // A token cannot be combined with the users that are added.
-  const bool needs_login =
-      (plan.auth.empty() && !config.find("no_auth_user")) || (login && login->find("token"));
+  const bool needs_login = (plan.auth.empty() && !config.has_no_auth_user()) || config.has_token();
   const bool needs_system_login = plan.system_auth && plan.system_auth->empty();
   std::set<std::string> accounts;
   for (const auto& stream : source.cluster.streams)
     accounts.insert(stream.account);
-  if (needs_login) accounts.insert(own.clients);
-  if (needs_system_login) accounts.insert(own.system);
+  if (needs_login) accounts.insert(client_account);
+  if (needs_system_login) accounts.insert(system_account);
   const auto tls = TRY(replace_certificates(servers, plan, directory));
   sandbox.logins = TRY(has_operator ? replace_operator(servers, accounts, directory)
                                     : add_users(servers, accounts, directory));
   for (auto& [account, auth] : sandbox.logins)
     std::tie(auth.ca, auth.cert, auth.key) = std::tie(tls.ca, tls.cert, tls.key);
-  if (needs_login) plan.auth = sandbox.logins.at(own.clients);
-  if (needs_system_login) plan.system_auth = sandbox.logins.at(own.system);
+  if (needs_login) plan.auth = sandbox.logins.at(client_account);
+  if (needs_system_login) plan.system_auth = sandbox.logins.at(system_account);
   return {};
 }
 
@@ -145,7 +151,6 @@ Result<Sandbox> make_sandbox(const SandboxSource& source, const fs::path& direct
   if (auto& backup = plan.policy.jetstream.backup; !backup.empty()) backup = directory / "backup";
   plan.excluded_servers.clear();
   plan.excluded_nodes.clear();
-  plan.loaded_config.reset();
   shorten(plan.policy);
   // It was checked for the real publishers. Those of the sandbox repeat no messages.
   plan.policy.accept_rules.emplace_back("duplicate-messages");
@@ -158,8 +163,7 @@ Result<Sandbox> make_sandbox(const SandboxSource& source, const fs::path& direct
   TRY(log_in(source, servers, sandbox, directory));
   const auto configs = make_sandbox_configs(servers, sandbox.left_out);
   for (std::size_t i = 0; i < servers.size(); ++i) {
-    TRY(base::write_file(
-        servers[i].node.config, nats::write_config(configs[i]), base::FileMode::secret));
+    TRY(base::write_file(servers[i].node.config, configs[i].text(), base::FileMode::secret));
   }
   return sandbox;
 }

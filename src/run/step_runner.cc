@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/step_runner.h"
 
+#include "actions/server.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "checks/config_digest.h"
 #include "platform/last_output.h"
 #include "playbook/playbook.h"
 
@@ -249,7 +249,7 @@ Result<void> StepRunner::apply_and_wait(const playbook::Step& step, const std::s
   const auto* node = context_.plan.find(step.node);
   if (node != nullptr && step.args.contains(playbook::kUnless)) {
     auto context = action_context(step, stop);
-    if (checks::has_loaded_config(context, *node)) {
+    if (actions::has_loaded_config(context, *node)) {
       attempt_.notes.emplace_back("skipped: the server has already loaded its config");
       return {};
     }

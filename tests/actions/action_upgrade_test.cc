@@ -3,7 +3,6 @@
 #include "actions/server.h"
 #include "base/proc.h"
 #include "cluster/snapshot_summary.h"
-#include "config/server_config.h"
 #include "gates/gate_waiter.h"
 #include "net/listeners.h"
 #include "platform/platform.h"

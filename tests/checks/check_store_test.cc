@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "checks/preflight.h"
-#include "nats/config_parser.h"
 #include "tests/support/jetstream_fixture.h"
+#include "tests/support/server_config.h"
 
 #include <doctest/doctest.h>
 
@@ -15,11 +15,12 @@ std::string store_findings(StoreFixture& fixture,
                            const std::string& config = "jetstream { store_dir: /data }") {
   platform::Facts facts;
   facts.persistent_directories = std::move(persistent_directories);
-  const auto parsed = nats::parse_config(config, "a.conf");
-  REQUIRE(parsed);
   std::string text;
-  for (const auto& finding :
-       checks::check_store(fixture.plan, *fixture.plan.find("A"), facts, *parsed, fixture.now()))
+  for (const auto& finding : checks::check_store(fixture.plan,
+                                                 *fixture.plan.find("A"),
+                                                 facts,
+                                                 support::server_config(config),
+                                                 fixture.now()))
     text += (finding.severity == checks::Severity::error ? "error " : "warning ") + finding.what;
   return text;
 }

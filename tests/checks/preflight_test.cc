@@ -92,19 +92,6 @@ TEST_SUITE("actions: preflight") {
     CHECK(before.finds("create them: unknown: no data from /jsz"));
   }
 
-  TEST_CASE("a config that passes -t but would fail the next start is reported") {
-    PreflightFixture before;
-    const auto set = [&](const std::string& more) {
-      before.plan.nodes[0].config = before.dir.file("A.conf", "server_name: A\n" + more);
-    };
-    set("lame_duck_duration: 30s\nlame_duck_grace_period: 30s\n");
-    CHECK(before.finds("A: the next start will fail: lame_duck_grace_period (30s)"));
-    set("jetstream: enabled\ncluster { port: 6222 }\n");
-    CHECK(before.finds("requires server_name and cluster.name"));
-    set("jetstream: enabled\ncluster { port: 6222, name: demo }\n");
-    CHECK(checks::check_configs(before.plan, config::read_server_configs(before.plan)).empty());
-  }
-
   TEST_CASE("a playbook without a release change requires the running release") {
     PreflightFixture before;
     const auto errors = [&](playbook::ReleaseChange release) {
@@ -312,28 +299,4 @@ TEST_SUITE("actions: preflight") {
     before.plan.temp_node->use = plan::TempNode::Use::always;
     CHECK(before.finds("A: does not advertise other servers"));
   }
-
-  TEST_CASE("different users and a config that the release rejects are detected") {
-    PreflightFixture before;
-    before.dir.file("B.conf", "server_name: B\nauthorization { user: u, password: p }\n");
-    CHECK(before.finds("B: compared with A: accounts is missing; authorization is not expected"));
-    before.dir.file("B.conf", "server_name: B\nno_such_key: 1\n");
-    CHECK(before.finds("B: 2.10.27 rejects its config"));
-    before.dir.file("B.conf", "server_name: B\nfeature_flags { }\n");
-    CHECK(before.finds(
-        "2.10.27 does not start with config keys introduced in 2.14: B: feature_flags"));
-    CHECK_FALSE(before.finds("B: 2.10.27 rejects its config"));  // reported only once
-  }
-}
-
-TEST_CASE("a config is not accepted for a server whose clients cannot be listed") {
-  PreflightFixture fixture;
-  const cluster::Poller without_servers(fixture.clock);
-  const auto findings = checks::check_config_changes(fixture.plan,
-                                                     fixture.cluster.snapshot(fixture.clock.now()),
-                                                     config::read_server_configs(fixture.plan),
-                                                     &without_servers);
-  REQUIRE_FALSE(findings.empty());
-  CHECK(findings.front().severity == Severity::error);
-  CHECK(findings.front().sentence().find("cannot compare its clients") != std::string::npos);
 }

@@ -1,1 +1,1 @@
-tests(config_tests DEPENDS net config gates test_support)
+tests(config_tests DEPENDS net config test_support)

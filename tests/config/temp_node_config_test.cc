@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/temp_node_config.h"
 
-#include "gates/auth_comparison.h"
+#include "config/access.h"
 #include "nats/config_parser.h"
 #include "tests/support/server_process.h"
 #include "tests/support/temp_dir.h"
@@ -83,7 +83,8 @@ TEST_SUITE("actions: temporary node config") {
     CHECK(config.find("tls")->find("cert_file")->as_text() ==
           (derive.dir / "certs/a.pem").string());
     CHECK(config.find("tls")->find("key_file")->as_text() == "/etc/a.key");
-    CHECK(gates::auth_differences(*nats::read_config(derive.plan.nodes[0].config), config).empty());
+    const auto member = config::read_server_config(derive.plan.nodes[0]);
+    CHECK(config::access_differences(*member, config::ServerConfig(config)).empty());
   }
 
   TEST_CASE("the temporary node has the member's gateways on its own port") {

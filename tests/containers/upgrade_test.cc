@@ -255,7 +255,7 @@ TEST_SUITE("rehearsal: containers") {
     std::filesystem::copy_file(file, file.string() + ".new");
     std::filesystem::rename(file.string() + ".new", file);
     const auto replaced = reload_and_check();
-    CHECK_MESSAGE(replaced.has("add credentials to policy.accept_config_changes"), replaced.text);
+    CHECK_MESSAGE(support::finds(replaced.text, "config-edited"), replaced.text);
   }
 
   TEST_CASE("the old container is restored if the new one rejects its clients") {
@@ -265,9 +265,9 @@ TEST_SUITE("rehearsal: containers") {
     cluster.remove_old_user();
     const auto refused = cluster.natsctl.run({"check", cluster.plan()});
     CHECK_MESSAGE(refused.exit_code == 3, refused.text);
-    CHECK_MESSAGE(refused.has("add credentials to policy.accept_config_changes"), refused.text);
+    CHECK_MESSAGE(support::finds(refused.text, "config-edited"), refused.text);
     auto plan = *base::read_file(cluster.plan());
-    plan.insert(plan.find(" drain: {"), " accept_config_changes: [credentials],");
+    plan.insert(plan.find(" drain: {"), " accept: [config-edited],");
     REQUIRE(base::write_file(cluster.plan(), plan));
     const auto failed = cluster.natsctl.run({"upgrade", cluster.plan(), "--yes"});
     CHECK_MESSAGE(support::ended_with(failed, run::Reason::step_failed), failed.text);

@@ -3,6 +3,7 @@
 
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
+#include "tests/support/server_config.h"
 
 #include <doctest/doctest.h>
 
@@ -57,7 +58,7 @@ TEST_SUITE("natsctl: discover") {
     a.varz.auth_required = true;
     const std::string asked = "the servers require authentication";
     CHECK(discover::discover({a}, to()).notes.back().starts_with(asked));
-    a.server_config = *nats::parse_config("no_auth_user: app", "a.conf");
+    a.server_config = support::server_config("no_auth_user: app");
     for (const auto& note : discover::discover({a}, to()).notes)
       CHECK_FALSE(note.starts_with(asked));
     // Only the system account has users: servers report auth_required but accept every client.
@@ -186,9 +187,7 @@ TEST_SUITE("natsctl: discover") {
   TEST_CASE("lame duck settings are read from the config") {
     auto a = server("a", 0);
     a.server_config =
-        nats::parse_config("lame_duck_duration: \"45s\"\nlame_duck_grace_period: 5", "a.conf")
-            .
-            operator*();
+        support::server_config("lame_duck_duration: \"45s\"\nlame_duck_grace_period: 5");
     const auto found = discover::discover({a}, to());
     CHECK(found.plan.policy.drain.duration == 45s);
     CHECK(found.plan.policy.drain.grace == 5s);

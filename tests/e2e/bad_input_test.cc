@@ -2,6 +2,7 @@
 #include "base/files.h"
 #include "tests/e2e/testbed.h"
 #include "tests/support/ended_with.h"
+#include "tests/support/findings.h"
 #include "tests/support/server_process.h"
 
 #include <csignal>
@@ -161,7 +162,7 @@ TEST_CASE("a member with other users is found before anything is touched") {
   const auto result = testbed.natsctl({"check", testbed.plan()});
   CAPTURE(result.text);
   CHECK(result.exit_code == 3);
-  CHECK(result.has("B: compared with A"));
+  CHECK(support::finds(result.text, "users-differ", "B"));
   CHECK(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 3);
 }
 

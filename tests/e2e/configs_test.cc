@@ -12,6 +12,7 @@
 #include "tests/e2e/deployments.h"
 #include "tests/project_paths.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 #include "tests/support/jwt_issuer.h"
 #include "tests/support/ports.h"
 #include "tests/support/server_process.h"
@@ -277,6 +278,7 @@ TEST_CASE("a variable that the server's own environment lacks is named, and none
   const auto result = cluster.check();
   CAPTURE(result.output);
   CHECK(result.status == 3);
+  CHECK(support::problem_ids(result.output) == support::Ids{"config-unreadable"});
   CHECK(result.output.find("PATH_OF_NOBODY") != std::string::npos);
   CHECK(result.output.find("UNQUOTED") != std::string::npos);
   for (const auto* secret : {"s3cret", "blue", "giraffe", "got 'g'"})

@@ -44,7 +44,7 @@ struct Accounts {
     options.jetstream = true;
     options.users = config = accounts();
     testbed = std::make_unique<Testbed>(options);
-    testbed->change_plan("policy: {", "policy: { accept_config_changes: [credentials],");
+    testbed->change_plan("policy: {", "policy: { accept: [config-edited],");
     testbed->up();
   }
 

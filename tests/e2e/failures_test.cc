@@ -246,7 +246,7 @@ TEST_CASE("a release that rejects existing clients is reverted: exit 5") {
     testbed.file(node + ".conf", config.replace(config.find(gone), gone.size(), ""));
   }
   testbed.change_plan("policy: {",
-                      "policy: { accept_config_changes: [authorization, credentials],");
+                      "policy: { accept: [config-edited, 'config-change:authorization'],");
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CAPTURE(result.text);
   CHECK(support::ended_with(result, run::Reason::step_failed));

@@ -2,23 +2,24 @@
 
 // Problems of the next server start must be detected while the servers still run: config files that
 // changed since they were loaded, and hosts that lack required resources.
+#include "base/process.h"
 #include "net/nats_connection.h"
 #include "tests/e2e/jetstream_client.h"
 #include "tests/e2e/testbed.h"
 #include "tests/faults/small_disk/small_disk.h"
 #include "tests/skip.h"
 #include "tests/support/ended_with.h"
+#include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 #include "tests/support/server_process.h"
 #include "tests/support/wire.h"
 
 #include <filesystem>
-#include <memory>
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 #include <sys/resource.h>
 
-using rehearsal::CommandOutput;
 using rehearsal::JetStreamClient;
 using rehearsal::Testbed;
 using rehearsal::TestbedOptions;
@@ -57,20 +58,36 @@ void restore_configs(const Testbed& testbed) {
     testbed.file(node + ".conf", testbed.config_of(node));
 }
 
-// Checks that the command is refused with these messages before any server is changed.
-void check_refused(const Testbed& testbed,
-                   const std::vector<std::string>& words,
-                   const std::vector<std::string>& expected) {
+// Returns the IDs and subjects of the problems that the command prints: "config-change:listen".
+// Checks that it is refused before any server is changed.
+support::Ids refusals_of(const Testbed& testbed, const std::vector<std::string>& words) {
   const auto ids = testbed.server_ids();
   const auto result = testbed.natsctl(words);
   CAPTURE(result.text);
   CHECK(result.exit_code == 3);
-  for (const auto& part : expected) {
-    CAPTURE(part);
-    CHECK(result.has(part));
-  }
-  CHECK_FALSE(result.has("peer-remove"));
   CHECK(testbed.server_ids() == ids);
+  support::Ids found;
+  for (const auto& finding : support::printed_findings(result.text)) {
+    if (finding.severity != findings::Severity::note)
+      found.insert(finding.id + ":" + finding.subject);
+  }
+  return found;
+}
+
+// Starts the servers with a stream that reserves 50 MB, and waits until `check` passes: the
+// replicas of a new stream take a moment to become current.
+void start_with_stream(const Testbed& testbed) {
+  testbed.up();
+  JetStreamClient client(urls_of(testbed));
+  client.make_stream("ORDERS", 3, R"({"max_bytes":50000000})");
+  REQUIRE(client.publish("ORDERS.1"));
+  testbed.change_plan("policy: {", "policy: { accept: [duplicate-messages],");
+  support::eventually(
+      "check passes",
+      [&] {
+        return testbed.natsctl({"check", testbed.plan()}).exit_code == 0;
+      },
+      std::chrono::seconds(60));
 }
 
 }  // namespace
@@ -101,12 +118,13 @@ TEST_SUITE("rehearsal: next start") {
     REQUIRE(billing);
 
     edit_user("password: right, permissions { publish { deny: '>' } }");
-    check_refused(testbed, {"check", testbed.plan()}, {"users.conf was modified", "permissions"});
+    const support::Ids edited = {"config-edited:A", "config-edited:B"};
+    CHECK(refusals_of(testbed, {"check", testbed.plan()}) == edited);
 
     edit_user("password: typo");
-    check_refused(testbed, {"check", testbed.plan()}, {"users.conf was modified", "credentials"});
-    check_refused(testbed, {"check", testbed.plan(), "--playbook", "restart"}, {"credentials"});
-    testbed.change_plan("policy: {", "policy: { accept_config_changes: [credentials],");
+    CHECK(refusals_of(testbed, {"check", testbed.plan()}) == edited);
+    CHECK(refusals_of(testbed, {"check", testbed.before(), "--playbook", "restart"}) == edited);
+    testbed.change_plan("policy: {", "policy: { accept: [config-edited],");
     const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
     CAPTURE(result.text);
     CHECK(support::ended_with(result, run::Reason::step_failed));
@@ -134,24 +152,14 @@ TEST_SUITE("rehearsal: next start") {
     const auto result = testbed.natsctl({"check", plan});
     CAPTURE(result.text);
     CHECK(result.exit_code == 0);
-    CHECK_FALSE(result.has("the next start changes"));
+    CHECK_FALSE(support::finds(result.text, "harmless-config-change", "jetstream.store_dir"));
   }
 
-  TEST_CASE(
-      "pending config changes and missing resources are rejected before the first stop: exit 3") {
-    Testbed testbed(three_with_jetstream());
-    const auto disk = faults::SmallDisk::mount(testbed.path("jetstream/D"), 160UL * 1024 * 1024);
-    if (!disk) support::skip(disk.error().what);
-    testbed.up();
-    JetStreamClient client(urls_of(testbed));
-    client.make_stream("ORDERS", 3, R"({"max_bytes":50000000})");
-    REQUIRE(client.publish("ORDERS.1"));
-    testbed.change_plan("policy: {", "policy: { accept_rules: [duplicate-messages],");
-    const auto good = testbed.natsctl({"check", testbed.plan()});
-    CAPTURE(good.text);
-    REQUIRE(good.exit_code == 0);
+  TEST_CASE("pending config changes are refused before the first stop") {
+    const Testbed testbed(three_with_jetstream());
+    start_with_stream(testbed);
 
-    // One change per node. All are reported together, with the running value and the one on disk.
+    // One change per node. All are reported together.
     const support::WireListener busy;
     change_config(testbed, "A", "server_name: A", "server_name: Z");
     change_config(testbed, "B", "jetstream/B", "other/B");
@@ -160,59 +168,69 @@ TEST_SUITE("rehearsal: next start") {
                   "server_name",
                   fmt::format("websocket {{ listen: \"127.0.0.1:{}\", no_tls: true }}\nserver_name",
                               busy.port()));
-    std::vector<std::string> expected = {"server_name: running A, on disk Z",
-                                         "policy.accept_config_changes: [server_name]",
-                                         "jetstream.store_dir: running",
-                                         "other/B",
-                                         "port-in-use"};
-    if (disk) {
-      REQUIRE((*disk)->fill());
-      expected.insert(expected.end(), {"without max_file_store", "$G/ORDERS reserve"});
-    }
-    check_refused(testbed, {"upgrade", "--yes", testbed.plan()}, expected);
-    if (disk) (*disk)->free_space();
-    restore_configs(testbed);
+    auto found = refusals_of(testbed, {"upgrade", "--yes", testbed.plan()});
+    CHECK(found.contains("config-change:server_name"));
+    CHECK(found.contains("config-change:jetstream.store_dir"));
+    CHECK(found.contains("port-in-use:D"));
 
-    // New accounts need explicit acceptance: the existing streams would become inaccessible.
+    // With new accounts, the existing streams would become inaccessible.
     for (const std::string node : {"A", "B", "D"}) {
       testbed.file(node + ".conf",
                    testbed.config_of(node) +
                        "accounts { APP { jetstream: enabled, users: [ { user: app, password: "
                        "hidden-word } ] } }\nno_auth_user: app\n");
     }
-    check_refused(testbed,
-                  {"upgrade", "--yes", "--playbook", "config", testbed.before()},
-                  {"A, B, D: ", "1 stream (ORDERS)", "policy.accept_config_changes: [accounts]"});
-    CHECK_FALSE(testbed.natsctl({"check", testbed.plan()}).has("hidden-word"));
+    found = refusals_of(testbed, {"upgrade", "--yes", "--playbook", "config", testbed.before()});
+    CHECK(found.contains("config-change:accounts"));
+    const auto output = testbed.natsctl({"check", testbed.plan()});
+    CHECK(output.has("(ORDERS)"));
+    CHECK_FALSE(output.has("hidden-word"));
     restore_configs(testbed);
 
     // A limit below the storage that the streams reserve.
     change_config(testbed, "A", "jetstream {", "jetstream { max_file_store: 1000000,");
-    check_refused(
-        testbed, {"check", testbed.plan()}, {"max_file_store is", "max_file_store: 50000000"});
-    restore_configs(testbed);
+    CHECK(refusals_of(testbed, {"check", testbed.plan()}).contains("storage-limit:A"));
 
-    // Harmless changes are reported; changes accepted in the plan do not stop the upgrade.
+    // Harmless changes are notes, and accepted changes do not stop the upgrade.
     change_config(testbed, "A", "server_name", "max_pending: 100000000\nserver_name");
     change_config(testbed, "B", "jetstream/B", "other/B");
-    testbed.change_plan("policy: {", "policy: { accept_config_changes: [jetstream.store_dir],");
+    testbed.change_plan("accept: [",
+                        "accept: [config-edited, 'config-change:jetstream.store_dir', ");
     const auto accepted = testbed.natsctl({"check", testbed.plan()});
     CAPTURE(accepted.text);
     CHECK(accepted.exit_code == 0);
-    CHECK(accepted.has("max_pending: running 67108864, on disk 100000000"));
-    restore_configs(testbed);
+    CHECK(support::finds(accepted.text, "harmless-config-change", "max_pending"));
+  }
 
-    // B can open only a few more files, and receives half of A's clients when A restarts.
-    std::vector<std::unique_ptr<JetStreamClient>> clients;
-    while (clients.size() < 20)
-      clients.push_back(std::make_unique<JetStreamClient>(std::vector{urls_of(testbed).front()}));
+  TEST_CASE("a store on a nearly full disk is refused") {
+    const Testbed testbed(three_with_jetstream());
+    const auto disk = faults::SmallDisk::mount(testbed.path("jetstream/D"), 160UL * 1024 * 1024);
+    if (!disk) support::skip(disk.error().what);
+    start_with_stream(testbed);
+    // On a completely full disk, the server would disable JetStream at its next write.
+    const auto filled =
+        base::run_command({{"fallocate", "-l", "150M", testbed.path("jetstream/D/filler")}});
+    REQUIRE((filled && filled->ok()));
+    const auto found = refusals_of(testbed, {"upgrade", "--yes", testbed.plan()});
+    CHECK(found.contains("store-disk-full:D"));
+    CHECK(found.contains("storage-limit:D"));
+  }
+
+  TEST_CASE("a server that cannot open enough files for the clients of another is refused") {
+    auto options = three_with_jetstream();
+    options.jetstream = false;
+    const Testbed testbed(options);
+    testbed.up();
+    // B needs 100 more files when A restarts. The 50 that it may open leave room for natsctl's own
+    // connections, and for the files that it opens and closes in the meantime.
+    std::vector<support::Wire> clients;
+    while (clients.size() < 200)
+      clients.push_back(support::Wire::client(testbed.client_port("A")));
     const auto pid = testbed.pid_of("B");
     const std::filesystem::directory_iterator files("/proc/" + std::to_string(pid) + "/fd");
     const auto open = static_cast<rlim_t>(std::distance(begin(files), end(files)));
-    const rlimit few{open + 5, open + 5};
+    const rlimit few{open + 50, open + 50};
     REQUIRE(::prlimit(pid, RLIMIT_NOFILE, &few, nullptr) == 0);
-    check_refused(testbed,
-                  {"check", testbed.plan()},
-                  {fmt::format("B: its limit of open files is {}", open + 5), "prlimit --nofile="});
+    CHECK(refusals_of(testbed, {"check", testbed.plan()}).contains("open-files-limit:B"));
   }
 }

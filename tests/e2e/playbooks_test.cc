@@ -8,6 +8,7 @@
 #include "tests/project_paths.h"
 #include "tests/support/certificates.h"
 #include "tests/support/ended_with.h"
+#include "tests/support/findings.h"
 
 #include <filesystem>
 
@@ -75,7 +76,19 @@ TEST_CASE("config: reloads if possible, restarts otherwise, and never applies an
     const auto first = testbed.server_ids();
     for (const auto* node : {"A", "B"})
       change_config(testbed, node, "max_payload: 2000000");
-    const auto read = play(testbed, "config", testbed.before());
+    const auto unreviewed = play(testbed, "config", testbed.before());
+    CHECK(unreviewed.exit_code == 3);
+    CHECK(support::problem_ids(unreviewed.text) == support::Ids{"config-edited"});
+    const auto apply = [&] {
+      return testbed.natsctl({"upgrade",
+                              "--yes",
+                              "--playbook",
+                              "config",
+                              "--accept",
+                              "config-edited",
+                              testbed.before()});
+    };
+    const auto read = apply();
     CAPTURE(read.text);
     REQUIRE(read.exit_code == 0);
     CHECK(testbed.server_ids() == first);
@@ -83,7 +96,7 @@ TEST_CASE("config: reloads if possible, restarts otherwise, and never applies an
     CHECK(testbed.varz("B")["max_payload"].integer() == 2000000);
 
     change_config(testbed, "B", "max_pending: 10000000");  // not supported by a reload
-    const auto restarted = play(testbed, "config", testbed.before());
+    const auto restarted = apply();
     CAPTURE(restarted.text);
     REQUIRE(restarted.exit_code == 0);
     CHECK(restarted.has("restart required"));
@@ -93,8 +106,9 @@ TEST_CASE("config: reloads if possible, restarts otherwise, and never applies an
 
     const auto ids = testbed.server_ids();
     change_config(testbed, "B", "max_playload: 1024");
-    const auto refused = play(testbed, "config", testbed.before());
+    const auto refused = apply();
     CHECK(refused.exit_code == 3);
+    CHECK(support::finds(refused.text, "config-rejected", "B"));
     CHECK(refused.has("max_playload"));
     CHECK(testbed.server_ids() == ids);
   }
@@ -128,7 +142,7 @@ TEST_CASE("a hook that fails or makes the config harmful restarts no server") {
   const auto edited = testbed.natsctl({"resume"});
   CAPTURE(edited.text);
   CHECK(support::ended_with(edited, run::Reason::step_failed));
-  CHECK(edited.has("the next start changes max_payload"));
+  CHECK(support::finds(edited.text, "config-change", "max_payload"));
   CHECK(testbed.server_ids() == ids);
 }
 

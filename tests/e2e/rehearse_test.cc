@@ -151,7 +151,7 @@ TEST_SUITE("rehearsal: rehearse") {
         testbed.file("empty.json", R"({"apiVersion":"natsctl/v1","kind":"ClusterSnapshot"})");
     check_rehearsal_refused(testbed, {"--snapshot", empty}, {"A: not in the snapshot"});
     testbed.file("A.conf", testbed.config_of("A") + "include absent.conf\n");
-    check_rehearsal_refused(testbed, {}, {"absent.conf", "1 finding must"});
+    check_rehearsal_refused(testbed, {}, {"absent.conf", "config-unreadable"});
   }
 
   TEST_CASE("a rehearsal removes its sandbox although the reader of its output has ended") {

@@ -3,14 +3,15 @@
 // Changes on disk after which every server is healthy and every gate passes, although clients have
 // lost something. Only `check` can find them.
 #include "base/files.h"
-#include "net/nats_connection.h"
 #include "tests/e2e/jetstream_client.h"
 #include "tests/e2e/testbed.h"
 #include "tests/support/certificates.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 #include "tests/support/ports.h"
 
 #include <csignal>
+#include <sstream>
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
@@ -52,14 +53,42 @@ struct RunningPair {
     CHECK_MESSAGE(result.exit_code == 0, result.text);
   }
 
-  void refuses(const std::vector<std::string>& parts) const {
+  // Checks that there is a finding with this ID about each subject. Returns the output.
+  rehearsal::CommandOutput refuses(const std::string& id,
+                                   const std::vector<std::string>& subjects = {"A"}) const {
     const auto result = check();
     CAPTURE(result.text);
     CHECK(result.exit_code == 3);
-    for (const auto& part : parts)
-      CHECK_MESSAGE(result.has(part), part);
+    for (const auto& subject : subjects)
+      CHECK_MESSAGE(support::finds(result.text, id, subject), subject);
+    return result;
   }
 };
+
+// Returns whether the output has the words, wherever its lines are broken.
+bool mentions(const rehearsal::CommandOutput& result, const std::string& words) {
+  std::string text;
+  std::istringstream output(result.text);
+  for (std::string word; output >> word;)
+    text += word + " ";
+  return text.find(words) != std::string::npos;
+}
+
+// Checks that `check` refuses tls-rotate with this finding, which names the file and its defect.
+void check_rotation_refused(const rehearsal::Testbed& testbed,
+                            const std::string& id,
+                            const std::string& defect) {
+  const auto result = testbed.natsctl({"check", "--playbook", "tls-rotate", testbed.before()});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 3);
+  CHECK(support::finds(result.text, id, "A"));
+  CHECK_MESSAGE(mentions(result, defect), defect);
+}
+
+void check_rotation_passes(const rehearsal::Testbed& testbed) {
+  const auto result = testbed.natsctl({"check", "--playbook", "tls-rotate", testbed.before()});
+  CHECK_MESSAGE(result.exit_code == 0, result.text);
+}
 
 }  // namespace
 
@@ -69,9 +98,9 @@ TEST_CASE("a lowered limit is refused, also by a playbook that keeps the release
   const RunningPair pair("max_payload: 4096\n");
   pair.testbed.up();
   pair.edit("4096", "1024");
-  pair.refuses({"max_payload", "clients that send larger messages are disconnected"});
+  pair.refuses("config-change", {"max_payload"});
   pair.edit("1024", "4096\nwrite_deadline: '1ms'\nmax_pending: 4096");
-  pair.refuses({"accept_config_changes: [max_pending, write_deadline]"});
+  pair.refuses("config-change", {"max_pending", "write_deadline"});
 }
 
 TEST_CASE("imports and mappings that the config on disk lacks are refused, and no others") {
@@ -98,12 +127,15 @@ TEST_CASE("imports and mappings that the config on disk lacks are refused, and n
     pair.edit("{ stream: { account: EDGE, subject: edge.c } }", "");
     pair.edit("to: ask", "to: asks");
     pair.edit("'new.", "'newer.");
-    pair.refuses({"APP imports stream edge.c from EDGE",
-                  "APP imports service q.1 from EDGE as ask",
-                  "APP maps old.* to new.{{wildcard(1)}}",
-                  "accept_config_changes: [imports_and_mappings]"});
+    auto result = pair.refuses("config-change", {"imports_and_mappings"});
+    for (const auto* flow : {"APP imports stream edge.c from EDGE",
+                             "APP imports service q.1 from EDGE as ask",
+                             "APP maps old.* to new.{{wildcard(1)}}"})
+      CHECK_MESSAGE(mentions(result, flow), result.text);
     pair.edit("40% } ]", "10% } ], orders: v2.orders");
-    pair.refuses({"APP maps w.* to x.$1 (40 %)", "APP maps orders to v2.orders"});
+    result = pair.refuses("config-change", {"imports_and_mappings"});
+    for (const auto* flow : {"APP maps w.* to x.$1 (40 %)", "APP maps orders to v2.orders"})
+      CHECK_MESSAGE(mentions(result, flow), result.text);
   }
 }
 
@@ -117,15 +149,17 @@ TEST_CASE("an upgrade does not remove authentication, a leaf node remote or the 
   pair.edit(remote, fmt::format("client_advertise: 'a.example:{}'", port));
   const auto result = pair.testbed.natsctl({"check", pair.testbed.plan()});
   CAPTURE(result.text);
-  CHECK(result.has("accept_config_changes: [authorization, client_advertise, leafnodes.remotes]"));
-  CHECK(result.has("the directory of its log_file, /no/such/directory, does not exist"));
-  CHECK_FALSE(result.has("client-port-changes"));
+  for (const auto* key : {"authorization", "client_advertise", "leafnodes.remotes"})
+    CHECK_MESSAGE(support::finds(result.text, "config-change", key), key);
+  CHECK(support::finds(result.text, "directory-missing", "A"));
+  CHECK_FALSE(support::finds(result.text, "config-change", "listen"));
+  CHECK_FALSE(support::finds(result.text, "client-port-changes"));
 
   // Monitoring shows only the advertised address.
   pair.edit("a.example", "127.0.0.1");
   pair.edit(fmt::format("listen: \"127.0.0.1:{}\"", port),
             fmt::format("listen: \"127.0.0.1:{}\"", support::free_port()));
-  pair.refuses({"client-port-changes"});
+  pair.refuses("client-port-changes");
 }
 
 TEST_CASE("permissions and limits do not change unnoticed through a file with an older date") {
@@ -140,26 +174,25 @@ TEST_CASE("permissions and limits do not change unnoticed through a file with an
   fs::create_symlink("first", testbed.path("current"));
   testbed.up();
   pair.passes();
-  const std::string hint = "add permissions and credentials to policy";
   SUBCASE("a symbolic link") {
     fs::remove(testbed.path("current"));
     fs::create_symlink("second", testbed.path("current"));
-    pair.refuses({hint});
+    pair.refuses("config-edited");
   }
   SUBCASE("a directory that is moved into place") {
     fs::rename(testbed.path("first"), testbed.path("old"));
     fs::rename(testbed.path("second"), testbed.path("first"));
-    pair.refuses({hint});
+    pair.refuses("config-edited");
   }
   SUBCASE("a copy that keeps the modification time") {
     const auto file = testbed.file("first/users.conf", accounts("limits { max_payload: 1 }"));
     fs::last_write_time(file, fs::last_write_time(testbed.path("second/users.conf")));
-    pair.refuses({hint});
+    pair.refuses("config-edited");
   }
   SUBCASE("a plan that names another config than the server runs") {
     testbed.change_plan("A.conf", "other.conf");
     const auto result = testbed.natsctl({"check", testbed.plan()});
-    CHECK_MESSAGE(result.has("other.conf was modified or replaced"), result.text);
+    CHECK_MESSAGE(support::finds(result.text, "config-edited", "A"), result.text);
   }
 }
 
@@ -177,88 +210,29 @@ TEST_CASE("a password that is edited just after a reload is found") {
     return std::chrono::system_clock::now() > time + std::chrono::milliseconds(20);
   });
   pair.edit("password: old", "password: new");
-  pair.refuses({"A.conf was modified or replaced"});
+  pair.refuses("config-edited");
 }
 
-TEST_CASE("a reload does not change the logins of absent clients unless the plan accepts it") {
+TEST_CASE("a reload does not change the login of an absent client unless the edit is accepted") {
   const RunningPair pair(
-      "accounts { APP { users: [ { user: app, password: app }, { user: job, password: old } ] } }");
+      "no_auth_user: app\naccounts { APP { users: [ { user: app }, { user: job, password: old } ] "
+      "} }");
   const auto& testbed = pair.testbed;
   testbed.up();
-  const auto discover = [&] {
-    const auto plan = testbed.natsctl(
-        {"discover", fmt::format("http://127.0.0.1:{}", testbed.monitor_port("A"))});
-    REQUIRE_MESSAGE(plan.exit_code == 0, plan.text);
-    testbed.file("app.password", "app");
-    testbed.file("found.yaml",
-                 plan.text.substr(plan.text.find("apiVersion")) +
-                     "auth: { user: app, password_file: app.password }\n");
+  const auto apply = [&](const std::string& accepted) {
+    return testbed.natsctl(
+        {"upgrade", "--yes", "--playbook", "config", "--accept", accepted, testbed.before()});
   };
-  discover();
-  const auto check = [&] {
-    return testbed.natsctl({"check", "--playbook", "config", testbed.path("found.yaml")});
-  };
-  const auto passes = [&] {
-    const auto result = check();
-    CHECK_MESSAGE(result.exit_code == 0, result.text);
-  };
-  const auto refuses = [&](const std::string& part) {
-    const auto result = check();
-    CHECK_MESSAGE((result.exit_code == 3 && result.has(part)), result.text);
-  };
-  const auto connect = [&] {
-    auto job = net::NatsConnection::open(
-        {.servers = {fmt::format("nats://job:old@127.0.0.1:{}", testbed.client_port("A"))},
-         .name = "nightly",
-         .auth = {},
-         .events = {}});
-    REQUIRE(job);
-    return *std::move(job);
-  };
-  const auto edit_both = [&](const std::string& from, const std::string& to) {
-    pair.edit(from, to);
-    pair.edit(from, to, "B.conf");
-  };
-  SUBCASE("a password") {
-    edit_both("password: old", "password: new");
-    refuses("no connected client uses the password of job");
-    const auto job = connect();  // the run would notice if the reload locked it out
-    passes();
-  }
-  SUBCASE("a password that is removed") {
-    edit_both(", password: old", "");
-    refuses("no connected client uses the password of job");
-  }
-  SUBCASE("the types of connections") {
-    edit_both("password: app", "password: app, allowed_connection_types: [WEBSOCKET]");
-    refuses("add permissions");
-  }
-  SUBCASE("the access without credentials") {
-    edit_both("accounts {", "no_auth_user: app\naccounts {");
-    refuses("clients without credentials");
-  }
-  SUBCASE("the password of a client that need not return") {
-    const auto job = connect();
-    edit_both("password: old", "password: new");
-    pair.edit("\npolicy:", "\npolicy:\n  accept_missing_clients: [nightly]", "found.yaml");
-    refuses("no connected client uses the password of job");
-  }
-  SUBCASE("a user who has never connected") {
-    edit_both(", { user: job, password: old } ] }", " ] }, NEW { users: [ { user: job } ] }");
-    refuses("it removes job from APP");
-    discover();  // too late
-    refuses("no current loaded_config");
-  }
-  SUBCASE("a user who was added after the plan was written") {
-    const auto job = connect();
-    edit_both("users: [", "users: [ { user: late, password: late },");
-    passes();
-    const auto applied =
-        testbed.natsctl({"upgrade", "--yes", "--playbook", "config", testbed.path("found.yaml")});
-    REQUIRE_MESSAGE(applied.exit_code == 0, applied.text);
-    edit_both(" { user: late, password: late },", "");
-    refuses("no current loaded_config");
-  }
+  for (const auto* file : {"A.conf", "B.conf"})
+    pair.edit("password: old", "password: new", file);
+  const auto refused = apply("config-edited:A");
+  CAPTURE(refused.text);
+  CHECK(refused.exit_code == 3);
+  CHECK(support::problem_ids(refused.text) == support::Ids{"config-edited"});
+  CHECK(support::finds(refused.text, "config-edited", "B"));
+  const auto applied = apply("config-edited");
+  CHECK_MESSAGE(applied.exit_code == 0, applied.text);
+  pair.passes();  // the servers have loaded the edit
 }
 
 TEST_CASE("an emptied include is an edit") {
@@ -266,24 +240,33 @@ TEST_CASE("an emptied include is an edit") {
   pair.testbed.file("tenants.conf", "JOBS { users: [ { user: job } ] }");
   pair.testbed.up();
   pair.testbed.file("tenants.conf", "");
-  pair.refuses({"tenants.conf was modified"});
+  CHECK(pair.refuses("config-edited").has("tenants.conf"));
 }
 
-TEST_CASE("a setting that monitoring does not show is accepted by name, unless it is unchanged") {
+TEST_CASE("accepting an edit does not accept a harmful change that monitoring shows") {
   const RunningPair pair("max_sub_tokens: 20\n");
   const auto& testbed = pair.testbed;
   testbed.up();
-  const auto plan = testbed.path("found.yaml");
-  const auto url = fmt::format("http://127.0.0.1:{}", testbed.monitor_port("A"));
-  REQUIRE(testbed.natsctl({"discover", url, "-o", plan}).exit_code == 0);
-  const auto check = [&] { return testbed.natsctl({"check", "--playbook", "restart", plan}); };
-  pair.edit("max_sub_tokens", "debug: true\nmax_sub_tokens");
-  pair.refuses({"accept_config_changes: [max_sub_tokens]"});  // a plan without the record
+  const auto check = [&] {
+    return testbed.natsctl(
+        {"check", "--playbook", "restart", "--accept", "config-edited", testbed.before()});
+  };
+  pair.edit("max_sub_tokens: 20", "max_sub_tokens: 10");
+  pair.refuses("config-edited");
   auto result = check();
   CHECK_MESSAGE(result.exit_code == 0, result.text);
-  pair.edit("max_sub_tokens: 20", "no_header_support: true");
+  pair.edit("max_sub_tokens", "max_payload: 64\nmax_sub_tokens");
   result = check();
-  CHECK_MESSAGE(result.has("[max_sub_tokens, no_header_support]"), result.text);
+  CHECK_MESSAGE(support::problem_ids(result.text) == support::Ids{"config-change"}, result.text);
+}
+
+TEST_CASE("a config that is written again with the same content is no edit for 2.11 and later") {
+  const RunningPair pair("max_sub_tokens: 20\n", "newest");
+  pair.testbed.up();
+  pair.edit("20", "20");
+  pair.passes();
+  pair.edit("max_sub_tokens: 20", "max_sub_tokens: 10");
+  pair.refuses("config-edited");
 }
 
 TEST_CASE("a renewed certificate keeps its key usages and a valid chain") {
@@ -308,20 +291,18 @@ TEST_CASE("a renewed certificate keeps its key usages and a valid chain") {
   options.cluster = root.tls_block(routes);
   const rehearsal::Testbed testbed(options);
   testbed.up();
-  const auto check = [&](int exit_code, const std::string& part) {
-    const auto result = testbed.natsctl({"check", "--playbook", "tls-rotate", testbed.before()});
-    CHECK_MESSAGE((result.exit_code == exit_code && result.has(part)), result.text);
-  };
   const support::Authority successor(&root, "serverAuth");
   install(clients, successor);
-  check(0, "preflight passed");
+  check_rotation_passes(testbed);
   install(clients, successor, false);
-  check(3, "or lacks its chain");
+  check_rotation_refused(testbed, "certificate-invalid", "or lacks its chain");
   install(routes, successor);
-  check(3, "routes.pem lacks the key usage clientAuth");
+  check_rotation_refused(
+      testbed, "certificate-invalid", "routes.pem lacks the key usage clientAuth");
   root.shorten({successor.file(), successor.key_file()}, std::chrono::seconds(-1));
   install(clients, successor);
-  check(3, "clients.pem is not valid now");
+  check_rotation_refused(
+      testbed, "certificate-invalid", "clients.pem or its chain is not valid now");
 }
 
 TEST_CASE("a certificate that clients or other servers would reject is not loaded") {
@@ -338,7 +319,8 @@ TEST_CASE("a certificate that clients or other servers would reject is not loade
         testbed.natsctl({"upgrade", "--yes", "--playbook", "tls-rotate", testbed.before()});
     CAPTURE(result.text);
     CHECK(result.exit_code == 3);
-    CHECK_MESSAGE(result.has(part), part);
+    CHECK(support::finds(result.text, "certificate-invalid", "A"));
+    CHECK_MESSAGE(mentions(result, part), part);
   };
   const auto replace_by_stranger = [&](const support::Certificate& certificate) {
     const auto other = stranger.issue("other", "server");
@@ -346,7 +328,7 @@ TEST_CASE("a certificate that clients or other servers would reject is not loade
     fs::copy_file(other.key, certificate.key, fs::copy_options::overwrite_existing);
   };
   authority.shorten(clients, std::chrono::seconds(-1));
-  refused("clients.pem is not valid now");
+  refused("clients.pem or its chain is not valid now");
   authority.issue("clients", "server", {}, "elsewhere");
   refused("lacks DNS:localhost");
   replace_by_stranger(clients);
@@ -378,20 +360,17 @@ TEST_CASE("certificates of the other listeners are compared with those in use") 
   };
   for (const std::string key : {"cluster", "leafnodes", "websocket"}) {
     authority.issue(key, "server", {}, "elsewhere");
-    auto result = check();
-    CHECK_MESSAGE((result.exit_code == 3 && result.has(key + ".pem lacks DNS:localhost")),
-                  result.text);
+    check_rotation_refused(testbed, "certificate-invalid", key + ".pem lacks DNS:localhost");
     authority.issue(key, "renewed");
-    result = check();
-    CHECK_MESSAGE(result.exit_code == 0, result.text);
+    check_rotation_passes(testbed);
   }
   const auto own = authority.issue("leafnodes", "server");
   const auto other = stranger.issue("other", "server");
   fs::copy_file(other.cert, own.cert, fs::copy_options::overwrite_existing);
   fs::copy_file(other.key, own.key, fs::copy_options::overwrite_existing);
-  CHECK(check().has("leafnodes.pem is signed by another authority than the present one"));
+  check_rotation_refused(testbed, "certificate-invalid", "leafnodes.pem is signed by another");
   fs::copy_file(stranger.file(), authority.file(), fs::copy_options::overwrite_existing);
-  CHECK_FALSE(check().has("the certificates of the peers are unknown"));  // they need none
+  CHECK_FALSE(mentions(check(), "the certificates of the peers are unknown"));  // they need none
 }
 
 TEST_CASE("an authority can be added for clients, but not removed without acceptance") {
@@ -414,7 +393,8 @@ TEST_CASE("an authority can be added for clients, but not removed without accept
   auto result = rotate_to(first + *base::read_file(second.file()));
   CHECK_MESSAGE(result.exit_code == 0, result.text);
   result = rotate_to(first);
-  CHECK_MESSAGE((result.exit_code == 3 && result.has("may lack one of the present authorities")),
+  CHECK(result.exit_code == 3);
+  CHECK_MESSAGE(support::problem_ids(result.text) == support::Ids{"certificate-change"},
                 result.text);
 }
 
@@ -430,11 +410,10 @@ TEST_CASE("authorities that no longer include that of the clients are not loaded
                              client.key.string());
   const rehearsal::Testbed testbed(options);
   testbed.up();
-  const std::vector<std::string> check = {"check", "--playbook", "tls-rotate", testbed.before()};
-  CHECK(testbed.natsctl(check).exit_code == 0);
+  check_rotation_passes(testbed);
   fs::copy_file(authority.file(), of_clients.file(), fs::copy_options::overwrite_existing);
-  const auto result = testbed.natsctl(check);
-  CHECK_MESSAGE(result.has("client.pem is not signed by an authority in"), result.text);
+  check_rotation_refused(
+      testbed, "certificate-invalid", "client.pem is not signed by an authority");
 }
 
 TEST_CASE("a store that is no longer at its path is refused") {
@@ -448,7 +427,7 @@ TEST_CASE("a store that is no longer at its path is refused") {
   rehearsal::JetStreamClient({testbed.urls()}).make_stream("ORDERS", 1);
   fs::rename(testbed.path("jetstream/A"), testbed.path("jetstream/moved"));
   const auto result = testbed.natsctl({"check", testbed.before()});
-  CHECK_MESSAGE(result.has("the next start will not find its streams"), result.text);
+  CHECK_MESSAGE(support::finds(result.text, "store-missing", "A"), result.text);
 }
 
 TEST_SUITE_END();

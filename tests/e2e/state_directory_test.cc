@@ -175,11 +175,11 @@ TEST_CASE("a config edited during a pause is checked before its server stops: ex
   const auto result = testbed.natsctl({"resume"});
   CAPTURE(result.text);
   CHECK(support::ended_with(result, run::Reason::step_failed));
-  CHECK(result.has("no_such_setting"));
+  CHECK(support::finds(result.text, "config-rejected", "A"));
   CHECK(testbed.starts("A", options.from.version) == 1);
   CHECK(testbed.version("A") == options.from.version);
-  testbed.file("A.conf", config);
-  CHECK(testbed.natsctl({"resume"}).exit_code == 0);
+  testbed.file("A.conf", config);  // which is still newer than the server
+  CHECK(testbed.natsctl({"resume", "--accept", "config-edited:A"}).exit_code == 0);
   check_same_end(testbed, options);
 }
 

@@ -189,7 +189,8 @@ TEST_CASE("a cluster without JetStream can skip releases if the old release acce
   CHECK(result.exit_code == 3);
   CHECK(result.has("B: feature_flags"));
   CHECK(result.has("rollback"));
-  testbed.change_plan("policy: {", "policy: { accept_rules: [conf-of-2.14],");
+  testbed.change_plan("policy: {",
+                      "policy: { accept_rules: [conf-of-2.14], accept: [config-edited],");
   CHECK(testbed.natsctl({"check", testbed.plan()}).exit_code == 0);
 }
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/snapshot_summary.h"
-#include "config/server_config.h"
 #include "gates/conditions.h"
 #include "tests/support/fake_clock.h"
 #include "tests/support/fake_cluster.h"
@@ -372,26 +371,5 @@ TEST_SUITE("gates: conditions") {
     dir.file("b.conf", ours);
     fixture.change("C", [](auto& c) { c.auth_required = true; });
     CHECK_FALSE(fixture.is_met("same-auth-config"));
-  }
-
-  TEST_CASE("server arguments are equivalent to config keys") {
-    plan::Node node;
-    node.args = {"-D",
-                 "-p",
-                 "4333",
-                 "--user=ann",
-                 "-pass",
-                 "s",
-                 "-cluster",
-                 "nats://r:w@localhost:6333",
-                 "-routes",
-                 "nats://localhost:6222,nats://localhost:6333"};
-    const auto config = config::read_server_config(node);
-    REQUIRE(config);
-    CHECK(config->find("port")->as_integer() == 4333);
-    CHECK(config->find("authorization")->find("user")->as_text() == "ann");
-    CHECK(config->find("cluster")->find("listen")->as_text() == "localhost:6333");
-    CHECK(config->find("cluster")->find("authorization")->find("password")->as_text() == "w");
-    CHECK(config->find("cluster")->find("routes")->items().size() == 2);
   }
 }

@@ -8,6 +8,7 @@
 #include "tests/support/ended_with.h"
 #include "tests/support/environment.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 
 #include <csignal>
 #include <map>
@@ -358,7 +359,7 @@ TEST_SUITE("rehearsal: kubernetes") {
     cluster.lab.apply(replaced(config_map, "password: right", "password: typo"));
     const auto after = cluster.natsctl({"check", cluster.plan()});
     CHECK_MESSAGE(after.exit_code == 3, after.text);
-    CHECK_MESSAGE(after.has("add credentials to policy.accept_config_changes"), after.text);
+    CHECK_MESSAGE(support::finds(after.text, "config-edited"), after.text);
   }
 
   TEST_CASE("a Pod is recovered if the new image does not start") {

@@ -97,7 +97,7 @@ TEST_SUITE("exec: host failures") {
     }
     SUBCASE("a masked unit") {
       const auto stops = [&] {
-        const auto found = host.executor->audit();
+        const auto found = host.executor->audit({});
         REQUIRE(found);
         return support::problem_ids(*found).contains("unit-unusable");
       };
@@ -140,7 +140,7 @@ TEST_SUITE("exec: host failures") {
                    variables + "\nEND\nsystemctl daemon-reload");
     };
     const auto errors = [&] {
-      const auto found = host.executor->audit();
+      const auto found = host.executor->audit({});
       REQUIRE(found);
       std::string text;
       for (const auto& finding : *found) {

@@ -58,8 +58,8 @@ platform::PodAuditContext healthy_context() {
   around.pods = {pod_of()};
   around.pods.front().revision = set_of().revision;
   around.budgets = Json(Json::Array{recorded("budget")});
-  around.drain.duration = std::chrono::seconds(30);
-  around.has_jetstream = true;
+  around.config.lame_duck_duration = std::chrono::seconds(30);
+  around.config.has_jetstream = true;
   return around;
 }
 
@@ -125,7 +125,7 @@ TEST_SUITE("platform: pods") {
   TEST_CASE("the Pods of one StatefulSet have equal findings, which can be merged") {
     auto around = healthy_context();
     around.budgets = Json::array();
-    around.drain.duration = std::chrono::minutes(2);
+    around.config.lame_duck_duration = std::chrono::minutes(2);
     auto other = node();
     other.name = other.executor.pod = "nats-1";
     auto other_pod = pod_of();
@@ -141,7 +141,7 @@ TEST_SUITE("platform: pods") {
 
   TEST_CASE("a grace period that ends in the middle of the lame duck stops an upgrade") {
     auto around = healthy_context();
-    around.drain.duration = std::chrono::minutes(2);  // the default of nats-server
+    around.config.lame_duck_duration = std::chrono::minutes(2);  // the default of nats-server
     CHECK(problem_ids(audit_pod(set_of(), pod_of(), node(), around)) == Ids{"pod-grace-period"});
     const auto patient =
         pod_of(changed(recorded("pod"), {"spec", "terminationGracePeriodSeconds"}, 135));
@@ -170,7 +170,7 @@ TEST_SUITE("platform: pods") {
           recorded("statefulset"), {"spec", "template"}, with_container(pods, kind, probe)));
       auto around = healthy_context();
       CHECK(reports(audit_pod(set, pod_of(), node(), around), "pod-probes", kind));
-      around.has_jetstream = false;
+      around.config.has_jetstream = false;
       CHECK(audit_pod(set, pod_of(), node(), around).empty());
     }
   }

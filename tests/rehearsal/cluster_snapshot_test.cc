@@ -2,10 +2,8 @@
 #include "rehearsal/cluster_snapshot.h"
 
 #include "base/files.h"
-#include "nats/config_parser.h"
-#include "nats/config_writer.h"
-#include "rehearsal/config_secrets.h"
 #include "tests/support/schema.h"
+#include "tests/support/server_config.h"
 #include "tests/support/temp_dir.h"
 
 #include <doctest/doctest.h>
@@ -14,12 +12,6 @@ using base::Json;
 using rehearsal::ClusterSnapshot;
 
 namespace {
-
-nats::ConfigValue config_from(const std::string& text) {
-  auto parsed = nats::parse_config(text, "test.conf");
-  REQUIRE_MESSAGE(parsed, (parsed ? "" : parsed.error().what));
-  return *std::move(parsed);
-}
 
 Json json(std::string_view text) {
   auto parsed = Json::parse(text);
@@ -33,8 +25,8 @@ ClusterSnapshot snapshot() {
       .taken = base::WallTime(std::chrono::hours(500'000)),
       .nodes =
           {{.name = "A",
-            .config =
-                config_from("server_name: A\nauthorization { user: app, password: s3cret }\n"),
+            .config = support::server_config(
+                "server_name: A\nauthorization { user: app, password: s3cret }\n"),
             .certificates = {{"/etc/a.pem",
                               "-----BEGIN CERTIFICATE-----\npublic\n-----END CERTIFICATE-----\n"
                               "-----BEGIN PRIVATE KEY-----\ns3cret\n-----END PRIVATE KEY-----\n"}},
@@ -58,30 +50,6 @@ ClusterSnapshot snapshot() {
 }  // namespace
 
 TEST_SUITE_BEGIN("rehearsal: snapshots");
-
-TEST_CASE("a config without secrets has the same structure and none of its passwords") {
-  auto config = config_from(
-      "WORD: s3cret-word\n"
-      "authorization { users: [ { user: app, password: $WORD, permissions: { publish: \"a.>\" } }\n"
-      "                         { nkey: UAB2CB576PHBBPQ5ODORRZ2LYCMWPZGWGCN2KDK7DXOIMZASKUY3RLKK } "
-      "] }\n"
-      "cluster { routes: [ \"nats://route:s3cret-route@b:6222\" ], authorization { token: "
-      "123456789 } }\n"
-      "gateway { gateways: [ { url: \"nats://g:s3cret/x@c:7222\" } ] }\n"
-      "jetstream { key: s3cret-key, store_dir: /data,\n"
-      "  tpm { encryption_password: s3cret-1, srk_password: s3cret-2 } }\n"
-      "leafnodes { remotes: [ { url: \"nats-leaf://hub:7422\",\n"
-      "  nkey: SUAAAAICAMCAKBQHBAEQUCYMBUHA6EARCIJRIFIWC4MBSGQ3DQOR4H776Y } ] }\n"
-      "tls { cert_file: /etc/a.pem, key_file: /etc/a.key }\n");
-  rehearsal::remove_secrets(config);
-  const auto text = nats::write_config(config);
-  CAPTURE(text);
-  for (const auto* secret : {"s3cret", "123456789", "SUAAAA"})
-    CHECK(text.find(secret) == std::string::npos);
-  for (const auto* kept : {"app", "a.>", "UAB2CB576", "route:", "@b:6222", "/data", "/etc/a.key"})
-    CHECK(text.find(kept) != std::string::npos);
-  CHECK(nats::parse_config(text, "again.conf"));
-}
 
 TEST_CASE("a snapshot file does not change with the order of responses, or with traffic") {
   const auto text_with = [](const char* routez, const char* jsz) {

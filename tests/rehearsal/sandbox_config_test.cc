@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rehearsal/sandbox_config.h"
 
-#include "nats/config_parser.h"
-#include "nats/config_writer.h"
+#include "tests/support/server_config.h"
 
 #include <doctest/doctest.h>
 
@@ -10,12 +9,6 @@ using nats::ConfigValue;
 using rehearsal::SandboxServer;
 
 namespace {
-
-ConfigValue config_from(const std::string& text) {
-  auto parsed = nats::parse_config(text, "test.conf");
-  REQUIRE_MESSAGE(parsed, (parsed ? "" : parsed.error().what));
-  return *std::move(parsed);
-}
 
 SandboxServer server(const std::string& name, int port, const std::string& text) {
   SandboxServer server;
@@ -26,7 +19,7 @@ SandboxServer server(const std::string& name, int port, const std::string& text)
   server.node.executor.dir = "/sandbox/state/" + name;
   server.original.client = {.host = name + ".example.net", .port = 4222};
   server.cluster = "shop";
-  server.original_config = config_from(text);
+  server.original_config = support::server_config(text);
   server.gateway_port = port + 3;
   server.leaf_port = port + 4;
   server.websocket_port = port + 5;
@@ -58,7 +51,7 @@ TEST_CASE("only addresses and paths are replaced, and unknown keys are kept") {
        server("b", 2000, "cluster { name: shop }\n")},
       left_out);
   REQUIRE(configs.size() == 2);
-  const auto& config = configs.front();
+  const auto& config = configs.front().tree();
   CHECK(config.find("listen")->as_text() == "127.0.0.1:1000");
   CHECK(config.find("http")->as_text() == "127.0.0.1:1002");
   for (const auto* key : {"client_advertise", "log_file", "pid_file", "syslog"})
@@ -66,7 +59,7 @@ TEST_CASE("only addresses and paths are replaced, and unknown keys are kept") {
   CHECK(config.find("max_payload")->as_integer() == 2 * 1024 * 1024);
   CHECK(config.find("feature_of_tomorrow")->find("depth")->as_integer() == 3);
   CHECK(texts(*config.find("cluster")->find("routes")) ==
-        std::vector<std::string>{"nats://u:p@127.0.0.1:2001"});
+        std::vector<std::string>{"nats-route://u:p@127.0.0.1:2001"});
   CHECK(config.find("cluster")->find("listen")->as_text() == "127.0.0.1:1001");
   const auto* jetstream = config.find("jetstream");
   CHECK(jetstream->find("store_dir")->as_text() == "/sandbox/jetstream/a");
@@ -79,15 +72,15 @@ TEST_CASE("only addresses and paths are replaced, and unknown keys are kept") {
 TEST_CASE("JetStream has the limits of the running server where the config has none") {
   std::vector<std::string> left_out;
   auto own = server("a", 1000, "jetstream: enabled\n");
-  own.jetstream_limits = base::Json::object({{"max_memory", 1000}, {"max_storage", 5000}});
+  own.jetstream_limits = {.file = 5000, .memory = 1000};
   auto limited = server("b", 2000, "jetstream { max_file: 70 }\n");
   limited.jetstream_limits = own.jetstream_limits;
   const auto configs = rehearsal::make_sandbox_configs(
       {own, limited, server("c", 3000, "jetstream: disabled\n")}, left_out);
-  CHECK(configs[0].find("jetstream")->find("max_file_store")->as_integer() == 5000);
-  CHECK(configs[0].find("jetstream")->find("max_memory_store")->as_integer() == 1000);
-  CHECK_FALSE(configs[1].find("jetstream")->find("max_file_store"));
-  CHECK(configs[2].find("jetstream")->as_text() == "disabled");
+  CHECK(configs[0].tree().find("jetstream")->find("max_file_store")->as_integer() == 5000);
+  CHECK(configs[0].tree().find("jetstream")->find("max_memory_store")->as_integer() == 1000);
+  CHECK(configs[1].jetstream().limits.file == 70);
+  CHECK(configs[2].tree().find("jetstream")->as_text() == "disabled");
 }
 
 TEST_CASE("gateways and leaf nodes lead to servers of the sandbox, others are named") {
@@ -107,12 +100,12 @@ TEST_CASE("gateways and leaf nodes lead to servers of the sandbox, others are na
               "                       { url: \"nats-leaf://hub.example.net:7000\" } ] }\n"),
        west},
       left_out);
-  const auto& gateways = configs[0].find("gateway")->find("gateways")->items();
+  const auto& gateways = configs[0].tree().find("gateway")->find("gateways")->items();
   REQUIRE(gateways.size() == 2);
   CHECK(gateways[1].find("name")->as_text() == "west");
   CHECK(gateways[1].find("tls_timeout")->as_integer() == 3);
   CHECK(texts(*gateways[1].find("urls")) == std::vector<std::string>{"nats://g:s@127.0.0.1:2003"});
-  const auto& remotes = configs[0].find("leafnodes")->find("remotes")->items();
+  const auto& remotes = configs[0].tree().find("leafnodes")->find("remotes")->items();
   REQUIRE(remotes.size() == 1);
   CHECK(remotes[0].find("account")->as_text() == "APP");
   CHECK(texts(*remotes[0].find("urls")) ==

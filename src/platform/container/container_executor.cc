@@ -148,7 +148,7 @@ Result<Facts> ContainerExecutor::facts() {
   return facts;
 }
 
-Result<findings::Findings> ContainerExecutor::audit() {
+Result<findings::Findings> ContainerExecutor::audit(const ConfigSummary& /*config*/) {
   AuditContext audit_context;
   audit_context.containers = TRY(engine_->get("/containers/json?all=1"));
   const auto record = TRY(this->record());

@@ -51,7 +51,7 @@ class ContainerExecutor final : public Executor {
 
   base::Result<Facts> facts() override;
   base::Result<ServerContext> context() override;
-  base::Result<findings::Findings> audit() override;
+  base::Result<findings::Findings> audit(const ConfigSummary& config) override;
   base::Result<findings::Findings> audit_release(const plan::Release& release) override;
   base::Result<void> stage(const plan::Release& release) override;
   base::Result<void> adopt(const std::string& running_version) override;

@@ -219,7 +219,7 @@ Result<findings::Findings> HostExecutor::audit_context(ServerContext running_con
   return audit_process(trial, node_, running_context);
 }
 
-Result<findings::Findings> HostExecutor::audit() {
+Result<findings::Findings> HostExecutor::audit(const ConfigSummary& /*config*/) {
   if (node_.executor.service.empty()) {
     const auto current = TRY(facts());
     if (!current.running) return findings::Findings();

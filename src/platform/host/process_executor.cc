@@ -123,7 +123,7 @@ Result<void> ProcessExecutor::record_context(const base::ProcessId& id) {
   return {};
 }
 
-Result<findings::Findings> ProcessExecutor::audit() {
+Result<findings::Findings> ProcessExecutor::audit(const ConfigSummary& /*config*/) {
   const auto found = TRY(find_server());
   if (!found) return findings::Findings();
   return host_.audit_context(TRY(host_.context_of(*found)));

@@ -25,7 +25,7 @@ class ProcessExecutor final : public Executor {
 
   base::Result<Facts> facts() override;
   base::Result<ServerContext> context() override;
-  base::Result<findings::Findings> audit() override;
+  base::Result<findings::Findings> audit(const ConfigSummary& config) override;
   base::Result<void> stage(const plan::Release& release) override;
   base::Result<void> adopt(const std::string& running_version) override;
   base::Result<void> activate(const std::string& version) override;

@@ -3,9 +3,7 @@
 
 #include "base/files.h"
 #include "base/text.h"
-#include "nats/config_parser.h"
 #include "net/reachability.h"
-#include "plan/lame_duck_settings.h"
 #include "platform/audit.h"
 #include "platform/kubernetes/kubernetes_lease.h"
 #include "platform/kubernetes/pod_audit.h"
@@ -453,7 +451,7 @@ Result<base::CommandResult> KubernetesExecutor::try_image(const std::string& ima
 
 // ---- audit: collects the input for pod_audit.h
 
-Result<findings::Findings> KubernetesExecutor::audit() {
+Result<findings::Findings> KubernetesExecutor::audit(const ConfigSummary& config) {
   const auto stateful_set = TRY(client_.set());
   const auto server_pod = TRY(client_.pod());
   PodAuditContext audit_context;
@@ -462,18 +460,7 @@ Result<findings::Findings> KubernetesExecutor::audit() {
   audit_context.is_reachable = net::is_reachable(node_.client);
   audit_context.permissions =
       TRY(kubectl_.permissions_in(stateful_set.object["metadata"]["namespace"].text()));
-  // An unreadable config is ignored here; the comparison with the plan reports it.
-  if (!node_.config.empty()) {
-    const auto variable = TRY(context()).variables();
-    const auto text = read_file(node_.config);
-    const auto read = [this](const plan::fs::path& file) { return read_file(file); };
-    const auto config = text ? nats::parse_config(*text, node_.config, variable, read)
-                             : Result<nats::ConfigValue>(text.error());
-    if (config) {
-      audit_context.drain = plan::lame_duck_settings(*config);
-      audit_context.has_jetstream = config->find("jetstream") != nullptr;
-    }
-  }
+  audit_context.config = config;
   return audit_pod(stateful_set, server_pod, node_, audit_context);
 }
 

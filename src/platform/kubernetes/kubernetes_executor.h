@@ -47,7 +47,7 @@ class KubernetesExecutor final : public Executor {
 
   base::Result<Facts> facts() override;
   base::Result<ServerContext> context() override;  // as far as defined by the template
-  base::Result<findings::Findings> audit() override;
+  base::Result<findings::Findings> audit(const ConfigSummary& config) override;
   base::Result<Resources> resources(const base::ProcessId& running,
                                     const plan::fs::path& directory,
                                     const plan::fs::path& other) override;

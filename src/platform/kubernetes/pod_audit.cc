@@ -115,7 +115,7 @@ std::chrono::seconds probe_timeout(const Json& probe) {
 void check_pod_stop(AuditReport& report,
                     const Json& spec,
                     const plan::Node& node,
-                    const plan::Policy::Drain& drain) {
+                    base::nanoseconds lame_duck_duration) {
   if (!has_lame_duck_prestop(container_in(spec, node.executor.container))) {
     report.add(kAbruptStop,
                "The Pod has no preStop hook that starts lame duck mode.",
@@ -127,19 +127,19 @@ void check_pod_stop(AuditReport& report,
     }
   }
   const std::chrono::seconds grace(spec["terminationGracePeriodSeconds"].integer(30));
-  const auto required = std::chrono::ceil<std::chrono::seconds>(drain.duration) + kStopMargin;
+  const auto required = std::chrono::ceil<std::chrono::seconds>(lame_duck_duration) + kStopMargin;
   if (grace >= required) return;
   report.add(kPodGracePeriod,
              fmt::format("The Pod's grace period is {}, but lame duck mode takes up to {}.",
                          base::format_duration(grace),
-                         base::format_duration(drain.duration)),
+                         base::format_duration(lame_duck_duration)),
              fmt::format("Set terminationGracePeriodSeconds: {} or a shorter lame_duck_duration, "
                          "and recreate the Pods.",
                          required.count()));
 }
 
 void check_probes(AuditReport& report, const Json& container, const PodAuditContext& context) {
-  if (!context.has_jetstream) return;
+  if (!context.config.has_jetstream) return;
   const auto& liveness = container["livenessProbe"];
   if (requires_current_jetstream(liveness)) {
     report.add(kPodProbes,
@@ -348,7 +348,7 @@ findings::Findings audit_pod(const StatefulSet& set,
   const auto& spec = pod ? pod->object["spec"] : template_of(set);
   const auto& container = container_in(spec, node.executor.container);
   check_owner(report, set);
-  check_pod_stop(report, spec, node, context.drain);
+  check_pod_stop(report, spec, node, context.config.lame_duck_duration);
   check_probes(report, container_in(template_of(set), node.executor.container), context);
   check_budget(report, set, context.budgets);
   check_policy(report, set);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "platform/executor.h"
 #include "platform/kubernetes/pod.h"
 
 #include <optional>
@@ -12,12 +13,11 @@ namespace platform {
 
 // Input of the checks in addition to the StatefulSet and the Pod.
 struct PodAuditContext {
-  std::vector<Pod> pods;           // all Pods of the StatefulSet
-  base::Json budgets = {};         // list of the PodDisruptionBudgets in the namespace
-  plan::Policy::Drain drain = {};  // from the server's config
-  bool has_jetstream = false;      // from the server's config
-  bool is_reachable = true;        // the node's client port is reachable from here
-  base::Json permissions = {};     // status of a SelfSubjectRulesReview
+  std::vector<Pod> pods;    // all Pods of the StatefulSet
+  base::Json budgets = {};  // list of the PodDisruptionBudgets in the namespace
+  ConfigSummary config = {};
+  bool is_reachable = true;     // the node's client port is reachable from here
+  base::Json permissions = {};  // status of a SelfSubjectRulesReview
 };
 
 findings::Findings audit_pod(const StatefulSet& set,

@@ -115,7 +115,7 @@ Result<Facts> TemporaryPodExecutor::facts() {
   return facts;
 }
 
-Result<findings::Findings> TemporaryPodExecutor::audit() {
+Result<findings::Findings> TemporaryPodExecutor::audit(const ConfigSummary& /*config*/) {
   const auto stateful_set = TRY(set());
   const auto name_space = stateful_set.object["metadata"]["namespace"].text();
   return audit_temporary_pod(node_, TRY(kubectl_.permissions_in(name_space)));

@@ -1,14 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "checks/next_start.h"
+#include "checks/resource_limits.h"
 
-#include "config/server_settings.h"
-#include "nats/config_parser.h"
-#include "tests/support/fake_cluster.h"
+#include "tests/support/findings.h"
+#include "tests/support/server_config.h"
 
 #include <doctest/doctest.h>
-
-using checks::Finding;
-using checks::Severity;
 
 namespace {
 
@@ -44,60 +40,51 @@ struct NextStartFixture {
           base::Json::object({{"max_storage", 150 * kMegabyte}, {"max_memory", kMegabyte}})}});
   }
 
-  std::string findings() {
+  findings::Findings check() {
     cluster::Snapshot now;
     auto& sample = now.nodes["A"];
     sample.varz = varz;
     sample.jetstream =
         std::make_shared<cluster::JetStreamSample>(cluster::JetStreamSample{{}, {}, jsz});
-    const auto parsed = nats::parse_config(config, "a.conf");
-    REQUIRE(parsed);
-    std::string text;
-    for (const auto& finding : checks::check_next_start({.plan = plan,
-                               .node = plan.nodes[0],
-                               .config = *parsed,
-                               .now = now,
-                               .sample = sample,
-                               .resources = resources,
-                               .release = release})) {
-      text += finding.severity == Severity::error     ? "error "
-              : finding.severity == Severity::warning ? "warning "
-                                                      : "note ";
-      text += finding.sentence() + "\n";
-    }
-    return text;
+    return checks::check_resource_limits({.plan = plan,
+                                          .node = plan.nodes[0],
+                                          .config = support::server_config(config),
+                                          .now = now,
+                                          .sample = sample,
+                                          .resources = resources,
+                                          .release = release});
   }
 
-  bool finds(const std::string& part) {
-    const auto text = findings();
-    CAPTURE(text);
-    CHECK(text.find(part) != std::string::npos);
-    return text.find(part) != std::string::npos;
+  // Returns whether a storage limit is too low, and this setting would suffice.
+  bool advises(const std::string& setting) {
+    return std::ranges::any_of(findings::with_id(check(), "storage-limit"), [&](const auto& found) {
+      return found.remedy.find(setting) != std::string::npos;
+    });
   }
 };
 
 }  // namespace
 
-TEST_SUITE("actions: next start") {
+TEST_SUITE("checks: resource limits") {
   TEST_CASE("without max_file_store each release derives the limit from the free disk space") {
     NextStartFixture fixture;
-    fixture.finds("error A: the next start will not recover all streams: without");
-    fixture.finds("$G/LOGS reserve 133.5 MiB");
-    fixture.finds("set jetstream { max_file_store: 150000000 } in its config");
+    CHECK(fixture.advises("max_file_store: 150000000"));
     fixture.release = {2, 14, 5};  // restores the stream, but accepts no new one
-    fixture.finds("warning A: streams cannot be created or updated there after the next start");
+    CHECK(support::problem_ids(fixture.check()).empty());
+    CHECK(support::finds(fixture.check(), "storage-overcommitted", "A"));
     fixture.resources.free_bytes = 70 * kMegabyte;
-    fixture.finds("error A: its streams will reject messages after the next start");
+    CHECK(support::problem_ids(fixture.check()) == support::Ids{"storage-limit"});
     fixture.release = {2, 15, 1};  // counts its stored data as free space
-    fixture.finds("warning A: streams cannot be created");
+    CHECK(support::problem_ids(fixture.check()).empty());
+    CHECK(support::finds(fixture.check(), "storage-overcommitted", "A"));
     fixture.resources.free_bytes = 200 * kMegabyte;
-    CHECK(fixture.findings() == "");
+    CHECK(fixture.check().empty());
     fixture.config = "jetstream { store_dir: /data, max_file_store: 150000000 }";
     fixture.release = {2, 9, 10};
     fixture.resources.free_bytes = 50 * kMegabyte;
-    CHECK(fixture.findings() == "");
+    CHECK(fixture.check().empty());
     fixture.resources.free_bytes = kMegabyte;
-    fixture.finds("error A: 976.6 KiB free on the disk of its JetStream store");
+    CHECK(support::problem_ids(fixture.check()) == support::Ids{"store-disk-full"});
   }
 
   TEST_CASE("limits of accounts and of memory count as reserved") {
@@ -106,18 +93,15 @@ TEST_SUITE("actions: next start") {
     fixture.config =
         "jetstream { store_dir: /data }\n"
         "accounts { APP { jetstream { max_file: 2000000000 } } }";
-    fixture.finds(
-        "error A: the next start will fail: the file storage limits of its accounts add up to 1.9 "
-        "GiB");
+    CHECK(fixture.advises("max_file_store: 2000000000"));
     fixture.varz.cluster.cluster_port = 6222;  // other servers may store the streams
-    CHECK(fixture.findings() == "");
+    CHECK(fixture.check().empty());
     fixture.jsz.account_details[0].name = "APP";
     fixture.config = "jetstream: enabled\naccounts { APP { jetstream { max_file: 1000 } } }";
-    fixture.finds("error A: the next start will not recover all streams of account APP");
+    CHECK(fixture.advises("max_file: 140000000"));
     fixture.config = "jetstream { max_mem: 2000000 }";
     fixture.jsz.account_details[0].stream_detail = {stream("CACHE", "memory", 3 * kMegabyte)};
-    fixture.finds("APP/CACHE reserve");
-    fixture.finds("set jetstream { max_memory_store: 3000000 } in its config");
+    CHECK(fixture.advises("max_memory_store: 3000000"));
   }
 
   TEST_CASE("an account limit below what its streams hold is refused") {
@@ -126,24 +110,20 @@ TEST_SUITE("actions: next start") {
     fixture.jsz.account_details = {{.name = "APP", .memory = 2000, .storage = 3000}};
     fixture.config =
         "jetstream: enabled\naccounts { APP { jetstream { max_file: 3000, max_mem: 2000 } } }";
-    CHECK(fixture.findings() == "");
+    CHECK(fixture.check().empty());
     fixture.config =
         "jetstream: enabled\naccounts { APP { jetstream { max_file: 1000, max_mem: 1000 } } }";
-    fixture.finds("error A: the streams of account APP will reject messages");
-    fixture.finds("max_file: 6000");
-    fixture.finds("max_memory: 4000");
+    CHECK(fixture.advises("max_file: 6000"));
+    CHECK(fixture.advises("max_memory: 4000"));
   }
 
-  TEST_CASE("encrypted streams without a key in the config are refused unless that is accepted") {
+  TEST_CASE("encrypted streams without a key in the config are a risk") {
     NextStartFixture fixture;
     fixture.resources.free_bytes = 1000 * kMegabyte;
     fixture.resources.has_encrypted_streams = true;
-    fixture.finds("error A: the next start cannot read its streams");
-    fixture.finds("policy.accept_config_changes: [jetstream.key]");
-    fixture.plan.policy.accept_config_changes = {"jetstream.key"};
-    fixture.finds("warning A: the next start cannot read its streams");
-    fixture.config = "jetstream { store_dir: /data, key: secret }";
-    CHECK(fixture.findings() == "");
+    CHECK(support::problem_ids(fixture.check()) == support::Ids{"encryption-key-missing"});
+    fixture.config = "jetstream { store_dir: /data, ek: secret }";
+    CHECK(fixture.check().empty());
   }
 
   TEST_CASE("process resources are read, including unlimited ones") {
@@ -156,27 +136,5 @@ TEST_SUITE("actions: next start") {
     CHECK(*reported.max_memory == 4000);
     CHECK_FALSE(platform::read_resources("memory max\n").max_memory);
     CHECK_FALSE(platform::read_resources("sh: not found\n").free_bytes);
-  }
-
-  TEST_CASE("naming a cluster whose name was generated, as check suggests, is no change") {
-    cluster::Sample sample;
-    auto& cluster = sample.varz.emplace().cluster;
-    cluster.cluster_port = 6222;
-    cluster.name = "shop";
-    CHECK(config::settings_of(sample).contains("cluster.name"));
-    cluster.name = "GDlTqGGtTMP9XC8T38nCkq";
-    CHECK_FALSE(config::settings_of(sample).contains("cluster.name"));
-  }
-
-  TEST_CASE("/varz shows the advertised client address if there is one") {
-    const auto listen = [](const std::string& config) {
-      const auto parsed = nats::parse_config(config, "a.conf");
-      REQUIRE(parsed);
-      return config::settings_in(*parsed).at("listen");
-    };
-    CHECK(listen("port: 4333") == "0.0.0.0:4333");
-    CHECK(listen("listen: \"127.0.0.1:4333\"") == "127.0.0.1:4333");
-    CHECK(listen("port: 4333, client_advertise: \"10.0.0.1:14222\"") == "10.0.0.1:14222");
-    CHECK(listen("port: 4333, client_advertise: \"10.0.0.1\"") == "10.0.0.1:4333");
   }
 }

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "checks/preflight.h"
+#include "cluster/sample.h"
+#include "config/server_config.h"
+#include "findings/finding.h"
 #include "nats/version.h"
+#include "plan/plan.h"
 #include "platform/resources.h"
 
 #include <cstdint>
 #include <optional>
-#include <vector>
 
 namespace checks {
 
@@ -15,9 +17,9 @@ namespace checks {
 struct NextStart {
   const plan::Plan& plan;
   const plan::Node& node;
-  const nats::ConfigValue& config;  // the config on disk
+  const config::ServerConfig& config;  // the config on disk
   const cluster::Snapshot& now;
-  const cluster::Sample& sample;  // of the node
+  const cluster::Sample& sample;  // of the node, with /varz
   platform::Resources resources;
   // Disk space used by staging the release, if on the same disk as the store.
   std::uint64_t release_bytes = 0;
@@ -25,6 +27,6 @@ struct NextStart {
 };
 
 // Compares disk space, memory and open files with the node's current usage. Pure.
-std::vector<Finding> check_next_start(const NextStart& next);
+findings::Findings check_resource_limits(const NextStart& next);
 
 }  // namespace checks

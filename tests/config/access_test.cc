@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "gates/auth_comparison.h"
+#include "config/access.h"
 
-#include "config/server_config.h"
-#include "nats/config_parser.h"
 #include "net/nats_connection.h"
 #include "tests/support/certificates.h"
 #include "tests/support/ports.h"
+#include "tests/support/server_config.h"
 #include "tests/support/server_process.h"
-#include "tests/support/temp_dir.h"
 
 #include <doctest/doctest.h>
 
@@ -16,8 +14,7 @@ using Differences = std::vector<std::string>;
 namespace {
 
 Differences between(const std::string& a, const std::string& b) {
-  return gates::auth_differences(*nats::parse_config(a, "a.conf"),
-                                 *nats::parse_config(b, "b.conf"));
+  return config::access_differences(support::server_config(a), support::server_config(b));
 }
 
 std::string service(const std::string& callout) {
@@ -46,6 +43,20 @@ TEST_SUITE("natsctl: authentication") {
         between(usual, service("auth_callout { issuer: B, account: AUTH, auth_users: [auth] }")) ==
         other);
     CHECK(between(usual, service("")) == other);
+  }
+
+  TEST_CASE("users are compared by name, in any order and spelling") {
+    const std::string usual =
+        "authorization { users: [ {user: a, password: x, permissions { publish: [p, q] }}, {user: "
+        "b} ] }";
+    CHECK(between(usual,
+                  "Authorization { Users: [ {username: b}, {username: a, pass: x, "
+                  "permission { pub { allow: [q, p] } }} ] }")
+              .empty());
+    CHECK(between(usual, "authorization { users: [ {user: a, password: x}, {user: c} ] }") ==
+          Differences{"user 'a' has different permissions",
+                      "user 'b' is missing",
+                      "user 'c' is not expected"});
   }
 
   TEST_CASE("a rejected natsctl login is reported with a remedy") {
@@ -78,40 +89,5 @@ TEST_SUITE("natsctl: authentication") {
           Differences{"resolver differs"});
     CHECK(between(config("MEMORY"), config("MEMORY", ", AB: eyJ.b.s")) ==
           Differences{"resolver_preload differs"});
-  }
-
-  TEST_CASE("a server's arguments win over its config, the last one of each") {
-    const support::TempDir dir;
-    plan::Node node;
-    node.args = {"--config=old.conf",
-                 "-c",
-                 dir.file("a.conf",
-                          "listen: \"0.0.0.0:4222\", http: 127.0.0.1:8222\n"
-                          "authorization { token: t }\n"
-                          "cluster { port: 6222, authorization { username: r, pass: w } }\n"),
-                 "-p",
-                 "4333",
-                 "-p=4444",
-                 "--addr",
-                 "127.0.0.1",
-                 "-m",
-                 "8333",
-                 "--user",
-                 "ann",
-                 "--pass",
-                 "s",
-                 "--cluster",
-                 "nats://127.0.0.1:6333"};
-    const auto config = config::read_server_config(node);
-    REQUIRE(config);
-    CHECK(config->find("listen")->as_text() == "127.0.0.1:4444");
-    CHECK(config->find("port") == nullptr);
-    CHECK(config->find("http")->as_text() == "127.0.0.1:8333");
-    // nats-server accepts only clients with the token.
-    CHECK(config->find("authorization")->find("token")->as_text() == "t");
-    CHECK(config->find("authorization")->find("user") == nullptr);
-    CHECK(config->find("cluster")->find("listen")->as_text() == "127.0.0.1:6333");
-    CHECK(config->find("cluster")->find("port") == nullptr);
-    CHECK(config->find("cluster")->find("authorization")->fields().empty());
   }
 }

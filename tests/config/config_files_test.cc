@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "checks/config_digest.h"
+#include "config/config_files.h"
 
 #include "tests/support/fake_executor.h"
 
@@ -29,37 +29,35 @@ struct TestHost {
     varz.config_digest = kDigest;
   }
 
-  std::string unmet() { return checks::config_mismatch(executor, node, varz); }
+  std::optional<bool> has_same_digest() { return config::has_same_digest({node, varz, executor}); }
 };
 
 }  // namespace
 
-TEST_SUITE("actions: config digest") {
+TEST_SUITE("config: files on a host") {
   TEST_CASE("the config digest is read from the output of -t since 2.11") {
-    CHECK(checks::digest_in(kAnswer) == kDigest);
-    CHECK(checks::digest_in("nats-server: configuration file a.conf is valid\n").empty());
-    CHECK(checks::digest_in("").empty());
+    CHECK(config::digest_in(kAnswer) == kDigest);
+    CHECK(config::digest_in("nats-server: configuration file a.conf is valid\n").empty());
+    CHECK(config::digest_in("").empty());
   }
 
   TEST_CASE("a server started with another file has a different digest") {
     TestHost host;
-    CHECK(host.unmet().empty());
+    CHECK(host.has_same_digest() == true);
     host.varz.config_digest = "sha256:0000000000000000";
-    CHECK(host.unmet() ==
-          "its running config differs from /etc/a.conf: sha256:000000000000, on disk "
-          "sha256:82ba6fb8d95d");
+    CHECK(host.has_same_digest() == false);
   }
 
   TEST_CASE("digests are not compared if one is unavailable") {
     TestHost host;
     host.varz.config_digest = "sha256:0000000000000000";
     host.executor.files["/etc/a.conf"] = "port: $PORT\n";  // depends on the server's environment
-    CHECK(host.unmet().empty());
+    CHECK(host.has_same_digest() == std::nullopt);
     host.executor.files["/etc/a.conf"] = "port: 4222\n";
     host.executor.outcome.output = "nats-server: configuration file a.conf is valid\n";
-    CHECK(host.unmet().empty());
+    CHECK(host.has_same_digest() == std::nullopt);
     host.varz.config_digest.reset();
-    CHECK(host.unmet().empty());
+    CHECK(host.has_same_digest() == std::nullopt);
   }
 
   TEST_CASE("a config load by reload or start is detected with the server's own clock") {
@@ -69,12 +67,12 @@ TEST_SUITE("actions: config digest") {
     varz.start = base::WallTime(1000h);
     varz.config_load_time = varz.start;
     const cluster::NodeBaseline before{.server_id = "NA1", .up = 60s};
-    CHECK_FALSE(checks::has_loaded_since(before, varz));
+    CHECK_FALSE(config::has_loaded_since(before, varz));
     varz.config_load_time = varz.start + 59s;  // the reload was already complete
-    CHECK_FALSE(checks::has_loaded_since(before, varz));
+    CHECK_FALSE(config::has_loaded_since(before, varz));
     varz.config_load_time = varz.start + 61s;
-    CHECK(checks::has_loaded_since(before, varz));
+    CHECK(config::has_loaded_since(before, varz));
     varz = {.server_id = "NB2"};
-    CHECK(checks::has_loaded_since(before, varz));
+    CHECK(config::has_loaded_since(before, varz));
   }
 }

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "checks/check.h"
+
+// The checks of what a server's next start or reload will do with the files on its host (I5).
+namespace checks {
+
+// Checks that each config can be read, and has none of the mistakes that `nats-server -t` misses.
+findings::Findings check_configs(const Input& input);
+
+// Checks that the members of a cluster have the same users, since clients may reconnect to any.
+findings::Findings check_users(const Input& input);
+
+// Checks that the plan's release accepts each config (-t). Where the release is not on the host
+// yet, the step that stages it makes this test.
+findings::Findings check_release_accepts_configs(const Input& input);
+
+// Reports config files that were edited after the server loaded them.
+findings::Findings check_edited_configs(const Input& input);
+
+// Reports the differences between each config and its running server, as far as monitoring shows
+// them. Sends requests for accounts and clients.
+findings::Findings check_config_changes(const Input& input);
+
+// Reports certificates and authorities on disk with which new connections would fail, and changed
+// ones for which that is unknown. Starts TLS handshakes with each server: on its client port, and
+// on the ports whose files have changed.
+findings::Findings check_certificates(const Input& input);
+
+// Checks that the directories of each server's log file, PID file and streams exist.
+findings::Findings check_directories(const Input& input);
+
+// Checks that disk space, memory and open files suffice for the next start (resource_limits.h).
+findings::Findings check_resources(const Input& input);
+
+}  // namespace checks

@@ -1,0 +1,317 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "checks/resource_limits.h"
+
+#include "base/first_few.h"
+#include "cluster/snapshot_summary.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include <fmt/core.h>
+
+// The consequences of exceeded limits were observed with 2.9.10, 2.10.27 and 2.15.1, standalone and
+// clustered.
+namespace checks {
+
+namespace {
+
+const findings::Kind kStorageLimit(
+    {.id = "storage-limit",
+     .severity = findings::Severity::error,
+     .why = "After the next start, streams would be missing or reject messages.",
+     .explanation =
+         "A server applies its JetStream limits when it starts. Without max_file_store, the limit "
+         "is three quarters of the free disk space at that moment, so it shrinks as the disk fills "
+         "up, even with JetStream's own data.\n\n"
+         "A server or an account above its limit rejects every message, while all health checks "
+         "pass. Before 2.12.5, streams that reserve more than the limit with max_bytes are not "
+         "recovered. A standalone server does not start if the limits of its accounts exceed its "
+         "own.",
+     .source = "nats-server server/jetstream.go (dynJetStreamConfig), server/stream.go "
+               "(checkAllLimits), PR 8503"});
+
+const findings::Kind kStorageOvercommitted(
+    {.id = "storage-overcommitted",
+     .severity = findings::Severity::note,
+     .why = "After the next start, streams cannot be created or updated on this server.",
+     .explanation = "The streams reserve more with max_bytes than the server's next limit allows. "
+                    "Releases since 2.12.5 still recover them. See `storage-limit`."});
+
+const findings::Kind kStoreDiskFull(
+    {.id = "store-disk-full",
+     .severity = findings::Severity::error,
+     .why = "A server disables JetStream when its disk is full.",
+     .explanation =
+         "A server writes indexes and Raft logs when it starts. natsctl requires 16 MiB "
+         "and a hundredth of the stored data to be free, after it has staged the release."});
+
+const findings::Kind kStoreDiskUnknown(
+    {.id = "store-disk-unknown",
+     .severity = findings::Severity::note,
+     .why = "natsctl cannot tell whether the next start has enough of it.",
+     .explanation =
+         "natsctl could not run `df` for the store. This is usual in an image without a "
+         "shell. The checks `store-disk-full` and `storage-limit` are incomplete then."});
+
+const findings::Kind kMemoryLimit(
+    {.id = "memory-limit",
+     .severity = findings::Severity::note,
+     .why = "The kernel kills a server that exceeds the limit.",
+     .explanation = "The memory streams of the server may grow beyond the memory that its control "
+                    "group allows. An upgrade does not change that."});
+
+const findings::Kind kEncryptionKeyMissing(
+    {.id = "encryption-key-missing",
+     .severity = findings::Severity::risk,
+     .why = "The next start cannot read the stored streams.",
+     .explanation = "The files of the server's streams are encrypted, but the config on disk has "
+                    "no `jetstream.key`. If you accept this, the server loses its copies."});
+
+const findings::Kind kOpenFilesLimit(
+    {.id = "open-files-limit",
+     .severity = findings::Severity::error,
+     .why = "It could not accept the clients of a server that restarts.",
+     .explanation = "While one server is down, the others share its clients. Each connection needs "
+                    "a file descriptor. Raise the limit of the running process, and also in its "
+                    "unit (LimitNOFILE), so that the next start keeps it."});
+
+constexpr std::uint64_t kMinFreeAtStart = 16 * 1024 * 1024;  // for logs of Raft groups
+// A recreated index has at most 1/100 of the size of the data.
+constexpr std::uint64_t kMinDataPerIndexByte = 100;
+
+// Since 2.12.5, streams are recovered even if they reserve more than the limit.
+bool recovers_all(const NextStart& next) {
+  return next.release && *next.release >= nats::Version{2, 12, 5};
+}
+
+// Since 2.14.6, space used by JetStream itself counts as free.
+bool excludes_own_storage(const NextStart& next) {
+  return next.release && *next.release >= nats::Version{2, 14, 6};
+}
+
+std::string bytes(std::uint64_t count) {
+  return base::format_bytes(count);
+}
+
+// The storage used and reserved by a server's streams of one storage type.
+struct StorageUse {
+  std::uint64_t used = 0;
+  std::uint64_t reserved = 0;               // by max_bytes
+  std::vector<std::string> reserving = {};  // names of the streams with a reservation
+};
+
+StorageUse storage_use(const nats::Jsz& jsz, const std::string& storage) {
+  StorageUse use{.used = storage == "file" ? jsz.storage : jsz.memory};
+  for (const auto& account : jsz.account_details) {
+    for (const auto& stream : account.stream_detail) {
+      if (stream.config.storage != storage || stream.config.max_bytes <= 0) continue;
+      use.reserved += static_cast<std::uint64_t>(stream.config.max_bytes);
+      use.reserving.push_back(account.name + "/" + stream.name);
+    }
+  }
+  return use;
+}
+
+// A storage limit of the next start.
+struct StorageLimit {
+  std::uint64_t bytes = 0;
+  const char* key = "";  // key in the jetstream block
+  std::string reason;    // "Its max_file_store is 1 GiB"
+  std::uint64_t now = 0;
+};
+
+void check_limit(findings::Findings& found,
+                 const NextStart& next,
+                 const StorageLimit& limit,
+                 const StorageUse& use) {
+  const bool is_overcommitted = use.reserved > limit.bytes;
+  const bool is_full = use.used > 0 && use.used >= limit.bytes;
+  if (!is_overcommitted && !is_full) return;
+  const auto required = std::max({limit.now, use.reserved, use.used / 3 * 4});
+  const bool loses_streams = is_overcommitted && !recovers_all(next);
+  const auto usage = is_full && !loses_streams ? "its streams already use " + bytes(use.used)
+                                               : fmt::format("{} reserve {} with max_bytes",
+                                                             base::first_few(use.reserving, 5),
+                                                             bytes(use.reserved));
+  const auto& kind = loses_streams || is_full ? kStorageLimit : kStorageOvercommitted;
+  found.push_back(
+      kind.at(next.node.name,
+              fmt::format("{}, but {}.", limit.reason, usage),
+              fmt::format("Set jetstream {{ {}: {} }} in its config.", limit.key, required)));
+}
+
+// Returns the free disk space at the next start, after the release has been staged.
+std::uint64_t free_at_start(const NextStart& next) {
+  const auto free = next.resources.free_bytes.value_or(0);
+  return next.resources.shares_disk ? free - std::min(free, next.release_bytes) : free;
+}
+
+std::optional<StorageLimit> file_limit(const NextStart& next,
+                                       const config::JetStreamOptions& options,
+                                       const nats::Jsz& jsz,
+                                       const base::Json& running) {
+  StorageLimit limit{
+      .key = "max_file_store", .reason = {}, .now = running["max_storage"].unsigned_integer()};
+  if (options.limits.file) {
+    limit.bytes = *options.limits.file;
+    limit.now = 0;
+    limit.reason = "Its max_file_store is " + bytes(limit.bytes);
+    return limit;
+  }
+  if (!next.resources.free_bytes) return std::nullopt;
+  auto free = free_at_start(next);
+  limit.reason =
+      fmt::format("Without max_file_store, its limit is three quarters of the free disk space ({})",
+                  bytes(free / 4 * 3));
+  if (excludes_own_storage(next)) free += jsz.storage;
+  limit.bytes = free / 4 * 3;
+  return limit;
+}
+
+void check_store_disk(findings::Findings& found, const NextStart& next, const nats::Jsz& jsz) {
+  if (!next.resources.free_bytes) {
+    found.push_back(kStoreDiskUnknown.at(next.node.name,
+                                         "The free disk space of its JetStream store is unknown."));
+    return;
+  }
+  const auto required = kMinFreeAtStart + jsz.storage / kMinDataPerIndexByte;
+  if (free_at_start(next) >= required) return;
+  found.push_back(
+      kStoreDiskFull.at(next.node.name,
+                        fmt::format("Only {} are free on the disk of its JetStream store.",
+                                    bytes(free_at_start(next))),
+                        fmt::format("Free at least {} there.", bytes(required))));
+}
+
+// An account above its limit keeps its streams, which are healthy and reject every message.
+void check_account_usage(findings::Findings& found, const NextStart& next, const nats::Jsz& jsz) {
+  const auto accounts = next.config.jetstream_accounts();
+  for (const auto& account : jsz.account_details) {
+    if (!accounts || !accounts->contains(account.name)) continue;
+    const auto check = [&](const char* key, const auto& limit, std::uint64_t used) {
+      if (!limit || *limit == 0 || used <= *limit) return;
+      found.push_back(kStorageLimit.at(
+          next.node.name,
+          fmt::format("The {} of account {} is {}, but its streams already use {}.",
+                      key,
+                      account.name,
+                      bytes(*limit),
+                      bytes(used)),
+          fmt::format(
+              "Set jetstream {{ {}: {} }} in that account, or delete messages.", key, 2 * used)));
+    };
+    check("max_file", accounts->at(account.name).file, account.storage);
+    check("max_memory", accounts->at(account.name).memory, account.memory);
+  }
+}
+
+// Account limits count as reserved too: a standalone server does not start if they exceed its own
+// limits, which -t does not detect.
+void check_account_reservations(findings::Findings& found,
+                                const NextStart& next,
+                                const nats::Jsz& jsz,
+                                std::uint64_t file_limit) {
+  const auto accounts = next.config.jetstream_accounts();
+  if (!accounts) return;
+  std::uint64_t total = 0;
+  for (const auto& [name, limits] : *accounts) {
+    if (!limits.file) continue;
+    total += *limits.file;
+    StorageUse use;
+    for (const auto& account : jsz.account_details) {
+      if (account.name != name) continue;
+      for (const auto& stream : account.stream_detail) {
+        if (stream.config.storage != "file" || stream.config.max_bytes <= 0) continue;
+        const auto replicas = static_cast<std::uint64_t>(std::max(stream.config.num_replicas, 1));
+        use.reserved += replicas * static_cast<std::uint64_t>(stream.config.max_bytes);
+      }
+    }
+    if (use.reserved <= *limits.file || recovers_all(next)) continue;
+    found.push_back(kStorageLimit.at(
+        next.node.name,
+        fmt::format("The max_file of account {} is {}, but its streams reserve {} with max_bytes.",
+                    name,
+                    bytes(*limits.file),
+                    bytes(use.reserved)),
+        fmt::format("Set jetstream {{ max_file: {} }} in that account.", use.reserved)));
+  }
+  const bool is_standalone = next.sample.varz->cluster.cluster_port == 0;
+  if (!is_standalone || total <= file_limit) return;
+  found.push_back(kStorageLimit.at(
+      next.node.name,
+      fmt::format("The limits of its accounts add up to {}, but its own limit is {}.",
+                  bytes(total),
+                  bytes(file_limit)),
+      fmt::format("Set jetstream {{ max_file_store: {} }} in its config.", total)));
+}
+
+void check_store_of(findings::Findings& found, const NextStart& next) {
+  const auto options = next.config.jetstream();
+  if (!options.enabled || !next.sample.jetstream) return;
+  const auto& jsz = next.sample.jetstream->jsz;
+  const auto& running = next.sample.varz->jetstream["config"];
+  check_store_disk(found, next, jsz);
+  check_account_usage(found, next, jsz);
+  if (const auto limit = file_limit(next, options, jsz, running)) {
+    check_limit(found, next, *limit, storage_use(jsz, "file"));
+    check_account_reservations(found, next, jsz, limit->bytes);
+  }
+  // Three quarters of the host's memory, as determined by the running server too.
+  const auto memory = options.limits.memory.value_or(running["max_memory"].unsigned_integer());
+  const auto in_memory = storage_use(jsz, "memory");
+  if (memory > 0)
+    check_limit(found,
+                next,
+                {.bytes = memory,
+                 .key = "max_memory_store",
+                 .reason = "Its memory limit for JetStream is " + bytes(memory)},
+                in_memory);
+  if (next.resources.max_memory && in_memory.reserved > *next.resources.max_memory) {
+    found.push_back(kMemoryLimit.at(
+        next.node.name,
+        fmt::format("Its memory streams reserve {}, but its control group is limited to {}.",
+                    bytes(in_memory.reserved),
+                    bytes(*next.resources.max_memory)),
+        "Raise the memory limit of the control group."));
+  }
+  if (next.resources.has_encrypted_streams && !options.encrypted) {
+    found.push_back(
+        kEncryptionKeyMissing.at(next.node.name,
+                                 "Its streams are encrypted, but its config has no key.",
+                                 "Restore jetstream.key in its config."));
+  }
+}
+
+// Each server must have enough file descriptors for the clients of a server that is down.
+void check_open_files(findings::Findings& found, const NextStart& next) {
+  const auto members = next.plan.nodes_of_cluster(next.plan.cluster_of(next.node.name));
+  if (members.size() < 2 || !next.resources.open_files || !next.resources.max_open_files) return;
+  std::uint64_t clients = 0;
+  for (const auto* member : members) {
+    if (const auto* sample = next.now.find(member->name))
+      clients += static_cast<std::uint64_t>(cluster::client_count(*sample));
+  }
+  const auto own = static_cast<std::uint64_t>(cluster::client_count(next.sample));
+  const auto others = *next.resources.open_files - std::min(own, *next.resources.open_files);
+  const auto required = others + std::max(own, clients / (members.size() - 1) + 1);
+  if (required <= *next.resources.max_open_files) return;
+  found.push_back(kOpenFilesLimit.at(
+      next.node.name,
+      fmt::format("It may open {} files, but needs {} while another server restarts.",
+                  *next.resources.max_open_files,
+                  required),
+      fmt::format("Run prlimit --nofile={0} --pid PID, and set LimitNOFILE={0} in its unit.",
+                  2 * required)));
+}
+
+}  // namespace
+
+findings::Findings check_resource_limits(const NextStart& next) {
+  findings::Findings found;
+  check_store_of(found, next);
+  check_open_files(found, next);
+  return found;
+}
+
+}  // namespace checks

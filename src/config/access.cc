@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "config/access.h"
+
+#include "base/contains.h"
+#include "base/text.h"
+#include "config/key_paths.h"
+#include "nats/config_writer.h"
+#include "nats/protocol.h"
+
+#include <algorithm>
+#include <array>
+#include <iterator>
+#include <map>
+#include <string_view>
+
+namespace config {
+
+using nats::ConfigValue;
+
+namespace {
+
+// The keys at the top that define authentication and authorization.
+constexpr auto kAccessKeys = std::to_array<std::string_view>({"accounts",
+                                                              "allow_non_tls",
+                                                              "authorization",
+                                                              "default_sentinel",
+                                                              "no_auth_user",
+                                                              "operator",
+                                                              "proxies",
+                                                              "resolver",
+                                                              "resolver_pinned_accounts",
+                                                              "resolver_preload",
+                                                              "system_account",
+                                                              "tls",
+                                                              "trusted_keys"});
+
+// Keys within them that may differ between servers.
+constexpr auto kIgnoredKeys = std::to_array<std::string_view>({"timeout",
+                                                               "cert_file",
+                                                               "key_file",
+                                                               "ca_file",
+                                                               "jetstream",
+                                                               "cipher_suites",
+                                                               "curve_preferences"});
+
+// Keys whose value may be a list or a single element.
+constexpr auto kListKeys = std::to_array<std::string_view>(
+    {"allow", "deny", "publish", "subscribe", "operator", "trusted_keys"});
+
+std::string sort_key(const ConfigValue& value) {
+  auto map = ConfigValue::map();
+  map.set("value", value);
+  return nats::write_config(map);
+}
+
+// Returns the value of `key` with sorted keys and lists, a single subject as a list, and subjects
+// under `allow`.
+ConfigValue comparable(ConfigValue value, const std::string& key = {}) {
+  if (value.is(ConfigValue::Kind::map)) {
+    std::map<std::string, ConfigValue> fields;
+    for (const auto& field : value.fields()) {
+      const auto name = base::lower(field.key);
+      const bool is_variable = key == "accounts" && field.used_as_variable;
+      const bool is_local = key == "resolver" && (name == "dir" || name == "interval");
+      if (!is_variable && !is_local && !base::contains(kIgnoredKeys, name))
+        fields[name] = comparable(field.value, name);
+    }
+    auto map = ConfigValue::map();
+    for (auto& [name, inner] : fields)
+      map.set(name, std::move(inner));
+    return map;
+  }
+  if (value.is(ConfigValue::Kind::text) && base::contains(kListKeys, key))
+    value = ConfigValue::list({value});
+  for (auto& item : value.items())
+    item = comparable(item);
+  std::ranges::sort(value.items(), {}, sort_key);
+  if (key != "publish" && key != "subscribe") return value;
+  auto allowed = ConfigValue::map();
+  allowed.set("allow", std::move(value));
+  return allowed;
+}
+
+using NamedValues = std::map<std::string, ConfigValue>;
+
+NamedValues access_settings(const ServerConfig& config) {
+  NamedValues settings;
+  for (const auto key : kAccessKeys) {
+    if (const auto* value = config.tree().find(key))
+      settings.emplace(key, comparable(*value, std::string(key)));
+  }
+  // A resolver with a directory uses the accounts stored there. Preloading only initializes it.
+  if (value_at(config.tree(), "resolver").is(ConfigValue::Kind::map))
+    settings.erase("resolver_preload");
+  return settings;
+}
+
+NamedValues users_by_label(const ConfigValue& authorization) {
+  NamedValues users;
+  for (const auto& user : value_at(authorization, "users").items())
+    users["user '" + text_at(user, "user", text_at(user, "nkey")) + "'"] = user;
+  return users;
+}
+
+// `describe` returns the differences of two unequal values with the same name.
+template <class Describe>
+std::vector<std::string> differences(const NamedValues& a,
+                                     const NamedValues& b,
+                                     Describe describe) {
+  std::vector<std::string> found;
+  for (const auto& [name, value] : a) {
+    if (!b.contains(name)) {
+      found.push_back(name + " is missing");
+    } else if (b.at(name) != value) {
+      std::ranges::move(describe(name, value, b.at(name)), std::back_inserter(found));
+    }
+  }
+  for (const auto& [name, value] : b) {
+    if (!a.contains(name)) found.push_back(name + " is not expected");
+  }
+  return found;
+}
+
+std::vector<std::string> describe_user(const std::string& name,
+                                       const ConfigValue& a,
+                                       const ConfigValue& b) {
+  const bool has_same_permissions = value_at(a, "permissions") == value_at(b, "permissions");
+  return {name +
+          (has_same_permissions ? " has a different password" : " has different permissions")};
+}
+
+std::vector<std::string> describe_setting(const std::string& key,
+                                          const ConfigValue& a,
+                                          const ConfigValue& b) {
+  std::vector<std::string> details;
+  if (key == "authorization") {
+    details = differences(users_by_label(a), users_by_label(b), describe_user);
+    if (value_at(a, "auth_callout") != value_at(b, "auth_callout"))
+      details.emplace_back("auth_callout differs");
+  }
+  if (details.empty()) details.push_back(key + " differs");
+  return details;
+}
+
+// Returns whether the server generated this user for clients without credentials. Source:
+// nats-server server/auth.go, sysAccOnlyNoAuthUser.
+bool is_generated_user(const std::string& user) {
+  return user.size() == 13 && user.starts_with("nats-");
+}
+
+}  // namespace
+
+std::vector<std::string> access_differences(const ServerConfig& a, const ServerConfig& b) {
+  return differences(access_settings(a), access_settings(b), describe_setting);
+}
+
+std::string account_of(const nats::ConnInfo& client) {
+  return client.account.empty() ? nats::kGlobalAccount : client.account;
+}
+
+std::optional<std::string> next_account(const nats::ConnInfo& client, const Logins& logins) {
+  if (!logins.needed) return nats::kGlobalAccount;
+  if (client.authorized_user.empty() || is_generated_user(client.authorized_user))
+    return logins.anonymous;
+  const auto user = logins.accounts.find(client.authorized_user);
+  if (user != logins.accounts.end()) return user->second;
+  return std::nullopt;
+}
+
+}  // namespace config

@@ -1,0 +1,343 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "config/config_editor.h"
+
+#include "base/contains.h"
+#include "base/text.h"
+#include "config/key_paths.h"
+#include "nats/nkey.h"
+#include "nats/protocol.h"
+
+#include <algorithm>
+#include <array>
+#include <set>
+#include <string_view>
+
+namespace config {
+
+using nats::ConfigValue;
+
+namespace {
+
+constexpr int kDefaultLeafPort = 7422;
+constexpr const char* kRemovedSecret = "removed-by-natsctl";
+
+constexpr auto kPathKeys =
+    std::to_array<std::string_view>({"cert_file", "key_file", "ca_file", "store_dir", "dir"});
+
+// Blocks whose keys are chosen by users and which contain no paths.
+constexpr auto kBlocksWithoutPaths =
+    std::to_array<std::string_view>({"accounts", "mappings", "resolver_preload"});
+
+// Includes aliases, because the blocks that variables hold still have them.
+constexpr auto kSecretKeys = std::to_array<std::string_view>({"password",
+                                                              "pass",
+                                                              "token",
+                                                              "key",
+                                                              "ek",
+                                                              "encryption_key",
+                                                              "prev_key",
+                                                              "prev_ek",
+                                                              "prev_encryption_key",
+                                                              "encryption_password",
+                                                              "srk_password",
+                                                              "seed",
+                                                              "xkey_seed"});
+
+// Calls `edit` for each block that may contain paths.
+void for_each_block(ConfigValue& value, const std::function<void(ConfigValue&)>& edit) {
+  if (value.is(ConfigValue::Kind::map)) edit(value);
+  for (auto& item : value.items())
+    for_each_block(item, edit);
+  for (auto& field : value.fields()) {
+    if (!base::contains(kBlocksWithoutPaths, field.key)) for_each_block(field.value, edit);
+  }
+}
+
+// Returns the URLs of a gateway or a leaf node remote, or those of a list of routes.
+std::vector<nats::Url> urls_in(const ConfigValue& value) {
+  if (value.is(ConfigValue::Kind::map))
+    return urls_in(value_at(value, has_key(value, "url") ? "url" : "urls"));
+  std::vector<nats::Url> urls;
+  for (const auto& item : value.is(ConfigValue::Kind::list) ? value.items() : std::vector{value}) {
+    const auto url = nats::Url::parse(item.as_text());
+    if (url && !item.as_text().empty()) urls.push_back(*url);
+  }
+  return urls;
+}
+
+nats::Url first_url_in(const ConfigValue& value) {
+  const auto urls = urls_in(value);
+  return urls.empty() ? nats::Url() : urls.front();
+}
+
+// Returns a URL for each address, with the scheme and login of `url`.
+ConfigValue urls_like(nats::Url url, const Addresses& addresses) {
+  auto urls = ConfigValue::list();
+  for (const auto& address : addresses) {
+    url.host = address.host;
+    url.port = address.port;
+    urls.items().push_back(ConfigValue::text(url.text()));
+  }
+  return urls;
+}
+
+ConfigValue redirected(ConfigValue remote, const Addresses& addresses) {
+  put(remote, "urls", urls_like(first_url_in(remote), addresses));
+  remote.remove("url");
+  return remote;
+}
+
+void append_item(ConfigValue& block, std::string_view path, ConfigValue item) {
+  auto items = value_at(block, path).items();
+  items.push_back(std::move(item));
+  put(block, path, ConfigValue::list(std::move(items)));
+}
+
+ConfigValue make_user(const std::string& name, const std::string& password) {
+  auto user = ConfigValue::map();
+  put(user, "user", name);
+  put(user, "password", password);
+  return user;
+}
+
+// "nats://user:password@host" -> "nats://user:removed@host". A user without a password is a token.
+std::string without_password(const std::string& text) {
+  if (text.find("://") == std::string::npos || text.find('@') == std::string::npos) return text;
+  auto url = nats::Url::parse(text);
+  if (!url) return kRemovedSecret;  // such as a password with a slash
+  if (!url->has_user) return text;
+  (url->has_password ? url->password : url->user) = kRemovedSecret;
+  return url->text();
+}
+
+// `secrets` receives the removed values.
+void remove_secret_values(ConfigValue& value, bool is_secret, std::set<std::string>& secrets) {
+  for (auto& item : value.items())
+    remove_secret_values(item, is_secret, secrets);
+  for (auto& field : value.fields())
+    remove_secret_values(field.value, base::contains(kSecretKeys, base::lower(field.key)), secrets);
+  if (value.is(ConfigValue::Kind::list) || value.is(ConfigValue::Kind::map)) return;
+  const auto text = text_at(value, "");  // a password may look like a number
+  const auto kept = is_secret || nats::seed_in(text) ? kRemovedSecret : without_password(text);
+  if (kept == text) return;
+  if (!text.empty()) secrets.insert(text);
+  value = ConfigValue::text(kept);
+}
+
+// Variables have names of the operator's choice.
+void remove_secret_variables(ConfigValue& value, const std::set<std::string>& secrets) {
+  for (auto& item : value.items())
+    remove_secret_variables(item, secrets);
+  for (auto& field : value.fields()) {
+    if (field.used_as_variable && secrets.contains(text_at(field.value, "")))
+      field.value = ConfigValue::text(kRemovedSecret);
+    remove_secret_variables(field.value, secrets);
+  }
+}
+
+}  // namespace
+
+void ConfigEditor::set_name(const std::string& name) {
+  put(tree_, "server_name", name);
+}
+
+void ConfigEditor::set_cluster_name(const std::string& name) {
+  put(tree_, "cluster.name", name);
+}
+
+void ConfigEditor::set_tags(const std::vector<std::string>& tags) {
+  tree_.remove("server_tags");
+  for (const auto& tag : tags)
+    append_item(tree_, "server_tags", ConfigValue::text(tag));
+}
+
+void ConfigEditor::set_lame_duck(const LameDuck& lame_duck) {
+  put(tree_, "lame_duck_duration", base::format_duration(lame_duck.duration));
+  put(tree_, "lame_duck_grace_period", base::format_duration(lame_duck.grace));
+}
+
+void ConfigEditor::remove_outputs() {
+  erase_keys(tree_, {"http", "https", "http_port", "https_port", "prof_port"});
+  erase_keys(tree_, {"log_file", "log_size_limit", "log_max_num", "syslog", "remote_syslog"});
+  erase_keys(tree_, {"pid_file", "ports_file_dir"});
+}
+
+void ConfigEditor::replace_paths(const Replace& replace) {
+  for_each_block(tree_, [&](ConfigValue& block) {
+    for (const auto key : kPathKeys) {
+      auto* path = block.find(key);
+      if (path && path->is(ConfigValue::Kind::text))
+        *path = ConfigValue::text(replace(path->as_text()));
+    }
+  });
+}
+
+void ConfigEditor::remove_secrets() {
+  std::set<std::string> secrets;
+  remove_secret_values(tree_, false, secrets);
+  remove_secret_variables(tree_, secrets);
+}
+
+void ConfigEditor::listen_on(Listener listener, const nats::HostPort& address) {
+  auto& block = block_at(tree_, block_of(listener));
+  erase_keys(block, {"host", "port", "advertise", "client_advertise"});
+  put(block, "listen", address.text());
+}
+
+void ConfigEditor::advertise(Listener listener, const nats::HostPort& address) {
+  const auto* key = listener == Listener::clients ? "client_advertise" : "advertise";
+  put(block_at(tree_, block_of(listener)), key, address.text());
+}
+
+void ConfigEditor::remove(Listener listener) {
+  tree_.remove(block_of(listener));
+}
+
+void ConfigEditor::monitor_on(const nats::HostPort& address) {
+  put(tree_, "http", address.text());
+}
+
+void ConfigEditor::set_routes(const Addresses& routes) {
+  auto url = first_url_in(value_at(tree_, "cluster.routes"));
+  url.scheme = "nats-route";
+  if (const auto user = text_at(tree_, "cluster.authorization.user"); !user.empty()) {
+    url.user = user;
+    url.password = text_at(tree_, "cluster.authorization.password");
+    url.has_user = url.has_password = true;
+  }
+  put(tree_, "cluster.routes", urls_like(url, routes));
+}
+
+void ConfigEditor::hide_from_clients() {
+  put(tree_, "cluster.no_advertise", ConfigValue::boolean(true));
+}
+
+void ConfigEditor::set_gateways(const std::map<std::string, Addresses>& clusters) {
+  auto gateways = ConfigValue::list();
+  for (const auto& [cluster, addresses] : clusters) {
+    auto gateway = ConfigValue::map();
+    for (const auto& previous : value_at(tree_, "gateway.gateways").items()) {
+      if (text_at(previous, "name") == cluster) gateway = previous;
+    }
+    put(gateway, "name", cluster);
+    gateways.items().push_back(redirected(gateway, addresses));
+  }
+  put(tree_, "gateway.gateways", std::move(gateways));
+}
+
+void ConfigEditor::redirect_leaf_remotes(
+    const std::function<Addresses(const Addresses&)>& redirect) {
+  if (!has_key(tree_, "leafnodes.remotes")) return;
+  auto remotes = ConfigValue::list();
+  for (const auto& remote : value_at(tree_, "leafnodes.remotes").items()) {
+    Addresses previous;
+    for (const auto& url : urls_in(remote))
+      previous.push_back({url.host, url.port == 0 ? kDefaultLeafPort : url.port});
+    if (const auto next = redirect(previous); !next.empty())
+      remotes.items().push_back(redirected(remote, next));
+  }
+  put(tree_, "leafnodes.remotes", std::move(remotes));
+}
+
+void ConfigEditor::replace_certificates(const std::map<std::string, KeyPair>& replacements) {
+  for_each_block(tree_, [&](ConfigValue& block) {
+    block.remove("pinned_certs");
+    const auto replacement = replacements.find(text_at(block, "cert_file"));
+    if (replacement == replacements.end()) return;
+    put(block, "cert_file", replacement->second.cert_file);
+    put(block, "key_file", replacement->second.key_file);
+  });
+}
+
+void ConfigEditor::replace_authorities(const std::string& ca_file) {
+  for_each_block(tree_, [&](ConfigValue& block) {
+    if (auto* path = block.find("ca_file")) *path = ConfigValue::text(ca_file);
+  });
+}
+
+void ConfigEditor::add_account(const std::string& account) {
+  if (!base::contains(config_.accounts(), account))
+    block_at(tree_, "accounts").set(account, ConfigValue::map());
+}
+
+bool ConfigEditor::add_user(const std::string& account,
+                            const std::string& name,
+                            const std::string& password) {
+  ConfigValue* block = nullptr;
+  if (base::contains(config_.accounts(), account)) {
+    auto& accounts = block_at(tree_, "accounts").fields();
+    block = &std::ranges::find(accounts, account, &nats::ConfigField::key)->value;
+  } else if (account == nats::kGlobalAccount &&
+             (has_key(tree_, "authorization") || has_key(tree_, "accounts"))) {
+    // A single login becomes the first of a list.
+    block = &block_at(tree_, "authorization");
+    if (const auto single = text_at(*block, "user"); !single.empty())
+      append_item(*block, "users", make_user(single, text_at(*block, "password")));
+    erase_keys(*block, {"user", "password", "token"});
+  } else {
+    return false;
+  }
+  auto user = make_user(name, password);
+  put(user, "permissions.publish", ">");  // whatever the default permissions are
+  put(user, "permissions.subscribe", ">");
+  append_item(*block, "users", std::move(user));
+  if (has_key(tree_, "authorization.auth_callout.auth_users"))
+    append_item(tree_, "authorization.auth_callout.auth_users", ConfigValue::text(name));
+  return true;
+}
+
+void ConfigEditor::remove_users() {
+  erase_keys(tree_, {"authorization", "no_auth_user"});
+  if (auto* accounts = tree_.find("accounts")) {
+    for (auto& account : accounts->fields())
+      account.value.remove("users");
+  }
+  if (auto* tls = tree_.find("tls"); tls && tls->remove("verify_and_map"))
+    put(*tls, "verify", ConfigValue::boolean(true));
+}
+
+void ConfigEditor::replace_operators(const Replace& replace) {
+  auto* operators = tree_.find("operator");
+  if (!operators) return;
+  if (operators->is(ConfigValue::Kind::text))
+    *operators = ConfigValue::text(replace(operators->as_text()));
+  for (auto& item : operators->items())
+    item = ConfigValue::text(replace(item.as_text()));
+}
+
+void ConfigEditor::set_operator(const std::string& jwt) {
+  tree_.remove("trusted_keys");
+  put(tree_, "operator", jwt);
+}
+
+void ConfigEditor::preload_account(const std::string& public_key, const std::string& jwt) {
+  block_at(tree_, "resolver_preload").set(public_key, ConfigValue::text(jwt));
+}
+
+void ConfigEditor::set_account_directory(const std::string& directory) {
+  if (has_key(tree_, "resolver.dir")) put(tree_, "resolver.dir", directory);
+}
+
+void ConfigEditor::remove_remote_resolver() {
+  if (!text_at(tree_, "resolver").empty()) put(tree_, "resolver", "MEMORY");
+}
+
+void ConfigEditor::remove_jetstream() {
+  erase_keys(tree_, {"jetstream", "store_dir", "default_js_domain"});
+}
+
+void ConfigEditor::set_store(const std::string& directory, const StorageLimits& defaults) {
+  const auto jetstream = config_.jetstream();
+  if (!jetstream.enabled) return;
+  tree_.remove("store_dir");
+  put(tree_, "jetstream.store_dir", directory);
+  const auto set_limit = [&](const char* path, std::uint64_t bytes) {
+    put(tree_, path, ConfigValue::integer(static_cast<std::int64_t>(bytes)));
+  };
+  if (!jetstream.limits.file && defaults.file)
+    set_limit("jetstream.max_file_store", *defaults.file);
+  if (!jetstream.limits.memory && defaults.memory)
+    set_limit("jetstream.max_memory_store", *defaults.memory);
+}
+
+}  // namespace config

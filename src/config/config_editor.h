@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "config/server_config.h"
+#include "nats/url.h"
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace config {
+
+using Addresses = std::vector<nats::HostPort>;
+
+struct KeyPair {
+  std::string cert_file;
+  std::string key_file;
+};
+
+// Changes a config in place, to derive that of a temporary node or of a sandbox server from it.
+// Whatever no function mentions is kept, including unknown keys. Pure.
+//
+//   auto copy = member;
+//   ConfigEditor editor(copy);
+//   editor.set_name("C");
+//   editor.listen_on(Listener::clients, {"127.0.0.1", 4444});
+//   write_file("C.conf", copy.text());
+class ConfigEditor {
+ public:
+  using Replace = std::function<std::string(const std::string&)>;
+
+  // The config must outlive the editor.
+  explicit ConfigEditor(ServerConfig& config) : config_(config), tree_(config.tree_) {}
+
+  void set_name(const std::string& name);
+  void set_cluster_name(const std::string& name);
+  void set_tags(const std::vector<std::string>& tags);
+  void set_lame_duck(const LameDuck& lame_duck);
+
+  // Removes what two servers on one host cannot share: log and PID files, syslog, and the ports
+  // for monitoring and profiling.
+  void remove_outputs();
+
+  // Replaces the paths of certificates, keys, the store and the account directory.
+  void replace_paths(const Replace& replace);
+
+  // Replaces passwords, tokens, seeds and keys, also in URLs and variables. The result is a valid
+  // config of the same structure. Public keys, JWTs and the names of files are kept.
+  void remove_secrets();
+
+  // ---- Connections
+
+  // Adds the listener if it is missing, and removes its advertised address.
+  void listen_on(Listener listener, const nats::HostPort& address);
+  void advertise(Listener listener, const nats::HostPort& address);
+  void remove(Listener listener);  // with its whole block; not for clients
+  void monitor_on(const nats::HostPort& address);
+
+  // The routes get the login of the cluster, or else that of the first previous route.
+  void set_routes(const Addresses& routes);
+
+  // Keeps the servers of the cluster from announcing this one to their clients.
+  void hide_from_clients();
+
+  // Leaves only the gateways to these clusters. Existing ones keep their logins and options.
+  void set_gateways(const std::map<std::string, Addresses>& clusters);
+
+  // Replaces the addresses of each leaf node remote. Removes a remote that gets none.
+  void redirect_leaf_remotes(const std::function<Addresses(const Addresses&)>& redirect);
+
+  // Replaces each certificate, by its file, and its key. Removes pinned certificates.
+  void replace_certificates(const std::map<std::string, KeyPair>& replacements);
+  void replace_authorities(const std::string& ca_file);
+
+  // ---- Accounts and users
+
+  void add_account(const std::string& account);  // does nothing if it exists
+
+  // Adds a user who may do everything in the account, and whom no authorization service is asked
+  // about. A token cannot be combined with users and is removed. Returns false and changes nothing
+  // if the account does not exist, or if the config admits everybody.
+  bool add_user(const std::string& account, const std::string& name, const std::string& password);
+
+  // Removes every way to log in: users, tokens, no_auth_user, authorization services, and the
+  // mapping of certificates to users.
+  void remove_users();
+
+  // Replaces each operator, which is a JWT or the path of a file.
+  void replace_operators(const Replace& replace);
+  void set_operator(const std::string& jwt);
+  void preload_account(const std::string& public_key, const std::string& jwt);
+
+  // Does nothing if the resolver has no directory.
+  void set_account_directory(const std::string& directory);
+
+  // Replaces a resolver that asks a URL by one that knows only the preloaded accounts.
+  void remove_remote_resolver();
+
+  // ---- JetStream
+
+  void remove_jetstream();
+
+  // `defaults` are set where the config has no limit. Does nothing without JetStream.
+  void set_store(const std::string& directory, const StorageLimits& defaults);
+
+ private:
+  const ServerConfig& config_;
+  nats::ConfigValue& tree_;
+};
+
+}  // namespace config
