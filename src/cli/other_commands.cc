@@ -7,7 +7,6 @@
 #include "gates/conditions.h"
 #include "plan/plan_reader.h"
 #include "playbook/playbook_reader.h"
-#include "rehearsal/cluster_snapshot.h"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
@@ -65,22 +64,20 @@ std::string fish_completion() {
 }  // namespace
 
 Command schema_command() {
-  return {
-      "schema", "Print the JSON Schema of plans, playbooks or snapshots", [](CLI::App& app) -> Run {
-        auto what = std::make_shared<std::string>();
-        app.add_option("KIND", *what, "Schema to print: plan, playbook or snapshot")
-            ->required()
-            ->check(one_of({"plan", "playbook", "snapshot"}))
-            ->type_name("");
-        return [what](const Globals&) {
-          const auto schema = *what == "plan" ? plan::plan_schema()
-                              : *what == "snapshot"
-                                  ? rehearsal::snapshot_schema()
-                                  : playbook::playbook_schema(gates::condition_words());
-          print_line(schema.dump_pretty());
-          return run::kSuccess;
-        };
-      }};
+  return {"schema", "Print the JSON Schema of plans or playbooks", [](CLI::App& app) -> Run {
+            auto what = std::make_shared<std::string>();
+            app.add_option("KIND", *what, "Schema to print: plan or playbook")
+                ->required()
+                ->check(one_of({"plan", "playbook"}))
+                ->type_name("");
+            return [what](const Globals&) {
+              const auto schema = *what == "plan"
+                                      ? plan::plan_schema()
+                                      : playbook::playbook_schema(gates::condition_words());
+              print_line(schema.dump_pretty());
+              return run::kSuccess;
+            };
+          }};
 }
 
 Command completion_command() {

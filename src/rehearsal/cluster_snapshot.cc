@@ -285,27 +285,6 @@ class RecordedServer final : public cluster::MonitoringClient {
   const NodeSnapshot& node_;
 };
 
-Json schema_of(const char* type, const char* description) {
-  return Json::object({{"type", type}, {"description", description}});
-}
-
-Json map_of(Json properties, const std::vector<std::string>& required) {
-  return Json::object({{"type", "object"},
-                       {"required", Json(required)},
-                       {"additionalProperties", false},
-                       {"properties", std::move(properties)}});
-}
-
-Json list_of(Json items) {
-  return Json::object({{"type", "array"}, {"items", std::move(items)}});
-}
-
-// A map with keys that are not defined here.
-Json any_map(const char* description) {
-  return Json::object(
-      {{"type", "object"}, {"description", description}, {"additionalProperties", Json::object()}});
-}
-
 }  // namespace
 
 std::string NodeSnapshot::version() const {
@@ -382,45 +361,6 @@ Result<ClusterSnapshot> read_snapshot(const std::filesystem::path& file) {
   for (const auto& stream : (*json)["streams"].items())
     snapshot.streams.push_back(StreamModel::from_json(stream));
   return snapshot;
-}
-
-Json snapshot_schema() {
-  const auto text = Json::object({{"type", "string"}});
-  const auto host =
-      map_of(Json::object({{"os", schema_of("string", "Operating system, as in releases: linux")},
-                           {"arch", schema_of("string", "Architecture, as in releases: amd64")},
-                           {"free_bytes", schema_of("integer", "Free disk space, rounded")}}),
-             {"os", "arch", "free_bytes"});
-  const auto node =
-      map_of(Json::object({{"name", schema_of("string", "The node's name in the plan")},
-                           {"host", host},
-                           {"config", list_of(text)},
-                           {"certificates", any_map("Certificates as PEM, by path; no keys")},
-                           {"monitoring", any_map("Responses of the monitoring endpoints")}}),
-             {"name", "config", "monitoring"});
-  const auto stream =
-      map_of(Json::object({{"account", schema_of("string", "Its account")},
-                           {"nodes", list_of(text)},
-                           {"config", any_map("The configuration, as in the JetStream API")},
-                           {"messages", schema_of("integer", "Number of messages, rounded")},
-                           {"bytes", schema_of("integer", "Their size, rounded")},
-                           {"consumers", list_of(any_map("Configuration of a durable consumer"))}}),
-             {"account", "nodes", "config"});
-  auto schema = map_of(
-      Json::object({{"apiVersion", Json::object({{"const", kFormat}})},
-                    {"kind", Json::object({{"const", kKind}})},
-                    {"natsctl", schema_of("string", "The version of natsctl that wrote the file")},
-                    {"taken", schema_of("string", "The time of the snapshot")},
-                    {"nodes", list_of(node)},
-                    {"streams", list_of(stream)}}),
-      {"apiVersion", "kind", "nodes", "streams"});
-  auto complete =
-      Json::object({{"$schema", "https://json-schema.org/draft/2020-12/schema"},
-                    {"title", "natsctl ClusterSnapshot"},
-                    {"description", "What natsctl rehearse needs to know about a cluster"}});
-  for (const auto& [key, value] : schema.fields())
-    complete.set(key, value);
-  return complete;
 }
 
 cluster::Snapshot monitoring_of(const ClusterSnapshot& snapshot) {

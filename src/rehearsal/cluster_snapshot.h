@@ -54,8 +54,6 @@ std::string to_text(const ClusterSnapshot& snapshot);
 // Errors name the file, and the remedy if a newer natsctl wrote it.
 base::Result<ClusterSnapshot> read_snapshot(const std::filesystem::path& file);
 
-base::Json snapshot_schema();
-
 // Returns the monitoring data as if every server had just responded.
 cluster::Snapshot monitoring_of(const ClusterSnapshot& snapshot);
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Each directory here is a case: plan.yaml, the cluster view (view.json), and the expected output.
-// The files steps.txt, plan.txt, plan.md, plan.json, plan.dot and runbook.md are compared if they
+// The files steps.txt, plan.txt, plan.json and runbook.md are compared if they
 // exist. `GOLDEN_UPDATE=1 playbook_tests` rewrites them; review the diff before you commit it.
 #include "base/files.h"
 #include "base/text.h"

@@ -2,7 +2,6 @@
 #include "rehearsal/cluster_snapshot.h"
 
 #include "base/files.h"
-#include "tests/support/schema.h"
 #include "tests/support/server_config.h"
 #include "tests/support/temp_dir.h"
 
@@ -70,10 +69,9 @@ TEST_CASE("a snapshot file does not change with the order of responses, or with 
   CHECK(text.find(R"("first_seq": 77)") != std::string::npos);
 }
 
-TEST_CASE("a snapshot file follows its schema, contains no clients, and reads back as the same") {
+TEST_CASE("a snapshot file contains no secrets and no clients, and reads back as the same") {
   const auto text = rehearsal::to_text(snapshot());
   CAPTURE(text);
-  CHECK(support::errors(rehearsal::snapshot_schema(), support::json_of_yaml(text)) == "");
   CHECK(text.find("public") != std::string::npos);
   for (const auto* absent : {"s3cret", "orders", "12:00:00", "1234"})
     CHECK(text.find(absent) == std::string::npos);
