@@ -43,7 +43,7 @@ TEST_SUITE("actions: up") {
       support::FakeJetStream().show(site.cluster);
     };
     CHECK(site.up() == "");
-    CHECK(site.result.find("D: missing from the JetStream meta group; restarting it") !=
+    CHECK(site.result.find("D: has not joined the cluster; restarting it") !=
           std::string::npos);
     CHECK(*site.calls == std::vector<std::string>{"D signal interrupt", "D start"});
   }
