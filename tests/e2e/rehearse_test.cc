@@ -149,7 +149,7 @@ TEST_SUITE("rehearsal: rehearse") {
     check_rehearsal_refused(testbed, {"--snapshot", newer}, {"update natsctl"});
     const auto empty =
         testbed.file("empty.json", R"({"apiVersion":"natsctl/v1","kind":"ClusterSnapshot"})");
-    check_rehearsal_refused(testbed, {"--snapshot", empty}, {"A: not in the snapshot"});
+    check_rehearsal_refused(testbed, {"--snapshot", empty}, {"not-in-snapshot"});
     testbed.file("A.conf", testbed.config_of("A") + "include absent.conf\n");
     check_rehearsal_refused(testbed, {}, {"absent.conf", "config-unreadable"});
   }
@@ -209,7 +209,7 @@ TEST_SUITE("rehearsal: rehearse") {
     REQUIRE_MESSAGE(result, (result ? "" : result.error().what));
     CAPTURE(result->output);
     CHECK(result->status == 0);
-    CHECK(result->output.find("not checked without access") != std::string::npos);
+    CHECK(result->output.find("snapshot-only") != std::string::npos);
     CHECK(result->output.find("4 streams and 3 consumers") != std::string::npos);
     CHECK(result->output.find("nothing was lost, changed or repeated") != std::string::npos);
     CHECK(std::filesystem::is_empty(*dir / "tmp"));
