@@ -42,7 +42,7 @@ int ask_to_confirm(const std::string& question) {
   std::string reply;
   std::getline(std::cin, reply);
   if (reply == "y" || reply == "Y" || reply == "yes") return run::kSuccess;
-  print_line("nothing was changed");
+  print_line(with_reason("nothing was changed", run::Reason::declined));
   return run::kRefused;
 }
 

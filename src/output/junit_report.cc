@@ -49,13 +49,18 @@ std::string traffic_case(const RunResult& result, const std::string& suite) {
   return text + fmt::format("<system-out>{}</system-out></testcase>\n", summary);
 }
 
-std::string check_case(const ExtraCheck& check, const std::string& suite) {
+std::string finding_case(const findings::Finding& finding,
+                         const run::RunState& state,
+                         const std::string& suite) {
+  const auto failure = blocks(finding, state.accepted)
+                           ? fmt::format("<failure message=\"{}\"/>", escaped(finding.what))
+                           : "";
   return fmt::format(
       "    <testcase classname=\"{}\" name=\"{}\">{}<system-out>{}</system-out></testcase>\n",
       escaped(suite),
-      escaped(check.name),
-      check.passed ? "" : "<failure message=\"failed\"/>",
-      escaped(check.details));
+      escaped(entry_for(finding)),
+      failure,
+      escaped(to_line(finding)));
 }
 
 bool failed(const StepResult& step) {
@@ -66,20 +71,21 @@ bool failed(const StepResult& step) {
 
 std::string junit_report(const std::vector<run::Event>& events,
                          const std::string& suite,
-                         const std::vector<ExtraCheck>& checks) {
+                         const findings::Findings& more) {
   const auto result = make_run_result(events);
+  auto found = result.state.findings;
+  findings::append(found, more);
   const bool has_traffic = result.traffic.has_value();
   const bool has_loss = !traffic_error(result).empty();
-  const auto failures =
-      std::count_if(result.steps.begin(), result.steps.end(), failed) + (has_loss ? 1 : 0) +
-      std::count_if(checks.begin(), checks.end(), [](const auto& check) { return !check.passed; });
+  const auto failures = std::count_if(result.steps.begin(), result.steps.end(), failed) +
+                        (has_loss ? 1 : 0) + std::ssize(blocking(found, result.state.accepted));
   const auto skipped =
       std::count_if(result.steps.begin(), result.steps.end(), [](const StepResult& step) {
         return step.end == StepStatus::not_started;
       });
   const auto counts =
       fmt::format(R"(tests="{}" failures="{}" errors="0" skipped="{}" time="{:.3f}")",
-                  result.steps.size() + (has_traffic ? 1 : 0) + checks.size(),
+                  result.steps.size() + (has_traffic ? 1 : 0) + found.size(),
                   failures,
                   skipped,
                   base::to_seconds(result.took));
@@ -92,8 +98,8 @@ std::string junit_report(const std::vector<run::Event>& events,
   for (const auto& step : result.steps)
     text += step_case(step, suite);
   text += traffic_case(result, suite);
-  for (const auto& check : checks)
-    text += check_case(check, suite);
+  for (const auto& finding : found)
+    text += finding_case(finding, result.state, suite);
   if (!events.empty()) {
     text += fmt::format("    <system-out>{}: {}</system-out>\n",
                         escaped(describe_result(result.state)),

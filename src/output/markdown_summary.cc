@@ -25,17 +25,17 @@ std::string inline_text(const std::string& text) {
 std::string markdown_summary(const std::vector<run::Event>& events,
                              const std::string& title,
                              int exit_code,
-                             const std::vector<ExtraCheck>& checks) {
+                             const findings::Findings& more) {
   const auto result = make_run_result(events);
   auto text = fmt::format("## {}\n\n**{}** (exit code {})\n\n| check | result |\n|---|---|\n",
                           inline_text(title),
                           exit_code == run::kSuccess ? "Passed" : "Failed",
                           exit_code);
-  for (const auto& check : checks) {
+  for (const auto& finding : more) {
     text += fmt::format("| {} | {} {} |\n",
-                        inline_text(check.name),
-                        check.passed ? "✅" : "❌",
-                        inline_text(check.details));
+                        inline_text(entry_for(finding)),
+                        blocks(finding, result.state.accepted) ? "❌" : "✅",
+                        inline_text(finding.what));
   }
   if (events.empty()) return text;
   const bool done = result.state.succeeded();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "findings/finding.h"
 #include "output/run_result.h"
 
 #include <string>
@@ -15,25 +16,19 @@ std::string text_report(const std::vector<run::Event>& events);
 // Returns a self-contained HTML page, suitable for tickets and archives.
 std::string html_report(const std::vector<run::Event>& events);
 
-// A check in addition to the steps of a run, such as the comparison of JetStream data.
-struct ExtraCheck {
-  std::string name;
-  bool passed = false;
-  std::string details;
-};
-
 // Returns JUnit XML for CI systems: one test case per step, one for message loss, and one for each
-// extra check. `suite` is the name of the test suite: "rehearsal of demo".
+// finding, which fails if the finding blocks the run. `more`: findings that are not in the journal.
+// `suite` is the name of the test suite: "rehearsal of demo".
 std::string junit_report(const std::vector<run::Event>& events,
                          const std::string& suite,
-                         const std::vector<ExtraCheck>& checks = {});
+                         const findings::Findings& more = {});
 
 // Returns a short Markdown summary for the overview page of a CI job: the result, failed steps,
-// messages and extra checks.
+// messages, and the findings `more`.
 std::string markdown_summary(const std::vector<run::Event>& events,
                              const std::string& title,
                              int exit_code,
-                             const std::vector<ExtraCheck>& checks);
+                             const findings::Findings& more);
 
 // Escapes & < > " ' for HTML and XML and removes control characters.
 std::string escaped(const std::string& text);

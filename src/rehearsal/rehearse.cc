@@ -20,6 +20,44 @@ namespace rehearsal {
 
 namespace {
 
+const findings::Kind kSandboxFailed(
+    {.id = "sandbox-failed",
+     .severity = findings::Severity::error,
+     .why = "Nothing was rehearsed.",
+     .explanation = "A rehearsal starts a copy of the cluster on this host. It needs binaries of "
+                    "both releases that run here, and enough memory, ports and disk space. The "
+                    "real cluster is not affected."});
+
+const findings::Kind kSandboxDataDamaged(
+    {.id = "sandbox-data-damaged",
+     .severity = findings::Severity::error,
+     .why = "The same could happen to the streams of the real cluster.",
+     .explanation = "Clients publish to the streams of the sandbox and consume from them during "
+                    "the upgrade. Afterwards a confirmed message was missing or changed, an "
+                    "acknowledged one was delivered again, or the data could not be read."});
+
+const findings::Kind kSandboxDataIntact(
+    {.id = "sandbox-data-intact",
+     .severity = findings::Severity::note,
+     .why = "The upgrade of the sandbox has preserved its JetStream data.",
+     .explanation = "Clients publish to the streams of the sandbox and consume from them during "
+                    "the upgrade. Afterwards every confirmed message was there, and no "
+                    "acknowledged one was delivered again."});
+
+const findings::Kind kPartNotRehearsed(
+    {.id = "part-not-rehearsed",
+     .severity = findings::Severity::note,
+     .why = "The rehearsal says nothing about this part.",
+     .explanation = "The sandbox leaves out what would reach beyond this host, such as hooks and "
+                    "leaf nodes that are not in the plan."});
+
+const findings::Kind kConfigNotRehearsed(
+    {.id = "config-not-rehearsed",
+     .severity = findings::Severity::error,
+     .why = "The change of the config is the purpose of this playbook.",
+     .explanation = "The servers of the sandbox start with the config files as they are on disk. "
+                    "They have already loaded the change, so their reload tests nothing."});
+
 upgrade::NewRun make_run(const plan::Plan& after,
                          const playbook::Playbook& playbook,
                          const playbook::Preview& preview) {
@@ -41,12 +79,12 @@ struct Model {
 // The result of a rehearsal.
 struct Verdict {
   upgrade::RunSummary run;
-  std::vector<output::ExtraCheck> checks = {};
+  findings::Findings findings = {};  // in addition to those of the run
 };
 
 // Writes the reports that a CI system shows, and returns the exit code.
 int write_reports(const Options& options, const std::string& cluster, const Verdict& verdict) {
-  const auto& [run, checks] = verdict;
+  const auto& [run, found] = verdict;
   const auto title = "Rehearsal of " + (cluster.empty() ? "the cluster" : cluster);
   const auto write = [&](const std::string& file, const std::string& text) {
     if (file.empty()) return true;
@@ -54,8 +92,8 @@ int write_reports(const Options& options, const std::string& cluster, const Verd
     if (!written) output::print_error(written.error().what);
     return static_cast<bool>(written);
   };
-  const auto summary = output::markdown_summary(run.events, title, run.exit_code(), checks);
-  const bool done = write(options.junit, output::junit_report(run.events, title, checks)) &&
+  const auto summary = output::markdown_summary(run.events, title, run.exit_code(), found);
+  const bool done = write(options.junit, output::junit_report(run.events, title, found)) &&
                     write(options.summary, summary);
   return done ? run.exit_code() : run::kInternalError;
 }
@@ -68,9 +106,7 @@ int fail_to_begin(const Options& options, const plan::Plan& plan, const base::Er
   output::print_error(error.what);
   const upgrade::RunSummary failed{.reason = run::Reason::not_ready};
   return write_reports(
-      options,
-      plan.cluster,
-      {.run = failed, .checks = {{.name = "sandbox", .passed = false, .details = error.what}}});
+      options, plan.cluster, {.run = failed, .findings = {kSandboxFailed.at({}, error.what)}});
 }
 
 // Compares the data after the upgrade, and adjusts the exit code.
@@ -81,14 +117,13 @@ void compare_data(upgrade::Session& session, JetStreamLoad& load, Verdict& verdi
   if (reason == run::Reason::succeeded && !passed)
     reason = session.settings.graceful().stop_requested() ? run::Reason::interrupted
                                                           : run::Reason::messages_lost;
-  verdict.checks.push_back({.name = "JetStream data",
-                            .passed = passed,
-                            .details = data ? data->sentence() : data.error().what});
+  const auto& kind = passed ? kSandboxDataIntact : kSandboxDataDamaged;
+  verdict.findings.push_back(kind.at("JetStream", data ? data->sentence() : data.error().what));
 }
 
 void print_verdict(const Verdict& verdict) {
-  for (const auto& check : verdict.checks)
-    output::print_line(fmt::format("{}: {}", check.name, check.details));
+  for (const auto& finding : verdict.findings)
+    output::print_line(to_line(finding));
   auto result = output::make_run_result(verdict.run.events);
   result.state.reason = verdict.run.reason;
   if (result.traffic)
@@ -115,12 +150,10 @@ void note_omissions(const Model& model, std::vector<std::string> parts, Verdict&
       }))
     parts.emplace_back("leaf nodes that are not in the plan");
   for (const auto& part : parts)
-    verdict.checks.push_back({.name = "not rehearsed", .passed = true, .details = part});
+    verdict.findings.push_back(kPartNotRehearsed.at({}, "The sandbox leaves out " + part + "."));
   if (!has(playbook::Effect::reloads_config)) return;
-  verdict.checks.push_back(
-      {.name = "not rehearsed",
-       .passed = false,
-       .details = "the change of the config: the sandbox started with the files on disk"});
+  verdict.findings.push_back(kConfigNotRehearsed.at(
+      {}, "The sandbox started with the config that is on disk, so its change was not rehearsed."));
   if (verdict.run.reason == run::Reason::succeeded) verdict.run.reason = run::Reason::not_rehearsed;
 }
 
@@ -182,12 +215,10 @@ int report_findings(const upgrade::Settings& settings,
                     const findings::Findings& found) {
   const auto blocking = findings::blocking(found, plan.policy.accept);
   if (blocking.empty()) return run::kSuccess;
-  std::vector<output::ExtraCheck> checks;
-  for (const auto& finding : blocking)
-    checks.push_back({.name = "preflight", .passed = false, .details = to_line(finding)});
+
   upgrade::print_verdict(settings, found, plan.policy.accept);
   const upgrade::RunSummary rejected{.reason = run::Reason::findings};
-  return write_reports(options, plan.cluster, {.run = rejected, .checks = checks});
+  return write_reports(options, plan.cluster, {.run = rejected, .findings = blocking});
 }
 
 Input read_running_cluster(const upgrade::Settings& settings, const Options& options) {

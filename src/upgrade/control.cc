@@ -43,19 +43,22 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
     return run::kUsageError;
   const auto store = settings.store();
   const auto run = store.find(options.run);
-  if (!run) return output::fail(run.error(), run::kUsageError);
+  if (!run) return output::fail(settings.output, run::Reason::usage_error, run.error().what);
   const auto events = run::load_journal(store.journal_of(*run));
   if (!events)
     return output::fail(settings.output, run::Reason::journal_failed, events.error().what);
   const auto state = run::fold(*events);
   if (events->empty()) {
-    output::print_error(fmt::format(
-        "run {} stopped before its first step; start a new one with: natsctl upgrade", *run));
-    return run::kUsageError;
+    return output::fail(
+        settings.output,
+        run::Reason::usage_error,
+        fmt::format("run {} stopped before its first step; start a new one with: natsctl upgrade",
+                    *run));
   }
   if (state.phase == run::Phase::finished) {
-    output::print_error(fmt::format("run {} has already finished: {}", *run, state.message));
-    return state.succeeded() ? run::kSuccess : run::kUsageError;
+    return output::fail(settings.output,
+                        state.succeeded() ? run::Reason::succeeded : run::Reason::usage_error,
+                        fmt::format("run {} has already finished: {}", *run, state.message));
   }
   auto plan = load_plan_of_run(store, state);
   if (!plan || !add_acceptances_of_file(*plan, state)) return run::kUsageError;
@@ -69,7 +72,7 @@ int send_or_execute(const Settings& settings,
                     run::ControlRequest request) {
   const auto store = settings.store();
   const auto run = store.find(options.run);
-  if (!run) return output::fail(run.error(), run::kUsageError);
+  if (!run) return output::fail(settings.output, run::Reason::usage_error, run.error().what);
   const auto events = run::load_journal(store.journal_of(*run));
   if (!events)
     return output::fail(settings.output, run::Reason::journal_failed, events.error().what);
@@ -78,10 +81,7 @@ int send_or_execute(const Settings& settings,
   const bool is_running = holder && holder->run == *run;
   auto rejection = run::rejection_reason(request, state, is_running);
   if (events->empty()) rejection = fmt::format("run {} stopped before its first step", *run);
-  if (rejection) {
-    output::print_error(*rejection);
-    return run::kUsageError;
-  }
+  if (rejection) return output::fail(settings.output, run::Reason::usage_error, *rejection);
   if (is_running) return send_request(store, *run, request);
   auto plan = load_plan_of_run(store, state);
   if (!plan || !add_acceptances_of_file(*plan, state)) return run::kUsageError;

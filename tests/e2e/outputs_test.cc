@@ -12,27 +12,20 @@
 
 #include <doctest/doctest.h>
 #include <fcntl.h>
-#include <pty.h>
 #include <unistd.h>
 
 namespace {
 
-// A pipe or a pseudo-terminal for the stdout of natsctl. Nothing is read until the test asks for it.
-class OutputChannel {
+// A pipe of 4 KiB for the stdout of natsctl. Nothing is read until the test asks for it.
+class SmallPipe {
  public:
-  static OutputChannel small_pipe() {
+  SmallPipe() {
     std::array<int, 2> ends{};
     REQUIRE(::pipe2(ends.data(), O_CLOEXEC) == 0);
-    REQUIRE(::fcntl(ends[0], F_SETPIPE_SZ, 4096) > 0);
-    return OutputChannel(ends);
-  }
-
-  static OutputChannel terminal() {
-    ::setenv("TERM", "xterm", 1);  // NOLINT(concurrency-mt-unsafe)
-    std::array<int, 2> ends{};
-    const winsize size{.ws_row = 24, .ws_col = 80, .ws_xpixel = 0, .ws_ypixel = 0};
-    REQUIRE(::openpty(&ends[0], &ends[1], nullptr, nullptr, &size) == 0);
-    return OutputChannel(ends);
+    reading_ = base::Descriptor(ends[0]);
+    writing_ = base::Descriptor(ends[1]);
+    REQUIRE(::fcntl(*reading_, F_SETPIPE_SZ, 4096) > 0);
+    REQUIRE(::fcntl(*reading_, F_SETFL, O_NONBLOCK) == 0);
   }
 
   int descriptor() const { return *writing_; }
@@ -55,10 +48,6 @@ class OutputChannel {
   }
 
  private:
-  explicit OutputChannel(std::array<int, 2> ends) : reading_(ends[0]), writing_(ends[1]) {
-    REQUIRE(::fcntl(*reading_, F_SETFL, O_NONBLOCK) == 0);
-  }
-
   base::Descriptor reading_;
   base::Descriptor writing_;
   std::string text_;
@@ -88,35 +77,31 @@ TEST_CASE("a resumed run has the live view, and so has another terminal that fol
   rehearsal::Testbed testbed(options);
   testbed.up();
   rehearsal::pause_with_temp_node(testbed);
-  auto own = OutputChannel::terminal();
-  auto other = OutputChannel::terminal();
-  const auto resumed = testbed.start_natsctl({"resume"}, own.descriptor());
-  support::eventually("it resumes",
-                      [&] { return own.text().find("resumed") != std::string::npos; });
-  resumed->signal(SIGSTOP);  // the run must not end before the other terminal has begun
-  const auto follower = testbed.start_natsctl({"journal", "--follow"}, other.descriptor());
-  support::eventually("it follows",
-                      [&] { return other.text().find("ROLLOUT") != std::string::npos; });
-  resumed->signal(SIGCONT);
-  const auto have_ended = [&] {
-    own.text();
-    other.text();
-    return resumed->ended() && follower->ended();
+  ::setenv("TERM", "xterm", 1);  // NOLINT(concurrency-mt-unsafe)
+  auto own = testbed.natsctl_on_terminal({"resume"});
+  own.expect("resumed");
+  own.signal(SIGSTOP);  // the run must not end before the other terminal has begun
+  auto other = testbed.natsctl_on_terminal({"journal", "--follow"});
+  other.expect("ROLLOUT");
+  own.signal(SIGCONT);
+  const auto have_finished = [&] {
+    const bool is_shown = own.output().find("finished:") != std::string::npos;
+    return other.output().find("finished:") != std::string::npos && is_shown;
   };
-  support::eventually("both end", have_ended, std::chrono::minutes(2));
-  CHECK(resumed->wait().exit_code == 0);
-  CHECK(follower->wait().exit_code == 0);
-  check_live_view(own.text(), options);
-  check_live_view(other.text(), options);
-  CHECK(own.text().find("[interrupted]") == std::string::npos);
-  CHECK(other.text().find("[interrupted]") != std::string::npos);
+  support::eventually("both show the end", have_finished, std::chrono::minutes(2));
+  CHECK(own.wait() == 0);
+  CHECK(other.wait() == 0);
+  check_live_view(own.output(), options);
+  check_live_view(other.output(), options);
+  CHECK(own.output().find("[interrupted]") == std::string::npos);
+  CHECK(other.output().find("[interrupted]") != std::string::npos);
 }
 
 TEST_CASE("a reader that blocks stdout does not delay the run, and gets every event later") {
   const auto options = rehearsal::quick();
   rehearsal::Testbed testbed(options);
   testbed.up();
-  auto pipe = OutputChannel::small_pipe();
+  SmallPipe pipe;
   const auto running = testbed.start_natsctl(
       {"--output", "jsonl", "upgrade", "--yes", testbed.plan()}, pipe.descriptor());
   const auto has_stopped = [&] { return run::fold(events_so_far(testbed)).reason.has_value(); };
@@ -138,7 +123,7 @@ TEST_CASE("following a run ends when its natsctl is killed") {
   const auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
   rehearsal::wait_for_step(testbed, *running, "C/add-temp-node");
   running->signal(SIGSTOP);
-  auto pipe = OutputChannel::small_pipe();
+  SmallPipe pipe;
   const auto follower = testbed.start_natsctl({"journal", "--follow"}, pipe.descriptor());
   support::eventually("it follows",
                       [&] { return pipe.text().find("C/add-temp-node") != std::string::npos; });

@@ -116,7 +116,7 @@ TEST_SUITE("rehearsal: rehearse") {
         {"rehearse", testbed.plan(), "--playbook", testbed.file("mine.yaml", text)});
     CAPTURE(result.text);
     CHECK(result.exit_code == 0);
-    CHECK(result.has("not rehearsed: hooks and run-command steps"));
+    CHECK(result.has("hooks and run-command steps. [part-not-rehearsed]"));
     CHECK_FALSE(std::filesystem::exists(testbed.path("touched")));
   }
 
@@ -127,7 +127,7 @@ TEST_SUITE("rehearsal: rehearse") {
     CAPTURE(result.text);
     CHECK(result.has("rehearsal: not-rehearsed (exit code 6)"));
     CHECK(result.exit_code == 6);
-    CHECK(result.has("not rehearsed: the change of the config"));
+    CHECK(result.has("[config-not-rehearsed]"));
   }
 
   TEST_CASE("a binary for another CPU, a newer snapshot and a missing include are refused") {

@@ -296,6 +296,9 @@ TEST_CASE("the reports show the findings, and which risks were accepted") {
   CHECK(has(output::text_report(events), "note      They are old. [old-clients]"));
   CHECK(has(output::html_report(events), "<td>accepted</td><td><code>no-rollback</code>"));
   CHECK(output::events_to_json(events)["findings"].items().size() == 2);
+  CHECK(has(output::junit_report(events, "s"), "name=\"no-rollback\""));
+  CHECK(has(output::junit_report(events, "s"), "failures=\"0\""));
+  CHECK(has(output::junit_report(events, "s", {{.id = "sandbox-failed"}}), "failures=\"1\""));
 }
 
 TEST_SUITE_END();

@@ -44,6 +44,10 @@ void TerminalProcess::type(const std::string& keys) const {
     throw std::runtime_error("the terminal is closed");
 }
 
+void TerminalProcess::signal(int number) const {
+  if (!exit_code_) ::kill(pid_, number);
+}
+
 const std::string& TerminalProcess::output() {
   std::array<char, 4096> buffer{};
   for (ssize_t size = 0; (size = ::read(*terminal_, buffer.data(), buffer.size())) > 0;)

@@ -22,6 +22,8 @@ class TerminalProcess {
   // Presses keys. "\x03" is Ctrl-C.
   void type(const std::string& keys) const;
 
+  void signal(int number) const;
+
   // Returns all that the program has printed, without carriage returns.
   const std::string& output();
 
