@@ -7,7 +7,7 @@
 #include "base/files.h"
 #include "base/s2_reader.h"
 #include "base/text.h"
-#include "nats/version.h"
+#include "cluster/restart_risks.h"
 
 #include <algorithm>
 #include <fstream>
@@ -108,7 +108,7 @@ Result<void> back_up_stream(Context& context,
   const auto data = directory / "stream.tar.s2";
   const auto metadata = directory / "backup.json";  // written last
   if (base::read_file(metadata) && verify_backup(data)) return {};
-  StreamAccess access(context.plan, context.poller);
+  cluster::StreamAccess access(context.plan, context.poller);
   TRY(access.check(stream));
   TRY(base::create_directory(directory));
   TRY(base::write_file(data, "", base::FileMode::secret));
@@ -133,9 +133,7 @@ Result<void> back_up_all_streams(Context& context) {
   std::vector<std::string> omitted;
   for (const auto& [key, group] : cluster::raft_groups(now)) {
     if (!group.consumer.empty()) continue;
-    if (!supports_backup(group, now) ||
-        plan::matches_asset(
-            context.plan.policy.jetstream.accept_unhealthy, group.account, group.stream)) {
+    if (!cluster::supports_backup(group, now) || cluster::is_known_unhealthy(context.plan, group)) {
       omitted.push_back(key);
       continue;
     }
@@ -154,15 +152,6 @@ Result<void> back_up_all_streams(Context& context) {
 }
 
 }  // namespace
-
-bool supports_backup(const cluster::RaftGroupView& stream, const cluster::Snapshot& now) {
-  return std::all_of(stream.replicas.begin(), stream.replicas.end(), [&](const auto& replica) {
-    const auto& varz = now.nodes.at(replica.node).varz;
-    const auto version = nats::Version::parse(varz ? varz->version : "");
-    return replica.stream->config.storage != "memory" ||
-           (version && *version >= nats::Version{2, 15, 0});
-  });
-}
 
 Result<void> verify_backup(const base::fs::path& file) {
   constexpr std::string_view kMessageArchive = "NATSARC1";

@@ -5,7 +5,6 @@
 #include "base/text.h"
 #include "clients/client_balance.h"
 #include "clients/pacing.h"
-#include "clients/traffic_pause.h"
 #include "cluster/client_library.h"
 #include "cluster/temp_node_access.h"
 #include "net/nats_connection.h"
@@ -27,13 +26,8 @@ constexpr base::nanoseconds kAcceptTimeout =
     std::chrono::seconds(3);  // client libraries retry after 2 s
 constexpr base::nanoseconds kKickInterval = std::chrono::milliseconds(10);    // see disconnect()
 constexpr base::nanoseconds kMaxKickSpread = std::chrono::milliseconds(500);  // of one batch
-constexpr base::nanoseconds kTlsKickInterval = std::chrono::milliseconds(100);
 // The grace period ends when no client has reacted to its notification for this long.
 constexpr base::nanoseconds kReactionTime = std::chrono::seconds(1);
-// A batch waits for pauses in its clients' traffic, and for their TLS handshakes, for at most this
-// part of the drain's duration.
-constexpr int kPauseBudgetDivisor = 15;
-constexpr int kMaxTimingAttempts = 3;
 // Max number of consecutive batches without a client that reconnected elsewhere.
 constexpr int kMaxStalledBatches = 3;
 
@@ -65,30 +59,6 @@ bool another_is_healthy(const cluster::Snapshot& snapshot, const std::string& no
 
 bool moves_by_itself(const nats::ConnInfo& client) {
   return cluster::is_handover_client(client) || client.kind == "Leafnode";
-}
-
-// Returns when a request that is sent at once reaches the server at the start of a pause in the
-// client's traffic. The server's clock is only compared with itself.
-Result<void> wait_for_pause(const Context& context,
-                            const std::string& id,
-                            const nats::ConnInfo& client) {
-  const auto interval = clients::message_interval(client);
-  for (int attempt = 1; interval; ++attempt) {
-    const auto requested = context.clock.now();
-    const auto response = context.poller.system()->request_server(
-        id, "CONNZ", base::Json::object({{"cid", client.cid}}));
-    if (!response) break;
-    const auto connz = nats::Connz::from_json(*response);
-    if (!connz || connz->connections.empty()) break;
-    const auto idle = connz->now - connz->connections.front().last_activity;
-    const auto round_trip = context.clock.now() - requested;
-    // While the server is busy, its timing is irregular and a reconnect is slow.
-    const bool is_irregular = round_trip > *interval / 4 || idle > *interval;
-    if (is_irregular && attempt < kMaxTimingAttempts) continue;
-    if (idle >= 2 * *interval) break;  // it is in a long pause already
-    return context.pause(clients::delay_until_pause(*interval, idle + round_trip));
-  }
-  return {};
 }
 
 // A poll keeps the servers busy for milliseconds, which delays the reconnects in progress. Steps
@@ -229,17 +199,11 @@ Result<void> disconnect(const Context& context,
   auto* system = context.poller.system();
   if (!system) return Error(ErrorCode::refused, "natsctl has no access to the system account");
   const auto id = TRY(id_of(context.poller.latest(), node));
-  const auto deadline =
-      context.clock.now() + context.plan.policy.drain.duration / kPauseBudgetDivisor;
   const SlowPolling slow_polling(context.poller);
   for (const auto& client : clients) {
-    const bool has_time = context.clock.now() < deadline;
-    if (has_time) TRY(wait_for_pause(context, id, client));
     TRY(request_for_client(*system, id, "KICK", client.cid));
     // A reconnect takes several times as long if many happen at once.
-    const auto interval = std::min(kKickInterval, kMaxKickSpread / std::ssize(clients));
-    TRY(context.pause(has_time && clients::is_busy_tls_subscriber(client) ? kTlsKickInterval
-                                                                          : interval));
+    TRY(context.pause(std::min(kKickInterval, kMaxKickSpread / std::ssize(clients))));
   }
   return {};
 }

@@ -17,8 +17,8 @@ namespace actions {
 base::Result<std::vector<nats::ConnInfo>> clients_to_move(const cluster::Poller& poller,
                                                           const std::string& node);
 
-// Disconnects the clients of a node one after the other, each in a pause of its traffic if possible
-// (traffic_pause.h). ErrorCode::not_found: the server's release does not support it.
+// Disconnects the clients of a node one after the other.
+// ErrorCode::not_found: the server's release does not support it.
 base::Result<void> disconnect(const Context& context,
                               const std::string& node,
                               const std::vector<nats::ConnInfo>& clients);

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/leaders.h"
 #include "actions/manual_commands.h"
 #include "base/first_few.h"
 #include "base/text.h"
-#include "checks/preflight.h"
-#include "platform/for_each_node_parallel.h"
+#include "cluster/leaders.h"
+#include "cluster/missing_subscriptions.h"
 
 #include <algorithm>
-#include <mutex>
 
 #include <fmt/core.h>
 
@@ -29,160 +27,20 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 using cluster::MissingInterest;
+using cluster::Subscriptions;
 
 using Missing = std::set<MissingInterest>;
 
 constexpr base::nanoseconds kPollInterval = std::chrono::milliseconds(500);
-// A busy server processes subscriptions late.
-constexpr base::nanoseconds kMissingDuration = std::chrono::seconds(3);
 constexpr base::nanoseconds kElectionTimeout = std::chrono::seconds(10);
 constexpr base::nanoseconds kSubscribeTimeout = std::chrono::seconds(2);  // by a new leader
-constexpr std::size_t kMaxFindings = 5;
-
-// Returns the servers that can be compared: the members, and the excluded servers that the plan
-// describes.
-std::vector<const plan::Node*> servers_of(const plan::Plan& plan) {
-  std::vector<const plan::Node*> servers;
-  for (const auto* nodes : {&plan.nodes, &plan.excluded_nodes}) {
-    for (const auto& node : *nodes)
-      servers.push_back(&node);
-  }
-  return servers;
-}
-
-struct Subscriptions {
-  std::map<std::string, cluster::Interest> servers;
-  std::map<std::string, std::string> unchecked;  // by node: what was not checked, and why
-  std::set<std::string> failed;                  // those of them whose requests failed
-};
-
-Subscriptions fetch_subscriptions(const cluster::Poller& poller,
-                                  const std::vector<const plan::Node*>& members) {
-  Subscriptions subscriptions;
-  std::mutex mutex;
-  platform::for_each_node_parallel(members, [&](const plan::Node& node) {
-    auto interest = poller.interest(node.name);
-    const std::lock_guard guard(mutex);
-    if (!interest) {
-      subscriptions.unchecked[node.name] = fmt::format(
-          "no response: {}; subscriptions known to it were not checked", interest.error().what);
-      subscriptions.failed.insert(node.name);
-      return;
-    }
-    if (interest->is_too_large) {
-      subscriptions.unchecked[node.name] =
-          fmt::format("subscriptions known to it were not checked: it has more than {}",
-                      cluster::kMaxSubscriptions);
-      return;
-    }
-    if (interest->hides_gateways)
-      subscriptions.unchecked[node.name] =
-          "subscriptions behind its gateways were not checked: releases before 2.10.26 do not list "
-          "them";
-    subscriptions.servers[node.name] = *std::move(interest);
-  });
-  return subscriptions;
-}
-
-// Returns the subscriptions that are missing at every poll for kMissingDuration, and the last poll.
-// `node`: only those between it and other servers; empty: all.
-std::pair<Missing, Subscriptions> find_missing_subscriptions(
-    const cluster::Poller& poller,
-    base::Clock& clock,
-    const std::stop_token& stop,
-    const std::vector<const plan::Node*>& members,
-    const std::string& node) {
-  const auto started = clock.now();
-  std::optional<Missing> missing;
-  for (;;) {
-    auto subscriptions = fetch_subscriptions(poller, members);
-    auto now = cluster::missing_interest(subscriptions.servers);
-    std::erase_if(now, [&](const MissingInterest& one) {
-      const bool is_relevant = node.empty() || one.at == node || one.unknown_to == node;
-      return !is_relevant || (missing && !missing->contains(one));
-    });
-    missing = std::move(now);
-    const bool is_done = missing->empty() || clock.now() - started >= kMissingDuration;
-    if (is_done || !clock.wait(kPollInterval, stop))
-      return {*std::move(missing), std::move(subscriptions)};
-  }
-}
-
-// Returns the stream that owns the subscription; nullptr if it is not a stream's. A stream
-// subscribes to its subjects and, as a mirror or with sources, to their delivery subjects.
-const cluster::RaftGroupView* stream_of(const MissingInterest& missing,
-                                        const Subscriptions& subscriptions,
-                                        const LeaderOverview& leaders) {
-  const auto& own = subscriptions.servers.at(missing.at).own;
-  for (const auto& key : leaders.led_by(missing.at)) {
-    const auto& group = leaders.groups.at(key);
-    if (!group.consumer.empty() || group.account != missing.subscriber.account) continue;
-    const auto& config = group.leader()->stream->config;
-    for (const auto& subject : config.subjects) {
-      const auto at = own.find({group.account, subject});
-      if (at != own.end() && at->second.contains(missing.subscriber)) return &group;
-    }
-  }
-  return nullptr;
-}
-
-std::string describe_subscriber(const cluster::Poller& poller, const MissingInterest& missing) {
-  if (!missing.subscriber.leaf.empty()) return "leaf node " + missing.subscriber.leaf;
-  const auto clients = poller.clients(missing.at);
-  if (!clients) return fmt::format("subscriber cid:{}", missing.subscriber.cid);
-  for (const auto& client : *clients) {
-    if (client.cid == missing.subscriber.cid)
-      return "client " + (client.name.empty() ? fmt::format("cid:{}", client.cid) : client.name);
-  }
-  return "a stream or consumer";
-}
-
-checks::Finding finding_of(const cluster::Poller& poller,
-                           const MissingInterest& missing,
-                           const cluster::RaftGroupView* stream) {
-  const auto& [account, subject] = missing.subscription;
-  return {
-      missing.unknown_to,
-      fmt::format("messages published there to '{}' (account {}) do not reach {} on {}: the "
-                  "server does not know the subscription",
-                  subject,
-                  account,
-                  stream ? stream->name() : describe_subscriber(poller, missing),
-                  missing.at),
-      stream ? fmt::format("as a user of account {}: nats stream cluster step-down {}",
-                           stream->account,
-                           stream->stream)
-             : fmt::format("reconnect the subscriber if it is a client or leaf node, or restart {}",
-                           missing.unknown_to),
-      checks::Severity::warning};
-}
-
-// The first findings, with hints, and the streams that own missing subscriptions.
-struct Causes {
-  std::vector<checks::Finding> findings;
-  std::set<const cluster::RaftGroupView*> streams;
-};
-
-Causes find_causes(const cluster::Poller& poller,
-                   const Missing& missing,
-                   const Subscriptions& subscriptions,
-                   const LeaderOverview& leaders) {
-  Causes causes;
-  for (const auto& one : missing) {
-    const auto* stream = stream_of(one, subscriptions, leaders);
-    if (stream) causes.streams.insert(stream);
-    if (causes.findings.size() < kMaxFindings)
-      causes.findings.push_back(finding_of(poller, one, stream));
-  }
-  return causes;
-}
 
 // Makes the stream's leader step down and waits for another one. Returns false if natsctl has no
 // user in the stream's account.
 Result<bool> change_leader(const Context& context,
-                           const LeaderOverview& leaders,
+                           const cluster::LeaderOverview& leaders,
                            const cluster::RaftGroupView& stream) {
-  auto api = open_api(context.plan, context.poller, leaders.snapshot, stream.domain);
+  auto api = cluster::open_api(context.plan, context.poller, leaders.snapshot, stream.domain);
   if (!api) return false;
   const auto is_accessible = api->has(stream);
   if (!is_accessible || !*is_accessible || !api->step_down(stream)) return false;
@@ -202,7 +60,7 @@ Result<void> wait_for_leaders(Context& context,
                               const std::vector<const plan::Node*>& members,
                               const Missing& missing) {
   const auto have_subscribed = [&] {
-    const auto subscriptions = fetch_subscriptions(context.poller, members);
+    const auto subscriptions = cluster::fetch_subscriptions(context.poller, members);
     return std::all_of(missing.begin(), missing.end(), [&](const MissingInterest& one) {
       return std::any_of(
           subscriptions.servers.begin(), subscriptions.servers.end(), [&](const auto& server) {
@@ -223,9 +81,7 @@ Result<std::pair<Missing, Subscriptions>> compare_all_members(
   std::pair<Missing, Subscriptions> found;
   std::string problem;
   const auto have_all_responded = [&]() -> Result<bool> {
-    found = find_missing_subscriptions(
-        context.poller, context.clock, context.stop, servers, context.step.node);
-    if (context.stop.stop_requested()) return false;
+    found = TRY(cluster::find_missing_subscriptions(context.poller, servers, context.step.node));
     const auto& members = context.plan.nodes;
     const auto silent = std::ranges::find_if(
         members, [&](const auto& node) { return found.second.failed.contains(node.name); });
@@ -239,7 +95,7 @@ Result<std::pair<Missing, Subscriptions>> compare_all_members(
 }
 
 Result<void> apply(Context& context) {
-  const auto members = servers_of(context.plan);
+  const auto members = cluster::comparable_servers(context.plan);
   if (members.size() < 2) return {};
   const auto started = context.clock.now();
   std::set<std::string> moved;
@@ -250,8 +106,8 @@ Result<void> apply(Context& context) {
       if (round == 0 && is_relevant) context.add_note(fmt::format("{}: {}", node, what));
     }
     if (missing.empty()) break;
-    const auto leaders = find_leaders(context.poller);
-    const auto causes = find_causes(context.poller, missing, subscriptions, leaders);
+    const auto leaders = cluster::find_leaders(context.poller);
+    const auto causes = cluster::find_causes(context.poller, missing, subscriptions, leaders);
     const bool has_time = context.clock.now() - started < context.plan.policy.gates.timeout;
     std::set<std::string> now;
     for (const auto* stream : causes.streams) {
@@ -260,8 +116,9 @@ Result<void> apply(Context& context) {
     if (now.empty()) {
       std::vector<std::string> sentences;
       for (const auto& finding : causes.findings)
-        sentences.push_back(finding.sentence());
-      return Error(ErrorCode::refused, base::first_few(sentences, kMaxFindings, missing.size()));
+        sentences.push_back(findings::to_line(finding));
+      return Error(ErrorCode::refused,
+                   base::first_few(sentences, sentences.size(), missing.size()));
     }
     context.report_progress(base::join({now.begin(), now.end()}, ", ") +
                             ": leadership transferred");
@@ -294,16 +151,3 @@ Action compare_interest() {
 }
 
 }  // namespace actions
-
-std::vector<checks::Finding> checks::check_interest(const plan::Plan& plan,
-                                                    cluster::Poller& poller,
-                                                    base::Clock& clock) {
-  using namespace actions;
-  const auto members = servers_of(plan);
-  if (members.size() < 2) return {};
-  const auto [missing, subscriptions] = find_missing_subscriptions(poller, clock, {}, members, "");
-  auto findings = find_causes(poller, missing, subscriptions, find_leaders(poller)).findings;
-  for (const auto& [node, what] : subscriptions.unchecked)
-    findings.push_back({node, what, {}, checks::Severity::note});
-  return findings;
-}

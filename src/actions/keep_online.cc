@@ -4,6 +4,7 @@
 #include "actions/stream_access.h"
 #include "base/first_few.h"
 #include "cluster/replication.h"
+#include "cluster/restart_risks.h"
 #include "playbook/forecast.h"
 
 #include <array>
@@ -43,13 +44,16 @@ GroupKeys keys_of(const ScaledGroups& scaled) {
 }
 
 // The creation time of a consumer changes when it is scaled (observed on 2.9.10 and 2.10.27).
-Result<std::string> creation_of_stream(StreamAccess& access, cluster::RaftGroupView group) {
+Result<std::string> creation_of_stream(cluster::StreamAccess& access,
+                                       cluster::RaftGroupView group) {
   group.consumer.clear();
   return TRY(access.info(group))["created"].text();
 }
 
 // Returns the current config; null if the group was deleted, or its stream was replaced.
-Result<Json> current_config(Context& context, StreamAccess& access, const std::string& key) {
+Result<Json> current_config(Context& context,
+                            cluster::StreamAccess& access,
+                            const std::string& key) {
   const auto& original = context.scaled.at(key);
   const auto info = access.info(original.group);
   if (!info && info.error().code != ErrorCode::not_found) return info.error();
@@ -70,7 +74,7 @@ Result<Json> current_config(Context& context, StreamAccess& access, const std::s
 // Changes the replica count of each group, unless it is not the expected one, and waits for the
 // result. `up`: from the original count to three; otherwise back.
 Result<void> scale_groups(Context& context,
-                          StreamAccess& access,
+                          cluster::StreamAccess& access,
                           const GroupKeys& keys,
                           bool up,
                           base::nanoseconds timeout) {
@@ -93,45 +97,58 @@ Result<void> scale_groups(Context& context,
 
 // An account with tiers has limits for each replica count, which monitoring does not report. Beyond
 // them it would reject messages. `added`: bytes of the earlier candidates.
-Result<void> check_tier(StreamAccess& access,
-                        const cluster::ReplicationCandidate& candidate,
-                        std::map<std::string, std::uint64_t>& added) {
+Result<bool> fits_tier(cluster::StreamAccess& access,
+                       const cluster::ReplicationCandidate& candidate,
+                       std::map<std::string, std::uint64_t>& added) {
   const auto& group = candidate.group;
-  if (!group.consumer.empty()) return {};
+  if (!group.consumer.empty()) return true;
   auto* api = TRY(access.api(group));
   const auto account = TRY(api->account_info(group.account));
-  if (account["tiers"].fields().empty()) return {};
+  if (account["tiers"].fields().empty()) return true;
   const auto& tier = account["tiers"]["R3"];
   const std::string kind = group.is_in_memory() ? "memory" : "storage";
   auto& bytes = added[group.account + " " + kind];
   bytes += group.replicas.front().stream->state.bytes * kOnlineReplicas;
   const auto& limit = tier["limits"]["max_" + kind];
-  if (limit.integer() < 0 ||
-      cluster::fits_limit(tier[kind].unsigned_integer() + bytes, limit.unsigned_integer()))
-    return {};
-  return Error(ErrorCode::refused,
-               group.name() +
-                   " does not fit the limits of its account's tier R3; raise them, or accept its "
-                   "outage in policy.jetstream");
+  return limit.integer() < 0 ||
+         cluster::fits_limit(tier[kind].unsigned_integer() + bytes, limit.unsigned_integer());
+}
+
+// Returns why the candidate is not kept online; empty if it is. The checks cannot see the limits of
+// a tier, so a risk that follows from them stops the run here, before the first restart.
+Result<std::string> find_obstacle(const Context& context,
+                                  cluster::StreamAccess& access,
+                                  const cluster::ReplicationCandidate& candidate,
+                                  std::map<std::string, std::uint64_t>& added) {
+  const auto& group = candidate.group;
+  if (!candidate.obstacle.empty()) return candidate.obstacle;
+  if (const auto permitted = access.check(group); !permitted) return permitted.error().what;
+  if (TRY(fits_tier(access, candidate, added))) return std::string();
+  const auto finding = cluster::restart_risk(group)->at(
+      group.path(),
+      "Three replicas do not fit the limits of its account's tier R3.",
+      "Raise them.");
+  TRY(findings::refusal({finding}, context.plan.policy.accept));
+  return std::string("three replicas do not fit the limits of its account's tier R3");
 }
 
 // Journals the original state of the candidates. Those that cannot be kept online are left to the
-// gate safe-to-stop, which requires that the plan accepts their outage.
+// gate safe-to-stop, which requires that their outage is accepted.
 Result<void> record_candidates(Context& context,
-                               StreamAccess& access,
+                               cluster::StreamAccess& access,
                                const std::vector<cluster::ReplicationCandidate>& candidates) {
   std::map<std::string, std::uint64_t> added;
+  GroupKeys left_out;
   for (const auto& candidate : candidates) {
     const auto& group = candidate.group;
-    if (context.scaled.contains(candidate.key)) continue;
-    const auto possible = candidate.obstacle.empty()
-                              ? access.check(group)
-                              : Error(ErrorCode::refused, candidate.obstacle);
-    if (!possible) {
-      context.add_note(group.name() + " is not kept online: " + possible.error().what);
+    // A consumer cannot have more replicas than its stream.
+    if (context.scaled.contains(candidate.key) || left_out.contains(group.stream_key())) continue;
+    if (const auto obstacle = TRY(find_obstacle(context, access, candidate, added));
+        !obstacle.empty()) {
+      context.add_note(group.name() + " is not kept online: " + obstacle);
+      left_out.insert(candidate.key);
       continue;
     }
-    TRY(check_tier(access, candidate, added));
     const auto info = TRY(access.info(group));
     auto& original = context.scaled[candidate.key];
     original.group = group;
@@ -150,7 +167,7 @@ Result<void> scale_up(Context& context) {
     return {};
   }
   const auto candidates = cluster::replication_candidates(context.plan, now, context.before);
-  StreamAccess access(context.plan, context.poller);
+  cluster::StreamAccess access(context.plan, context.poller);
   TRY(record_candidates(context, access, candidates));
   if (context.scaled.empty()) return {};
   GroupKeys streams;
@@ -168,7 +185,7 @@ Result<void> scale_up(Context& context) {
 // ---- restore-replicas
 
 // Forgets the groups that others have deleted, replaced or scaled.
-Result<void> forget_changed_groups(Context& context, StreamAccess& access) {
+Result<void> forget_changed_groups(Context& context, cluster::StreamAccess& access) {
   for (const auto& key : keys_of(context.scaled)) {
     const auto replicas = TRY(current_config(context, access, key))["num_replicas"].integer();
     if (replicas == kOnlineReplicas || replicas == context.scaled.at(key).replicas) continue;
@@ -180,7 +197,9 @@ Result<void> forget_changed_groups(Context& context, StreamAccess& access) {
 
 // A group that is scaled down keeps the replica of its leader. Without this, most would end on the
 // server that was restarted first. Consumers go with their stream.
-Result<void> return_leaders(Context& context, StreamAccess& access, const cluster::Snapshot& now) {
+Result<void> return_leaders(Context& context,
+                            cluster::StreamAccess& access,
+                            const cluster::Snapshot& now) {
   std::map<std::string, std::string> node_by_key;
   for (const auto& [key, group] : cluster::raft_groups(now)) {
     auto original = context.scaled.find(group.stream_key());
@@ -213,7 +232,7 @@ Result<void> scale_down(Context& context) {
   const auto now = TRY(poll_all_streams(context));
   if (auto obstacle = cluster::scaling_obstacle(now); !obstacle.empty())
     return Error(ErrorCode::refused, std::move(obstacle));
-  StreamAccess access(context.plan, context.poller);
+  cluster::StreamAccess access(context.plan, context.poller);
   const auto timeout = context.plan.policy.gates.timeout;
   TRY(retry(context, timeout, [&] { return forget_changed_groups(context, access); }));
   const auto restored = keys_of(context.scaled);

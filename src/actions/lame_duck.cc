@@ -4,9 +4,10 @@
 #include "actions/manual_commands.h"
 #include "actions/reconnects.h"
 #include "actions/server.h"
+#include "cluster/client_library.h"
 #include "cluster/snapshot_summary.h"
 #include "gates/evaluation.h"
-#include "probe/probe_connection.h"
+#include "net/nats_connection.h"
 
 #include <atomic>
 
@@ -70,7 +71,7 @@ base::Result<void> notify_and_stop(Context& context,
   std::atomic<bool> notified = false;
   const auto observer = net::NatsConnection::open(
       {.servers = {net::client_url(node.client)},
-       .name = std::string(probe::kProbeName),
+       .name = std::string(cluster::kProbeName),
        .auth = context.plan.auth,
        .reconnect = net::ConnectSettings::Reconnect::none,
        .events = {.lame_duck = [&] { notified = true; }, .closed = [&] { notified = true; }}});

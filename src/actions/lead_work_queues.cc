@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/leaders.h"
 #include "actions/manual_commands.h"
 #include "actions/stream_access.h"
+#include "cluster/leaders.h"
+#include "cluster/restart_risks.h"
 #include "nats/version.h"
 
 #include <fmt/core.h>
@@ -24,7 +25,7 @@ bool orders_removals(const cluster::Snapshot& now, const std::string& node) {
 
 // Returns the keys of the streams and consumers that the step's node should lead.
 std::vector<std::string> find_queues_with_old_leader(const Context& context,
-                                                     const LeaderOverview& leaders) {
+                                                     const cluster::LeaderOverview& leaders) {
   std::vector<std::string> keys;
   for (const auto& [key, group] : leaders.groups) {
     const auto* leader = group.leader();
@@ -32,18 +33,15 @@ std::vector<std::string> find_queues_with_old_leader(const Context& context,
     if (own && own->stream->config.retention != "limits" &&
         orders_removals(leaders.snapshot, own->node) &&
         !(leader && orders_removals(leaders.snapshot, leader->node)) &&
-        !plan::matches_asset(context.plan.policy.jetstream.accept_unhealthy,
-                             group.account,
-                             group.stream,
-                             group.consumer))
+        !cluster::is_known_unhealthy(context.plan, group))
       keys.push_back(key);
   }
   return keys;
 }
 
 base::Result<void> lead_queues(Context& context) {
-  const auto leaders = find_leaders(context.poller);
-  StreamAccess access(context.plan, context.poller);
+  const auto leaders = cluster::find_leaders(context.poller);
+  cluster::StreamAccess access(context.plan, context.poller);
   std::map<std::string, std::string> streams;
   std::map<std::string, std::string> consumers;
   std::vector<std::string> moved;
@@ -59,7 +57,7 @@ base::Result<void> lead_queues(Context& context) {
   TRY(transfer_leaders(context, access, consumers, context.plan.policy.gates.timeout));
   context.add_note(fmt::format("{} leads {}, so that all replicas remove acknowledged messages",
                                context.step.node,
-                               count_of_groups(leaders, moved)));
+                               cluster::count_of_groups(leaders, moved)));
   return {};
 }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/leaders.h"
 #include "actions/manual_commands.h"
 #include "base/text.h"
+#include "cluster/leaders.h"
 
 #include <fmt/core.h>
 
@@ -23,7 +23,7 @@ constexpr base::nanoseconds kElectionDuration = std::chrono::seconds(1);
 constexpr int kRounds = 3;
 
 std::map<std::string, std::vector<std::string>> by_leader(const Context& context,
-                                                          const LeaderOverview& leaders,
+                                                          const cluster::LeaderOverview& leaders,
                                                           const std::string& domain) {
   std::map<std::string, std::vector<std::string>> led;
   for (const auto& node : context.plan.nodes) {
@@ -45,7 +45,7 @@ std::string describe_leaders(const std::map<std::string, std::vector<std::string
 // number of leaders moved.
 int move_surplus_leaders(cluster::JetStreamApi& api,
                          const Context& context,
-                         const LeaderOverview& leaders,
+                         const cluster::LeaderOverview& leaders,
                          const std::string& domain) {
   auto led = by_leader(context, leaders, domain);
   std::size_t all = 0;
@@ -54,7 +54,7 @@ int move_surplus_leaders(cluster::JetStreamApi& api,
   const auto average = all / std::max<std::size_t>(led.size(), 1);
   int moved = 0;
   for (auto& [node, keys] : led) {
-    const bool has_placement = supports_placement(leaders.snapshot, node);
+    const bool has_placement = cluster::supports_placement(leaders.snapshot, node);
     for (const auto& key : std::vector<std::string>(keys)) {
       if (!has_placement && keys.size() <= average + 1) break;
       const auto& group = leaders.groups.at(key);
@@ -77,8 +77,10 @@ int move_surplus_leaders(cluster::JetStreamApi& api,
   return moved;
 }
 
-Result<void> rebalance_domain(Context& context, LeaderOverview leaders, const std::string& domain) {
-  auto api = open_api(context.plan, context.poller, leaders.snapshot, domain);
+Result<void> rebalance_domain(Context& context,
+                              cluster::LeaderOverview leaders,
+                              const std::string& domain) {
+  auto api = cluster::open_api(context.plan, context.poller, leaders.snapshot, domain);
   if (!api) {
     context.report_progress(api.error().what + "; leaders are not rebalanced");
     return {};
@@ -86,7 +88,7 @@ Result<void> rebalance_domain(Context& context, LeaderOverview leaders, const st
   for (int round = 0; round < kRounds; ++round) {
     if (move_surplus_leaders(*api, context, leaders, domain) == 0) break;
     TRY(context.pause(kElectionDuration));
-    leaders = find_leaders(context.poller);
+    leaders = cluster::find_leaders(context.poller);
   }
   context.report_progress(fmt::format("JetStream leaders{}: {}",
                                       domain.empty() ? "" : " of domain " + domain,
@@ -95,7 +97,7 @@ Result<void> rebalance_domain(Context& context, LeaderOverview leaders, const st
 }
 
 Result<void> apply(Context& context) {
-  const auto leaders = find_leaders(context.poller);
+  const auto leaders = cluster::find_leaders(context.poller);
   std::set<std::string> domains;
   for (const auto& [key, group] : leaders.groups)
     domains.insert(group.domain);

@@ -26,7 +26,6 @@ constexpr base::nanoseconds kReconnectTimeout = std::chrono::seconds(30);
 constexpr base::nanoseconds kPollInterval = std::chrono::seconds(1);
 constexpr const char* kRecordFile = "expected-clients.json";
 constexpr int kListAttempts = 3;
-constexpr auto kWithSubjects = cluster::Poller::Subjects::list;
 
 std::vector<std::string> find_responsive_servers(const cluster::Poller& poller) {
   std::vector<std::string> names;
@@ -67,12 +66,12 @@ Result<void> add_clients_of(const Context& context,
   Connections leaving;
   Connections all;
   for (const auto& server : servers) {
-    const auto clients = TRY(context.poller.clients(server, kWithSubjects));
+    const auto clients = TRY(context.poller.clients(server));
     append_connections(all, clients);
     if (node.empty() || server == node) append_connections(leaving, clients);
   }
   std::erase_if(leaving, [&](const auto& client) { return client.cid <= newer_than; });
-  expected.add(leaving, all, context.plan.policy.accept_missing_clients, time);
+  expected.add(leaving, all, context.plan.policy.accept, time);
   return {};
 }
 
@@ -82,7 +81,7 @@ Result<void> record_clients_of(const Context& context,
                                const std::string& node,
                                std::uint64_t newer_than = 0,
                                IfUnlisted if_unlisted = IfUnlisted::retry) {
-  if (base::contains(context.plan.policy.accept_missing_clients, "*")) return {};
+  if (context.plan.policy.accept.covers(clients::kMissingClients.id)) return {};
   auto expected = TRY(load_record(context.run_directory));
   for (int attempt = 1; !add_clients_of(context, node, newer_than, expected); ++attempt) {
     if (if_unlisted == IfUnlisted::ignore) return {};
@@ -110,15 +109,14 @@ std::uint64_t newest_of(const Connections& clients, std::uint64_t newest) {
 
 // A client on a server that does not respond counts as missing. The closed connections are read
 // first, so that none is counted both as open and as closed.
-clients::MissingClients find_missing(const cluster::Poller& poller,
-                                     clients::ExpectedClients& expected,
-                                     const std::string& stopped_node = {}) {
+clients::ClientCounts find_missing(const cluster::Poller& poller,
+                                   clients::ExpectedClients& expected,
+                                   const std::string& stopped_node = {}) {
   Connections connections;
   for (const auto& server : find_responsive_servers(poller)) {
     if (server == stopped_node) continue;
     if (const auto closed = poller.closed_clients(server)) append_connections(connections, *closed);
-    if (const auto open = poller.clients(server, kWithSubjects))
-      append_connections(connections, *open);
+    if (const auto open = poller.clients(server)) append_connections(connections, *open);
   }
   return expected.update(connections);
 }
@@ -148,13 +146,13 @@ clients::ClientCounts find_rejected(const Context& context,
 }
 
 // Returns the clients that are still missing.
-Result<clients::MissingClients> wait_for_clients(const Context& context,
-                                                 clients::ExpectedClients& expected) {
+Result<clients::ClientCounts> wait_for_clients(const Context& context,
+                                               clients::ExpectedClients& expected) {
   base::Wait wait{.timeout = kReconnectTimeout, .interval = kPollInterval};
-  clients::MissingClients missing_clients;
+  clients::ClientCounts missing_clients;
   const auto are_back = [&] {
     missing_clients = find_missing(context.poller, expected);
-    wait.progress = "waiting for clients to reconnect: " + missing_clients.text();
+    wait.progress = "waiting for clients to reconnect: " + clients::client_names(missing_clients);
     return !expected.is_waiting();
   };
   TRY(context.wait_until(wait, are_back));
@@ -213,8 +211,7 @@ void DrainRecorder::poll() {
   const auto previous = std::exchange(newest_client_, newest_of(*open, newest_client_));
   if (newest_client_ > previous)
     static_cast<void>(record_clients_of(context_, node_.name, previous, IfUnlisted::ignore));
-  if (auto closed = context_.poller.closed_clients(node_.name, kWithSubjects))
-    closed_ = *std::move(closed);
+  if (auto closed = context_.poller.closed_clients(node_.name)) closed_ = *std::move(closed);
 }
 
 void DrainRecorder::finish() {
@@ -233,8 +230,8 @@ Result<void> wait_for_reconnects(const Context& context) {
   if (expected.is_waiting()) {
     context.add_note(fmt::format("clients not reconnected within {}: {}",
                                  base::format_duration(kReconnectTimeout),
-                                 missing_clients.text()));
-    rejected = find_rejected(context, missing_clients.absent);
+                                 clients::client_names(missing_clients)));
+    rejected = find_rejected(context, missing_clients);
   }
   if (context.plan.policy.accepts_config_change("authorization"))
     expected.remove(std::exchange(rejected, {}));
@@ -261,19 +258,20 @@ std::string describe_missing_clients(const plan::Plan& plan,
                                      const std::filesystem::path& run_directory) {
   auto expected = load_record(run_directory);
   if (!expected) return "it is unknown whether all clients reconnected: " + expected.error().what;
-  expected->remove_accepted(plan.policy.accept_missing_clients);
+  expected->remove_accepted(plan.policy.accept);
   const auto missing_clients =
-      expected->empty() ? clients::MissingClients() : find_missing(poller, *expected);
+      expected->empty() ? clients::ClientCounts() : find_missing(poller, *expected);
   if (!missing_clients.empty()) {
     return fmt::format(
-        "disconnected clients have not returned{}: {}; check their logs and restart them; for "
-        "clients or subscriptions that come and go, add their names to "
-        "policy.accept_missing_clients",
+        "disconnected clients have not returned{}: {}; check their logs and restart them; if they "
+        "come and go, accept that by name: {}",
         plan.has_unmonitored_servers() ? ", unless to an excluded server" : "",
-        missing_clients.text());
+        clients::client_names(missing_clients),
+        findings::option_accepting(clients::kMissingClients,
+                                   clients::subject_of(missing_clients.begin()->first.name)));
   }
   const auto& unlisted = expected->unlisted_nodes();
-  if (unlisted.empty() || base::contains(plan.policy.accept_missing_clients, "*")) return {};
+  if (unlisted.empty() || plan.policy.accept.covers(clients::kMissingClients.id)) return {};
   return fmt::format(
       "it is unknown whether the clients of {} reconnected, since /connz did not list them "
       "before; check the applications",

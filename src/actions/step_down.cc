@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/leaders.h"
 #include "actions/manual_commands.h"
 #include "actions/meta_leader.h"
 #include "actions/server.h"
 #include "actions/stream_access.h"
+#include "cluster/leaders.h"
 #include "nats/version.h"
 
 #include <fmt/core.h>
@@ -33,7 +33,7 @@ constexpr base::nanoseconds kElectionTimeout =
 // and are led by the node. Returns an error if there is no response, because the login has no
 // permission for the JetStream API.
 Result<std::vector<std::string>> request_step_downs(cluster::JetStreamApi& api,
-                                                    const LeaderOverview& leaders,
+                                                    const cluster::LeaderOverview& leaders,
                                                     const std::string& node) {
   std::vector<std::string> requested;
   for (const auto& key : leaders.led_by(node)) {
@@ -55,10 +55,10 @@ Result<std::vector<std::string>> request_step_downs(cluster::JetStreamApi& api,
 Result<void> wait_for_new_leaders(Context& context,
                                   const std::string& node,
                                   const std::vector<std::string>& requested,
-                                  LeaderOverview& leaders) {
+                                  cluster::LeaderOverview& leaders) {
   TRY(context.pause(kPollInterval));  // also paces repeated requests
   const auto have_moved = [&] {
-    leaders = find_leaders(context.poller);
+    leaders = cluster::find_leaders(context.poller);
     const auto led = leaders.led_by(node);
     return std::none_of(requested.begin(), requested.end(), [&](const std::string& key) {
       return std::find(led.begin(), led.end(), key) != led.end();
@@ -69,19 +69,22 @@ Result<void> wait_for_new_leaders(Context& context,
   return {};
 }
 
-std::string describe_remaining(const LeaderOverview& leaders, const std::string& node) {
+std::string describe_remaining(const cluster::LeaderOverview& leaders, const std::string& node) {
   const auto led = leaders.led_by(node);
   if (led.empty()) return node + ": no JetStream leaders left";
-  return count_of_groups(leaders, led) + " of other accounts are transferred by lame duck mode";
+  return cluster::count_of_groups(leaders, led) +
+         " of other accounts are transferred by lame duck mode";
 }
 
-Result<void> move_leaders(Context& context, const std::string& node, LeaderOverview leaders) {
+Result<void> move_leaders(Context& context,
+                          const std::string& node,
+                          cluster::LeaderOverview leaders) {
   const auto* sample = leaders.snapshot.find(node);
-  auto api = open_api(context.plan,
-                      context.poller,
-                      leaders.snapshot,
-                      sample ? cluster::domain_of(*sample) : "",
-                      node);
+  auto api = cluster::open_api(context.plan,
+                               context.poller,
+                               leaders.snapshot,
+                               sample ? cluster::domain_of(*sample) : "",
+                               node);
   auto requested =
       api ? request_step_downs(*api, leaders, node) : Result<std::vector<std::string>>(api.error());
   if (!requested) {
@@ -94,7 +97,7 @@ Result<void> move_leaders(Context& context, const std::string& node, LeaderOverv
   const auto started = context.clock.now();
   const auto timeout = context.plan.policy.gates.timeout;
   while (!requested->empty()) {
-    const auto what = count_of_groups(leaders, *requested);
+    const auto what = cluster::count_of_groups(leaders, *requested);
     context.report_progress(fmt::format("{} leads {}; requested leadership transfers", node, what));
     if (context.clock.now() - started >= timeout) {
       return Error(ErrorCode::timeout,
@@ -125,7 +128,7 @@ Result<void> move_old_leaders_to_last_node(Context& context, const std::string& 
   constexpr auto kTransferTimeout = std::chrono::seconds(30);
   if (!context.steps || is_before(context.plan.release.version, {2, 10, 12})) return {};
   const auto now = context.poller.latest();
-  StreamAccess access(context.plan, context.poller);
+  cluster::StreamAccess access(context.plan, context.poller);
   std::map<std::string, std::string> node_by_key;
   for (const auto& [key, group] : cluster::raft_groups(now)) {
     const bool is_old =
@@ -150,7 +153,7 @@ Result<void> move_old_leaders_to_last_node(Context& context, const std::string& 
 Result<void> apply(Context& context) {
   const auto* node = TRY(node_of(context));
   TRY(move_old_leaders_to_last_node(context, node->name));
-  auto leaders = find_leaders(context.poller);
+  auto leaders = cluster::find_leaders(context.poller);
   if (leaders.led_by(node->name).empty()) {
     context.report_progress(node->name + ": no JetStream leaders to transfer");
   } else {

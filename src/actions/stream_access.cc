@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/stream_access.h"
 
-#include "actions/leaders.h"
+#include "cluster/leaders.h"
+#include "cluster/restart_risks.h"
 #include "gates/jetstream_context.h"
 
 #include <fmt/core.h>
@@ -57,35 +58,6 @@ Result<void> check_replicas_current(const gates::JetStreamContext& jetstream,
 
 }  // namespace
 
-Result<cluster::JetStreamApi*> StreamAccess::api(const cluster::RaftGroupView& group) {
-  if (!apis_.contains(group.domain)) {
-    auto opened = TRY(open_api(plan_, poller_, poller_.latest(), group.domain));
-    apis_.emplace(group.domain, std::move(opened));
-  }
-  return &apis_.at(group.domain);
-}
-
-Result<base::Json> StreamAccess::info(const cluster::RaftGroupView& group) {
-  return TRY(api(group))->request(group, "INFO");
-}
-
-Result<void> StreamAccess::check(const cluster::RaftGroupView& group) {
-  const std::pair account(group.domain, group.account);
-  if (!has_user_.contains(account)) {
-    auto stream = group;
-    stream.consumer.clear();
-    const auto client = api(group);
-    const auto has = client ? (*client)->has(stream) : client.error();
-    has_user_[account] = has && *has;
-  }
-  if (has_user_.at(account)) return {};
-  return Error(ErrorCode::refused,
-               fmt::format("natsctl has no access to the JetStream API of account {}; set `auth` "
-                           "to one of its users, or use a temporary node that gives access (no "
-                           "`system_auth`, `use: auto`)",
-                           group.account));
-}
-
 Result<cluster::Snapshot> poll_all_streams(Context& context) {
   cluster::Snapshot now;
   const auto attempt = [&]() -> Result<void> {
@@ -118,11 +90,8 @@ Result<void> wait_for_replicas(Context& context,
   return retry(context, timeout, [&]() -> Result<void> {
     const auto jetstream = TRY(complete_jetstream_state(context));
     for (const auto& [key, group] : jetstream.groups) {
-      const bool is_ignored = group.is_ephemeral() ||
-                              plan::matches_asset(context.plan.policy.jetstream.accept_unhealthy,
-                                                  group.account,
-                                                  group.stream,
-                                                  group.consumer);
+      const bool is_ignored =
+          group.is_ephemeral() || cluster::is_known_unhealthy(context.plan, group);
       if (!is_ignored && (keys.contains(key) || keys.contains(group.stream_key())))
         TRY(check_replicas_current(jetstream, key));
     }
@@ -131,7 +100,7 @@ Result<void> wait_for_replicas(Context& context,
 }
 
 Result<void> transfer_leaders(Context& context,
-                              StreamAccess& access,
+                              cluster::StreamAccess& access,
                               const std::map<std::string, std::string>& node_by_key,
                               base::nanoseconds timeout) {
   return retry(context, timeout, [&]() -> Result<void> {
@@ -146,7 +115,8 @@ Result<void> transfer_leaders(Context& context,
       result = Error(ErrorCode::timeout, group.name() + " is not yet led by " + node);
       if (!leader || !check_replicas_current(jetstream, key)) continue;
       auto* api = TRY(access.api(group));
-      TRY(api->step_down(group, supports_placement(jetstream.samples, leader->node) ? node : ""));
+      TRY(api->step_down(group,
+                         cluster::supports_placement(jetstream.samples, leader->node) ? node : ""));
     }
     return result;
   });

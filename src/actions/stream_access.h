@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actions/action.h"
-#include "cluster/jetstream_api.h"
+#include "cluster/stream_access.h"
 
 #include <map>
 #include <string>
@@ -10,28 +10,6 @@
 // Helpers shared by the actions that work on single streams and consumers. Groups are identified by
 // their keys in cluster::RaftGroups. Not thread-safe.
 namespace actions {
-
-// The JetStream API of each domain, opened at its first use; see open_api().
-class StreamAccess {
- public:
-  StreamAccess(const plan::Plan& plan, const cluster::Poller& poller)
-      : plan_(plan), poller_(poller) {}
-
-  base::Result<cluster::JetStreamApi*> api(const cluster::RaftGroupView& group);
-
-  // Returns the response to an INFO request.
-  base::Result<base::Json> info(const cluster::RaftGroupView& group);
-
-  // Returns an error with the remedy unless natsctl has a user in the account of the group, which
-  // is one of a snapshot. Sends one request per account.
-  base::Result<void> check(const cluster::RaftGroupView& group);
-
- private:
-  const plan::Plan& plan_;
-  const cluster::Poller& poller_;
-  std::map<std::string, cluster::JetStreamApi> apis_;             // by domain
-  std::map<std::pair<std::string, std::string>, bool> has_user_;  // by domain and account
-};
 
 // Polls until every JetStream server has reported its state, so that no stream is missing.
 base::Result<cluster::Snapshot> poll_all_streams(Context& context);
@@ -51,7 +29,7 @@ base::Result<void> wait_for_replicas(Context& context,
 // Transfers the leadership of each group to a node, at moments when all its replicas are current.
 // Before 2.11 that takes several elections. Ignores groups without a replica on their node.
 base::Result<void> transfer_leaders(Context& context,
-                                    StreamAccess& access,
+                                    cluster::StreamAccess& access,
                                     const std::map<std::string, std::string>& node_by_key,
                                     base::nanoseconds timeout);
 

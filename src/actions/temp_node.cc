@@ -5,7 +5,6 @@
 #include "actions/reconnects.h"
 #include "actions/server.h"
 #include "base/text.h"
-#include "checks/preflight.h"
 #include "cluster/temp_node_access.h"
 #include "config/read_config.h"
 #include "config/temp_node_config.h"

@@ -7,6 +7,7 @@
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/text.h"
+#include "cluster/restart_risks.h"
 
 #include <algorithm>
 #include <sstream>
@@ -101,8 +102,9 @@ class ContentVerifier {
   // The first step of a run records the content.
   Result<void> compare_with_record(const cluster::RaftGroupView& stream,
                                    const ReplicaContent& content) {
-    if (plan::matches_asset(
-            context_.plan.policy.jetstream.accept_loss, stream.account, stream.stream))
+    const auto& accepted = context_.plan.policy.accept;
+    if (cluster::is_loss_expected(context_.plan, stream.path(), stream.storage()) ||
+        accepted.covers(cluster::kStreamDamaged.id, stream.path()))
       return {};
     const auto file = context_.run_directory / "content" / base::sha256(stream.stream_key());
     if (std::error_code failure; !base::fs::exists(file, failure)) {
@@ -114,13 +116,13 @@ class ContentVerifier {
     const auto lost =
         removed -
         std::min(removed, removable(stream.replicas.front().stream->config, before, content));
-    if (lost > 0) {
+    if (lost > 0 && !accepted.covers(cluster::kDeletedMessages.id, stream.path())) {
       return Error(
           ErrorCode::protocol,
           fmt::format("lacks {} that it had before, and none of its limits removes messages; if an "
-                      "application deleted them, remove {} and resume the run",
+                      "application deleted them, resume the run with {}",
                       base::count_of(lost, "message"),
-                      file.string()));
+                      findings::option_accepting(cluster::kDeletedMessages, stream.path())));
     }
     removed_ += removed;
     unchanged_ += before.messages.size() - removed;
@@ -181,7 +183,7 @@ class ContentVerifier {
   }
 
   Context& context_;
-  StreamAccess access_;
+  cluster::StreamAccess access_;
   std::size_t streams_ = 0;
   std::size_t messages_ = 0;
   std::size_t unchanged_ = 0;  // of the recorded messages

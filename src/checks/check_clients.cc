@@ -2,7 +2,7 @@
 #include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
-#include "checks/preflight.h"
+#include "checks/cluster_checks.h"
 #include "clients/client_counts.h"
 #include "cluster/client_library.h"
 #include "cluster/snapshot_summary.h"
@@ -19,90 +19,105 @@ namespace checks {
 
 namespace {
 
+const findings::Kind kClientLibrary(
+    {.id = "client-library",
+     .severity = findings::Severity::note,
+     .why = "A client that does not react to lame duck mode is disconnected, and then reconnects.",
+     .explanation = "A server announces its shutdown to its clients. No official library moves "
+                    "by itself then. At most it tells the application, which can drain its "
+                    "connection. Monitoring shows the library of a client, but not whether its "
+                    "application reacts.",
+     .source = "ADR-5"});
+
+const findings::Kind kSingleUrlClients(
+    {.id = "single-url-clients",
+     .severity = findings::Severity::note,
+     .why = "Those with a single URL are disconnected while their server restarts.",
+     .explanation = "A client reconnects to the URLs that it was given, and to those that its "
+                    "server advertises. Some libraries and settings ignore advertised servers, "
+                    "and MQTT has none. No server can see which URLs a client was given."});
+
+const findings::Kind kUnreachableAdvertisedAddress(
+    {.id = "unreachable-advertised-address",
+     .severity = findings::Severity::note,
+     .why = "Clients may fail to reconnect to this server.",
+     .explanation = "A server advertises the addresses of its network interfaces. In a container "
+                    "or behind NAT, clients often cannot reach them. natsctl tries these "
+                    "addresses from its own host, which may differ from what the clients can "
+                    "reach."});
+
+const findings::Kind kUnmonitoredServers(
+    {.id = "unmonitored-servers",
+     .severity = findings::Severity::note,
+     .why = "The run would report such clients as missing.",
+     .explanation = "natsctl expects the clients that it disconnects on the servers that it "
+                    "monitors. An excluded server is monitored only if it is also under `nodes`. "
+                    "If that is not possible, accept missing-clients."});
+
+const findings::Kind kRequestsInFlight(
+    {.id = "requests-in-flight",
+     .severity = findings::Severity::note,
+     .why = "Core NATS delivers a message at most once.",
+     .explanation = "When a client moves to another server, the requests and responses that are "
+                    "on their way to it are lost. Its requests then time out."});
+
 constexpr auto kAddressTimeout = std::chrono::milliseconds(500);
 constexpr auto kAddressesTimeout = std::chrono::seconds(3);  // for all addresses together
 constexpr std::size_t kMaxAddresses = 5;
 
-Finding finding_of(const cluster::LibraryCount& library) {
-  const auto subject =
-      fmt::format("{} with {}",
-                  base::count_of(static_cast<std::size_t>(library.clients), "client"),
-                  library.name());
-  switch (library.lame_duck_support) {
+std::string describe_lame_duck_support(cluster::LameDuckSupport support) {
+  switch (support) {
     case cluster::LameDuckSupport::unsupported:
-      return {"",
-              subject + " ignore lame duck mode",
-              "they reconnect when the server closes the connection; a newer release of the "
-              "library may support it",
-              Severity::warning};
+      return "It ignores lame duck mode.";
     case cluster::LameDuckSupport::supported:
-      return {"",
-              subject +
-                  ": the library reports lame duck mode; whether the application reacts to it is "
-                  "unknown",
-              {},
-              Severity::note};
+      return "It tells the application about lame duck mode.";
     case cluster::LameDuckSupport::unknown:
       break;
   }
-  return {"", subject + ": its support for lame duck mode is unknown", {}, Severity::note};
+  return "Its support for lame duck mode is unknown.";
+}
+
+findings::Finding client_library(const cluster::LibraryCount& library) {
+  return kClientLibrary.at(
+      library.name(),
+      fmt::format("This library has {}. {}",
+                  base::count_of(static_cast<std::size_t>(library.clients), "client"),
+                  describe_lame_duck_support(library.lame_duck_support)));
 }
 
 using ClientsByNode = std::map<std::string, std::vector<nats::ConnInfo>>;
 
-// Reports clients that may know only one server. The URLs configured in an application are not
-// visible to any server.
-Finding finding_of_urls(const std::vector<std::string>& not_advertising,
-                        const ClientsByNode& clients) {
-  if (not_advertising.empty()) {
-    return {"",
-            "servers advertise each other, so clients with a single URL can reconnect to other "
-            "servers, unless their library or settings ignore advertised servers",
-            {},
-            Severity::note};
-  }
-  clients::ClientCounts counts;
-  for (const auto& node : not_advertising)
-    clients::merge(counts, clients::count_clients(clients.at(node)));
-  return {
-      "",
-      fmt::format("{} no other servers, so clients know only their configured URLs; clients with a "
-                  "single URL are disconnected while their server restarts: {}",
-                  base::join(not_advertising, ", ") +
-                      (not_advertising.size() == 1 ? " advertises" : " advertise"),
-                  counts.empty() ? "there are none now" : clients::client_names(counts)),
-      "configure at least two server URLs in the clients, or remove cluster.no_advertise",
-      Severity::warning};
-}
-
-// Reports clients whose servers advertise others, but whose library may ignore that.
-void check_single_url_clients(std::vector<Finding>& findings,
+// Reports the clients that learn of no other server, or whose library may ignore them.
+void check_single_url_clients(findings::Findings& found,
                               const std::vector<std::string>& not_advertising,
                               const ClientsByNode& clients) {
-  std::vector<nats::ConnInfo> affected;
+  std::vector<nats::ConnInfo> ignoring;
   for (const auto& [node, connections] : clients) {
-    if (std::find(not_advertising.begin(), not_advertising.end(), node) != not_advertising.end())
-      continue;
-    std::copy_if(connections.begin(),
-                 connections.end(),
-                 std::back_inserter(affected),
-                 [](const auto& client) {
-                   return client.kind != "Leafnode" && !cluster::follows_gossip(client);
-                 });
+    if (base::contains(not_advertising, node)) {
+      const auto counts = clients::count_clients(connections);
+      if (counts.empty()) continue;
+      found.push_back(kSingleUrlClients.at(
+          node,
+          "It advertises no other server to these clients: " + clients::client_names(counts) + ".",
+          "Give the clients at least two server URLs, or remove cluster.no_advertise."));
+    } else {
+      std::ranges::copy_if(connections, std::back_inserter(ignoring), [](const auto& client) {
+        return client.kind != "Leafnode" && !cluster::follows_gossip(client);
+      });
+    }
   }
-  const auto counts = clients::count_clients(affected);
+  const auto counts = clients::count_clients(ignoring);
   if (counts.empty()) return;
-  findings.push_back({"",
-                      "clients whose library may ignore advertised servers; those with a single "
-                      "URL are disconnected while their server restarts: " +
-                          clients::client_names(counts),
-                      "configure at least two server URLs",
-                      Severity::warning});
+  found.push_back(
+      kSingleUrlClients.at("",
+                           "The library of these clients may ignore advertised servers: " +
+                               clients::client_names(counts) + ".",
+                           "Give the clients at least two server URLs."));
 }
 
 // Reports members whose advertised addresses are unreachable from this host, such as a container's
 // internal address or 127.0.0.1.
-void check_advertised_addresses(std::vector<Finding>& findings,
+void check_advertised_addresses(findings::Findings& found,
                                 const plan::Plan& plan,
                                 const cluster::Snapshot& now) {
   std::set<std::string> urls;
@@ -129,21 +144,22 @@ void check_advertised_addresses(std::vector<Finding>& findings,
     if (!sample || !sample->varz || unreachable.empty() ||
         reachable_ids.contains(sample->varz->server_id))
       continue;
-    findings.push_back({node.name,
-                        "advertised addresses unreachable from this host: no response from " +
-                            base::first_few(unreachable, kMaxAddresses),
-                        "set client_advertise in its config to the address that clients use",
-                        Severity::warning});
+    found.push_back(kUnreachableAdvertisedAddress.at(
+        node.name,
+        "This host cannot reach it at an advertised address. There is no response from " +
+            base::first_few(unreachable, kMaxAddresses) + ".",
+        "Set client_advertise in its config to the address that clients use."));
   }
 }
 
 }  // namespace
 
-std::vector<Finding> check_clients(const plan::Plan& plan, const cluster::Poller& poller) {
+findings::Findings check_clients(const Input& input) {
+  const auto& plan = input.plan;
   ClientsByNode by_node;
   std::vector<std::string> not_advertising;
   std::vector<const plan::Node*> responsive;  // the others have a finding already
-  const auto snapshot = poller.latest();
+  const auto& snapshot = input.now;
   for (const auto& node : plan.nodes) {
     const auto* sample = snapshot.find(node.name);
     if (!sample || !sample->varz) continue;
@@ -154,39 +170,35 @@ std::vector<Finding> check_clients(const plan::Plan& plan, const cluster::Poller
   }
   std::mutex mutex;
   platform::for_each_node_parallel(responsive, [&](const plan::Node& node) {
-    auto clients = poller.clients(node.name);
+    auto clients = input.poller->clients(node.name);
     const std::lock_guard guard(mutex);
     if (clients) by_node[node.name] = *std::move(clients);
   });
   std::vector<nats::ConnInfo> all;
   for (const auto& [node, clients] : by_node)
     all.insert(all.end(), clients.begin(), clients.end());
-  std::vector<Finding> findings;
+  findings::Findings found;
   for (const auto& library : cluster::count_libraries(all))
-    findings.push_back(finding_of(library));
-  if (findings.empty()) return findings;
+    found.push_back(client_library(library));
+  if (found.empty()) return found;
   const bool has_others =
       std::any_of(snapshot.nodes.begin(), snapshot.nodes.end(), [](const auto& at) {
         return !cluster::route_peers(at.second).empty();
       });
-  if (plan.has_unmonitored_servers() && !base::contains(plan.policy.accept_missing_clients, "*")) {
-    findings.push_back(
-        {"",
-         "clients that move to an excluded server cannot be seen, so the run would end with exit "
-         "code 13",
-         "add the excluded servers to `nodes`, too, or set policy.accept_missing_clients: ['*']",
-         Severity::warning});
+  if (plan.has_unmonitored_servers()) {
+    found.push_back(
+        kUnmonitoredServers.at("",
+                               "natsctl cannot see the clients that move to an excluded server.",
+                               "Add the excluded servers to `nodes`, too."));
   }
   if (has_others) {
-    findings.push_back(finding_of_urls(not_advertising, by_node));
-    check_single_url_clients(findings, not_advertising, by_node);
-    check_advertised_addresses(findings, plan, snapshot);
+    check_single_url_clients(found, not_advertising, by_node);
+    check_advertised_addresses(found, plan, snapshot);
   }
-  findings.push_back({"",
-                      "requests that are in flight when a server stops may fail",
-                      "retry requests in the applications",
-                      Severity::note});
-  return findings;
+  found.push_back(kRequestsInFlight.at("",
+                                       "Requests that are in flight when a server stops may fail.",
+                                       "Retry requests in the applications."));
+  return found;
 }
 
 }  // namespace checks

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/server.h"
 #include "base/text.h"
-#include "checks/preflight.h"
+#include "checks/cluster_checks.h"
+#include "checks/gate_preview.h"
+#include "checks/stream_plan.h"
+#include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
 #include "config/server_settings.h"
-#include "gates/conditions.h"
-#include "nats/version.h"
+#include "gates/unhealthy_assets.h"
+
+#include <map>
 
 #include <fmt/core.h>
 
@@ -13,264 +16,255 @@ namespace checks {
 
 namespace {
 
+const findings::Kind kServerUnreachable(
+    {.id = "server-unreachable",
+     .severity = findings::Severity::error,
+     .why = "natsctl cannot tell whether the cluster can spare a server.",
+     .explanation = "natsctl stops a server only while it sees that all others are healthy. It "
+                    "reads /varz from the monitoring port of each node, or through the system "
+                    "account if the node has no `monitor`."});
+
+const findings::Kind kWrongServer(
+    {.id = "wrong-server",
+     .severity = findings::Severity::error,
+     .why = "natsctl could stop another server than the plan means.",
+     .explanation = "The name, the cluster and the client port that a server reports must be "
+                    "those of its node in the plan, and no two nodes may be the same server. "
+                    "Correct the plan instead of renaming the server, because JetStream treats a "
+                    "renamed server as a new peer."});
+
+const findings::Kind kDuplicateServerName(
+    {.id = "duplicate-server-name",
+     .severity = findings::Severity::error,
+     .why = "Servers with the same name disconnect each other.",
+     .explanation = "Each server of a cluster needs a server_name of its own. natsctl and "
+                    "JetStream both identify servers by it."});
+
+const findings::Kind kServerUnhealthy(
+    {.id = "server-unhealthy",
+     .severity = findings::Severity::error,
+     .why = "The other servers could not take over from a server that restarts.",
+     .explanation = "Every gate requires that /healthz of the servers returns ok, so the run "
+                    "would stop at the first one. The log of the server usually names the cause."});
+
+const findings::Kind kMissingRoutes(
+    {.id = "missing-routes",
+     .severity = findings::Severity::error,
+     .why = "Clients that move to another server would miss messages.",
+     .explanation = "A server forwards a message only over one route, so each server needs a "
+                    "route to every other server of its cluster. /healthz returns ok even on a "
+                    "server without routes."});
+
+const findings::Kind kClientCapacity(
+    {.id = "client-capacity",
+     .severity = findings::Severity::note,
+     .why = "The run waits before this server until there is room for its clients.",
+     .explanation = "max_connections of the other servers is too low for the clients of this "
+                    "one. This is only a note, since the number of clients changes and the "
+                    "temporary node takes some of them."});
+
+const findings::Kind kGeneratedClusterName(
+    {.id = "generated-cluster-name",
+     .severity = findings::Severity::note,
+     .why = "Messages between servers can be lost for a second after each restart.",
+     .explanation = "A server without cluster.name generates one when it starts. If that name "
+                    "sorts higher than the current one, the other servers drop their routes to "
+                    "adopt it. With a message every 10 ms, 100 messages were lost between two "
+                    "servers that had not been changed.",
+     .source = "seen with 2.15.1"});
+
+const findings::Kind kTempNodeNotAdvertised(
+    {.id = "temp-node-not-advertised",
+     .severity = findings::Severity::error,
+     .why = "Its clients could not find the temporary node.",
+     .explanation = "Clients learn the address of the temporary node from the server to which "
+                    "they are connected. A server with cluster.no_advertise does not tell them."});
+
+const findings::Kind kTempNodeUnused(
+    {.id = "temp-node-unused",
+     .severity = findings::Severity::note,
+     .why = "Clients that know a single server are disconnected while it restarts.",
+     .explanation = "With `use: auto`, natsctl leaves out the temporary node if no server "
+                    "advertises other servers, because no client would find it."});
+
 const nats::Varz* varz_of(const cluster::Snapshot& now, const std::string& node) {
   const auto* sample = now.find(node);
   return sample && sample->varz ? &*sample->varz : nullptr;
 }
 
-void check_identity(std::vector<Finding>& findings,
-                    const plan::Plan& plan,
-                    const cluster::Snapshot& now) {
-  for (const auto& node : plan.nodes) {
-    const auto* varz = varz_of(now, node.name);
-    if (!varz) {
-      const auto* sample = now.find(node.name);
-      const auto reason = sample ? sample->error : "no sample";
-      // Errors of the system account already mention it.
-      findings.push_back({node.name,
-                          node.monitor ? fmt::format("no response from its monitoring at {}: {}",
-                                                     cluster::describe_monitoring(node),
-                                                     reason)
-                                       : "no monitoring data: " + reason,
-                          node.monitor ? "start the server, or correct `monitor` in the plan"
-                                       : "start the server, or set its `monitor` in the plan"});
-      continue;
-    }
-    const auto difference = cluster::mismatch(plan, node, *varz);
-    if (!difference.empty())
-      findings.push_back({node.name,
-                          difference,
-                          "correct the plan; JetStream treats a renamed server as a new peer"});
-  }
+findings::Finding unreachable_server(const plan::Node& node, const cluster::Sample* sample) {
+  const auto reason = sample ? sample->error : "no sample";
+  // Errors of the system account already mention it.
+  if (!node.monitor)
+    return kServerUnreachable.at(node.name,
+                                 "There is no monitoring data: " + reason + ".",
+                                 "Start the server, or set its `monitor` in the plan.");
+  return kServerUnreachable.at(
+      node.name,
+      fmt::format(
+          "Its monitoring at {} does not respond: {}.", cluster::describe_monitoring(node), reason),
+      "Start the server, or correct its `monitor` in the plan.");
 }
 
-// Returns the servers by running release, in the order of the plan.
-std::map<std::string, std::vector<std::string>> by_release(const plan::Plan& plan,
-                                                           const cluster::Snapshot& now) {
-  std::map<std::string, std::vector<std::string>> servers;
-  for (const auto& node : plan.nodes) {
-    if (const auto* varz = varz_of(now, node.name)) servers[varz->version].push_back(node.name);
+void check_identity(findings::Findings& found, const Input& input) {
+  for (const auto& node : input.plan.nodes) {
+    const auto* varz = varz_of(input.now, node.name);
+    if (!varz) {
+      found.push_back(unreachable_server(node, input.now.find(node.name)));
+    } else if (const auto difference = cluster::mismatch(input.plan, node, *varz);
+               !difference.empty()) {
+      found.push_back(kWrongServer.at(
+          node.name, "It does not match the plan: " + difference + ".", "Correct the plan."));
+    }
   }
-  return servers;
 }
 
 // Detects two servers with the same name, and one server configured as two nodes.
-void check_duplicates(std::vector<Finding>& findings,
-                      const plan::Plan& plan,
-                      const cluster::Snapshot& now) {
+void check_duplicates(findings::Findings& found, const Input& input) {
   std::map<std::string, std::string> by_id;
   std::map<std::string, std::string> by_name;
   std::map<std::string, std::string> by_cluster;  // for nodes whose cluster is not set in the plan
-  for (const auto& node : plan.nodes) {
-    const auto* varz = varz_of(now, node.name);
+  for (const auto& node : input.plan.nodes) {
+    const auto* varz = varz_of(input.now, node.name);
     if (!varz) continue;
     const auto [same_id, first_id] = by_id.emplace(varz->server_id, node.name);
     if (!first_id) {
-      findings.push_back(
-          {node.name,
-           "same server as node " + same_id->second,
-           "set the monitoring address of each node in the plan; both have that of one server"});
+      found.push_back(kWrongServer.at(node.name,
+                                      "It is the same server as node " + same_id->second + ".",
+                                      "Give each node its own `monitor` in the plan."));
       continue;
     }
     const auto [same_name, first_name] = by_name.emplace(varz->server_name, node.name);
     if (!first_name) {
-      findings.push_back(
-          {node.name,
-           fmt::format(
-               "duplicate server_name '{}', also used by {}", varz->server_name, same_name->second),
-           "set a unique server_name: servers with the same name disconnect each other"});
+      found.push_back(kDuplicateServerName.at(
+          node.name,
+          fmt::format("Node {} also has the name '{}'.", same_name->second, varz->server_name),
+          "Set a unique server_name in each config."));
     }
-    if (plan.cluster_of(node.name).empty()) by_cluster.emplace(varz->cluster.name, node.name);
+    if (input.plan.cluster_of(node.name).empty()) by_cluster.emplace(varz->cluster.name, node.name);
   }
-  if (by_cluster.size() > 1) {
-    std::vector<std::string> names;
-    for (const auto& [cluster, node] : by_cluster)
-      names.push_back(fmt::format("{}: '{}'", node, cluster));
-    findings.push_back({"",
-                        "the nodes are in different clusters: " + base::join(names, ", "),
-                        "set `cluster: NAME` for each node in the plan"});
+  if (by_cluster.size() < 2) return;
+  std::vector<std::string> names;
+  for (const auto& [cluster, node] : by_cluster)
+    names.push_back(fmt::format("{} in '{}'", node, cluster));
+  found.push_back(
+      kWrongServer.at("",
+                      "The nodes are in different clusters: " + base::join(names, ", ") + ".",
+                      "Set `cluster: NAME` for each node in the plan."));
+}
+
+void add_health_problem(findings::Findings& found,
+                        const gates::ConditionResult& result,
+                        const cluster::Sample& sample) {
+  if (!sample.healthz || sample.healthz->ok())
+    return found.push_back(to_finding(kServerUnhealthy, result, "Check again."));
+  const auto& error = sample.healthz->error;
+  const auto assets = gates::find_unhealthy_assets(*sample.healthz);
+  for (const auto& asset : assets) {
+    const auto repair = gates::repair_of(asset);
+    found.push_back(
+        cluster::kStreamUnhealthy.at(asset,
+                                     "It makes /healthz of " + result.node + " fail.",
+                                     repair.empty() ? "Wait, and check again." : repair));
   }
+  if (!assets.empty()) return;
+  const bool is_draining = error.find("failed to be ready for connections") != std::string::npos;
+  found.push_back(kServerUnhealthy.at(
+      result.node,
+      "Its /healthz fails: " + error + ".",
+      is_draining ? "It is starting or in lame duck mode. Wait, and check again."
+                  : "See its log."));
 }
 
 // Checks conditions that every gate requires and that waiting does not fix. Servers that do not
 // respond have their own findings and are excluded, since no server can have a route to them.
-void check_mesh(std::vector<Finding>& findings,
-                const plan::Plan& plan,
-                const cluster::Snapshot& now) {
-  base::Time newest{};
-  for (const auto& [node, sample] : now.nodes)
-    newest = std::max(newest, sample.taken);
-  const playbook::Step step{
-      .id = "cluster/preflight", .action = "preflight", .node = {}, .args = {}, .gate = {}};
-  const cluster::Baseline no_baseline;
-  auto responsive = plan;
+void check_mesh(findings::Findings& found, const Input& input) {
+  auto responsive = input.plan;
+  responsive.policy.accept = {};  // accepted risks are reported, too
   for (auto* list : {&responsive.nodes, &responsive.excluded_nodes})
-    std::erase_if(*list, [&](const auto& node) { return !varz_of(now, node.name); });
-  for (const auto& result : gates::evaluate({"healthz-ok", "full-mesh"},
-                                            {responsive, step, now, no_baseline, newest, false})) {
-    if (result.status == gates::ConditionStatus::met) continue;
-    const bool is_draining =
-        result.actual.find("failed to be ready for connections") != std::string::npos;
-    const auto hint = result.condition == "full-mesh"
-                          ? "compare cluster name, credentials and routes in the configs"
-                      : is_draining
-                          ? "the server is starting or in lame duck mode; wait, then try again"
-                          : gates::hint_for(result);
-    findings.push_back(
-        {result.node, fmt::format("{}, expected {}", result.actual, result.expected), hint});
-  }
+    std::erase_if(*list, [&](const auto& node) { return !varz_of(input.now, node.name); });
+  for (const auto& result : preview_gate({"healthz-ok"}, responsive, input.now))
+    add_health_problem(found, result, *input.now.find(result.node));
+  for (const auto& result : preview_gate({"full-mesh"}, responsive, input.now))
+    found.push_back(to_finding(
+        kMissingRoutes, result, "Compare cluster name, credentials and routes in the configs."));
 }
 
-// Checks that the other members have capacity for each member's clients. Reports no error, since
-// the number of clients changes and the temporary node accepts some of them.
-void check_client_capacity(std::vector<Finding>& findings,
-                           const plan::Plan& plan,
-                           const cluster::Snapshot& now) {
-  const cluster::Baseline no_baseline;
-  for (const auto& node : plan.nodes) {
-    const auto* sample = now.find(node.name);
-    if (!sample) continue;
-    const playbook::Step step{.id = "cluster/preflight",
-                              .action = "preflight",
-                              .node = node.name,
-                              .args = {},
-                              .gate = {}};
-    for (const auto& result : gates::evaluate(
-             {"capacity-for-clients"}, {plan, step, now, no_baseline, sample->taken, false})) {
-      if (result.status != gates::ConditionStatus::not_met) continue;
-      findings.push_back(
-          {result.node, result.actual, "expected: " + result.expected, Severity::warning});
+void check_client_capacity(findings::Findings& found, const Input& input) {
+  for (const auto* node : input.nodes) {
+    for (const auto& result :
+         preview_gate({"capacity-for-clients"}, input.plan, input.now, node->name)) {
+      if (result.status == gates::ConditionStatus::not_met)
+        found.push_back(to_finding(kClientCapacity, result));
     }
   }
 }
 
-// Observed on 2.15.1 with a message every 10 ms: 100 messages were lost between two servers that
-// had not been changed.
-void check_cluster_name(std::vector<Finding>& findings,
-                        const plan::Plan& plan,
-                        const cluster::Snapshot& now) {
-  if (plan.nodes.size() < 2) return;
-  for (const auto& node : plan.nodes) {
-    const auto* varz = varz_of(now, node.name);
-    if (!varz || !config::is_generated_cluster_name(varz->cluster.name)) continue;
-    findings.push_back({"",
-                        "cluster.name is not set: a starting server generates one, and if it sorts "
-                        "higher, the other servers drop their routes for a second to adopt it",
-                        "set the same cluster { name: … } in every config",
-                        Severity::warning});
-    return;
+void check_cluster_name(findings::Findings& found, const Input& input) {
+  if (input.plan.nodes.size() < 2) return;
+  for (const auto& node : input.plan.nodes) {
+    const auto* varz = varz_of(input.now, node.name);
+    if (varz && config::is_generated_cluster_name(varz->cluster.name))
+      found.push_back(kGeneratedClusterName.at(node.name,
+                                               "Its config does not set cluster.name.",
+                                               "Set the same cluster.name in every config."));
   }
 }
 
-void check_advertising(std::vector<Finding>& findings,
-                       const plan::Plan& plan,
-                       const cluster::Snapshot& now) {
+void check_advertising(findings::Findings& found, const Input& input) {
   using Use = plan::TempNode::Use;
+  const auto& plan = input.plan;
   if (!plan.temp_node || plan.temp_node->use == Use::never) return;
   const auto& temp = plan.temp_node->node.name;
   const auto members = plan.nodes_of_cluster(plan.cluster_of(temp));
   if (members.size() < 2) return;
   std::vector<std::string> not_advertising;
   for (const auto* node : members) {
-    const auto* varz = varz_of(now, node->name);
+    const auto* varz = varz_of(input.now, node->name);
     if (varz && varz->connect_urls.empty()) not_advertising.push_back(node->name);
   }
   if (plan.temp_node->use == Use::automatic && not_advertising.size() == members.size()) {
-    findings.push_back(
-        {"",
-         fmt::format("{} is not used, because clients cannot find it: the servers do not advertise "
-                     "other servers",
-                     temp),
-         "remove cluster.no_advertise, or configure several server URLs in the clients",
-         Severity::warning});
-    return;
+    return found.push_back(kTempNodeUnused.at(
+        temp,
+        "It is not used, because the servers would not advertise it to their clients.",
+        "Remove cluster.no_advertise, or configure several server URLs in the clients."));
   }
   for (const auto& node : not_advertising) {
-    findings.push_back(
-        {node,
-         fmt::format("does not advertise other servers, so its clients cannot find {}", temp),
-         "remove cluster.no_advertise, or set temp_node.use: never"});
+    found.push_back(
+        kTempNodeNotAdvertised.at(node,
+                                  "It does not advertise other servers.",
+                                  "Remove cluster.no_advertise, or set `temp_node.use: never`."));
   }
 }
 
-// Returns whether the member already runs the plan's release, so that the run does not restart it.
-bool already_runs_release(const plan::Plan& plan,
-                          const cluster::Snapshot& now,
-                          const std::string& node,
-                          playbook::ReleaseChange release) {
-  const auto* varz = varz_of(now, node);
-  return release != playbook::ReleaseChange::none && varz && varz->version == plan.release.version;
-}
-
-// Reports a server without another one that could serve its clients and streams during its restart.
-void check_interruption(std::vector<Finding>& findings,
-                        const plan::Plan& plan,
-                        const cluster::Snapshot& now,
-                        playbook::ReleaseChange release) {
+void check_single_servers(findings::Findings& found, const Input& input) {
+  const auto& plan = input.plan;
   const bool has_temp = plan.temp_node && plan.temp_node->use != plan::TempNode::Use::never &&
-                        release != playbook::ReleaseChange::none;
-  if (plan.policy.accept_interruption) return;
+                        input.release_change != playbook::ReleaseChange::none;
   for (const auto& node : plan.nodes) {
     const auto& cluster = plan.cluster_of(node.name);
     const bool gets_temp = has_temp && plan.cluster_of(plan.temp_node->node.name) == cluster;
-    const auto* sample = now.find(node.name);
+    const auto* sample = input.now.find(node.name);
     const bool is_only_server = sample && sample->varz && cluster::route_peers(*sample).empty() &&
                                 plan.nodes_of_cluster(cluster).size() == 1;
-    if (!is_only_server || gets_temp || already_runs_release(plan, now, node.name, release))
-      continue;
-    findings.push_back(
-        {node.name,
-         "only server of its cluster: its clients and streams are offline while it restarts",
-         "add a server to its cluster, or accept the interruption with policy.accept_interruption: "
-         "true"});
+    if (is_only_server && !gets_temp && is_restarted(input, node.name))
+      found.push_back(cluster::kSingleServer.at(
+          node.name, "It is the only server of its cluster.", "Add a server to the cluster."));
   }
 }
 
 }  // namespace
 
-std::vector<Finding> check_cluster(const plan::Plan& plan,
-                                   const cluster::Snapshot& now,
-                                   playbook::ReleaseChange release) {
-  std::vector<Finding> findings;
-  check_identity(findings, plan, now);
-  check_duplicates(findings, plan, now);
-  check_mesh(findings, plan, now);
-  check_client_capacity(findings, plan, now);
-  check_cluster_name(findings, plan, now);
-  check_advertising(findings, plan, now);
-  check_interruption(findings, plan, now, release);
-  return findings;
-}
-
-std::vector<Finding> check_release_change(playbook::ReleaseChange release,
-                                          const plan::Plan& plan,
-                                          const cluster::Snapshot& now) {
-  using playbook::ReleaseChange;
-  std::vector<Finding> findings;
-  const auto& expected = plan.release.version;
-  for (const auto& [version, servers] : by_release(plan, now)) {
-    const auto running = nats::Version::parse(version);
-    const auto target = nats::Version::parse(expected);
-    if (version == expected || !running || !target) continue;
-    const bool down = *target < *running;
-    const auto node_list = base::join(servers, ", ");
-    const auto what = fmt::format("running release {}, expected {}", version, expected);
-    if (release == ReleaseChange::none) {
-      findings.push_back({node_list,
-                          what,
-                          "this playbook does not change the release: set release.version to the "
-                          "running release, or upgrade first"});
-    } else if (release == ReleaseChange::downgrade && !down) {
-      findings.push_back({node_list, what, "this playbook supports only downgrades"});
-    } else if (release == ReleaseChange::any && down) {
-      findings.push_back({node_list,
-                          what,
-                          "this is a downgrade: --playbook downgrade allows more time after the "
-                          "first server and for each store to be read again",
-                          Severity::warning});
-    }
-  }
-  return findings;
+findings::Findings check_cluster(const Input& input) {
+  findings::Findings found;
+  check_identity(found, input);
+  check_duplicates(found, input);
+  check_mesh(found, input);
+  check_client_capacity(found, input);
+  check_cluster_name(found, input);
+  check_advertising(found, input);
+  check_single_servers(found, input);
+  return found;
 }
 
 }  // namespace checks

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text.h"
-#include "checks/preflight.h"
-#include "gates/conditions.h"
+#include "checks/gate_preview.h"
+#include "checks/jetstream_checks.h"
+#include "checks/stream_plan.h"
+#include "cluster/restart_risks.h"
 #include "gates/jetstream_context.h"
 
+#include <algorithm>
 #include <set>
 
 #include <fmt/core.h>
@@ -12,71 +15,36 @@ namespace checks {
 
 namespace {
 
-using Names = std::vector<std::string>;
+const findings::Kind kJetStreamUnknown(
+    {.id = "jetstream-unknown",
+     .severity = findings::Severity::error,
+     .why = "natsctl cannot tell which streams depend on this server.",
+     .explanation = "The server has JetStream, but its /jsz did not answer. A server with very "
+                    "many streams or consumers may need several seconds for it."});
 
-// Conditions that waiting does not fix.
-const Names kClusterConditions = {"jetstream-enabled",
-                                  "meta-leader-agreed",
-                                  "meta-peers-match",
-                                  "raft-groups-have-leader",
-                                  "replicas-complete"};
-const Names kNodeConditions = {"offline-accepted", "loss-accepted"};
+const findings::Kind kUnlistedJetStreamServers(
+    {.id = "unlisted-jetstream-servers",
+     .severity = findings::Severity::error,
+     .why = "natsctl cannot calculate the quorum of a stream without all its servers.",
+     .explanation = "Every server of the JetStream meta group must be under `nodes` in the plan, "
+                    "also those of other clusters. A server that is also in `excluded_servers` "
+                    "is monitored but not changed."});
 
-// Conditions that waiting may fix; a run waits for them before it stops a server.
-const Names kGateConditions = {
-    "meta-peers-current", "replicas-current", "streams-caught-up", "sources-followed"};
+const findings::Kind kMetaGroupUnhealthy(
+    {.id = "meta-group-unhealthy",
+     .severity = findings::Severity::error,
+     .why = "A restart could leave JetStream without a quorum.",
+     .explanation = "The meta group places streams and answers the JetStream API. Before a run, "
+                    "JetStream must be enabled on all its servers, they must agree on a leader, "
+                    "and the group must have no other peers."});
 
-base::Time newest_of(const cluster::Snapshot& now) {
-  base::Time newest{};
-  for (const auto& [node, sample] : now.nodes)
-    newest = std::max(newest, sample.taken);
-  return newest;
-}
-
-// Returns whether a finding about unavailability is covered by one about loss: a stream whose only
-// replica is in memory is both, and accepting the loss accepts the unavailability.
-bool is_covered_by_loss(const gates::ConditionResult& result,
-                        const std::vector<gates::ConditionResult>& results) {
-  const auto stream_of = [](const gates::ConditionResult& one) {
-    return one.actual.substr(0, one.actual.find(" has "));
-  };
-  return result.condition == "offline-accepted" &&
-         std::any_of(results.begin(), results.end(), [&](const gates::ConditionResult& other) {
-           return other.condition == "loss-accepted" &&
-                  other.status == gates::ConditionStatus::not_met &&
-                  stream_of(other) == stream_of(result);
-         });
-}
-
-// Reports the conditions that are not met, with their hints.
-void check_conditions(std::vector<Finding>& findings,
-                      const plan::Plan& plan,
-                      const cluster::Snapshot& now,
-                      const Names& conditions,
-                      const std::string& node = {}) {
-  const playbook::Step step{
-      .id = "cluster/preflight", .action = "preflight", .node = node, .args = {}, .gate = {}};
-  const cluster::Baseline no_baseline;
-  const auto severity = &conditions == &kGateConditions ? Severity::warning : Severity::error;
-  const auto results =
-      gates::evaluate(conditions, {plan, step, now, no_baseline, newest_of(now), false});
-  for (const auto& result : results) {
-    if (result.status != gates::ConditionStatus::not_met || is_covered_by_loss(result, results))
-      continue;
-    if (result.node.empty() && result.actual.starts_with("and ")) {  // "and 95 more"
-      findings.push_back({node,
-                          result.actual + " like these",
-                          node.empty() ? "" : "one pattern can accept all: ACCOUNT/*, or *",
-                          severity});
-      continue;
-    }
-    const auto hint = gates::hint_for(result);
-    findings.push_back({result.node,
-                        result.actual,
-                        "expected: " + result.expected + (hint.empty() ? "" : "; " + hint),
-                        severity});
-  }
-}
+const findings::Kind kReplicasBehind(
+    {.id = "replicas-behind",
+     .severity = findings::Severity::note,
+     .why = "The run waits for this before it stops a server.",
+     .explanation = "A replica, a peer of the meta group, a mirror or a source lags behind. On a "
+                    "busy cluster this passes by itself. If it does not, the first gate of the "
+                    "run times out without having changed a server."});
 
 const nats::MetaCluster* meta_of(const cluster::Sample& sample) {
   const auto* jsz = sample.jetstream ? &sample.jetstream->jsz : nullptr;
@@ -121,45 +89,75 @@ bool has_two_samples(const cluster::Snapshot& now) {
   });
 }
 
+// Ignores the conditions that are unknown, since other findings name the servers without data.
+void add_unmet(findings::Findings& found,
+               const findings::Kind& kind,
+               const std::vector<std::string>& conditions,
+               const Input& input) {
+  for (const auto& result : preview_gate(conditions, input.plan, input.now)) {
+    if (result.status == gates::ConditionStatus::not_met) found.push_back(to_finding(kind, result));
+  }
+}
+
+bool are_all_servers_seen(const Input& input) {
+  return std::ranges::all_of(input.plan.nodes, [&](const plan::Node& node) {
+    const auto* sample = input.now.find(node.name);
+    return sample && sample->varz;
+  });
+}
+
+void add_unhealthy_groups(findings::Findings& found, const cluster::Snapshot& now) {
+  for (const auto& [key, group] : cluster::raft_groups(now)) {
+    const auto* leader = group.leader();
+    if (!leader) {
+      found.push_back(
+          cluster::kStreamUnhealthy.at(group.path(),
+                                       "It has no leader.",
+                                       "Start the servers with its replicas, and check again."));
+    } else if (const auto replicas = std::ssize(leader->replicas()) + 1;
+               replicas != group.expected_replicas()) {
+      found.push_back(cluster::kStreamUnhealthy.at(
+          group.path(),
+          fmt::format("It has {} of its {} replicas.", replicas, group.expected_replicas()),
+          "Wait until it is no longer moved or scaled, or add the missing server."));
+    }
+  }
+}
+
 }  // namespace
 
-std::vector<Finding> check_jetstream(const plan::Plan& plan,
-                                     const cluster::Snapshot& now,
-                                     playbook::ReleaseChange release) {
-  std::vector<Finding> findings;
-  for (const auto& [node, sample] : now.nodes) {
+findings::Findings check_jetstream(const Input& input) {
+  findings::Findings found;
+  for (const auto& [node, sample] : input.now.nodes) {
     if (cluster::has_jetstream(sample) && !sample.jetstream)
-      findings.push_back({node,
-                          "the state of its JetStream is unknown: " + sample.error,
-                          "try again when its /jsz responds"});
+      found.push_back(kJetStreamUnknown.at(
+          node, "The state of its JetStream is unknown: " + sample.error + ".", "Check again."));
   }
-  if (!findings.empty()) return findings;
-  if (const auto others = not_in_plan(plan, now); !others.empty()) {
-    return {{"",
-             fmt::format("the JetStream meta group has servers that are not in the plan: {}",
-                         base::join(others, ", ")),
-             "add every JetStream server to `nodes`: the quorum of streams cannot be calculated "
-             "without all of them; servers that are also in `excluded_servers` are monitored but "
-             "not changed"}};
+  if (!found.empty()) return found;
+  if (const auto others = not_in_plan(input.plan, input.now); !others.empty()) {
+    for (const auto& server : others)
+      found.push_back(kUnlistedJetStreamServers.at(
+          server, "It is in the JetStream meta group, but not in the plan.", "Add it to `nodes`."));
+    return found;
   }
-  check_conditions(findings, plan, now, kClusterConditions);
-  if (findings.empty() && has_two_samples(now))
-    check_conditions(findings, plan, now, kGateConditions);
-  const auto& policy = plan.policy;
-  if (is_pair(now) && !policy.accept_interruption && !policy.jetstream.accept_api_offline) {
-    findings.push_back(
-        {"",
-         "the JetStream meta group has only two servers: the JetStream API is unavailable while "
-         "one restarts",
-         "add a third server with JetStream, or set policy.jetstream.accept_api_offline: true"});
-  }
-  for (const auto& node : plan.nodes) {
-    const auto* sample = now.find(node.name);
-    const bool is_upgraded = release != playbook::ReleaseChange::none && sample && sample->varz &&
-                             sample->varz->version == plan.release.version;
-    if (!is_upgraded) check_conditions(findings, plan, now, kNodeConditions, node.name);
-  }
-  return findings;
+  add_unmet(found,
+            kMetaGroupUnhealthy,
+            {"jetstream-enabled", "meta-leader-agreed", "meta-peers-match"},
+            input);
+  if (are_all_servers_seen(input)) add_unhealthy_groups(found, input.now);
+  if (found.empty() && has_two_samples(input.now))
+    add_unmet(found,
+              kReplicasBehind,
+              {"meta-peers-current", "replicas-current", "streams-caught-up", "sources-followed"},
+              input);
+  const bool restarts_a_node = std::ranges::any_of(
+      input.nodes, [&](const plan::Node* node) { return is_restarted(input, node->name); });
+  if (restarts_a_node && is_pair(input.now))
+    found.push_back(
+        cluster::kJetStreamApiOffline.at("",
+                                         "The JetStream meta group has only two servers.",
+                                         "Add a third server with JetStream."));
+  return found;
 }
 
 }  // namespace checks

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/leaders.h"
-#include "base/text.h"
-#include "checks/preflight.h"
+#include "checks/jetstream_checks.h"
+#include "cluster/leaders.h"
 #include "cluster/snapshot_summary.h"
 #include "playbook/temp_node_choice.h"
 
@@ -13,24 +12,23 @@ namespace {
 
 using base::Result;
 
-constexpr std::size_t kMaxAccounts = 5;  // max number of accounts named; the others are counted
+const findings::Kind kLeadersNotMoved(
+    {.id = "leaders-not-moved",
+     .severity = findings::Severity::note,
+     .why = "Publishers may have to wait a few seconds and retry.",
+     .explanation = "Before it stops a server, natsctl asks the streams and consumers that it "
+                    "leads to step down. That needs a user in their account. In other accounts, "
+                    "the lame duck mode of the server transfers the leaders, which takes longer."});
 
-// The replicated streams and consumers of an account, whose leader can be moved.
-struct Movable {
-  const cluster::RaftGroupView* sample_stream = nullptr;
-  std::size_t streams = 0;
-  std::size_t consumers = 0;
-};
-
-using Accounts = std::map<std::string, Movable>;
+// One replicated stream of each account, by JetStream domain; nullptr if only a consumer is seen.
+using Accounts = std::map<std::string, const cluster::RaftGroupView*>;
 
 std::map<std::string, Accounts> movable_by_domain(const cluster::RaftGroups& groups) {
   std::map<std::string, Accounts> domains;
   for (const auto& [key, group] : groups) {
     if (group.expected_replicas() < 2) continue;
-    auto& account = domains[group.domain][group.account];
-    if (group.consumer.empty()) account.sample_stream = &group;
-    ++(group.consumer.empty() ? account.streams : account.consumers);
+    auto& stream = domains[group.domain][group.account];
+    if (group.consumer.empty()) stream = &group;
   }
   return domains;
 }
@@ -41,50 +39,33 @@ Result<std::string> own_account(const plan::Plan& plan,
                                 const cluster::Snapshot& now,
                                 const std::string& domain,
                                 const Accounts& accounts) {
-  auto api = TRY(actions::open_api(plan, poller, now, domain));
-  for (const auto& [account, movable] : accounts) {
-    if (movable.sample_stream && TRY(api.has(*movable.sample_stream))) return account;
+  auto api = TRY(cluster::open_api(plan, poller, now, domain));
+  for (const auto& [account, stream] : accounts) {
+    if (stream && TRY(api.has(*stream))) return account;
   }
   return std::string();
 }
 
-std::string describe_accounts(const Accounts& accounts) {
-  std::vector<std::string> names;
-  for (const auto& [account, movable] : accounts) {
-    if (names.size() == kMaxAccounts) {
-      names.push_back(fmt::format("{} more", accounts.size() - kMaxAccounts));
-      break;
-    }
-    names.push_back(fmt::format("{} ({}, {})",
-                                account,
-                                base::count_of(movable.streams, "stream"),
-                                base::count_of(movable.consumers, "consumer")));
-  }
-  return base::join(names, ", ");
-}
-
 }  // namespace
 
-std::vector<Finding> check_leaders(const plan::Plan& plan, const cluster::Poller& poller) {
-  std::vector<Finding> findings;
-  const auto now = poller.latest();
-  if (playbook::only_gives_access(plan, cluster::observe(plan, now))) return findings;
-  const auto groups = cluster::raft_groups(now);
-  for (auto& [domain, accounts] : movable_by_domain(groups)) {
-    const auto own = own_account(plan, poller, now, domain, accounts);
-    if (own) accounts.erase(*own);
-    if (accounts.empty()) continue;
-    findings.push_back(
-        {"",
-         fmt::format("natsctl cannot transfer the JetStream leaders of these accounts before a "
-                     "server stops{}: {}",
-                     own ? "" : ", " + own.error().what,
-                     describe_accounts(accounts)),
-         "lame duck mode transfers them, and publishers may have to wait a few seconds and retry; "
-         "to avoid this for the most important account, set `auth` to one of its users",
-         Severity::note});
+findings::Findings check_leaders(const Input& input) {
+  findings::Findings found;
+  if (playbook::only_gives_access(input.plan, cluster::observe(input.plan, input.now)))
+    return found;
+  const auto groups = cluster::raft_groups(input.now);
+  for (const auto& [domain, accounts] : movable_by_domain(groups)) {
+    const auto own = own_account(input.plan, *input.poller, input.now, domain, accounts);
+    for (const auto& [account, stream] : accounts) {
+      if (own && *own == account) continue;
+      found.push_back(kLeadersNotMoved.at(
+          account,
+          fmt::format(
+              "natsctl cannot move the account's JetStream leaders before a server stops{}.",
+              own ? "" : ": " + own.error().what),
+          "Set `auth` to a user of the most important account."));
+    }
   }
-  return findings;
+  return found;
 }
 
 }  // namespace checks

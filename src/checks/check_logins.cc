@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "checks/preflight.h"
+#include "checks/cluster_checks.h"
+#include "checks/failed_logins.h"
 #include "cluster/system_account.h"
 #include "net/nats_connection.h"
 #include "platform/for_each_node_parallel.h"
@@ -14,6 +15,28 @@
 namespace checks {
 
 namespace {
+
+const findings::Kind kLoginFailed(
+    {.id = "login-failed",
+     .severity = findings::Severity::error,
+     .why = "The run needs this connection.",
+     .explanation = "natsctl connects to the client port of each server: with `auth` to move "
+                    "JetStream leaders, with `probe.auth` for its synthetic traffic, and with "
+                    "`system_auth` to monitor servers and move clients. A login that a server "
+                    "rejects is an error even if the run could do without it, since it points to "
+                    "a mistake in the plan."});
+
+const findings::Kind kLoginUnavailable(
+    {.id = "login-unavailable",
+     .severity = findings::Severity::note,
+     .why = "The run goes on without what it would use this login for.",
+     .explanation = "natsctl could not connect with a login that the run does not depend on. "
+                    "Without `auth`, it does not move JetStream leaders. Without `system_auth`, "
+                    "it leaves the clients to the lame duck mode of the servers."});
+
+bool needs_system_account(const plan::Plan& plan) {
+  return std::ranges::any_of(plan.nodes, [](const plan::Node& node) { return !node.monitor; });
+}
 
 struct Login {
   std::string key;  // of the plan
@@ -32,17 +55,15 @@ std::vector<Login> logins_of(const plan::Plan& plan) {
       break;  // the same for every cluster
     }
   }
-  if (plan.system_auth) {
-    const bool needed = std::any_of(
-        plan.nodes.begin(), plan.nodes.end(), [](const plan::Node& node) { return !node.monitor; });
-    logins.push_back({"system_auth", cluster::system_settings(plan)->auth, needed});
-  }
+  if (plan.system_auth)
+    logins.push_back(
+        {"system_auth", cluster::system_settings(plan)->auth, needs_system_account(plan)});
   return logins;
 }
 
 }  // namespace
 
-std::vector<Finding> check_logins(const plan::Plan& plan, const cluster::Snapshot& now) {
+findings::Findings failed_logins(const plan::Plan& plan, const cluster::Snapshot& now) {
   const auto logins = logins_of(plan);
   std::vector<const plan::Node*> nodes;
   for (const auto& node : plan.nodes) {
@@ -69,27 +90,27 @@ std::vector<Finding> check_logins(const plan::Plan& plan, const cluster::Snapsho
       failures.emplace(std::pair(node.name, i), std::move(error));
     }
   });
-  std::vector<Finding> findings;
-  for (std::size_t i = 0; i < logins.size(); ++i) {
-    const auto first = findings.size();
-    for (const auto* node : nodes) {
-      const auto failure = failures.find({node->name, i});
-      if (failure == failures.end()) continue;
-      const auto& error = failure->second;
-      const auto what =
-          fmt::format("natsctl cannot log in with the plan's `{}`: {}", logins[i].key, error.what);
-      const auto same = std::find_if(findings.begin() + static_cast<std::ptrdiff_t>(first),
-                                     findings.end(),
-                                     [&](const Finding& finding) { return finding.what == what; });
-      if (same != findings.end()) {
-        same->node += ", " + node->name;
-        continue;
-      }
-      const bool is_error = logins[i].is_needed || error.code == base::ErrorCode::refused;
-      findings.push_back({node->name, what, {}, is_error ? Severity::error : Severity::warning});
-    }
+  findings::Findings found;
+  for (const auto& [key, error] : failures) {
+    const auto& login = logins[key.second];
+    const bool is_error = login.is_needed || error.code == base::ErrorCode::refused;
+    found.push_back(
+        (is_error ? kLoginFailed : kLoginUnavailable)
+            .at(key.first,
+                fmt::format(
+                    "natsctl cannot log in with the plan's `{}`: {}.", login.key, error.what)));
   }
-  return findings;
+  return found;
+}
+
+findings::Findings check_logins(const Input& input) {
+  auto found = failed_logins(input.plan, input.now);
+  auto* system = input.poller->system();
+  if (!found.empty() || !system) return found;
+  const auto access = system->verify();
+  if (access) return {};
+  const auto& kind = needs_system_account(input.plan) ? kLoginFailed : kLoginUnavailable;
+  return {kind.at("", "natsctl cannot use the system account: " + access.error().what + ".")};
 }
 
 }  // namespace checks

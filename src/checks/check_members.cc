@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text.h"
-#include "checks/preflight.h"
+#include "base/wait.h"
+#include "checks/cluster_checks.h"
+#include "checks/other_releases.h"
 #include "cluster/unlisted_servers.h"
 
 #include <algorithm>
@@ -11,6 +13,22 @@
 namespace checks {
 
 namespace {
+
+const findings::Kind kUnlistedServers(
+    {.id = "unlisted-servers",
+     .severity = findings::Severity::error,
+     .why = "They would keep their release, and nobody would watch their health.",
+     .explanation = "A successful upgrade means that every server runs the new release. The plan "
+                    "must therefore list each server of the cluster, and each cluster behind a "
+                    "gateway, under `nodes` or `excluded_servers`. A server that is in both is "
+                    "monitored but not changed."});
+
+const findings::Kind kUnknownExclusion(
+    {.id = "unknown-exclusion",
+     .severity = findings::Severity::note,
+     .why = "natsctl cannot count the clients while an excluded server is not monitored.",
+     .explanation = "An entry of `excluded_servers` matches no server that the members have a "
+                    "route to. The server is down or was removed, or its name is misspelled."});
 
 constexpr const char* kWholeCluster = "/*";
 
@@ -71,50 +89,53 @@ std::set<std::string> other_clusters(const plan::Plan& plan, const cluster::Snap
 
 }  // namespace
 
-std::vector<Finding> check_members(const plan::Plan& plan, const cluster::Poller& poller) {
-  std::vector<Finding> findings;
+findings::Findings check_members(const Input& input) {
+  const auto& plan = input.plan;
+  findings::Findings found;
   std::vector<std::string> missing;
-  const auto unlisted = unlisted_servers_of(poller);
+  const auto unlisted = unlisted_servers_of(*input.poller);
   const auto servers = servers_missing_from_plan(plan, unlisted);
   for (const auto& server : servers)
     missing.push_back(server.label());
-  const auto clusters = other_clusters(plan, poller.latest());
+  const auto clusters = other_clusters(plan, input.now);
   for (const auto& cluster : clusters)
     missing.push_back(cluster + kWholeCluster);
-  const auto hint = fmt::format("add them to `nodes`, or exclude them with the line {}",
-                                plan.line_excluding(missing));
+  const auto remedy =
+      "Add them to `nodes`, or exclude them with the line " + plan.line_excluding(missing);
   if (!servers.empty()) {
-    findings.push_back(
-        {"", "servers of the cluster are missing from the plan: " + server_names(servers), hint});
+    found.push_back(kUnlistedServers.at(
+        "", "The plan lacks these servers of the cluster: " + server_names(servers) + ".", remedy));
   }
   if (!clusters.empty()) {
-    findings.push_back({"",
-                        "clusters connected by gateways are missing from the plan: " +
-                            base::join({clusters.begin(), clusters.end()}, ", "),
-                        hint});
+    const auto names = base::join({clusters.begin(), clusters.end()}, ", ");
+    found.push_back(kUnlistedServers.at(
+        "",
+        "The plan lacks these clusters, which are connected by gateways: " + names + ".",
+        remedy));
   }
-  if (const auto names = unknown_exclusions(plan, unlisted); !names.empty()) {
-    findings.push_back(
-        {"",
-         "excluded_servers contains servers that were not found: " + base::join(names, ", "),
-         "correct or remove these entries; clients cannot be counted if excluded servers are not "
-         "monitored",
-         Severity::warning});
+  for (const auto& name : unknown_exclusions(plan, unlisted)) {
+    found.push_back(
+        kUnknownExclusion.at(name,
+                             "The plan excludes it, but the cluster has no such server.",
+                             "Correct or remove the entry."));
   }
-  return findings;
+  return found;
 }
 
-std::string other_releases(const plan::Plan& plan, cluster::Poller& poller, base::Clock& clock) {
-  const auto end = clock.now() + kRoutesTimeout;
+std::string other_releases(const plan::Plan& plan, cluster::Poller& poller) {
   std::vector<cluster::UnlistedServer> servers;
-  do {
+  const auto are_gone = [&] {
+    if (!servers.empty()) poller.poll_now();
     servers = servers_missing_from_plan(plan, unlisted_servers_of(poller));
     std::erase_if(servers,
                   [&](const auto& server) { return server.version == plan.release.version; });
-    if (servers.empty()) return {};
-    clock.wait(kRecheckInterval, {});
-    poller.poll_now();
-  } while (clock.now() < end);
+    return servers.empty();
+  };
+  // If the wait is canceled, the last poll counts.
+  static_cast<void>(base::wait_until(
+      {"waiting for routes to former servers to close", kRoutesTimeout, kRecheckInterval},
+      are_gone));
+  if (servers.empty()) return {};
   std::vector<std::string> names;
   for (const auto& server : servers)
     names.push_back(server.label());

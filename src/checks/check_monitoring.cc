@@ -1,78 +1,68 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/text.h"
-#include "checks/preflight.h"
+#include "checks/cluster_checks.h"
 #include "cluster/snapshot_summary.h"
 #include "playbook/temp_node_choice.h"
 
-#include <fmt/core.h>
+#include <algorithm>
 
 namespace checks {
 
 namespace {
 
-// "a, b, c": the nodes with, or without, a monitoring port.
-std::string node_names(const plan::Plan& plan, bool with_port) {
-  std::vector<std::string> names;
-  for (const auto& node : plan.nodes) {
-    if (static_cast<bool>(node.monitor) == with_port) names.push_back(node.name);
-  }
-  return base::join(names, ", ");
-}
+const findings::Kind kMonitoringPath(
+    {.id = "monitoring-path",
+     .severity = findings::Severity::note,
+     .why = "The gates depend on this connection for the whole run.",
+     .explanation = "natsctl reads the state of a server from its HTTP monitoring port. If the "
+                    "node has no `monitor` in the plan, it requests the same data through the "
+                    "system account."});
 
-template <class Predicate>
-bool any_node(const plan::ClusterView& view, const Predicate& predicate) {
-  return std::any_of(view.nodes.begin(), view.nodes.end(), [&](const auto& node) {
-    return predicate(node.second);
-  });
-}
+const findings::Kind kTempNodeAccess(
+    {.id = "temp-node-access",
+     .severity = findings::Severity::note,
+     .why = "With it, natsctl can move leaders and clients before a server stops.",
+     .explanation = "The plan has no `system_auth`. The temporary node joins the cluster with "
+                    "users of its own, which only natsctl knows and which end with the run."});
 
-// For a plan without `system_auth`: whether the temporary node will give access to the system
-// account, or what an upgrade does not do without it.
-Finding finding_of_access(const plan::Plan& plan, const plan::ClusterView& view) {
-  if (playbook::only_gives_access(plan, view)) {
-    return {plan.temp_node->node.name,
-            "gives natsctl access to the system account, if the playbook adds it",
-            {},
-            Severity::note};
-  }
-  const std::string leaders =
-      any_node(view, [](const auto& node) { return node.jetstream; })
-          ? "JetStream leaders are not transferred before a server stops, and "
-          : "";
-  const bool operator_mode = any_node(view, [](const auto& node) { return node.operator_mode; });
-  return {
+const findings::Kind kNoSystemAccount(
+    {.id = "no-system-account",
+     .severity = findings::Severity::note,
+     .why = "The upgrade works, but clients notice it more.",
+     .explanation = "With a user of the system account, natsctl moves the clients of a server in "
+                    "small batches, transfers the JetStream meta leader first, and rebalances "
+                    "the clients at the end. Without one, it leaves all that to the lame duck "
+                    "mode of the server. In a cluster of three or more, a temporary node can "
+                    "give this access, except in operator mode (JWT)."});
+
+// For a plan without `system_auth`.
+findings::Finding system_account_access(const plan::Plan& plan, const plan::ClusterView& view) {
+  if (playbook::only_gives_access(plan, view))
+    return kTempNodeAccess.at(
+        plan.temp_node->node.name,
+        "It gives natsctl access to the system account, if the playbook adds it.");
+  const bool is_operator_mode =
+      std::ranges::any_of(view.nodes, [](const auto& node) { return node.second.operator_mode; });
+  return kNoSystemAccount.at(
       "",
-      "without access to the system account " + leaders +
-          "clients are disconnected by the servers' lame duck mode and not rebalanced at the end",
-      operator_mode
-          ? "add `system_auth: { creds: FILE }` to the plan: in operator mode (JWT), a temporary "
-            "node cannot give access"
-          : "add `system_auth` to the plan, as { user: NAME, password_file: FILE }, or let a "
-            "temporary node give access in a cluster of three or more: temp_node: { use: auto }",
-      Severity::note};
+      "Without access to the system account, natsctl cannot move clients or the meta leader.",
+      is_operator_mode ? "Add `system_auth: { creds: FILE }` to the plan."
+                       : "Add `system_auth: { user: NAME, password_file: FILE }` or `temp_node: { "
+                         "use: auto }` to the plan.");
 }
 
 }  // namespace
 
-std::vector<Finding> check_monitoring(const plan::Plan& plan, cluster::Poller& poller) {
-  auto findings = check_logins(plan, poller.latest());
-  const bool has_failed_login = !findings.empty();
-  if (const auto names = node_names(plan, true); !names.empty())
-    findings.push_back({names, "monitored over HTTP", {}, Severity::note});
-  if (const auto names = node_names(plan, false); !names.empty())
-    findings.push_back({names, "monitored through the system account", {}, Severity::note});
-  auto* system = poller.system();
-  if (!system) {
-    findings.push_back(finding_of_access(plan, cluster::observe(plan, poller.latest())));
-    return findings;
+findings::Findings check_monitoring(const Input& input) {
+  findings::Findings found;
+  for (const auto* node : input.nodes) {
+    found.push_back(kMonitoringPath.at(node->name,
+                                       node->monitor
+                                           ? "It is monitored over HTTP."
+                                           : "It is monitored through the system account."));
   }
-  if (has_failed_login) return findings;
-  const auto access = system->verify();
-  if (access) return findings;
-  const bool needed = std::any_of(
-      plan.nodes.begin(), plan.nodes.end(), [](const plan::Node& node) { return !node.monitor; });
-  findings.push_back({"", access.error().what, {}, needed ? Severity::error : Severity::warning});
-  return findings;
+  if (!input.poller->system())
+    found.push_back(system_account_access(input.plan, cluster::observe(input.plan, input.now)));
+  return found;
 }
 
 }  // namespace checks

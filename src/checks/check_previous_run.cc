@@ -3,7 +3,7 @@
 // A repeated command, such as the retry of a CI job, must not turn a failed run into a success.
 #include "checks/check_previous_run.h"
 
-#include "checks/preflight.h"
+#include "checks/late_incompatibility.h"
 
 #include <fmt/format.h>
 

@@ -1,74 +1,69 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/text.h"
-#include "base/yaml_writer.h"
-#include "checks/preflight.h"
-#include "cluster/raft_groups.h"
-#include "config/server_config.h"
+#include "checks/jetstream_checks.h"
+#include "checks/stream_plan.h"
+#include "cluster/restart_risks.h"
 
 #include <algorithm>
+#include <map>
 
 #include <fmt/core.h>
 
-// A recreated container or Pod keeps only the files on its volumes. A JetStream store elsewhere is
-// empty after the restart: data replicated on other servers is restored from them, the rest is lost
-// while all health checks succeed.
 namespace checks {
 
 namespace {
+
+const findings::Kind kStoreNotOnVolume(
+    {.id = "store-not-on-volume",
+     .severity = findings::Severity::note,
+     .why = "Its replicas are copied again from the other servers after each restart.",
+     .explanation = "A container or Pod that is recreated keeps only the files on its volumes. A "
+                    "JetStream store elsewhere is empty afterwards. See store-lost for streams "
+                    "that have no other replica."});
 
 bool is_inside(const std::string& directory, const std::string& volume) {
   return volume == "/" || (directory + "/").starts_with(volume + "/");
 }
 
-// Returns the streams without a replica on another server, except those whose loss the plan
-// accepts.
-std::vector<std::string> unreplicated_streams(const plan::Plan& plan,
-                                              const cluster::Snapshot& now,
-                                              const std::string& node) {
-  std::vector<std::string> names;
-  for (const auto& [key, group] : cluster::raft_groups(now)) {
-    const bool streams = group.consumer.empty() && group.expected_replicas() == 1 &&
-                         group.replica_on(node) != nullptr;
-    if (streams &&
-        !plan::matches_asset(plan.policy.jetstream.accept_loss, group.account, group.stream, ""))
-      names.push_back(group.account + "/" + group.stream);
+// Returns the store directory of each node that would lose it.
+std::map<std::string, std::string> stores_without_volume(const Input& input) {
+  std::map<std::string, std::string> stores;
+  for (const auto* node : input.nodes) {
+    const auto* host = input.host(node->name);
+    const auto& config = input.configs.at(node->name);
+    if (!host || !host->persistent_directories || !config) continue;
+    const auto jetstream = config->jetstream();
+    const bool is_on_volume = std::ranges::any_of(
+        *host->persistent_directories,
+        [&](const std::string& volume) { return is_inside(jetstream.store_dir, volume); });
+    if (jetstream.enabled && !is_on_volume) stores[node->name] = jetstream.store_dir;
   }
-  return names;
+  return stores;
 }
 
 }  // namespace
 
-std::vector<Finding> check_store(const plan::Plan& plan,
-                                 const plan::Node& node,
-                                 const platform::Facts& facts,
-                                 const config::ServerConfig& config,
-                                 const cluster::Snapshot& now) {
-  const auto jetstream = config.jetstream();
-  if (!jetstream.enabled || !facts.persistent_directories) return {};
-  const auto& store = jetstream.store_dir;
-  const auto& persistent_directories = *facts.persistent_directories;
-  if (std::any_of(persistent_directories.begin(),
-                  persistent_directories.end(),
-                  [&](const std::string& volume) { return is_inside(store, volume); })) {
-    return {};
+findings::Findings check_store(const Input& input) {
+  findings::Findings found;
+  const auto stores = stores_without_volume(input);
+  if (stores.empty()) return found;
+  for (const auto& [node, store] : stores) {
+    found.push_back(kStoreNotOnVolume.at(
+        node, "Its JetStream store " + store + " is not on a volume.", "Mount a volume there."));
   }
-  const auto what = fmt::format(
-      "its JetStream store {} is not on a volume, and will be empty after each upgrade", store);
-  const auto streams = unreplicated_streams(plan, now, node.name);
-  if (streams.empty()) {
-    return {{node.name,
-             what,
-             "mount a volume there; streams with replicas on other servers are restored from them",
-             Severity::warning}};
+  const auto planned = planned_replicas(input);
+  for (const auto& [key, group] : cluster::raft_groups(input.now)) {
+    if (!group.consumer.empty() || group.storage() != cluster::Storage::one_disk) continue;
+    const auto store = stores.find(group.replicas.front().node);
+    const bool is_kept_online = planned.obstacle_of(key, group) == "";
+    if (store == stores.end() || is_kept_online || !is_restarted(input, store->first)) continue;
+    found.push_back(cluster::kStoreLost.at(
+        group.path(),
+        fmt::format("Its only replica is in {} of {}, which is not on a volume.",
+                    store->second,
+                    store->first),
+        "Mount a volume there, or give the stream three replicas."));
   }
-  return {{node.name,
-           fmt::format("{}; {} without another replica: {}",
-                       what,
-                       streams.size() == 1 ? "stream" : "streams",
-                       base::join(streams, ", ")),
-           fmt::format(
-               "mount a volume there, use three replicas, or set policy.jetstream.accept_loss: {}",
-               base::yaml_list(streams))}};
+  return found;
 }
 
 }  // namespace checks

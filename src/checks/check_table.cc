@@ -3,11 +3,11 @@
 
 #include "base/contains.h"
 #include "checks/check_previous_run.h"
-#include "checks/check_streams.h"
+#include "checks/cluster_checks.h"
 #include "checks/config_checks.h"
 #include "checks/host_checks.h"
-#include "checks/preflight.h"
-#include "checks/running_node.h"
+#include "checks/jetstream_checks.h"
+#include "checks/version_checks.h"
 #include "platform/for_each_node_parallel.h"
 #include "release/complete_releases.h"
 
@@ -16,38 +16,29 @@
 
 namespace checks {
 
-findings::Findings legacy(const std::vector<Finding>& old) {
-  findings::Findings found;
-  for (const auto& one : old) {
-    const auto severity =
-        one.severity == Severity::error ? findings::Severity::error : findings::Severity::note;
-    found.push_back(
-        {one.rule.empty() ? "legacy" : one.rule, severity, one.node, one.what, "", one.hint});
-  }
-  return found;
-}
-
-// clang-format off
 const std::vector<Check>& check_table() {
   using enum Occasion;
   using enum Needs;
   static const std::vector<Check> table = {
       // The cluster
-      {[](const Input& in) { return legacy(check_cluster(in.plan, in.now, in.release_change)); }, snapshot, {before_run}},
-      {[](const Input& in) { return legacy(check_members(in.plan, *in.poller)); }, live_cluster, {before_run}},
-      {[](const Input& in) { return legacy(check_monitoring(in.plan, *in.poller)); }, live_cluster, {before_run}},
-      {[](const Input& in) { return legacy(check_interest(in.plan, *in.poller, in.clock)); }, live_cluster, {before_run}},
-      {[](const Input& in) { return legacy(check_clients(in.plan, *in.poller)); }, live_cluster, {before_run}},
+      {check_cluster, snapshot, {before_run}},
+      {check_members, live_cluster, {before_run}},
+      {check_logins, live_cluster, {before_run}},
+      {check_monitoring, live_cluster, {before_run}},
+      {check_interest, live_cluster, {before_run}},
+      {check_clients, live_cluster, {before_run}},
 
       // JetStream
-      {[](const Input& in) { return legacy(check_streams(in.plan, in.steps, in.now, in.poller).findings); }, snapshot, {before_run}},
-      {[](const Input& in) { return legacy(check_jetstream(check_streams(in.plan, in.steps, in.now, in.poller).plan, in.now, in.release_change)); }, snapshot, {before_run}},
-      {[](const Input& in) { return legacy(check_leaders(in.plan, *in.poller)); }, live_cluster, {before_run}},
-      {[](const Input& in) { return check_running_nodes(in, [](const RunningNode& n) { return legacy(check_store(n.input.plan, n.node, n.host, n.config, n.input.now)); }); }, live_cluster, {before_run}},
+      {check_jetstream, snapshot, {before_run}},
+      {check_streams, snapshot, {before_run, before_rollback}},
+      {check_store, live_cluster, {before_run, before_rollback}},
+      {check_backup, snapshot, {before_run}},
+      {check_content_verification, snapshot, {before_run}},
+      {check_leaders, live_cluster, {before_run}},
 
       // Compatibility of the releases
-      {[](const Input& in) { return legacy(check_release_change(in.release_change, in.plan, in.now)); }, snapshot, {before_run}},
-      {[](const Input& in) { return legacy(check_versions(in.plan, in.now, in.executors, in.configs)); }, snapshot, {before_run}},
+      {check_release_change, snapshot, {before_run}},
+      {check_versions, snapshot, {before_run, before_rollback}},
 
       // Configs
       {check_configs, snapshot, {before_run, before_node}},
@@ -74,8 +65,6 @@ const std::vector<Check>& check_table() {
   };
   return table;
 }
-
-// clang-format on
 
 findings::Findings run_checks(const Input& input) {
   findings::Findings found;

@@ -2,15 +2,9 @@
 #include "checks/version_facts.h"
 
 #include "cluster/snapshot_summary.h"
-#include "config/read_config.h"
-#include "nats/version.h"
-#include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
 
 #include <algorithm>
-#include <iterator>
-
-#include <fmt/core.h>
 
 namespace checks {
 
@@ -29,7 +23,7 @@ bool is_near_limit(std::uint64_t used, std::int64_t limit) {
 
 AssetFacts asset_of(const std::string& account, const nats::StreamDetail& stream) {
   const nats::StreamSettings& config = stream.config;
-  AssetFacts asset{.name = account + " > " + stream.name,
+  AssetFacts asset{.name = account + "/" + stream.name,
                    .level = nats::required_level(config.metadata),
                    .replicas = config.num_replicas,
                    .mirror = is_set(config.mirror),
@@ -60,7 +54,7 @@ AssetFacts asset_of(const std::string& account, const nats::StreamDetail& stream
 AssetFacts asset_of(const std::string& name,
                     const nats::StreamSettings& stream,
                     const nats::ConsumerDetail& consumer) {
-  AssetFacts asset{.name = name + " > " + consumer.name,
+  AssetFacts asset{.name = name + "/" + consumer.name,
                    .level = nats::required_level(consumer.config.metadata)};
   const auto replicas = consumer.config.num_replicas;
   if (stream.retention != "limits" && replicas != 0 && replicas != stream.num_replicas)
@@ -131,44 +125,14 @@ rules::ServerFacts server_of(const plan::Node& node,
   return server;
 }
 
-bool is_another_release(const rules::ServerFacts& server, const std::string& target) {
-  const auto running = nats::Version::parse(server.version);
-  const auto expected = nats::Version::parse(target);
-  return running && expected && *running != *expected;
-}
-
-void test_running_binary(rules::ServerFacts& server,
-                         const plan::Node& node,
-                         platform::Executor& executor,
-                         std::vector<Finding>& unknown) {
-  if (node.config.empty()) return;
-  const auto host = executor.facts();
-  if (!host || !host->running) return;  // reported by check_hosts
-  base::Command command{{host->running->binary.string(), "-t", "-c", node.config.string()},
-                        std::chrono::seconds(10)};
-  command.as_server = true;
-  const auto outcome = executor.run(command);
-  if (!outcome) {
-    unknown.push_back({server.name,
-                       fmt::format("cannot test its config with the running release {}: {}",
-                                   server.version,
-                                   outcome.error().what),
-                       "this release is started again if the new one fails",
-                       Severity::warning});
-  } else if (!outcome->ok()) {
-    const auto release = nats::Version::parse(server.version);
-    server.config_errors[release->text()] = config::redact_variables(outcome->output);
-  }
-}
-
 }  // namespace
 
 rules::Facts version_facts(const plan::Plan& plan,
                            const cluster::Snapshot& now,
                            const config::ServerConfigs& configs) {
-  rules::Facts facts{.target = plan.release.version,
-                     .requires_rollback = plan.policy.on_failure == plan::OnFailure::rollback};
-  facts.accepted = {plan.policy.accept_rules.begin(), plan.policy.accept_rules.end()};
+  rules::Facts facts{.target = plan.release.version};
+  if (plan.policy.on_failure == plan::OnFailure::rollback)
+    facts.rollback = rules::Rollback::on_failure;
   Assets assets(may_have_clients(plan, now));
   bool all_known = true;
   for (const auto& node : plan.nodes) {
@@ -181,28 +145,6 @@ rules::Facts version_facts(const plan::Plan& plan,
   }
   if (all_known) facts.assets = assets.take();
   return facts;
-}
-
-void test_running_binaries(rules::Facts& facts,
-                           const plan::Plan& plan,
-                           Executors& executors,
-                           std::vector<Finding>& unknown) {
-  std::vector<const plan::Node*> nodes;
-  std::map<std::string, std::pair<rules::ServerFacts*, std::vector<Finding>>> tests;
-  for (auto& server : facts.servers) {
-    const auto* node = plan.find(server.name);
-    if (!node || !server.config || !executors.contains(server.name) ||
-        !is_another_release(server, facts.target))
-      continue;
-    nodes.push_back(node);
-    tests[server.name].first = &server;
-  }
-  platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
-    auto& [server, findings] = tests.at(node.name);
-    test_running_binary(*server, node, *executors.at(node.name), findings);
-  });
-  for (auto& [name, of_node] : tests)
-    std::move(of_node.second.begin(), of_node.second.end(), std::back_inserter(unknown));
 }
 
 }  // namespace checks

@@ -1,1 +1,1 @@
-module(clients DEPENDS base nats plan playbook cluster actions)
+module(clients DEPENDS base nats findings plan playbook cluster)

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "clients/client_balance.h"
 
-#include "actions/client_drain.h"
 #include "base/text.h"
 #include "cluster/client_library.h"
 #include "playbook/forecast.h"
@@ -16,8 +15,10 @@ namespace clients {
 
 base::Result<std::vector<nats::ConnInfo>> movable_clients(const cluster::Poller& poller,
                                                           const std::string& node) {
-  auto clients = TRY(actions::clients_to_move(poller, node));
-  std::erase_if(clients, cluster::is_natsctl_client);
+  auto clients = TRY(poller.clients(node));
+  std::erase_if(clients, [](const nats::ConnInfo& client) {
+    return cluster::is_natsctl_client(client) || client.kind == "Leafnode";
+  });
   return clients;
 }
 

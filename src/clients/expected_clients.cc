@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "clients/expected_clients.h"
 
-#include "base/first_few.h"
-#include "base/text.h"
 #include "cluster/client_library.h"
 
 #include <algorithm>
-
-#include <fmt/core.h>
-#include <fnmatch.h>
 
 namespace clients {
 
@@ -17,7 +12,6 @@ namespace {
 using GroupKey = std::pair<std::string, std::string>;
 
 constexpr auto kShortLife = std::chrono::seconds(10);
-constexpr std::size_t kMaxNamed = 5;  // subjects, and clients that lack some
 
 GroupKey group_of(const auto& client) {
   return {client.name, client.lang};
@@ -38,12 +32,6 @@ bool has_logged_in(const nats::ConnInfo& client) {
          client.in_msgs > 0;
 }
 
-bool matches_client(const std::vector<std::string>& patterns, const std::string& client_name) {
-  const auto* name = client_name.empty() ? "unnamed" : client_name.c_str();
-  return std::ranges::any_of(
-      patterns, [&](const auto& pattern) { return ::fnmatch(pattern.c_str(), name, 0) == 0; });
-}
-
 // Source: nats-server server/monitor.go, ClosedState.String
 bool has_ended_itself(const nats::ConnInfo& closed) {
   return closed.reason == "Client Closed" || closed.reason == "Read Error";
@@ -61,21 +49,29 @@ struct Finished {
 
 }  // namespace
 
-bool is_expected_back(const nats::ConnInfo& client, const std::vector<std::string>& accepted) {
-  return !cluster::is_natsctl_client(client) && has_logged_in(client) &&
-         !matches_client(accepted, client.name);
+const findings::Kind kMissingClients(
+    {.id = "missing-clients",
+     .severity = findings::Severity::risk,
+     .why = "An application may have given up, and no longer receives or sends messages.",
+     .explanation =
+         "natsctl records the clients that it disconnects, and expects as many "
+         "connections with the same name and library afterwards. It does not compare "
+         "the subjects of their subscriptions. Accept this for clients that come and go, "
+         "by name: missing-clients:batch-*, or missing-clients:unnamed for those "
+         "without a name. natsctl then does not wait for these clients."});
+
+std::string subject_of(const std::string& client_name) {
+  return client_name.empty() ? "unnamed" : client_name;
 }
 
-std::string MissingClients::text() const {
-  std::vector<std::string> parts;
-  if (!absent.empty()) parts.push_back(client_names(absent));
-  if (!incomplete.empty()) parts.push_back(base::first_few(incomplete, kMaxNamed));
-  return base::join(parts, ", ");
+bool is_expected_back(const nats::ConnInfo& client, const findings::Acceptances& accepted) {
+  return !cluster::is_natsctl_client(client) && has_logged_in(client) &&
+         !accepted.covers(kMissingClients.id, subject_of(client.name));
 }
 
 void ExpectedClients::add(const std::vector<nats::ConnInfo>& leaving,
                           const std::vector<nats::ConnInfo>& all,
-                          const std::vector<std::string>& accepted,
+                          const findings::Acceptances& accepted,
                           base::WallTime time) {
   std::map<GroupKey, std::vector<nats::ConnInfo>> current;
   for (const auto& client : all) {
@@ -93,14 +89,13 @@ void ExpectedClients::add(const std::vector<nats::ConnInfo>& leaving,
     // Fewer than before: some are still missing.
     if (total_presence(counts) <= total_presence(group.clients)) continue;
     group.clients = std::move(counts);
-    group.subjects.expect(clients);
     group.since = time;
     group.recent = static_cast<int>(std::ranges::count_if(
         clients, [&](const auto& client) { return time - client.start < kShortLife; }));
   }
 }
 
-MissingClients ExpectedClients::update(const std::vector<nats::ConnInfo>& connections) {
+ClientCounts ExpectedClients::update(const std::vector<nats::ConnInfo>& connections) {
   std::map<GroupKey, std::vector<nats::ConnInfo>> open;
   std::map<GroupKey, Finished> finished;
   for (const auto& client : connections) {
@@ -109,7 +104,6 @@ MissingClients ExpectedClients::update(const std::vector<nats::ConnInfo>& connec
     if (!client.stop) {
       open[group->first].push_back(client);
     } else if (has_ended_itself(client) && *client.stop >= group->second.since) {
-      group->second.subjects.remove(client);
       auto& of_group = finished[group->first];
       if (client.start >= group->second.since) {
         ++of_group.later;
@@ -119,7 +113,7 @@ MissingClients ExpectedClients::update(const std::vector<nats::ConnInfo>& connec
       }
     }
   }
-  MissingClients result;
+  ClientCounts absent;
   std::set<GroupKey> returned;
   for (auto& [key, group] : groups_) {
     const auto current = count_clients(open[key]);
@@ -127,36 +121,24 @@ MissingClients ExpectedClients::update(const std::vector<nats::ConnInfo>& connec
     const auto found = total_presence(current);
     const auto& ended = finished[key];
     const int ended_connections = ended.listed.connections + std::min(ended.later, group.recent);
-    const auto subjects = group.subjects.update(open[key]);
     if (found.connections + ended_connections < expected.connections ||
         found.subscribers + ended.listed.subscribers < expected.subscribers) {
-      merge(result.absent, missing(group.clients, group.clients, current));
-    } else if (!subjects.empty() && !group.clients.empty()) {
-      result.incomplete.push_back(
-          fmt::format("{} without its subscription to {}",
-                      group.clients.begin()->first.text(),
-                      base::first_few({subjects.begin(), subjects.end()}, kMaxNamed)));
+      merge(absent, missing(group.clients, group.clients, current));
     } else {
       returned.insert(key);
     }
   }
   for (const auto& key : returned)
     groups_.erase(key);
-  return result;
+  return absent;
 }
 
 void ExpectedClients::remove_finished(const std::vector<nats::ConnInfo>& closed) {
   for (const auto& client : closed) {
     const auto at = groups_.find(group_of(client));
-    if (at == groups_.end() || !client.stop) continue;
+    if (at == groups_.end() || !client.stop || !has_ended_itself(client)) continue;
     auto& group = at->second;
-    if (!has_ended_itself(client)) {
-      // The server may have cleared the list.
-      if (!client.subscriptions_list_detail.empty()) group.subjects.remove_unsubscribed(client);
-      continue;
-    }
     if (was_subscriber(client) && *client.stop - client.start >= kShortLife) continue;
-    group.subjects.remove(client);
     const bool was_listed = client.start < group.since && group.since <= *client.stop;
     if (!was_listed) continue;
     auto& presence = group.clients[{client.name, client.ip, client.lang}];
@@ -166,9 +148,10 @@ void ExpectedClients::remove_finished(const std::vector<nats::ConnInfo>& closed)
   }
 }
 
-void ExpectedClients::remove_accepted(const std::vector<std::string>& accepted) {
-  std::erase_if(groups_,
-                [&](const auto& entry) { return matches_client(accepted, entry.first.first); });
+void ExpectedClients::remove_accepted(const findings::Acceptances& accepted) {
+  std::erase_if(groups_, [&](const auto& entry) {
+    return accepted.covers(kMissingClients.id, subject_of(entry.first.first));
+  });
 }
 
 void ExpectedClients::remove(const ClientCounts& clients) {
@@ -187,10 +170,7 @@ void ExpectedClients::give_up() {
 
 base::Json ExpectedClients::to_json() const {
   auto clients = base::Json::array();
-  auto subjects = base::Json::array();
   for (const auto& [key, group] : groups_) {
-    subjects.push(base::Json::object(
-        {{"name", key.first}, {"lang", key.second}, {"expected", group.subjects.to_json()}}));
     for (const auto& [client, presence] : group.clients) {
       clients.push(base::Json::object({{"name", client.name},
                                        {"ip", client.ip},
@@ -204,7 +184,6 @@ base::Json ExpectedClients::to_json() const {
   }
   return base::Json::object(
       {{"clients", std::move(clients)},
-       {"subjects", std::move(subjects)},
        {"unlisted_nodes", std::vector(unlisted_nodes_.begin(), unlisted_nodes_.end())}});
 }
 
@@ -219,11 +198,6 @@ ExpectedClients ExpectedClients::from_json(const base::Json& json) {
     group.since = since ? *since : base::WallTime::max();
     group.recent = static_cast<int>(item["recent"].integer());
     group.is_overdue = item["overdue"].boolean();
-  }
-  for (const auto& item : json["subjects"].items()) {
-    const auto group = expected.groups_.find({item["name"].text(), item["lang"].text()});
-    if (group != expected.groups_.end())
-      group->second.subjects = ExpectedSubjects::from_json(item["expected"]);
   }
   for (const auto& node : json["unlisted_nodes"].texts())
     expected.add_unlisted(node);

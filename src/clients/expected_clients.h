@@ -4,7 +4,7 @@
 #include "base/json.h"
 #include "base/units.h"
 #include "clients/client_counts.h"
-#include "clients/expected_subjects.h"
+#include "findings/acceptances.h"
 
 #include <map>
 #include <set>
@@ -14,18 +14,15 @@
 
 namespace clients {
 
-// Returns false for natsctl's own clients, connections that have not logged in, and those whose name
-// matches a shell pattern of `accepted`.
-bool is_expected_back(const nats::ConnInfo& client, const std::vector<std::string>& accepted);
+// Raised at the end of a run. Its subject is subject_of() a client.
+extern const findings::Kind kMissingClients;
 
-struct MissingClients {
-  ClientCounts absent;
-  std::vector<std::string> incomplete;  // "orders (10.0.0.7) without its subscription to a, b"
+// Returns the name of a client, or "unnamed".
+std::string subject_of(const std::string& client_name);
 
-  bool empty() const { return absent.empty() && incomplete.empty(); }
-
-  std::string text() const;
-};
+// Returns false for natsctl's own clients, connections that have not logged in, and those for which
+// kMissingClients is accepted.
+bool is_expected_back(const nats::ConnInfo& client, const findings::Acceptances& accepted);
 
 // The clients that a run has disconnected and that have not been seen again. Pure.
 //
@@ -37,26 +34,25 @@ class ExpectedClients {
   // `time`.
   void add(const std::vector<nats::ConnInfo>& leaving,
            const std::vector<nats::ConnInfo>& all,
-           const std::vector<std::string>& accepted,
+           const findings::Acceptances& accepted,
            base::WallTime time);
 
   // Notes that the clients of a node are disconnected although they could not be listed.
   void add_unlisted(const std::string& node) { unlisted_nodes_.insert(node); }
 
-  // Removes the clients that are among the open `connections` again with their
-  // subscriptions, and those that have finished, according to the closed ones. Returns the others.
-  MissingClients update(const std::vector<nats::ConnInfo>& connections);
+  // Removes the clients that are among the open `connections` again, as subscribers if they
+  // were, and those that have finished, according to the closed ones. Returns the others.
+  ClientCounts update(const std::vector<nats::ConnInfo>& connections);
 
   // Removes the clients that have finished on a draining server before it could disconnect them.
-  // Keeps long-lived subscribers, which must have left because of the notification. Also removes the
-  // subscriptions that clients have ended there.
+  // Keeps long-lived subscribers, which must have left because of the notification.
   void remove_finished(const std::vector<nats::ConnInfo>& closed);
 
   // Removes these clients, and those that are counted together with them.
   void remove(const ClientCounts& clients);
 
-  // Removes the clients whose name matches a shell pattern of `accepted`.
-  void remove_accepted(const std::vector<std::string>& accepted);
+  // Removes the clients for which kMissingClients is accepted.
+  void remove_accepted(const findings::Acceptances& accepted);
 
   // Returns whether clients were added since the last call of give_up().
   bool is_waiting() const;
@@ -72,7 +68,6 @@ class ExpectedClients {
  private:
   struct Group {
     ClientCounts clients;  // on all servers
-    ExpectedSubjects subjects;
     base::WallTime since;
     // Those that had just connected. Such a publisher may reconnect and finish before it is seen.
     // For all other clients, a later connection that has ended proves nothing.

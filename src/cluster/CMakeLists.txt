@@ -1,1 +1,1 @@
-module(cluster DEPENDS base nats plan net platform probe)
+module(cluster DEPENDS base nats findings plan net platform)

@@ -3,7 +3,6 @@
 
 #include "cluster/system_account.h"
 #include "nats/version.h"
-#include "probe/probe_connection.h"
 
 #include <algorithm>
 #include <array>
@@ -81,11 +80,11 @@ std::vector<LibraryCount> count_libraries(const std::vector<nats::ConnInfo>& cli
 
 bool is_handover_client(const nats::ConnInfo& client) {
   return client.name == kSystemClientName ||
-         (client.name.starts_with(probe::kProbeName) && client.name != probe::kPlainName);
+         (client.name.starts_with(kProbeName) && client.name != kPlainProbeName);
 }
 
 bool is_natsctl_client(const nats::ConnInfo& client) {
-  return client.name == kSystemClientName || client.name.starts_with(probe::kProbeName);
+  return client.name == kSystemClientName || client.name.starts_with(kProbeName);
 }
 
 }  // namespace cluster

@@ -5,6 +5,7 @@
 
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 // Lame duck support of client libraries, by the `lang` and `version` of a connection in /connz.
@@ -12,6 +13,11 @@
 // No official library disconnects by itself on a lame duck notification; at most it notifies the
 // application (ADR-5). Support means that the application can react, not that it does.
 namespace cluster {
+
+// Name prefix of the traffic probe's clients, which distinguishes them from those of applications.
+inline constexpr std::string_view kProbeName = "natsctl probe";
+// Name of those that do not change servers by themselves.
+inline constexpr const char* kPlainProbeName = "natsctl probe, plain";
 
 enum class LameDuckSupport {
   unsupported,  // this release cannot notify its application

@@ -56,12 +56,8 @@ struct NodePoller {
 
 using NodePollerPtr = std::shared_ptr<NodePoller>;
 
-base::Json connz_options(Poller::Subjects subjects) {
-  if (subjects == Poller::Subjects::omit)
-    return base::Json::object({{"auth", true}, {"limit", kClientsPerPage}});
-  // Only the details have the queue group. They take 200 bytes per subscription.
-  return base::Json::object(
-      {{"auth", true}, {"limit", kClientsPerPage / 4}, {"subscriptions_detail", true}});
+base::Json connz_options() {
+  return base::Json::object({{"auth", true}, {"limit", kClientsPerPage}});
 }
 
 }  // namespace
@@ -277,10 +273,9 @@ base::Result<std::vector<std::string>> Poller::accounts(const std::string& node)
   return TRY(server->request(MonitoringEndpoint::accountz, {}, kPageTimeout))["accounts"].texts();
 }
 
-base::Result<std::vector<nats::ConnInfo>> Poller::clients(const std::string& node,
-                                                          Subjects subjects) const {
+base::Result<std::vector<nats::ConnInfo>> Poller::clients(const std::string& node) const {
   const auto server = TRY(state_->open_client(node));
-  auto options = connz_options(subjects);
+  auto options = connz_options();
   std::vector<nats::ConnInfo> all;
   for (;;) {
     options.set("offset", static_cast<std::int64_t>(all.size()));
@@ -292,9 +287,8 @@ base::Result<std::vector<nats::ConnInfo>> Poller::clients(const std::string& nod
   }
 }
 
-base::Result<std::vector<nats::ConnInfo>> Poller::closed_clients(const std::string& node,
-                                                                 Subjects subjects) const {
-  auto options = connz_options(subjects);
+base::Result<std::vector<nats::ConnInfo>> Poller::closed_clients(const std::string& node) const {
+  auto options = connz_options();
   options.set("state", kClosedConnections);
   options.set("sort", "stop");
   options.set("limit", kMaxClosedClients);

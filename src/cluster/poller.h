@@ -25,7 +25,6 @@ namespace cluster {
 class Poller {
  public:
   enum class Pace { normal, fast };
-  enum class Subjects { omit, list };  // of the subscriptions of clients
 
   // The clock must outlive the poller. `system`: access to the system account, if any.
   explicit Poller(base::Clock& clock, std::optional<SystemSettings> system = {});
@@ -48,12 +47,10 @@ class Poller {
   void renew_jetstream();
 
   // Queries all clients of a polled node. A sample contains the first ones only.
-  base::Result<std::vector<nats::ConnInfo>> clients(const std::string& node,
-                                                    Subjects subjects = Subjects::omit) const;
+  base::Result<std::vector<nats::ConnInfo>> clients(const std::string& node) const;
 
   // Queries the connections that were closed last, up to 1,024.
-  base::Result<std::vector<nats::ConnInfo>> closed_clients(
-      const std::string& node, Subjects subjects = Subjects::omit) const;
+  base::Result<std::vector<nats::ConnInfo>> closed_clients(const std::string& node) const;
 
   // Queries a monitoring endpoint of a polled node; see MonitoringClient::request().
   base::Result<base::Json> request(const std::string& node,

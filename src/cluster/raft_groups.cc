@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/raft_groups.h"
 
+#include "base/text.h"
+
 #include <algorithm>
 
 namespace cluster {
@@ -62,6 +64,15 @@ std::string RaftGroupView::name() const {
   return domain.empty() ? text : text + " of domain " + domain;
 }
 
+std::string RaftGroupView::path() const {
+  return account + "/" + stream + (consumer.empty() ? "" : "/" + consumer);
+}
+
+Storage RaftGroupView::storage() const {
+  if (expected_replicas() > 1) return Storage::replicated;
+  return is_in_memory() ? Storage::one_memory : Storage::one_disk;
+}
+
 // "APP > ORDERS", "leaf: APP > ORDERS"
 std::string RaftGroupView::stream_key() const {
   return (domain.empty() ? "" : domain + ": ") + account + " > " + stream;
@@ -116,6 +127,15 @@ RaftGroups raft_groups(const Snapshot& snapshot, SampleSelection which) {
     if (data) add_all(groups, domain_of(sample), node, *data);
   }
   return groups;
+}
+
+std::string path_of(const std::string& key) {
+  std::vector<std::string> words;
+  for (const auto& word : base::split(key, '>'))
+    words.emplace_back(base::trim(word));
+  const auto domain = words.front().find(": ");
+  if (domain != std::string::npos) words.front().erase(0, domain + 2);
+  return base::join(words, "/");
 }
 
 std::optional<GroupReplica> replica_in(const RaftGroupView& group,
@@ -180,7 +200,8 @@ JetStreamBaseline make_jetstream_baseline(const Snapshot& snapshot) {
       result.consumers[key] = {.delivered = leader->consumer->delivered.stream_seq,
                                .ack_floor = leader->consumer->ack_floor.stream_seq,
                                .served = !is_ephemeral && is_served(*leader->consumer),
-                               .is_ephemeral = is_ephemeral};
+                               .is_ephemeral = is_ephemeral,
+                               .storage = group.storage()};
     } else {
       add_silent_sources(result, key, *leader);
       const auto& state = leader->stream->state;
@@ -189,7 +210,8 @@ JetStreamBaseline make_jetstream_baseline(const Snapshot& snapshot) {
                              .last_seq = state.last_seq,
                              .first_ts = state.first_ts,
                              .last_ts = state.last_ts,
-                             .subjects = state.num_subjects};
+                             .subjects = state.num_subjects,
+                             .storage = group.storage()};
     }
   }
   for (const auto& [node, sample] : snapshot.nodes) {

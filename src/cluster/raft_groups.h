@@ -34,6 +34,7 @@ struct RaftGroupView {
   std::vector<GroupReplica> replicas;  // ordered by node name
 
   std::string name() const;        // "stream APP > ORDERS", "consumer APP > ORDERS > DUR"
+  std::string path() const;        // as the subject of a finding: "APP/ORDERS", "APP/ORDERS/DUR"
   std::string stream_key() const;  // key in RaftGroups of the stream, also for a consumer
   const GroupReplica* replica_on(const std::string& node) const;
   // Returns the replica that reports itself as leader and is reported by the most servers; nullptr
@@ -42,6 +43,7 @@ struct RaftGroupView {
   const GroupReplica* leader() const;
   int expected_replicas() const;  // from the configuration of the stream or consumer
   bool is_in_memory() const;      // a consumer is, too, if its stream is
+  Storage storage() const;
 
   // Returns whether this is a consumer without a durable name. Its server deletes it when it has no
   // client for a while.
@@ -55,6 +57,9 @@ struct RaftGroupView {
 using RaftGroups = std::map<std::string, RaftGroupView>;
 enum class SampleSelection { latest, previous };
 RaftGroups raft_groups(const Snapshot& snapshot, SampleSelection which = SampleSelection::latest);
+
+// Returns RaftGroupView::path() of the group with this key, which need not exist anymore.
+std::string path_of(const std::string& key);
 
 // Returns the same group's replica from another sample of the server; nothing if it is not in
 // there.

@@ -3,6 +3,7 @@
 
 #include "base/contains.h"
 #include "base/text.h"
+#include "cluster/restart_risks.h"
 #include "nats/version.h"
 
 #include <algorithm>
@@ -57,19 +58,13 @@ bool has_too_few_replicas(const RaftGroupView& group) {
 
 bool is_selected(const plan::Plan& plan, const ReplicationCandidate& candidate) {
   const auto& group = candidate.group;
-  const auto& policy = plan.policy.jetstream;
-  const auto in = [&](const std::vector<std::string>& patterns) {
-    return plan::matches_asset(patterns, group.account, group.stream, group.consumer);
-  };
+  const auto& selected = plan.policy.jetstream.keep_online;
   const bool is_on_member =
       std::any_of(group.replicas.begin(), group.replicas.end(), [&](const GroupReplica& replica) {
         return plan.is_member(replica.node);
       });
-  if (!is_on_member || in(policy.accept_unhealthy)) return false;
-  if (policy.keep_online) return in(*policy.keep_online);
-  if (in(policy.accept_loss)) return false;
-  const bool would_be_lost = group.is_in_memory() && group.expected_replicas() == 1;
-  return would_be_lost || !(plan.policy.accept_interruption || in(policy.accept_offline));
+  if (!is_on_member || is_known_unhealthy(plan, group)) return false;
+  return !selected || plan::matches_asset(*selected, group.account, group.stream, group.consumer);
 }
 
 // Finds the obstacle of one candidate after the other, and counts the space that they need.

@@ -94,6 +94,13 @@ struct Snapshot {
   }
 };
 
+// Where a stream or consumer keeps its data.
+enum class Storage {
+  replicated,  // on several servers
+  one_disk,
+  one_memory,
+};
+
 // JetStream contents at one time, as reported by the leaders of its Raft groups; the reference for
 // detecting data loss. Keys are "ACCOUNT > STREAM" and "ACCOUNT > STREAM > CONSUMER". Omits the
 // consumers that their clients recreate; see RaftGroupView::may_be_recreated().
@@ -104,6 +111,7 @@ struct StreamBaseline {
   std::string first_ts = {};
   std::string last_ts = {};
   std::uint64_t subjects = 0;
+  Storage storage = Storage::replicated;
 
   bool operator==(const StreamBaseline&) const = default;
 };
@@ -113,6 +121,7 @@ struct ConsumerBaseline {
   std::uint64_t ack_floor = 0;
   bool served = false;        // see is_served(); false if ephemeral, since it may be abandoned
   bool is_ephemeral = false;  // may be deleted at any time
+  Storage storage = Storage::replicated;
 
   bool operator==(const ConsumerBaseline&) const = default;
 };

@@ -3,11 +3,11 @@
 
 #include "base/first_few.h"
 #include "base/text.h"
+#include "cluster/client_library.h"
 #include "cluster/raft_groups.h"
 #include "cluster/replication.h"
 #include "cluster/temp_node_access.h"
 #include "platform/platform.h"
-#include "probe/probe_connection.h"
 
 #include <utility>
 
@@ -169,7 +169,7 @@ std::string mismatch(const plan::Plan& plan, const plan::Node& node, const nats:
 Clients summarize_clients(nats::Connz connz) {
   Clients clients{.total = connz.total};
   for (auto& client : connz.connections) {
-    if (client.name.starts_with(probe::kProbeName)) {
+    if (client.name.starts_with(kProbeName)) {
       ++clients.probe_clients;
     } else if (clients.first.size() < kMaxListedClients) {
       clients.first.push_back(std::move(client));

@@ -42,6 +42,10 @@ std::string entry_for(const Finding& finding) {
   return finding.subject.empty() ? finding.id : finding.id + ":" + finding.subject;
 }
 
+std::string option_accepting(const Description& risk, const std::string& subject) {
+  return "--accept " + base::shell_word(entry_for({.id = risk.id, .subject = subject}));
+}
+
 std::string id_of(std::string_view entry) {
   return std::string(entry.substr(0, entry.find(':')));
 }

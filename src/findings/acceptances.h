@@ -32,6 +32,9 @@ struct Acceptances {
 // Returns the entry that accepts this finding for its subject only.
 std::string entry_for(const Finding& finding);
 
+// Returns the option that accepts a risk, quoted for a shell: --accept 'stream-offline:$G/ORDERS'.
+std::string option_accepting(const Description& risk, const std::string& subject = {});
+
 // Returns the ID of an entry.
 std::string id_of(std::string_view entry);
 

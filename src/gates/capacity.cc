@@ -58,7 +58,7 @@ std::vector<ConditionResult> capacity_for_clients(const GateContext& context) {
   results.add(context.step.node,
               !is_limited || capacity >= clients,
               "available connections: " + join_names(capacities),
-              expected + "; raise max_connections of the other servers");
+              expected);
   return results.take();
 }
 
@@ -67,7 +67,8 @@ std::vector<ConditionResult> capacity_for_clients(const GateContext& context) {
 std::vector<Condition> capacity_conditions() {
   return {{"capacity-for-clients",
            "max_connections of the other servers leaves room for the node's clients",
-           capacity_for_clients}};
+           capacity_for_clients,
+           "raise max_connections of the other servers"}};
 }
 
 }  // namespace gates

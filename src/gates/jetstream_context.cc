@@ -164,9 +164,4 @@ LimitedResults::~LimitedResults() {
     results_.not_met("", fmt::format("and {} more", count_ - kMaxReportedGroups), "none");
 }
 
-bool is_accepted_unhealthy(const GateContext& context, const cluster::RaftGroupView& group) {
-  const auto& known = context.plan.policy.jetstream.accept_unhealthy;
-  return plan::matches_asset(known, group.account, group.stream, group.consumer);
-}
-
 }  // namespace gates

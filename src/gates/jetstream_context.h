@@ -107,8 +107,4 @@ class LimitedResults {
   std::size_t count_ = 0;
 };
 
-// Returns whether the plan lists the stream or consumer as known to be unhealthy; gates do not
-// wait for it.
-bool is_accepted_unhealthy(const GateContext& context, const cluster::RaftGroupView& group);
-
 }  // namespace gates

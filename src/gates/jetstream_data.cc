@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text.h"
+#include "cluster/restart_risks.h"
 #include "gates/jetstream_context.h"
 
 #include <algorithm>
@@ -219,28 +220,27 @@ bool is_expected_on(const RaftGroupView& group, const std::string& node) {
 }
 
 std::vector<ConditionResult> streams_caught_up(const GateContext& context) {
-  return check_jetstream(ConditionResults("streams-caught-up"),
-                         make_jetstream_context(context),
-                         "every replica has all messages of its leader",
-                         [&](ConditionResults& results, const JetStreamContext& jetstream) {
-                           LimitedResults problems(results);
-                           const auto nodes = target_nodes(context);
-                           for (const auto& [key, group] : jetstream.groups) {
-                             if (!group.consumer.empty() || is_accepted_unhealthy(context, group))
-                               continue;
-                             for (const auto* node : nodes) {
-                               if (const auto* replica = group.replica_on(node->name)) {
-                                 check_replica(problems, jetstream, key, *replica);
-                               } else if (is_expected_on(group, node->name)) {
-                                 problems.add(
-                                     node->name,
-                                     "does not report " + group.name() + " yet",
-                                     "a replica; if it stays missing, check the server log: "
-                                     "limits, a different store_dir or different accounts");
-                               }
-                             }
-                           }
-                         });
+  return check_jetstream(
+      ConditionResults("streams-caught-up"),
+      make_jetstream_context(context),
+      "every replica has all messages of its leader",
+      [&](ConditionResults& results, const JetStreamContext& jetstream) {
+        LimitedResults problems(results);
+        const auto nodes = target_nodes(context);
+        for (const auto& [key, group] : jetstream.groups) {
+          if (!group.consumer.empty() || cluster::is_known_unhealthy(context.plan, group)) continue;
+          for (const auto* node : nodes) {
+            if (const auto* replica = group.replica_on(node->name)) {
+              check_replica(problems, jetstream, key, *replica);
+            } else if (is_expected_on(group, node->name)) {
+              problems.add(node->name,
+                           "does not report " + group.name() + " yet",
+                           "a replica; if it stays missing, check the server log: "
+                           "limits, a different store_dir or different accounts");
+            }
+          }
+        }
+      });
 }
 
 // Returns whether max_msgs or max_bytes may have removed messages since the baseline.
@@ -361,15 +361,10 @@ std::string find_loss(const JetStreamContext& jetstream,
   return loss.empty() || is_origin(jetstream, leader.stream->name) ? "" : loss;
 }
 
-// Returns how the stream differs from its baseline in an unexpected way; empty if it does not.
-std::string find_unexpected_change(const JetStreamContext& jetstream,
-                                   const cluster::JetStreamBaseline& before,
-                                   const std::string& key,
-                                   std::uint64_t max_payload) {
-  const auto& leader = *jetstream.groups.at(key).leader();
+// Returns a change since the baseline that no deletion explains; empty if there is none.
+std::string find_damage(const GroupReplica& leader, const cluster::StreamBaseline& baseline) {
   const auto& now = stream_state(leader);
   const bool is_comparable = !may_differ_in_dead_messages(leader);
-  const auto& baseline = before.streams.at(key);
   if (now.last_seq < baseline.last_seq)
     return fmt::format("ended at sequence {} and now ends at {}", baseline.last_seq, now.last_seq);
   if (is_comparable && now.messages > 0 && now.first_seq < baseline.first_seq) {
@@ -384,27 +379,28 @@ std::string find_unexpected_change(const JetStreamContext& jetstream,
         now.last_seq - baseline.last_seq,
         now.messages);
   }
-  const auto loss = find_loss(jetstream, before, key, max_payload);
-  if (loss.empty()) return {};
-  const auto& group = jetstream.groups.at(key);
-  return fmt::format(
-      "{}, which its limits do not explain; if applications delete its messages or consumers, or "
-      "compact it, add {}/{} to policy.jetstream.accept_loss",
-      loss,
-      group.account,
-      group.stream);
+  return {};
 }
 
-// `key` is a key of cluster::RaftGroups: "APP > ORDERS > DUR", "leaf: APP > ORDERS".
-bool is_loss_accepted(const GateContext& context, const std::string& key) {
-  std::vector<std::string> words;
-  for (const auto& word : base::split(key, '>'))
-    words.emplace_back(base::trim(word));
-  const auto domain = words.front().find(": ");
-  if (domain != std::string::npos) words.front().erase(0, domain + 2);
-  words.resize(3);
-  return plan::matches_asset(
-      context.plan.policy.jetstream.accept_loss, words[0], words[1], words[2]);
+// Returns whether the group with this key is no longer compared with its baseline.
+bool is_given_up(const GateContext& context, const std::string& key, cluster::Storage storage) {
+  const auto path = cluster::path_of(key);
+  return cluster::is_loss_expected(context.plan, path, storage) ||
+         context.plan.policy.accept.covers(cluster::kStreamDamaged.id, path);
+}
+
+bool may_be_deleted(const GateContext& context, const std::string& key) {
+  return context.plan.policy.accept.covers(cluster::kDeletedMessages.id, cluster::path_of(key));
+}
+
+std::string deletion_hint(const std::string& key) {
+  return "if applications delete such data, go on with " +
+         findings::option_accepting(cluster::kDeletedMessages, cluster::path_of(key));
+}
+
+std::string damage_hint(const std::string& key) {
+  return "when you know the cause, you can go on with " +
+         findings::option_accepting(cluster::kStreamDamaged, cluster::path_of(key));
 }
 
 using BaselineEvaluator = std::function<void(
@@ -453,7 +449,8 @@ void check_limit(LimitedResults& problems,
                              state.messages),
                  "no more than its limit",
                  "its newest messages were rejected, and their publishers received an error; "
-                 "delete them, or raise the limit");
+                 "delete them or raise the limit, or go on with " +
+                     findings::option_accepting(cluster::kStreamDamaged, group.path()));
   }
 }
 
@@ -473,17 +470,28 @@ std::vector<ConditionResult> no_stream_data_lost(const GateContext& context) {
       [&](LimitedResults& problems, const JetStreamContext& jetstream, const auto& before) {
         const auto max_payload = largest_max_payload(jetstream.samples);
         for (const auto& [key, baseline] : before.streams) {
-          if (is_loss_accepted(context, key)) continue;
+          if (is_given_up(context, key, baseline.storage)) continue;
           const auto* leader = find_leader(jetstream, key);
-          const auto change = leader
-                                  ? find_unexpected_change(jetstream, before, key, max_payload)
-                                  : fmt::format("with {} messages is not available on any server",
-                                                baseline.messages);
-          if (!change.empty())
+          const auto add = [&, &name = key](const std::string& change, const std::string& hint) {
             problems.add(leader ? leader->node : "",
-                         "stream " + key + " " + change,
-                         "its previous messages");
-          if (leader) check_limit(problems, jetstream.groups.at(key), baseline);
+                         "stream " + name + " " + change,
+                         "its previous messages",
+                         hint);
+          };
+          if (!leader) {
+            // A stream that servers still report was not deleted.
+            if (!may_be_deleted(context, key) || jetstream.groups.contains(key))
+              add(fmt::format("with {} messages is not available on any server", baseline.messages),
+                  deletion_hint(key));
+            continue;
+          }
+          if (const auto damage = find_damage(*leader, baseline); !damage.empty()) {
+            add(damage, damage_hint(key));
+          } else if (!may_be_deleted(context, key)) {
+            const auto loss = find_loss(jetstream, before, key, max_payload);
+            if (!loss.empty()) add(loss + ", which its limits do not explain", deletion_hint(key));
+          }
+          check_limit(problems, jetstream.groups.at(key), baseline);
         }
       });
 }
@@ -495,12 +503,15 @@ std::vector<ConditionResult> no_consumer_state_lost(const GateContext& context) 
       "every consumer has its previous acknowledgments",
       [&](LimitedResults& problems, const JetStreamContext& jetstream, const auto& before) {
         for (const auto& [key, baseline] : before.consumers) {
-          if (is_loss_accepted(context, key)) continue;
+          if (is_given_up(context, key, baseline.storage)) continue;
           const auto* leader = find_leader(jetstream, key);
           if (!leader) {
-            if (!baseline.is_ephemeral)
-              problems.add(
-                  "", "consumer " + key + " is not available on any server", "the consumer");
+            if (!baseline.is_ephemeral &&
+                (!may_be_deleted(context, key) || jetstream.groups.contains(key)))
+              problems.add("",
+                           "consumer " + key + " is not available on any server",
+                           "the consumer",
+                           deletion_hint(key));
           } else if (leader->consumer->ack_floor.stream_seq < baseline.ack_floor) {
             problems.add(
                 leader->node,
@@ -508,7 +519,8 @@ std::vector<ConditionResult> no_consumer_state_lost(const GateContext& context) 
                             key,
                             baseline.ack_floor,
                             leader->consumer->ack_floor.stream_seq),
-                "no lost acknowledgments");
+                "no lost acknowledgments",
+                damage_hint(key));
           }
         }
       });

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text.h"
+#include "cluster/restart_risks.h"
 #include "gates/jetstream_context.h"
 
 #include <fmt/core.h>
@@ -38,7 +39,7 @@ std::vector<ConditionResult> check_groups(
                            LimitedResults problems(results);
                            const auto evaluate = make_evaluator(jetstream);
                            for (const auto& [key, group] : jetstream.groups) {
-                             if (!is_accepted_unhealthy(context, group))
+                             if (!cluster::is_known_unhealthy(context.plan, group))
                                evaluate(problems, key, group);
                            }
                          });

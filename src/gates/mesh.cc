@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/contains.h"
 #include "base/text.h"
-#include "base/yaml_writer.h"
+#include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
 #include "gates/jetstream_context.h"
+#include "gates/unhealthy_assets.h"
 #include "nats/version.h"
 
 #include <fmt/core.h>
@@ -73,36 +74,10 @@ bool is_catching_up(const nats::Healthz& health) {
           health.error.find("is still recovering") != std::string::npos);
 }
 
-// Returns the streams and consumers that make the server unhealthy: "APP/ORDERS", "APP/ORDERS/DUR".
-// Empty if there are other reasons too. 2.9 reports only the first one: "JetStream consumer 'APP >
-// ORDERS > DUR' is not current".
-std::vector<std::string> find_unhealthy_assets(const nats::Healthz& health) {
-  std::vector<std::string> assets;
-  if (!health.errors) {
-    const auto begin = health.error.find('\'');
-    const auto end = health.error.find('\'', begin + 1);
-    if (!health.error.starts_with("JetStream") || end == std::string::npos) return {};
-    std::vector<std::string> words;
-    for (const auto& word : base::split(health.error.substr(begin + 1, end - begin - 1), '>'))
-      words.emplace_back(base::trim(word));
-    return {base::join(words, "/")};
-  }
-  for (const auto& error : health.errors->items()) {
-    const auto& consumer = error["consumer"].text();
-    if (error["stream"].text().empty()) return {};
-    assets.push_back(error["account"].text() + "/" + error["stream"].text() +
-                     (consumer.empty() ? "" : "/" + consumer));
-  }
-  return assets;
-}
-
 bool are_accepted(const GateContext& context, const std::vector<std::string>& assets) {
   return !assets.empty() &&
          std::all_of(assets.begin(), assets.end(), [&](const std::string& asset) {
-           auto words = base::split(asset, '/');
-           words.resize(3);
-           return plan::matches_asset(
-               context.plan.policy.jetstream.accept_unhealthy, words[0], words[1], words[2]);
+           return context.plan.policy.accept.covers(cluster::kStreamUnhealthy.id, asset);
          });
 }
 
@@ -110,20 +85,14 @@ bool are_accepted(const GateContext& context, const std::vector<std::string>& as
 // broken one.
 std::string unhealthy_asset_hint(const std::vector<std::string>& assets) {
   if (assets.empty()) return {};
-  std::vector<std::string> hints;
+  std::vector<std::string> sentences;
+  std::vector<std::string> options;
   for (const auto& asset : assets) {
-    const auto words = base::split(asset, '/');
-    if (words.size() != 3) continue;
-    hints.push_back(
-        fmt::format("delete the consumer as a user of account {} and let its application recreate "
-                    "it; all messages are redelivered: nats consumer rm {} {}",
-                    words[0],
-                    words[1],
-                    words[2]));
+    if (auto repair = repair_of(asset); !repair.empty()) sentences.push_back(std::move(repair));
+    options.push_back(findings::option_accepting(cluster::kStreamUnhealthy, asset));
   }
-  hints.push_back(fmt::format("to continue anyway: policy.jetstream.accept_unhealthy: {}",
-                              base::yaml_list(assets)));
-  return "if this persists, it is broken; " + base::join(hints, "; ");
+  sentences.push_back("If it stays broken, you can go on with " + base::join(options, " "));
+  return base::join(sentences, " ");
 }
 
 enum class CatchUpPolicy { reject, accept };
@@ -146,7 +115,7 @@ void check_health(ConditionResults& results,
   const auto assets = find_unhealthy_assets(health);
   const bool is_accepted = are_accepted(context, assets);
   if (is_accepted || (catch_up_policy == CatchUpPolicy::accept && is_catching_up(health)))
-    return results.met(node.name, actual + (is_accepted ? ", accepted by the plan" : ""));
+    return results.met(node.name, actual + (is_accepted ? ", which is accepted" : ""));
   results.not_met(node.name, actual, "healthz ok", unhealthy_asset_hint(assets));
 }
 
@@ -204,9 +173,10 @@ std::vector<ConditionResult> other_nodes_healthy(const GateContext& context) {
     results.met("", "all other servers are excluded by the plan");
   } else if (others.empty()) {
     results.add("",
-                context.plan.policy.accept_interruption,
+                context.plan.policy.accept.covers(cluster::kSingleServer.id, context.step.node),
                 "no other server",
-                "another server for its clients, or policy.accept_interruption: true");
+                "another server for its clients, or " +
+                    findings::option_accepting(cluster::kSingleServer, context.step.node));
   }
   for (const auto* node : others) {
     check_health(results, context, *node);

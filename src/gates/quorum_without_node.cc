@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/yaml_writer.h"
+#include "cluster/restart_risks.h"
 #include "gates/jetstream_context.h"
+
+#include <algorithm>
 
 #include <fmt/core.h>
 
@@ -49,6 +51,15 @@ const std::vector<std::string>* find_domain_members(const JetStreamContext& jets
   return nullptr;
 }
 
+// Each member knows the size of its meta group, also while the group has no leader.
+bool is_meta_pair(const JetStreamContext& jetstream, const std::vector<std::string>& members) {
+  return std::ranges::all_of(members, [&](const std::string& member) {
+    const auto* sample = jetstream.samples.find(member);
+    const auto* jsz = sample && sample->jetstream ? &sample->jetstream->jsz : nullptr;
+    return !jsz || !jsz->meta_cluster || jsz->meta_cluster->cluster_size <= 2;
+  });
+}
+
 std::vector<ConditionResult> meta_quorum_without_node(const GateContext& context) {
   const auto& node = context.step.node;
   return check_stop(
@@ -56,10 +67,11 @@ std::vector<ConditionResult> meta_quorum_without_node(const GateContext& context
       context,
       "the meta group has a quorum without " + node,
       [&](ConditionResults& results, const JetStreamContext& jetstream) {
-        if (context.plan.policy.jetstream.accept_api_offline)
-          return results.met("", "the plan accepts an unavailable JetStream API");
         const auto* members = find_domain_members(jetstream, context, node);
         if (!members) return;  // the node is in no meta group
+        const bool is_pair = is_meta_pair(jetstream, *members);
+        if (is_pair && context.plan.policy.accept.covers(cluster::kJetStreamApiOffline.id))
+          return results.met("", "an unavailable JetStream API is accepted");
         const auto meta = meta_view(context, jetstream, *members);
         if (!meta) {
           return results.not_met(
@@ -72,13 +84,13 @@ std::vector<ConditionResult> meta_quorum_without_node(const GateContext& context
             remaining.push_back(peer.name);
         }
         const auto size = static_cast<std::size_t>(meta.view->cluster_size);
-        const bool is_accepted = size <= 2 && context.plan.policy.accept_interruption;
-        if (is_accepted || remaining.size() >= quorum_size(size)) return;
+        if (remaining.size() >= quorum_size(size)) return;
         results.not_met(
             node,
             fmt::format("without it, the meta group of {} has {}", size, join_names(remaining)),
-            fmt::format("{} current peers (or policy.jetstream.accept_api_offline)",
-                        quorum_size(size)));
+            is_pair
+                ? "a third server, or " + findings::option_accepting(cluster::kJetStreamApiOffline)
+                : fmt::format("{} current peers", quorum_size(size)));
       });
 }
 
@@ -115,82 +127,26 @@ void check_group(LimitedResults& problems,
 // Groups of one or two replicas always lose their quorum; offline-accepted evaluates them.
 std::vector<ConditionResult> raft_quorum_without_node(const GateContext& context) {
   const auto& node = context.step.node;
-  return check_stop("raft-quorum-without-node",
-                    context,
-                    "every stream and consumer has a quorum without " + node,
-                    [&](ConditionResults& results, const JetStreamContext& jetstream) {
-                      LimitedResults problems(results);
-                      for (const auto& [key, group] : jetstream.groups) {
-                        if (group.expected_replicas() > 2 && !is_accepted_unhealthy(context, group))
-                          check_group(problems, jetstream, key, group, node);
-                      }
-                    });
-}
-
-// Returns whether a group of one or two replicas has one on the node. Does not count ephemeral
-// consumers: once their server is back, they continue where they were (observed on 2.10.27).
-bool goes_offline_with(const RaftGroupView& group, const std::string& node) {
-  return group.expected_replicas() <= 2 && !group.is_ephemeral() && group.replica_on(node);
-}
-
-// Returns whether the only replica is in memory. A consumer that loses its state of delivered and
-// acknowledged messages starts over and delivers all of them again, also without a durable name
-// (observed on 2.9.10, 2.10.27 and 2.15.1).
-bool is_lost_with_server(const RaftGroupView& group) {
-  return group.is_in_memory() && group.expected_replicas() == 1 && !group.may_be_recreated();
-}
-
-bool is_lost_with_stream(const RaftGroupView& group) {
-  const auto& stream = group.replicas.front().stream->config;
-  return !group.consumer.empty() && stream.storage == "memory" && stream.num_replicas == 1;
-}
-
-// The name of an ephemeral consumer is usually a random one.
-std::string as_pattern(const RaftGroupView& group) {
-  auto stream = group.account + "/" + group.stream;
-  if (group.consumer.empty()) return stream;
-  return stream + "/" + (group.is_ephemeral() ? "*" : group.consumer);
-}
-
-bool is_accepted(const std::vector<std::string>& patterns, const RaftGroupView& group) {
-  return plan::matches_asset(patterns, group.account, group.stream, group.consumer);
-}
-
-// Returns whether the consumer is covered by its stream; it is evaluated separately only if it has
-// fewer replicas.
-bool is_covered_by_stream(const RaftGroupView& group) {
-  return !group.consumer.empty() &&
-         group.expected_replicas() == group.replicas.front().stream->config.num_replicas;
-}
-
-std::vector<ConditionResult> offline_accepted(const GateContext& context) {
-  const auto& node = context.step.node;
-  const auto& policy = context.plan.policy.jetstream;
   return check_stop(
-      "offline-accepted",
+      "raft-quorum-without-node",
       context,
-      "the plan accepts all streams that go offline with " + node,
+      "every stream and consumer has a quorum without " + node,
       [&](ConditionResults& results, const JetStreamContext& jetstream) {
-        if (context.plan.policy.accept_interruption)
-          return results.met("", "the plan accepts the interruption");
         LimitedResults problems(results);
         for (const auto& [key, group] : jetstream.groups) {
-          if (!goes_offline_with(group, node) || is_covered_by_stream(group)) continue;
-          if (is_accepted(policy.accept_offline, group) || is_accepted(policy.accept_loss, group))
-            continue;
-          problems.add(node,
-                       fmt::format("{} has {} and is offline while {} is",
-                                   group.name(),
-                                   group.expected_replicas() == 1 ? "its only replica there"
-                                                                  : "two replicas",
-                                   node),
-                       fmt::format("three replicas, or policy.jetstream.accept_offline: {}",
-                                   base::yaml_list({as_pattern(group)})));
+          if (group.expected_replicas() > 2 && !cluster::is_known_unhealthy(context.plan, group))
+            check_group(problems, jetstream, key, group, node);
         }
       });
 }
 
-std::string describe_loss(const RaftGroupView& group, const std::string& node) {
+std::string describe_outage(const RaftGroupView& group, const std::string& node) {
+  if (group.storage() != cluster::Storage::one_memory) {
+    return fmt::format("{} has {} and is offline while {} is",
+                       group.name(),
+                       group.expected_replicas() == 1 ? "its only replica there" : "two replicas",
+                       node);
+  }
   if (group.consumer.empty()) {
     return fmt::format("{} has its {} messages only in the memory of {}",
                        group.name(),
@@ -202,24 +158,35 @@ std::string describe_loss(const RaftGroupView& group, const std::string& node) {
                      node);
 }
 
+// Reports the groups of the step's node that have this risk without its acceptance.
+StopEvaluator unaccepted(const findings::Kind& risk, const GateContext& context) {
+  return [&](ConditionResults& results, const JetStreamContext& jetstream) {
+    const auto& node = context.step.node;
+    LimitedResults problems(results);
+    for (const auto& [key, group] : jetstream.groups) {
+      if (!group.replica_on(node) || cluster::restart_risk(group) != &risk ||
+          context.plan.policy.accept.covers(risk.id, group.path()))
+        continue;
+      problems.add(node,
+                   describe_outage(group, node),
+                   "three replicas, or " +
+                       findings::option_accepting(risk, cluster::restart_risk_subject(group)));
+    }
+  };
+}
+
+std::vector<ConditionResult> offline_accepted(const GateContext& context) {
+  return check_stop("offline-accepted",
+                    context,
+                    "the plan accepts all streams that go offline with " + context.step.node,
+                    unaccepted(cluster::kStreamOffline, context));
+}
+
 std::vector<ConditionResult> loss_accepted(const GateContext& context) {
-  const auto& node = context.step.node;
   return check_stop("loss-accepted",
                     context,
-                    "the plan accepts the loss of all memory-only data of " + node,
-                    [&](ConditionResults& results, const JetStreamContext& jetstream) {
-                      LimitedResults problems(results);
-                      for (const auto& [key, group] : jetstream.groups) {
-                        if (!group.replica_on(node) || !is_lost_with_server(group)) continue;
-                        if (is_lost_with_stream(group)) continue;
-                        if (is_accepted(context.plan.policy.jetstream.accept_loss, group)) continue;
-                        problems.add(
-                            node,
-                            describe_loss(group, node),
-                            fmt::format("three replicas, or policy.jetstream.accept_loss: {}",
-                                        base::yaml_list({as_pattern(group)})));
-                      }
-                    });
+                    "the plan accepts the loss of all memory-only data of " + context.step.node,
+                    unaccepted(cluster::kStreamLost, context));
 }
 
 }  // namespace

@@ -1,1 +1,1 @@
-module(plan DEPENDS base nats findings rules)
+module(plan DEPENDS base nats findings)

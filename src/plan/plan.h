@@ -182,7 +182,6 @@ inline constexpr const char* kConfigChangeRisk = "config-change";
 
 struct Policy {
   std::string playbook = "temp-node";  // name of a built-in playbook, or a file
-  int max_unavailable = 1;
 
   struct Drain {
     base::nanoseconds duration = std::chrono::minutes(2);  // lame_duck_duration of the servers
@@ -204,34 +203,21 @@ struct Policy {
     bool operator==(const Canary&) const = default;
   } canary;
 
-  // JetStream assets that stay online, or may be offline or lost, while a server restarts. Patterns:
-  // "ORDERS" in any account, "APP/ORDERS", "APP/*", "*"; for one consumer "APP/ORDERS/DUR" or
-  // "ORDERS/DUR".
+  // What natsctl does to protect streams. Patterns: "ORDERS" in any account, "APP/ORDERS", "APP/*",
+  // "*"; for one consumer "APP/ORDERS/DUR" or "ORDERS/DUR".
   struct JetStream {
-    // Get three replicas during the run. Absent: all whose outage the plan does not accept.
+    // Get three replicas during the run. Absent: all that have fewer.
     std::optional<std::vector<std::string>> keep_online;
     std::uint64_t keep_online_max_size = std::uint64_t{1} << 30U;  // bytes of one stream
     fs::path backup;                          // directory for a backup of all streams; empty: none
     std::vector<std::string> verify_content;  // streams whose messages are compared
     std::uint64_t verify_rate = std::uint64_t{4} << 20U;  // bytes per second
-    std::vector<std::string> accept_offline;              // streams with one or two replicas
-    std::vector<std::string> accept_loss;       // streams and consumers with one replica in memory
-    std::vector<std::string> accept_unhealthy;  // broken assets that make /healthz of a server fail
-    // A meta group of two, which has no quorum with one server.
-    bool accept_api_offline = false;
     bool operator==(const JetStream&) const = default;
   } jetstream;
 
   bool rebalance = true;  // run the rebalance step of the playbook
   OnFailure on_failure = OnFailure::pause;
   findings::Acceptances accept;
-  // Accepts that clients and streams which no other server can take over are offline during a
-  // restart.
-  bool accept_interruption = false;
-  // IDs of compatibility rules (src/rules) whose warnings are accepted
-  std::vector<std::string> accept_rules;
-  // Shell patterns for the names of clients that need not reconnect: "batch-*", "unnamed"
-  std::vector<std::string> accept_missing_clients;
 
   // Returns whether the risk kConfigChangeRisk is accepted for this setting: "server_name".
   bool accepts_config_change(const std::string& key) const;

@@ -1,9 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/text.h"
 #include "plan/plan_schema.h"
-#include "rules/rule_reader.h"
-
-#include <fmt/core.h>
 
 namespace plan {
 
@@ -87,7 +83,9 @@ const MapSchema<Policy::JetStream>& jetstream_map() {
           &JetStream::keep_online,
           optional_value(streams_value()),
           "Streams and consumers with one or two replicas that get three during the run: all, or a "
-          "list like accept_offline; default: all whose outage the plan does not accept"),
+          "list of STREAM, ACCOUNT/STREAM, ACCOUNT/* or ACCOUNT/STREAM/CONSUMER; [] turns this "
+          "off; "
+          "default all"),
       key<JetStream>("keep_online_max_size",
                      &JetStream::keep_online_max_size,
                      size_value(),
@@ -101,33 +99,11 @@ const MapSchema<Policy::JetStream>& jetstream_map() {
                      &JetStream::verify_content,
                      streams_value(),
                      "Streams whose messages are compared on all replicas, before and after the "
-                     "upgrade: all, or a list like accept_offline; default: none"),
+                     "upgrade: all, or a list like keep_online; default: none"),
       key<JetStream>("verify_rate",
                      &JetStream::verify_rate,
                      size_value(),
                      "Maximum bytes per second that verify_content reads; default 4MiB"),
-      key<JetStream>("accept_offline",
-                     &JetStream::accept_offline,
-                     texts_value(),
-                     "Streams with one or two replicas that may be offline while their server "
-                     "restarts: STREAM, ACCOUNT/STREAM, ACCOUNT/* or *; for a single consumer, "
-                     "ACCOUNT/STREAM/CONSUMER or STREAM/CONSUMER"),
-      key<JetStream>("accept_loss",
-                     &JetStream::accept_loss,
-                     texts_value(),
-                     "Streams whose messages may be lost (a single in-memory replica, or "
-                     "applications delete them), and "
-                     "consumers whose acknowledgments may be lost; same format"),
-      key<JetStream>("accept_unhealthy",
-                     &JetStream::accept_unhealthy,
-                     texts_value(),
-                     "Known broken streams and consumers that make /healthz of a server fail; "
-                     "gates ignore their state and quorum; same format"),
-      key<JetStream>("accept_api_offline",
-                     &JetStream::accept_api_offline,
-                     flag_value(),
-                     "Accept that the JetStream API is offline while a server restarts, as in a "
-                     "cluster of two"),
   };
   return shape;
 }
@@ -164,26 +140,6 @@ Codec<std::vector<std::string>> commands_value() {
   return codec;
 }
 
-// IDs of compatibility rules. The rules are loaded only if a plan has this key.
-Codec<std::vector<std::string>> rules_value() {
-  auto codec = texts_value();
-  const auto read = codec.read;
-  codec.read = [read](std::vector<std::string>& value, const base::Yaml& yaml, Source& source) {
-    read(value, yaml, source);
-    std::vector<std::string> known;
-    for (const auto& rule : rules::built_in_rules().rules)
-      known.push_back(rule.id);
-    for (const auto& id : value) {
-      if (rules::built_in_rules().find(id)) continue;
-      const auto suggestion = base::nearest(id, known);
-      yaml.add_problem(fmt::format("unknown rule '{}'", id),
-                       suggestion.empty() ? "natsctl check lists the IDs of the rules that apply"
-                                          : fmt::format("did you mean '{}'?", suggestion));
-    }
-  };
-  return codec;
-}
-
 }  // namespace
 
 const MapSchema<Policy>& policy_map() {
@@ -192,11 +148,6 @@ const MapSchema<Policy>& policy_map() {
                   &Policy::playbook,
                   playbook_value(),
                   "Name of a built-in playbook, or path of a playbook file; default temp-node"),
-      key<Policy>("max_unavailable",
-                  &Policy::max_unavailable,
-                  number_value(1, 1000),
-                  "Maximum number of nodes that natsctl takes down at the same time; it upgrades "
-                  "one at a time, so every value is respected; default 1"),
       key<Policy>(
           "drain", &Policy::drain, map_value(drain_map()), "Lame duck settings of the servers"),
       key<Policy>(
@@ -205,10 +156,11 @@ const MapSchema<Policy>& policy_map() {
                   &Policy::canary,
                   map_value(canary_map()),
                   "Observation of the first upgraded nodes before the others follow"),
-      key<Policy>("jetstream",
-                  &Policy::jetstream,
-                  map_value(jetstream_map()),
-                  "JetStream assets that may be offline or lost while their server restarts"),
+      key<Policy>(
+          "jetstream",
+          &Policy::jetstream,
+          map_value(jetstream_map()),
+          "Protection of streams during the run: additional replicas, backup, verification"),
       key<Policy>("rebalance",
                   &Policy::rebalance,
                   flag_value(),
@@ -224,21 +176,6 @@ const MapSchema<Policy>& policy_map() {
           [](auto& policy) -> auto& { return policy.accept.entries; },
           texts_value(),
           "Risks that are accepted, each as ID or ID:SUBJECT; natsctl check lists them"),
-      key<Policy>("accept_interruption",
-                  &Policy::accept_interruption,
-                  flag_value(),
-                  "Accept that clients and streams that no other server can take over, as in a "
-                  "cluster of one, are offline while their server restarts; default false"),
-      key<Policy>(
-          "accept_rules",
-          &Policy::accept_rules,
-          rules_value(),
-          "IDs of compatibility rules whose warnings are accepted; natsctl check lists them"),
-      key<Policy>("accept_missing_clients",
-                  &Policy::accept_missing_clients,
-                  texts_value(),
-                  "Names of clients that come and go, and need not reconnect; * matches any text, "
-                  "and `unnamed` the clients without a name"),
   };
   return shape;
 }

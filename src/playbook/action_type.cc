@@ -117,11 +117,13 @@ const std::vector<ActionType>& action_types() {
        .meaning =
            "from before 2.11 to 2.11 or later: makes the member the leader of work queues and "
            "interest streams, since it keeps their acknowledged messages under an older leader",
+       .effect = moves_leaders,
        .scope = each_node},
       {.name = "compare-interest",
        .meaning = "verifies that each server knows the subscriptions of the others in its cluster, "
                   "so that messages reach them; moves stream leaders in natsctl's account if that "
-                  "repairs it"},
+                  "repairs it",
+       .effect = repairs_interest},
       {.name = "rebalance-clients",
        .meaning = "distributes clients evenly, in batches, until no node has more than "
                   "`max_over_mean` times the mean (1.2); reports why if it cannot",

@@ -15,6 +15,7 @@ namespace playbook {
 enum class Effect {
   none,              // read-only: may be repeated at any time
   moves_leaders,     // moves JetStream leadership between servers
+  repairs_interest,  // moves a leader only if servers lack its subscriptions
   moves_clients,     // moves clients away from a server that keeps running
   balances_clients,  // moves clients between all servers
   backs_up_streams,
@@ -46,7 +47,8 @@ struct ActionType {
 
   // Whether the step changes a server or moves clients.
   bool needs_leases() const {
-    return effect != Effect::none && effect != Effect::moves_leaders && !reads_streams();
+    return effect != Effect::none && effect != Effect::moves_leaders &&
+           effect != Effect::repairs_interest && !reads_streams();
   }
 
   // Whether the node is recovered if the step, or a later one, fails.

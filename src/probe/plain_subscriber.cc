@@ -2,6 +2,7 @@
 #include "probe/plain_subscriber.h"
 
 #include "base/text.h"
+#include "cluster/client_library.h"
 
 namespace probe {
 
@@ -9,7 +10,7 @@ base::Result<std::unique_ptr<net::NatsConnection>> connect_plain_subscriber(
     const ServerList& servers, MessageLedger& ledger, base::Clock& clock) {
   net::ConnectSettings settings;
   settings.servers = servers.urls;
-  settings.name = kPlainName;
+  settings.name = cluster::kPlainProbeName;
   settings.auth = servers.auth;
   auto connection = TRY(net::NatsConnection::open(settings));
   const int id = ledger.add_subscriber(MessageLedger::Kind::plain);

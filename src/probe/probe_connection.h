@@ -14,11 +14,6 @@
 // leave the old one. See traffic_probe.h.
 namespace probe {
 
-// Name prefix of all probe clients, which distinguishes them from the clients of applications.
-inline constexpr std::string_view kProbeName = "natsctl probe";
-// These do not change servers by themselves.
-inline constexpr const char* kPlainName = "natsctl probe, plain";
-
 // Candidate servers, and facts known about them.
 struct ServerList {
   std::vector<std::string> urls;

@@ -301,7 +301,7 @@ const NodeSnapshot* ClusterSnapshot::find(const std::string& node) const {
 Result<ClusterSnapshot> read_cluster(const plan::Plan& plan,
                                      const cluster::Poller& poller,
                                      const cluster::Snapshot& now,
-                                     checks::Executors& executors) {
+                                     platform::Executors& executors) {
   ClusterSnapshot snapshot{.natsctl = std::string(base::kNatsctlVersion),
                            .taken = std::chrono::system_clock::now()};
   auto configs = config::read_server_configs(plan);

@@ -2,9 +2,11 @@
 #pragma once
 
 #include "base/json.h"
-#include "checks/preflight.h"
 #include "cluster/poller.h"
+#include "cluster/sample.h"
+#include "config/read_config.h"
 #include "config/server_config.h"
+#include "platform/executor.h"
 #include "rehearsal/jetstream_contents.h"
 
 #include <filesystem>
@@ -45,7 +47,7 @@ struct ClusterSnapshot {
 base::Result<ClusterSnapshot> read_cluster(const plan::Plan& plan,
                                            const cluster::Poller& poller,
                                            const cluster::Snapshot& now,
-                                           checks::Executors& executors);
+                                           platform::Executors& executors);
 
 // The file format: JSON in a stable order, for comparison in version control. Contains no secrets,
 // no messages, and no values that change with every request, such as uptimes.

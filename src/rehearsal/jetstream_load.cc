@@ -4,6 +4,7 @@
 #include "base/base64.h"
 #include "base/text.h"
 #include "cluster/raft_groups.h"
+#include "cluster/restart_risks.h"
 #include "gates/gate_waiter.h"
 #include "net/nats_connection.h"
 #include "rehearsal/load_subjects.h"
@@ -79,11 +80,13 @@ bool may_lose(const plan::Plan& plan, const StreamModel& stream, const Json& con
     return plan::matches_asset(
         patterns, stream.account, stream.name(), consumer["durable_name"].text());
   };
+  auto path = stream.account + "/" + stream.name();
+  if (!consumer.is_null()) path += "/" + consumer["durable_name"].text();
   const bool in_memory =
       stream.config["storage"].text() == "memory" || consumer["mem_storage"].boolean();
   const bool is_single =
       stream.config["num_replicas"].integer(1) == 1 || consumer["num_replicas"].integer() == 1;
-  return in_memory && is_single && in(policy.accept_loss) &&
+  return in_memory && is_single && plan.policy.accept.covers(cluster::kStreamLost.id, path) &&
          !(policy.keep_online && in(*policy.keep_online));
 }
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/clock.h"
-#include "checks/preflight.h"
 #include "cluster/poller.h"
+#include "platform/executor.h"
 #include "upgrade/settings.h"
 
 #include <functional>
@@ -17,7 +17,7 @@ namespace rehearsal {
 // The input of up() and down(). Referenced objects must outlive the call.
 struct LocalCluster {
   const plan::Plan& plan;
-  checks::Executors& executors;
+  platform::Executors& executors;
   cluster::Poller& poller;  // polls every member
   base::Clock& clock;
   std::stop_token stop;

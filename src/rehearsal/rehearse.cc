@@ -280,7 +280,7 @@ int prepare_and_rehearse(const upgrade::Settings& settings, const Options& optio
   if (input.failed != run::kSuccess) return input.failed;
   const auto binaries = SandboxDirectory::create();
   if (!binaries) return fail_to_begin(options, input.plan, binaries.error());
-  const checks::Executors none = {};
+  const platform::Executors none = {};
   const auto releases = find_releases(input.plan,
                                       input.cluster,
                                       {.given = options.from_binary,

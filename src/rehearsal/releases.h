@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "checks/preflight.h"
+#include "platform/executor.h"
 #include "rehearsal/cluster_snapshot.h"
 #include "release/release_download.h"
 
@@ -19,10 +19,10 @@ struct Releases {
 
 // Where the binary of a running release comes from, in this order.
 struct BinarySources {
-  std::filesystem::path given;         // used if it has the version
-  const checks::Executors& executors;  // copies the binary of a node; empty without access
-  release::DownloadOptions download;   // for the official binary of the version
-  std::filesystem::path directory;     // for copies
+  std::filesystem::path given;           // used if it has the version
+  const platform::Executors& executors;  // copies the binary of a node; empty without access
+  release::DownloadOptions download;     // for the official binary of the version
+  std::filesystem::path directory;       // for copies
 };
 
 // Returns the releases that the nodes run according to `cluster`, and the plan's, which is

@@ -153,7 +153,7 @@ Result<Sandbox> make_sandbox(const SandboxSource& source, const fs::path& direct
   plan.excluded_nodes.clear();
   shorten(plan.policy);
   // It was checked for the real publishers. Those of the sandbox repeat no messages.
-  plan.policy.accept_rules.emplace_back("duplicate-messages");
+  plan.policy.accept.add("duplicate-messages");
   if (!plan.probe) plan.probe.emplace();
   for (std::size_t i = 0; i < servers.size(); ++i)
     plan.nodes[i] = servers[i].node;

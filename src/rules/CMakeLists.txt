@@ -1,4 +1,4 @@
-module(rules DEPENDS base nats)
+module(rules DEPENDS base nats findings)
 
 # Embeds the rules in the binary; a change reruns CMake. Split into pieces, because compilers limit
 # the length of one literal.

@@ -12,16 +12,16 @@ namespace rules {
 namespace {
 
 using nats::ConfigValue;
-using Status = ConditionResult::Status;
+using Status = Matches::Status;
 
-ConditionResult make_result(std::vector<std::string> matches) {
+Matches make_result(std::vector<std::string> matches) {
   const auto status = matches.empty() ? Status::no : Status::yes;
   return {status, std::move(matches)};
 }
 
 // ---- servers
 
-ConditionResult jetstream(const ConditionInput& input) {
+Matches jetstream(const ConditionInput& input) {
   std::vector<std::string> with;
   bool known = true;
   for (const auto& server : input.facts.servers) {
@@ -33,7 +33,7 @@ ConditionResult jetstream(const ConditionInput& input) {
   return {known ? Status::no : Status::unknown, with};
 }
 
-ConditionResult pool_sizes_differ(const ConditionInput& input) {
+Matches pool_sizes_differ(const ConditionInput& input) {
   std::set<int> sizes;
   std::vector<std::string> matches;
   for (const auto& server : input.facts.servers) {
@@ -44,7 +44,7 @@ ConditionResult pool_sizes_differ(const ConditionInput& input) {
   return make_result(sizes.size() > 1 ? matches : std::vector<std::string>());
 }
 
-ConditionResult names_with_blanks(const ConditionInput& input) {
+Matches names_with_blanks(const ConditionInput& input) {
   std::set<std::string> matches;
   for (const auto& server : input.facts.servers) {
     for (const auto* name : {&server.name, &server.cluster}) {
@@ -55,14 +55,14 @@ ConditionResult names_with_blanks(const ConditionInput& input) {
 }
 
 // Includes servers for which it is unknown.
-ConditionResult has_unit(const ConditionInput& input) {
+Matches has_unit(const ConditionInput& input) {
   std::vector<std::string> matches;
   bool known = true;
   for (const auto& server : input.facts.servers) {
     known = known && server.has_unit.has_value();
     if (server.has_unit.value_or(false)) matches.push_back(server.name);
   }
-  return known ? make_result(std::move(matches)) : ConditionResult{Status::unknown, {}};
+  return known ? make_result(std::move(matches)) : Matches{Status::unknown, {}};
 }
 
 // ---- configs
@@ -89,7 +89,7 @@ bool has_key(const ConfigValue& config, std::string_view path) {
   return value && matches_rest(*value);
 }
 
-ConditionResult config_has(const ConditionInput& input) {
+Matches config_has(const ConditionInput& input) {
   std::vector<std::string> matches;
   for (const auto& server : input.facts.servers) {
     for (const auto& key : input.arguments) {
@@ -100,7 +100,7 @@ ConditionResult config_has(const ConditionInput& input) {
   return make_result(std::move(matches));  // an unreadable config is a separate finding
 }
 
-ConditionResult config_test(const ConditionInput& input) {
+Matches config_test(const ConditionInput& input) {
   std::vector<std::string> matches;
   for (const auto& server : input.facts.servers) {
     const auto refusal = server.config_errors.find(input.to.text());
@@ -117,7 +117,7 @@ bool flag_is(const ServerFacts& server, const std::string& flag, bool expected) 
 }
 
 // Holds unless every server's config disables the flag.
-ConditionResult flag_not_off(const ConditionInput& input) {
+Matches flag_not_off(const ConditionInput& input) {
   std::vector<std::string> matches;
   for (const auto& server : input.facts.servers) {
     if (!flag_is(server, input.arguments.front(), false)) matches.push_back(server.name);
@@ -125,7 +125,7 @@ ConditionResult flag_not_off(const ConditionInput& input) {
   return make_result(std::move(matches));
 }
 
-ConditionResult flag_on(const ConditionInput& input) {
+Matches flag_on(const ConditionInput& input) {
   std::vector<std::string> matches;
   for (const auto& server : input.facts.servers) {
     if (flag_is(server, input.arguments.front(), true)) matches.push_back(server.name);
@@ -136,7 +136,7 @@ ConditionResult flag_on(const ConditionInput& input) {
 // ---- streams and consumers
 
 template <class Predicate>
-ConditionResult match_assets(const ConditionInput& input, const Predicate& describe_match) {
+Matches match_assets(const ConditionInput& input, const Predicate& describe_match) {
   if (!input.facts.assets) {
     const bool none =
         std::all_of(input.facts.servers.begin(), input.facts.servers.end(), [](const auto& server) {
@@ -152,14 +152,14 @@ ConditionResult match_assets(const ConditionInput& input, const Predicate& descr
   return make_result(std::move(matches));
 }
 
-ConditionResult requires_newer_api(const ConditionInput& input) {
+Matches requires_newer_api(const ConditionInput& input) {
   const int offered = input.rules.milestone_at(input.to).api_level;
   return match_assets(input, [&](const AssetFacts& asset) {
     return asset.level > offered ? fmt::format("API level {}", asset.level) : std::string();
   });
 }
 
-ConditionResult asset_uses(const ConditionInput& input) {
+Matches asset_uses(const ConditionInput& input) {
   return match_assets(input, [&](const AssetFacts& asset) {
     std::vector<std::string> used;
     for (const auto& key : input.arguments) {
@@ -169,7 +169,7 @@ ConditionResult asset_uses(const ConditionInput& input) {
   });
 }
 
-ConditionResult replicated_mirror(const ConditionInput& input) {
+Matches replicated_mirror(const ConditionInput& input) {
   auto result = match_assets(input, [](const AssetFacts& asset) {
     return asset.mirror && asset.replicas > 1 ? fmt::format("a mirror, R{}", asset.replicas)
                                               : std::string();
@@ -181,7 +181,7 @@ ConditionResult replicated_mirror(const ConditionInput& input) {
   return result;
 }
 
-ConditionResult consumers_over(const ConditionInput& input) {
+Matches consumers_over(const ConditionInput& input) {
   const auto max = base::parse_int(input.arguments.front());
   return match_assets(input, [&](const AssetFacts& asset) {
     const bool over = max && asset.consumers > static_cast<std::uint64_t>(*max);
@@ -191,20 +191,20 @@ ConditionResult consumers_over(const ConditionInput& input) {
 
 // ---- releases
 
-ConditionResult index_is_newer(const ConditionInput& input) {
+Matches index_is_newer(const ConditionInput& input) {
   const auto now = input.rules.milestone_at(input.from).index;
   const auto then = input.rules.milestone_at(input.to).index;
   return {now > then ? Status::yes : Status::no, {}};
 }
 
-ConditionResult minor_differs(const ConditionInput& input) {
+Matches minor_differs(const ConditionInput& input) {
   const auto minor = [](const nats::Version& version) {
     return std::pair(version.major, version.minor);
   };
   return {minor(input.from) != minor(input.to) ? Status::yes : Status::no, {}};
 }
 
-ConditionResult three_releases(const ConditionInput& input) {
+Matches three_releases(const ConditionInput& input) {
   std::set<std::string> releases = {input.to.text()};
   for (const auto& server : input.facts.servers) {
     if (const auto version = nats::Version::parse(server.version)) releases.insert(version->text());
@@ -214,7 +214,7 @@ ConditionResult three_releases(const ConditionInput& input) {
 }
 
 // Matches -RC.1, -dev, -preview.2 and -beta, but not a packager's suffix, as in 2.11.1-binary.
-ConditionResult is_prerelease(const ConditionInput& input) {
+Matches is_prerelease(const ConditionInput& input) {
   const auto suffix = base::lower(input.to.suffix);
   for (const auto* word : {"rc", "dev", "preview", "alpha", "beta"}) {
     if (suffix.starts_with(word)) return {Status::yes, {input.to.text()}};

@@ -12,12 +12,12 @@
 namespace rules {
 
 // Whether a condition holds, and the servers or assets that satisfy it: "A: cluster.compression",
-// "APP > ORDERS".
-struct ConditionResult {
+// "APP/ORDERS".
+struct Matches {
   enum class Status { no, yes, unknown };
 
   Status status = Status::no;
-  std::vector<std::string> matches = {};
+  std::vector<std::string> names = {};
 };
 
 // The input of a condition.
@@ -32,7 +32,7 @@ struct ConditionInput {
 struct Condition {
   std::string name;
   std::string meaning;
-  std::function<ConditionResult(const ConditionInput&)> evaluate;
+  std::function<Matches(const ConditionInput&)> evaluate;
 };
 
 // The conditions that can be used under `when` in rules.yaml.

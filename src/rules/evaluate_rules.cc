@@ -4,45 +4,47 @@
 #include "base/first_few.h"
 #include "rules/conditions.h"
 
-#include <map>
+#include <algorithm>
 #include <optional>
-
-#include <fmt/core.h>
+#include <set>
 
 namespace rules {
 
 namespace {
 
+using findings::Severity;
 using nats::Version;
 
-// The servers that run the same release.
-struct Group {
-  Version version;
-  std::vector<std::string> servers;
+enum class Direction {
+  upgrade,   // from the running release to the target
+  rollback,  // from the target to the running release
 };
 
 struct Transition {
   Direction direction = Direction::upgrade;
-  const Group& group;
   Version from;
   Version to;
 };
 
 constexpr std::size_t kMaxMatches = 5;  // max number of names reported for a condition
 
-std::vector<Group> groups_of(const Facts& facts) {
-  std::map<Version, Group> groups;
+// An unresponsive server has no release, and a finding of another check.
+std::set<Version> running_releases(const Facts& facts) {
+  std::set<Version> releases;
   for (const auto& server : facts.servers) {
-    const auto version = Version::parse(server.version);
-    if (!version) continue;  // an unresponsive server is a separate finding
-    auto& group = groups[*version];
-    group.version = *version;
-    group.servers.push_back(server.name);
+    if (const auto version = Version::parse(server.version)) releases.insert(*version);
   }
-  std::vector<Group> list;
-  for (auto& [version, group] : groups)
-    list.push_back(std::move(group));
-  return list;
+  return releases;
+}
+
+std::vector<Transition> transitions_of(const Facts& facts, const Version& target) {
+  std::vector<Transition> transitions;
+  for (const auto& running : running_releases(facts)) {
+    transitions.push_back({Direction::upgrade, running, target});
+    if (running != target && facts.rollback != Rollback::none)
+      transitions.push_back({Direction::rollback, target, running});
+  }
+  return transitions;
 }
 
 bool releases_match(const Rule& rule, const Transition& transition) {
@@ -80,12 +82,12 @@ std::optional<std::string> find_matches(const Rules& rules,
     if (!condition) return std::nullopt;
     auto result =
         condition->evaluate({rules, facts, transition.from, transition.to, when.arguments});
-    if (result.status == ConditionResult::Status::no) return std::nullopt;
-    if (result.status == ConditionResult::Status::unknown) known = false;
-    if (!result.matches.empty())
-      matches = std::move(result.matches);  // the last condition is the most specific
+    if (result.status == Matches::Status::no) return std::nullopt;
+    if (result.status == Matches::Status::unknown) known = false;
+    if (!result.names.empty())
+      matches = std::move(result.names);  // the last condition is the most specific
   }
-  if (!known) return "unknown: no data from /jsz";
+  if (!known) return "unknown, since /jsz did not answer";
   return base::first_few(matches, kMaxMatches);
 }
 
@@ -100,81 +102,60 @@ std::string expand(std::string text, const Transition& transition, const std::st
   return text;
 }
 
-Severity reduce(Severity severity) {
-  return severity == Severity::error ? Severity::warning : Severity::note;
+// Returns the ID under which a rule of the incompatibility is reported; see evaluate_rules.h.
+std::string reported_id(const findings::Description& own,
+                        const Rule& rule,
+                        const Facts& facts,
+                        const Transition& transition) {
+  if (own.severity == Severity::note) return own.id;
+  if (transition.direction == Direction::upgrade) {
+    const bool is_mixed =
+        rule.kind == Kind::mixed_mesh && running_releases(facts).contains(transition.to);
+    return is_mixed ? "mixed-releases" : own.id;
+  }
+  if (rule.kind == Kind::config_key) return "config-blocks-rollback";
+  const bool is_planned = own.severity == Severity::error && facts.rollback == Rollback::on_failure;
+  return is_planned ? "no-automatic-rollback" : "no-rollback";
 }
 
-bool is_running(const Facts& facts, const Version& target) {
-  return std::any_of(facts.servers.begin(), facts.servers.end(), [&](const ServerFacts& server) {
-    const auto version = Version::parse(server.version);
-    return version && *version == target;
-  });
+void add_sentence(std::string& text, const std::string& sentence) {
+  if (text.find(sentence) != std::string::npos) return;
+  text += text.empty() ? sentence : " " + sentence;
 }
 
-Finding finding_of(const Rule& rule,
-                   const Facts& facts,
-                   const Transition& transition,
-                   const std::string& matches) {
-  Finding finding{.rule = rule.id,
-                  .direction = transition.direction,
-                  .severity = rule.severity,
-                  .servers = transition.group.servers,
-                  .message = expand(rule.message, transition, matches),
-                  .hint = expand(rule.hint, transition, matches),
-                  .source = rule.source};
-  const bool only_if_needed =
-      transition.direction == Direction::rollback && !facts.requires_rollback;
-  if (only_if_needed && rule.kind != Kind::config_key) finding.severity = reduce(finding.severity);
-  if (rule.kind == Kind::mixed_mesh && is_running(facts, transition.to))
-    finding.severity = std::min(finding.severity, Severity::warning);
-  // A config that prevents the upgraded server from starting cannot be accepted; one that would
-  // only prevent a start after a rollback can.
-  const bool is_unacceptable = !rule.acceptable || (rule.kind == Kind::config_key &&
-                                                    transition.direction == Direction::upgrade);
-  if (!facts.accepted.contains(rule.id)) {
-    if (finding.severity == Severity::error && !is_unacceptable)
-      finding.hint += "; to accept it, set policy: { accept_rules: [" + rule.id + "] }";
-    return finding;
-  }
-  if (finding.severity == Severity::error && is_unacceptable) {
-    finding.hint += "; it cannot be accepted with policy.accept_rules";
-    return finding;
-  }
-  finding.accepted = true;
-  finding.severity = reduce(finding.severity);
-  return finding;
+// Returns the finding with this ID, which is added if there is none yet.
+findings::Finding& finding_in(findings::Findings& found, const findings::Description& kind) {
+  const auto at = std::ranges::find(found, kind.id, &findings::Finding::id);
+  if (at != found.end()) return *at;
+  found.push_back({.id = kind.id, .severity = kind.severity, .why = kind.why});
+  return found.back();
 }
 
 }  // namespace
 
-std::vector<Finding> evaluate_rules(const Rules& rules, const Facts& facts) {
-  std::vector<Finding> findings;
+findings::Findings evaluate_rules(const Rules& rules, const Facts& facts) {
+  findings::Findings found;
   const auto target = Version::parse(facts.target);
-  if (!target) return findings;
-  const auto groups = groups_of(facts);
-  for (const auto direction : {Direction::upgrade, Direction::rollback}) {
-    for (const auto& rule : rules.rules) {
-      for (const auto& group : groups) {
-        if (group.version == *target && direction == Direction::rollback) continue;
-        const bool is_upgrade = direction == Direction::upgrade;
-        const Transition transition{direction,
-                                    group,
-                                    is_upgrade ? group.version : *target,
-                                    is_upgrade ? *target : group.version};
+  if (!target) return found;
+  const auto transitions = transitions_of(facts, *target);
+  for (const auto& own : rules.incompatibilities) {
+    for (const auto& rule : own.rules) {
+      for (const auto& transition : transitions) {
         if (!releases_match(rule, transition)) continue;
         const auto matches = find_matches(rules, rule, facts, transition);
         if (!matches) continue;
-        auto finding = finding_of(rule, facts, transition, *matches);
-        // Groups with different releases can yield the same finding; it is reported once.
-        const bool is_duplicate =
-            std::any_of(findings.begin(), findings.end(), [&](const Finding& other) {
-              return other.message == finding.message && other.direction == direction;
-            });
-        if (!is_duplicate) findings.push_back(std::move(finding));
+        const auto& reported = *rules.find(reported_id(own.description, rule, facts, transition));
+        const bool has_own_remedy = &reported == &own && !rule.remedy.empty();
+        const std::string prefix =
+            transition.direction == Direction::rollback ? "In a rollback, " : "";
+        auto& finding = finding_in(found, reported.description);
+        add_sentence(finding.what, prefix + expand(rule.what, transition, *matches));
+        add_sentence(finding.remedy,
+                     expand(has_own_remedy ? rule.remedy : reported.remedy, transition, *matches));
       }
     }
   }
-  return findings;
+  return found;
 }
 
 }  // namespace rules

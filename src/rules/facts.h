@@ -27,7 +27,7 @@ struct ServerFacts {
 
 // A stream or a consumer.
 struct AssetFacts {
-  std::string name;  // "ACCOUNT > STREAM > CONSUMER"
+  std::string name;  // "ACCOUNT/STREAM/CONSUMER"
   int level = 0;     // the required JetStream API level: its metadata _nats.req.level
   std::set<std::string> uses = {};  // non-default configuration keys
   int replicas = 1;
@@ -35,12 +35,18 @@ struct AssetFacts {
   std::uint64_t consumers = 0;
 };
 
+// How the servers would return to the releases that they run now.
+enum class Rollback {
+  on_request,
+  on_failure,  // the plan asks for it
+  none,        // not at all, since the change is itself a rollback
+};
+
 struct Facts {
   std::string target;  // the release to install on every server
   std::vector<ServerFacts> servers = {};
   std::optional<std::vector<AssetFacts>> assets = {};
-  bool requires_rollback = false;  // the plan requires a rollback of all servers if a step fails
-  std::set<std::string> accepted = {};  // rule IDs
+  Rollback rollback = Rollback::on_request;
 };
 
 }  // namespace rules

@@ -75,11 +75,18 @@ bool Range::contains(const nats::Version& version) const {
          });
 }
 
-const Rule* Rules::find(std::string_view id) const {
-  for (const auto& rule : rules) {
-    if (rule.id == id) return &rule;
+const Incompatibility* Rules::find(std::string_view id) const {
+  for (const auto& incompatibility : incompatibilities) {
+    if (incompatibility.description.id == id) return &incompatibility;
   }
   return nullptr;
+}
+
+Rules Rules::only(Kind kind) const {
+  auto selected = *this;
+  for (auto& incompatibility : selected.incompatibilities)
+    std::erase_if(incompatibility.rules, [&](const Rule& rule) { return rule.kind != kind; });
+  return selected;
 }
 
 Milestone Rules::milestone_at(const nats::Version& version) const {

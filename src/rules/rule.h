@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "findings/finding.h"
 #include "nats/version.h"
 
 #include <string>
@@ -40,12 +41,6 @@ enum class Kind {
   config_key,   // a config that one of the two releases rejects
 };
 
-enum class Severity {
-  note,     // informational
-  warning,  // may cause a failure; requires a decision by the operator
-  error,    // causes a failure
-};
-
 // "jetstream: clustered" is the condition `jetstream` with the argument `clustered`; conditions.h
 // has the table. All conditions of a rule must hold.
 struct When {
@@ -54,16 +49,19 @@ struct When {
 };
 
 struct Rule {
-  std::string id;
   Kind kind = Kind::upgrade;
   Range from;  // mixed_mesh: one of the releases
   Range to;    // mixed_mesh: the other release; bad_release, config_key: the release itself
   std::vector<When> when;
-  Severity severity = Severity::note;
-  bool acceptable = false;  // whether a plan may accept an error
-  std::string message;      // {from} and {to}: releases; {matches}: affected servers or assets
-  std::string hint;
-  std::string source;
+  std::string what;    // {from} and {to}: releases; {matches}: affected servers or assets
+  std::string remedy;  // empty: that of its incompatibility
+};
+
+// A kind of finding, and the rules that raise it.
+struct Incompatibility {
+  findings::Description description;
+  std::string remedy;
+  std::vector<Rule> rules;
 };
 
 // Format and API versions of the releases from `since` up to the next milestone.
@@ -74,10 +72,11 @@ struct Milestone {
 };
 
 struct Rules {
-  std::vector<Rule> rules;
+  std::vector<Incompatibility> incompatibilities;
   std::vector<Milestone> milestones;  // oldest first
 
-  const Rule* find(std::string_view id) const;
+  const Incompatibility* find(std::string_view id) const;
+  Rules only(Kind kind) const;  // a copy without the rules of other kinds
   Milestone milestone_at(const nats::Version& version) const;
 };
 

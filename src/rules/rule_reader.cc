@@ -5,7 +5,6 @@
 #include "rules/conditions.h"
 
 #include <cassert>
-#include <set>
 
 namespace rules {
 
@@ -50,7 +49,6 @@ std::vector<When> read_conditions(const base::Yaml& yaml) {
 Rule read_rule(const base::Yaml& yaml) {
   base::YamlMap map(yaml);
   Rule rule;
-  rule.id = map.required("id").text();
   rule.kind = parse_enum<Kind>(map.required("kind"),
                                {{"upgrade", Kind::upgrade},
                                 {"downgrade", Kind::downgrade},
@@ -60,15 +58,31 @@ Rule read_rule(const base::Yaml& yaml) {
   rule.from = read_range(map.optional("from"));
   rule.to = read_range(map.optional("to"));
   rule.when = read_conditions(map.optional("when"));
-  rule.severity = parse_enum<Severity>(
-      map.required("severity"),
-      {{"note", Severity::note}, {"warning", Severity::warning}, {"error", Severity::error}});
-  if (const auto acceptable = map.optional("acceptable")) rule.acceptable = acceptable.flag();
-  rule.message = map.required("message").text();
-  rule.hint = map.required("hint").text();
-  rule.source = map.required("source").text();
+  rule.what = map.required("what").text();
+  if (const auto remedy = map.optional("remedy")) rule.remedy = remedy.text();
   map.finish();
   return rule;
+}
+
+Incompatibility read_incompatibility(const base::Yaml& yaml) {
+  using findings::Severity;
+  base::YamlMap map(yaml);
+  Incompatibility incompatibility;
+  auto& description = incompatibility.description;
+  description.id = map.required("id").text();
+  description.severity = parse_enum<Severity>(
+      map.required("severity"),
+      {{"note", Severity::note}, {"risk", Severity::risk}, {"error", Severity::error}});
+  description.why = map.required("why").text();
+  description.explanation = map.required("explanation").text();
+  description.source = map.required("source").text();
+  incompatibility.remedy = map.required("remedy").text();
+  if (const auto rules = map.optional("rules")) {
+    for (const auto& item : rules.items())
+      incompatibility.rules.push_back(read_rule(item));
+  }
+  map.finish();
+  return incompatibility;
 }
 
 Milestone read_milestone(const base::Yaml& yaml) {
@@ -90,11 +104,11 @@ Rules read_rules(const std::string& file, const std::string& text, base::Problem
   base::YamlMap map(yaml);
   for (const auto& item : map.required("milestones").items())
     rules.milestones.push_back(read_milestone(item));
-  std::set<std::string> ids;
-  for (const auto& item : map.required("rules").items()) {
-    auto rule = read_rule(item);
-    if (!ids.insert(rule.id).second) item.add_problem("duplicate rule '" + rule.id + "'");
-    rules.rules.push_back(std::move(rule));
+  for (const auto& item : map.required("incompatibilities").items()) {
+    auto incompatibility = read_incompatibility(item);
+    const auto& id = incompatibility.description.id;
+    if (rules.find(id)) item.add_problem("duplicate ID '" + id + "'");
+    rules.incompatibilities.push_back(std::move(incompatibility));
   }
   map.finish();
   return rules;

@@ -1,10 +1,13 @@
 # Known incompatibilities between releases of nats-server. README.md in this directory describes how
-# rules are evaluated; conditions.cc has the conditions for `when`.
+# they are evaluated, and conditions.cc has the conditions for `when`.
+#
+# Each entry is one kind of finding (findings/finding.h), with the rules that raise it. A rule may
+# have its own remedy.
 #
 # `from` and `to` are the releases of one direction: the upgrade (running release -> target release)
-# or its rollback. In a mixed-mesh rule they are the two releases in either order; in a bad-release
-# and a config-key rule `to` is the release itself. In texts, {from} and {to} are the two releases,
-# and {matches} is the list of servers or assets that satisfy the conditions.
+# or its rollback. In a mixed-mesh rule they are the two releases in either order. In a bad-release
+# and a config-key rule, `to` is the release itself. In `what` and `remedy`, {from} and {to} are the
+# two releases, and {matches} is the list of servers or assets that satisfy the conditions.
 
 # Versions introduced by a release, valid until the next row: the version of the store's index.db,
 # and the JetStream API level (/varz and /jsz: api.level). Source: nats-server server/filestore.go
@@ -17,633 +20,682 @@ milestones:
   - { since: 2.14.0, index: 4, api_level: 4 }
   - { since: 2.15.0, index: 4, api_level: 5 }
 
-rules:
-  # ---- mixed releases in one cluster
+incompatibilities:
+  # ---- Findings that take the place of another one. evaluate_rules.h says when.
+
+  - id: no-rollback
+    severity: risk
+    why: A server that has run the new release cannot return to the old one.
+    remedy: Rehearse the upgrade, and set policy.jetstream.backup to keep a copy of the streams.
+    explanation: >-
+      The new release stores JetStream data in a form that the old one cannot read, or reads only in
+      part. natsctl therefore does not start the old release on such a store, neither after a failure
+      nor on request. If the upgrade fails, you have to repair the cause and continue. From an early
+      2.9 release, you can avoid this by upgrading to 2.9.22 or a later 2.9 release first.
+    source: nats-server release 2.10.0, downgrade note; ADR-44
+
+  - id: no-automatic-rollback
+    severity: error
+    why: The plan asks for a rollback after a failure, which would damage the data.
+    remedy: "Set `on_failure: pause` in the plan's policy."
+    explanation: >-
+      With `on_failure: rollback`, natsctl returns every upgraded server to its old release when a step
+      fails. That is not possible for these two releases. See also no-rollback.
+    source: nats-server release 2.10.0, downgrade note; ADR-44
+
+  - id: config-blocks-rollback
+    severity: risk
+    why: If the new release fails to start, the server stays down.
+    remedy: Upgrade first, and change the config afterwards.
+    explanation: >-
+      When a server does not start with the new release, natsctl starts the old one again with the same
+      config file. The old release rejects this file. If the upgrade itself needs the new setting, such
+      as a feature flag, be ready to remove it by hand.
+    source: nats-server -t of the running release
+
+  - id: mixed-releases
+    severity: note
+    why: The cluster already runs both releases, so finishing the upgrade ends the danger.
+    remedy: Finish the upgrade soon.
+    explanation: >-
+      These two releases should not run in one cluster, and natsctl would not begin such an upgrade
+      without asking. Since some servers already run the target release, refusing would only prolong
+      the time in which both run.
+    source: the rules for mixed releases in natsctl's rules.yaml
+
+  # ---- Mixed releases in one cluster
+
+  - id: skip-releases
+    severity: risk
+    why: Monitoring does not show whether your applications do this during the upgrade.
+    remedy: Upgrade in several steps.
+    explanation: >-
+      Releases that are far apart disagree on some JetStream operations while they run in one cluster.
+      A leader before 2.12 rejects a message whose header Nats-Expected-Last-Sequence does not match, but
+      a replica with 2.14 or later stores it, so that the replicas differ. 2.15 writes delete ranges to
+      the Raft log when a replicated stream mirrors a stream with gaps, and servers before 2.14 panic on
+      them. Going through 2.12 and 2.14 avoids both. You can skip these releases if no publisher uses
+      that header, and nobody creates a replicated mirror during the upgrade.
+    source: >-
+      nats-server server/stream.go, processJetStreamMsg; PR 8045, PR 8520; seen with 2.10.27 and 2.15.1
+    rules:
+      - kind: mixed-mesh
+        from: "<2.12"
+        to: ">=2.14"
+        when: { jetstream: clustered }
+        what: Replicas diverge if a publisher sends a wrong Nats-Expected-Last-Sequence.
+        remedy: Go through the last 2.12 release.
+      - kind: mixed-mesh
+        from: "<2.14"
+        to: ">=2.15"
+        when: { jetstream: clustered, replicated_mirror: none, flag_not_off: js_raft_delete_range }
+        what: Servers before 2.14 crash if a client creates a replicated mirror.
+        remedy: Go through the last 2.14 release.
 
   - id: raft-delete-range
-    kind: mixed-mesh
-    from: "<2.14"
-    to: ">=2.15"
-    when: { jetstream: clustered, flag_not_off: js_raft_delete_range, replicated_mirror: some }
     severity: error
-    message: >-
-      2.15 writes delete ranges to Raft logs; servers before 2.14 panic on them, again at every
-      start until they are upgraded; replicated mirrors create them: {matches}
-    hint: >-
-      upgrade every server to 2.14 first, then to the target release; or, on an upgrade, set
-      feature_flags { js_raft_delete_range: false } in every config until no server is older than
-      2.14, and accept conf-of-2.14, because servers before 2.14 do not start with that key
+    why: Servers before 2.14 panic on these entries, again at every start.
+    remedy: Go through the last 2.14 release.
+    explanation: >-
+      A replicated mirror of a stream with gaps writes delete ranges to its Raft log. 2.15 does so by
+      default, and 2.14 if the feature flag js_raft_delete_range is on. Instead of going through 2.14,
+      you can set feature_flags { js_raft_delete_range: false } in every config until no server is older
+      than 2.14. Older servers do not start with that key, so you then have to accept
+      config-blocks-rollback.
     source: nats-server PR 8045, PR 8520; seen with 2.10.27 and 2.15.1
-
-  - id: raft-delete-range-possible
-    kind: mixed-mesh
-    from: "<2.14"
-    to: ">=2.15"
-    when: { jetstream: clustered, replicated_mirror: none, flag_not_off: js_raft_delete_range }
-    severity: error
-    acceptable: true
-    message: >-
-      2.15 writes delete ranges to Raft logs when a replicated stream mirrors a stream with gaps;
-      servers before 2.14 panic on them; no such mirror exists now, but clients can create one
-    hint: >-
-      upgrade every server to 2.14 first, then to the target release; or accept this rule if no such
-      mirror is created during the upgrade; or, on an upgrade, set feature_flags {
-      js_raft_delete_range: false } in every config until no server is older than 2.14, and accept
-      conf-of-2.14, because servers before 2.14 do not start with that key
-    source: nats-server PR 8045, PR 8520; seen with 2.10.27 and 2.15.1
-
-  - id: raft-delete-range-on
-    kind: mixed-mesh
-    from: "<2.14"
-    to: ">=2.14 <2.15"
-    when: { jetstream: clustered, flag_on: js_raft_delete_range }
-    severity: error
-    message: "js_raft_delete_range is enabled on {matches}: servers before 2.14 panic on the resulting Raft log entries"
-    hint: remove the flag from feature_flags until no server is older than 2.14
-    source: nats-server PR 8045
+    rules:
+      - kind: mixed-mesh
+        from: "<2.14"
+        to: ">=2.15"
+        when: { jetstream: clustered, flag_not_off: js_raft_delete_range, replicated_mirror: some }
+        what: "2.15 writes delete ranges to the Raft logs of these mirrors: {matches}."
+      - kind: mixed-mesh
+        from: "<2.14"
+        to: ">=2.14 <2.15"
+        when: { jetstream: clustered, flag_on: js_raft_delete_range }
+        what: The flag js_raft_delete_range makes {matches} write delete ranges to Raft logs.
+        remedy: Remove the flag from feature_flags until no server is older than 2.14.
 
   - id: three-releases
-    kind: mixed-mesh
-    when: { releases: three }
-    severity: error
-    acceptable: true
-    message: "more than two releases would run at the same time: {matches}"
-    hint: first bring every server to one of the running releases, then to {to}
-    source: invariant I15 of natsctl; its rules cover pairs of releases
-
-  - id: routes-of-2.9
-    kind: mixed-mesh
-    from: "<2.10"
-    to: ">=2.10"
-    severity: note
-    message: >-
-      a 2.9 server has a single route to each other server; while it is in the cluster, later
-      releases log "Not possible to have a dedicated route for account $SYS"
-    hint: no action required; in monitoring, count remote servers, not routes
-    source: seen with 2.9.10, 2.10.27 and 2.15.1
-
-  # ---- upgrades
-
-  - id: desired-state
-    kind: upgrade
-    from: "<2.14.7"
-    to: ">=2.15"
-    when: { jetstream: clustered }
-    severity: warning
-    message: >-
-      2.15 moves and scales streams and consumers in a new way that servers before 2.14.7 do not
-      support: such changes hang until every server is upgraded
-    hint: do not scale or move streams and consumers during the upgrade, or upgrade to 2.14.7 first
-    source: NATS documentation, upgrade to 2.15 (ADR-62)
-
-  - id: discard-new
-    kind: mixed-mesh
-    from: "<2.12"
-    to: ">=2.14"
-    when: { jetstream: clustered, asset_uses: discard_new }
-    severity: warning
-    message: >-
-      since 2.14 a replica stores the messages that a leader before 2.12 rejects because a stream with
-      `discard: new` is full: the stream exceeds its limit, and its replicas can differ; streams
-      that can become full: {matches}
-    hint: >-
-      make sure that no stream with `discard: new` is full during the upgrade, also none that is kept
-      online; or upgrade to the last 2.12 release first
-    source: nats-server PR 7608; seen with 2.10.27 and 2.15.1
-
-  - id: discard-new-full
-    kind: mixed-mesh
-    from: "<2.12"
-    to: ">=2.14"
-    when: { jetstream: clustered, asset_uses: [near_max_msgs, near_max_bytes, discard_new_per_subject] }
-    severity: error
-    acceptable: true
-    message: >-
-      since 2.14 a replica stores the messages that a leader before 2.12 rejects because a stream with
-      `discard: new` is full: the stream exceeds its limit or loses acknowledged messages, and its
-      replicas can differ; streams at 90 % of a limit, or with one per subject: {matches}
-    hint: raise their limits or stop their publishers during the upgrade, or upgrade to the last 2.12 release first
-    source: nats-server PR 7608; seen with 2.10.27 and 2.15.1
-
-  - id: discard-new-bytes
-    kind: mixed-mesh
-    from: "<2.10.5"
-    to: ">=2.10.5"
-    when: { jetstream: clustered, asset_uses: near_max_bytes }
-    severity: error
-    acceptable: true
-    message: >-
-      {from} and {to} disagree on when a stream with `discard: new` has reached max_bytes, so its
-      replicas diverge; streams at 90 % of it: {matches}
-    hint: raise their max_bytes or stop their publishers during the upgrade
-    source: nats-server server/filestore.go, storeRawMsg, of 2.10.4 and 2.10.5; seen with 2.9.10 and 2.10.27
-
-  - id: expected-sequence
-    kind: mixed-mesh
-    from: "<2.12"
-    to: ">=2.14"
-    when: { jetstream: clustered }
-    severity: error
-    acceptable: true
-    message: >-
-      since 2.14 a replica stores the messages that a leader before 2.12 rejects because of their header
-      Nats-Expected-Last-Sequence, so that replicas differ; monitoring does not show whether clients use it
-    hint: >-
-      upgrade every server to the last 2.12 release first; or accept this rule if no publisher uses that header
-      during the upgrade
-    source: nats-server server/stream.go, processJetStreamMsg; seen with 2.10.27 and 2.15.1
+    severity: risk
+    why: natsctl knows the incompatibilities of pairs of releases only.
+    remedy: First bring every server to one of the running releases.
+    explanation: >-
+      The servers already run different releases, and the target is yet another one. Nobody tests such
+      a mix.
+    source: invariant I15 of natsctl
+    rules:
+      - kind: mixed-mesh
+        when: { releases: three }
+        what: "More than two releases would run at the same time: {matches}."
 
   - id: duplicate-messages
-    kind: mixed-mesh
-    from: "<2.10.14"
-    to: ">=2.10.14"
-    when: { jetstream: clustered, asset_uses: publishers }
-    severity: error
-    acceptable: true
-    message: >-
-      since 2.10.14 a replica stores the messages that an older leader rejects as duplicates (Nats-Msg-Id), so
-      that replicas differ permanently; monitoring does not show whether clients use that header; streams
-      with messages of the last hour: {matches}
-    hint: >-
-      stop publishers that repeat messages with that header during the upgrade, and accept this rule;
-      policy.jetstream.verify_content compares the replicas afterwards
-    source: nats-server server/stream.go, processJetStreamMsg, of 2.10.12 and 2.10.14; seen with 2.9.10 and 2.10.27
+    severity: risk
+    why: If a publisher repeats a message with Nats-Msg-Id, the replicas differ permanently.
+    remedy: Stop such publishers during the upgrade.
+    explanation: >-
+      A leader before 2.10.14 rejects a duplicate after it has replicated it, and a replica with a later
+      release stores it. Monitoring does not show whether clients use the header Nats-Msg-Id, so natsctl
+      names all streams that received a message in the last hour. With policy.jetstream.verify_content,
+      natsctl compares their replicas after the upgrade.
+    source: >-
+      nats-server server/stream.go, processJetStreamMsg, of 2.10.12 and 2.10.14; seen with 2.9.10 and
+      2.10.27
+    rules:
+      - kind: mixed-mesh
+        from: "<2.10.14"
+        to: ">=2.10.14"
+        when: { jetstream: clustered, asset_uses: publishers }
+        what: "{from} and {to} disagree on duplicates. These streams have publishers: {matches}."
+
+  - id: stream-full
+    severity: risk
+    why: Replicas can diverge, exceed the limit or lose acknowledged messages.
+    remedy: Raise the limits of these streams, or stop their publishers during the upgrade.
+    explanation: >-
+      A stream with `discard: new` rejects messages when it is full. Since 2.14, a replica stores the
+      messages that a leader before 2.12 rejects for that reason, which going through the last 2.12
+      release avoids. Releases before and since 2.10.5 also count max_bytes differently. natsctl names the
+      streams that are at 90 % of a limit, and those with a limit per subject.
+    source: >-
+      nats-server PR 7608; server/filestore.go, storeRawMsg, of 2.10.4 and 2.10.5; seen with 2.9.10,
+      2.10.27 and 2.15.1
+    rules:
+      - kind: mixed-mesh
+        from: "<2.12"
+        to: ">=2.14"
+        when: { jetstream: clustered, asset_uses: [near_max_msgs, near_max_bytes, discard_new_per_subject] }
+        what: "{from} and {to} disagree on what a full stream stores: {matches}."
+      - kind: mixed-mesh
+        from: "<2.10.5"
+        to: ">=2.10.5"
+        when: { jetstream: clustered, asset_uses: near_max_bytes }
+        what: "{from} and {to} disagree on when a stream has reached max_bytes: {matches}."
+
+  - id: discard-new
+    severity: note
+    why: While both releases run, a full stream exceeds its limit, and its replicas can differ.
+    remedy: Make sure that they do not become full during the upgrade, or go through 2.12.
+    explanation: >-
+      Since 2.14, a replica stores the messages that a leader before 2.12 rejects because a stream with
+      `discard: new` is full. This also concerns the streams that natsctl keeps online. See stream-full
+      for those that are nearly full already.
+    source: nats-server PR 7608; seen with 2.10.27 and 2.15.1
+    rules:
+      - kind: mixed-mesh
+        from: "<2.12"
+        to: ">=2.14"
+        when: { jetstream: clustered, asset_uses: discard_new }
+        what: "These streams reject messages when they are full: {matches}."
 
   - id: acknowledged-messages
-    kind: mixed-mesh
-    from: "<2.11"
-    to: ">=2.11"
-    when: { jetstream: clustered, asset_uses: retention }
-    severity: warning
-    message: >-
-      since 2.11 a replica of a work queue or interest stream keeps the acknowledged messages while its leader
-      is older, so natsctl makes the first upgraded server the leader: {matches}
-    hint: in accounts without a user for natsctl the run pauses instead, and prints the commands
+    severity: note
+    why: An upgraded replica keeps acknowledged messages while its leader is older.
+    remedy: In accounts for which natsctl has no user, the run pauses and prints the commands.
+    explanation: >-
+      Before 2.11, each replica of a work queue or interest stream removes an acknowledged message by
+      itself. Since then it waits for an order of its leader, which an older leader does not send.
     source: nats-server server/stream.go, ackMsg, of 2.10.29 and 2.11.0; seen with 2.10.27 and 2.15.1
+    rules:
+      - kind: mixed-mesh
+        from: "<2.11"
+        to: ">=2.11"
+        when: { jetstream: clustered, asset_uses: retention }
+        what: "natsctl makes the first upgraded server the leader of these streams: {matches}."
 
   - id: memory-stream-catch-up
-    kind: mixed-mesh
-    from: "<2.10"
-    to: ">=2.10"
-    when: { jetstream: clustered, asset_uses: max_msgs_in_memory }
-    severity: warning
-    message: >-
-      an upgraded replica of a memory stream that has reached max_msgs may never catch up with a 2.9 leader
-      ("last sequence mismatch"), and the run pauses: {matches}
-    hint: if it does, scale the stream to one replica and back (nats stream edit --replicas), and resume the run
+    severity: note
+    why: The run then pauses.
+    remedy: If it does, scale the stream to one replica and back, and resume the run.
+    explanation: >-
+      An upgraded replica of a memory stream that has reached max_msgs may log "last sequence mismatch"
+      for as long as its leader runs 2.9. `nats stream edit --replicas` changes the number of replicas.
     source: seen with 2.9.10 and 2.10.27
+    rules:
+      - kind: mixed-mesh
+        from: "<2.10"
+        to: ">=2.10"
+        when: { jetstream: clustered, asset_uses: max_msgs_in_memory }
+        what: "Upgraded replicas of these streams may never catch up with a 2.9 leader: {matches}."
+
+  - id: single-routes
+    severity: note
+    why: Later releases log a warning about the account $SYS while such a server is in the cluster.
+    remedy: In your monitoring, count remote servers instead of routes.
+    explanation: >-
+      Since 2.10, two servers have a pool of routes and a route for the system account. With a 2.9 server
+      they fall back to one route, and log "Not possible to have a dedicated route for account $SYS".
+      This is harmless.
+    source: seen with 2.9.10, 2.10.27 and 2.15.1
+    rules:
+      - kind: mixed-mesh
+        from: "<2.10"
+        to: ">=2.10"
+        what: A 2.9 server has a single route to each other server.
+
+  # ---- Upgrades
+
+  - id: desired-state
+    severity: note
+    why: Such changes hang until every server runs the same release.
+    remedy: Do not scale or move streams and consumers during the run, or go through 2.14.7.
+    explanation: >-
+      2.15 moves and scales streams and consumers in a new way, which servers before 2.14.7 do not
+      support.
+    source: NATS documentation, upgrade to 2.15 (ADR-62)
+    rules:
+      - kind: upgrade
+        from: "<2.14.7"
+        to: ">=2.15"
+        when: { jetstream: clustered }
+        what: "{from} cannot take part when {to} moves or scales a stream or consumer."
+      - kind: downgrade
+        from: ">=2.15"
+        to: "<2.14.7"
+        when: { jetstream: clustered }
+        what: "{to} does not complete the moves and the scaling that {from} has started."
 
   - id: strict-api
-    kind: upgrade
-    from: "<2.12"
-    to: ">=2.12"
-    when: { jetstream: on }
-    severity: warning
-    message: since 2.12 the JetStream API rejects requests with unknown fields (400, code 10025), which {from} accepts
-    hint: "upgrade client libraries first, or set jetstream { strict: false } in the configs after the upgrade"
+    severity: note
+    why: Requests of old or careless clients begin to fail.
+    remedy: "Upgrade the client libraries first, or set jetstream { strict: false } afterwards."
+    explanation: >-
+      Since 2.12, the JetStream API answers a request with an unknown field with status 400 and code
+      10025. Earlier releases ignore the field.
     source: nats-server PR 5858; seen with 2.10.27 and 2.15.1
+    rules:
+      - kind: upgrade
+        from: "<2.12"
+        to: ">=2.12"
+        when: { jetstream: on }
+        what: The JetStream API of {to} rejects requests with unknown fields, which {from} accepts.
 
   - id: thousand-consumers
-    kind: upgrade
-    from: "<2.15"
-    to: ">=2.15"
-    when: { consumers_over: 1000 }
-    severity: warning
-    message: >-
-      2.15 limits a stream to 1000 consumers by default: existing consumers are kept, new ones are
-      rejected (code 10026): {matches}
-    hint: >-
-      set max_consumers of the stream or the account, or jetstream { limits { default_max_consumers
-      } } in the configs after the upgrade
+    severity: note
+    why: Existing consumers are kept, but new ones are rejected.
+    remedy: Set max_consumers of the stream or the account.
+    explanation: >-
+      Since 2.15, a stream without a limit of its own may have 1000 consumers. Further ones fail with code
+      10026. After the upgrade, jetstream { limits { default_max_consumers } } changes the default.
     source: NATS documentation, upgrade to 2.15; seen with 2.15.1
+    rules:
+      - kind: upgrade
+        from: "<2.15"
+        to: ">=2.15"
+        when: { consumers_over: 1000 }
+        what: "{to} limits a stream to 1000 consumers by default: {matches}."
 
   - id: consumer-replicas
-    kind: upgrade
-    from: "<2.9.12"
-    to: ">=2.9.12"
-    when: { asset_uses: num_replicas }
-    severity: warning
-    message: >-
-      {to} rejects new consumers whose replica count differs from that of their interest or work
-      queue stream (code 10134): {matches} are kept, but applications that create their consumers again,
-      as most do at startup, are rejected
-    hint: >-
-      set num_replicas to 0 in the application, which means the replica count of the stream; {from}
-      and {to} then update the consumer in place and keep its acknowledgment state
+    severity: note
+    why: They are kept, but an application that creates its consumer at startup is rejected.
+    remedy: Set num_replicas to 0 in the application, which means the replica count of the stream.
+    explanation: >-
+      Since 2.9.12, a new consumer of an interest or work queue stream must have as many replicas as the
+      stream. Otherwise the request fails with code 10134. With num_replicas 0, both releases update the
+      consumer in place and keep its acknowledgments.
     source: nats-server issue 3858; seen with 2.9.10 and 2.10.27
+    rules:
+      - kind: upgrade
+        from: "<2.9.12"
+        to: ">=2.9.12"
+        when: { asset_uses: num_replicas }
+        what: "{to} does not allow the replica count of these consumers: {matches}."
 
   - id: lame-duck-takes-streams
-    kind: upgrade
-    from: "<2.9.22"
-    when: { jetstream: clustered }
     severity: note
-    message: a server running {from} may still be assigned new streams and leaders while it drains
-    hint: do not create streams during the upgrade
+    why: They go offline with it a moment later.
+    remedy: Do not create streams during the upgrade.
+    explanation: Since 2.9.22, the meta leader leaves out servers in lame duck mode when it places a stream.
     source: nats-server PR 4002, release 2.9.22; seen with 2.9.10
+    rules:
+      - kind: upgrade
+        from: "<2.9.22"
+        when: { jetstream: clustered }
+        what: A server that runs {from} may be assigned new streams and leaders while it drains.
 
   - id: lame-duck-counts-twice
-    kind: upgrade
-    from: "<2.11.11 or >=2.12 <2.12.2"
-    when: { conf: [accounts.*.limits, operator, resolver] }
     severity: note
-    message: >-
-      while it drains, {from} counts a client twice against the connection limit of its account: at
-      the limit, other servers reject clients
-    hint: if the account is close to its limit, raise the limit during the upgrade
+    why: Near the limit, the other servers reject these clients.
+    remedy: If an account is close to its limit, raise the limit during the upgrade.
+    explanation: >-
+      A server in lame duck mode keeps reporting clients that have already moved to another server. This
+      was fixed in 2.11.11 and 2.12.2.
     source: nats-server PR 7527
+    rules:
+      - kind: upgrade
+        from: "<2.11.11 or >=2.12 <2.12.2"
+        when: { conf: [accounts.*.limits, operator, resolver] }
+        what: While it drains, {from} counts a client twice against the connection limit of its account.
 
   - id: gateway-queue-interest
-    kind: upgrade
-    from: "<2.10.28"
-    when: { conf: gateway }
-    severity: warning
-    message: "{from} may lose queue interest across gateways when a server restarts ({matches})"
-    hint: check queue subscribers in the other clusters after each server; fixed in 2.10.28 and 2.11
+    severity: note
+    why: Queue subscribers in other clusters then receive nothing.
+    remedy: Check the queue subscribers in the other clusters after each server.
+    explanation: This defect of gateways was fixed in 2.10.28 and 2.11.
     source: nats-server release 2.10.28
+    rules:
+      - kind: upgrade
+        from: "<2.10.28"
+        when: { conf: gateway }
+        what: "{from} may lose queue interest across gateways when a server restarts."
 
   - id: exit-code-of-sigterm
-    kind: upgrade
-    from: "<2.11"
-    to: ">=2.11"
     severity: note
-    message: >-
-      after SIGTERM {from} exits with code 1, {to} with code 0: Restart=on-failure no longer
-      restarts the server
-    hint: check the supervisors of your servers, and alerts on their exit code
+    why: Restart=on-failure no longer restarts a server that was terminated.
+    remedy: Check the supervisors of your servers, and alerts on their exit code.
+    explanation: Since 2.11, nats-server treats SIGTERM as a request for an orderly shutdown.
     source: nats-server release 2.11.0; seen with 2.9.10, 2.10.27 and 2.15.1
+    rules:
+      - kind: upgrade
+        from: "<2.11"
+        to: ">=2.11"
+        what: After SIGTERM, {from} exits with code 1 and {to} with code 0.
 
   - id: packaged-unit-without-lame-duck
-    kind: upgrade
-    from: "<2.11.2"
-    when: { unit: systemd }
     severity: note
-    message: the systemd unit packaged with {from} stops the server immediately, without lame duck mode
-    hint: use the unit of 2.11.2 or later (ExecStop with SIGUSR2, TimeoutStopSec=150)
+    why: "`systemctl stop` disconnects all clients at once."
+    remedy: Use the unit of 2.11.2 or later.
+    explanation: >-
+      Since 2.11.2, the unit that comes with nats-server stops it with SIGUSR2, and waits 150 seconds
+      for it. natsctl itself drains the server with any unit.
     source: nats-server util/nats-server.service
+    rules:
+      - kind: upgrade
+        from: "<2.11.2"
+        when: { unit: systemd }
+        what: The systemd unit that comes with {from} stops the server without lame duck mode.
 
   - id: healthz-in-lame-duck
-    kind: upgrade
-    from: "<2.10"
-    to: ">=2.10"
     severity: note
-    message: in lame duck mode /healthz of {from} returns 503 with plain text, of {to} 500 with JSON
-    hint: configure probes and load balancers to treat every 5xx as unhealthy
+    why: A load balancer that expects one status may keep sending clients to a draining server.
+    remedy: Make probes and load balancers treat every 5xx as unhealthy.
+    explanation: In lame duck mode, 2.9 answers with 503 and plain text, and later releases with 500 and JSON.
     source: seen with 2.9.10, 2.10.27 and 2.15.1
+    rules:
+      - kind: upgrade
+        from: "<2.10"
+        to: ">=2.10"
+        what: In lame duck mode, /healthz of {from} returns 503 and that of {to} returns 500.
 
   - id: healthz-js-server-only
-    kind: upgrade
-    from: "<2.11"
-    to: ">=2.11"
-    when: { jetstream: clustered }
     severity: note
-    message: >-
-      /healthz?js-server-only=true of {to} returns ok as soon as the server has started, of {from}
-      only when it is in contact with the meta leader
-    hint: use /healthz without parameters where a rolling restart waits for it
+    why: A rolling restart that waits for it may continue too early.
+    remedy: Use /healthz without parameters where a rolling restart waits for it.
+    explanation: Before 2.11, this check succeeds only when the server is in contact with the meta leader.
     source: seen with 2.10.27 and 2.15.1
-
-  - id: names-with-blanks
-    kind: bad-release
-    to: ">=2.11"
-    when: { names: with-blanks }
-    severity: error
-    message: "{to} does not start if server_name or cluster.name contains a space: {matches}"
-    hint: >-
-      stay on a release before 2.11, or change the name first: without JetStream, rename a server in
-      a separate restart, a cluster on all servers at once; with JetStream, a renamed server is a
-      new, empty peer, so add servers with valid names, move the streams to them, and remove the old
-      servers
-    source: nats-server release 2.11.0; seen with 2.15.1
+    rules:
+      - kind: upgrade
+        from: "<2.11"
+        to: ">=2.11"
+        when: { jetstream: clustered }
+        what: /healthz?js-server-only=true of {to} returns ok as soon as the server has started.
 
   - id: insecure-cipher-suites
-    kind: upgrade
-    from: "<2.12"
-    to: ">=2.12"
-    when: { conf: [tls.cipher_suites, cluster.tls.cipher_suites, leafnodes.tls.cipher_suites, gateway.tls.cipher_suites, websocket.tls.cipher_suites] }
     severity: note
-    message: "{to} rejects insecure cipher suites in tls.cipher_suites ({matches})"
-    hint: remove them, or set allow_insecure_cipher_suites once every server runs 2.12
+    why: A server does not start if its config lists one.
+    remedy: Remove the insecure ones.
+    explanation: >-
+      Since 2.12, tls.cipher_suites may contain insecure suites only together with
+      allow_insecure_cipher_suites. You can set that key once every server runs 2.12.
     source: nats-server PR 7144; seen with 2.15.1
+    rules:
+      - kind: upgrade
+        from: "<2.12"
+        to: ">=2.12"
+        when: { conf: [tls.cipher_suites, cluster.tls.cipher_suites, leafnodes.tls.cipher_suites, gateway.tls.cipher_suites, websocket.tls.cipher_suites] }
+        what: "{to} rejects insecure cipher suites. These configs list suites: {matches}."
 
-  # ---- defective releases, and releases that lack a relevant fix
+  # ---- Defective releases, and releases that lack a relevant fix
 
-  - id: bad-2.10.19
-    kind: bad-release
-    to: "=2.10.19"
-    when: { jetstream: on }
+  - id: names-with-blanks
     severity: error
-    acceptable: true
-    message: 2.10.19 may handle compare-and-set updates of key-value buckets with one replica incorrectly
-    hint: use 2.10.20 or later
-    source: nats-server release 2.10.20
-
-  - id: bad-2.10.25
-    kind: bad-release
-    to: "=2.10.25"
-    when: { jetstream: on }
-    severity: error
-    acceptable: true
-    message: 2.10.25 handles messages of interest streams incorrectly
-    hint: use 2.10.26 or later
-    source: nats-server issue 6419
-
-  - id: bad-2.9.7
-    kind: bad-release
-    to: "=2.9.7"
-    when: { jetstream: on }
-    severity: error
-    acceptable: true
-    message: 2.9.7 is known to break JetStream clients
-    hint: use a later release
-    source: nats.go issue 1137
-
-  - id: bad-2.9.12
-    kind: bad-release
-    to: "=2.9.12"
-    severity: error
-    acceptable: true
-    message: 2.9.12 has regressions; its release notes recommend skipping it
-    hint: use 2.9.14 or later
-    source: nats-server release 2.9.12
-
-  - id: prerelease
-    kind: bad-release
-    when: { suffix: prerelease }
-    severity: warning
-    message: "{to} is a prerelease"
-    hint: use a final release for production clusters
-    source: semver.org, section 9
+    why: The upgraded server would stay down.
+    remedy: Change the name first, or stay on a release before 2.11.
+    explanation: >-
+      Without JetStream, rename a server in a separate restart, and a cluster on all servers at once.
+      With JetStream, a renamed server is a new and empty peer. In that case, add servers with valid
+      names, move the streams to them, and remove the old servers.
+    source: nats-server release 2.11.0; seen with 2.15.1
+    rules:
+      - kind: bad-release
+        to: ">=2.11"
+        when: { names: with-blanks }
+        what: "{to} does not start if the name of a server or cluster has a space: {matches}."
 
   - id: pool-sizes
-    kind: bad-release
-    to: ">=2.10 <=2.11.1"
-    when: { pool_size: differs }
     severity: error
-    message: "{to} rejects routes from servers with a different cluster.pool_size: {matches}"
-    hint: set the same pool_size in every config, or use 2.11.2 or later, which uses the larger value
+    why: The upgraded server could not rejoin the cluster.
+    remedy: Set the same cluster.pool_size in every config, or use 2.11.2 or later.
+    explanation: Since 2.11.2, two servers with different pool sizes use the larger one.
     source: nats-server server/route.go of 2.10 and 2.11.2
+    rules:
+      - kind: bad-release
+        to: ">=2.10 <=2.11.1"
+        when: { pool_size: differs }
+        what: "{to} rejects routes from servers with another pool size: {matches}."
+
+  - id: defective-release
+    severity: risk
+    why: The next release fixed this defect.
+    remedy: Use the last release of this series.
+    explanation: >-
+      A few releases had regressions that are serious enough to avoid them: 2.9.7, 2.9.12, 2.10.19 and
+      2.10.25.
+    source: nats.go issue 1137; nats-server releases 2.9.12 and 2.10.20, issue 6419
+    rules:
+      - kind: bad-release
+        to: "=2.9.7"
+        when: { jetstream: on }
+        what: 2.9.7 is known to break JetStream clients.
+      - kind: bad-release
+        to: "=2.9.12"
+        what: 2.9.12 has regressions, and its release notes recommend skipping it.
+      - kind: bad-release
+        to: "=2.10.19"
+        when: { jetstream: on }
+        what: 2.10.19 may mishandle compare-and-set updates of key-value buckets with one replica.
+      - kind: bad-release
+        to: "=2.10.25"
+        when: { jetstream: on }
+        what: 2.10.25 mishandles the messages of interest streams.
+
+  - id: prerelease
+    severity: note
+    why: It is not meant for production.
+    remedy: Use a final release for production clusters.
+    explanation: A version with a suffix such as -RC.1, -dev, -preview.2 or -beta is a prerelease.
+    source: semver.org, section 9
+    rules:
+      - kind: bad-release
+        when: { suffix: prerelease }
+        what: "{to} is a prerelease."
 
   - id: healthz-cancels-catchup
-    kind: bad-release
-    to: "<2.10.24"
-    when: { jetstream: clustered }
-    severity: warning
-    message: before 2.10.24 a request to /healthz may cancel the catch-up of a stream, and it returns ok too early
-    hint: use 2.10.24 or later; until then, increase policy.gates.stable_for
+    severity: note
+    why: A replica may need longer to catch up than /healthz suggests.
+    remedy: Use 2.10.24 or later, or increase policy.gates.stable_for.
+    explanation: Before 2.10.24, /healthz also returns ok too early. natsctl compares the replicas itself.
     source: nats-server PR 6247
+    rules:
+      - kind: bad-release
+        to: "<2.10.24"
+        when: { jetstream: clustered }
+        what: A request to /healthz of {to} may cancel the catch-up of a stream.
 
   - id: healthz-recreates-assets
-    kind: bad-release
-    to: ">=2.9.17 <2.10.25"
-    when: { jetstream: clustered }
     severity: note
-    message: /healthz of {to} may recreate streams and consumers that it considers missing
-    hint: use 2.10.25 or later
+    why: A health check can bring back what was just deleted.
+    remedy: Use 2.10.25 or later.
+    explanation: From 2.9.17 to 2.10.24, a request to /healthz also tries to repair what it finds.
     source: nats-server PR 4116, removed by PR 6362
+    rules:
+      - kind: bad-release
+        to: ">=2.9.17 <2.10.25"
+        when: { jetstream: clustered }
+        what: /healthz of {to} may recreate streams and consumers that it considers missing.
 
   - id: healthz-resets-raft
-    kind: bad-release
-    to: ">=2.10.25 <2.11.5"
-    when: { jetstream: clustered }
     severity: note
-    message: /healthz of {to} may reset Raft groups that it considers stuck
-    hint: use 2.11.5 or later
+    why: A health check can make a slow replica start over.
+    remedy: Use 2.11.5 or later.
+    explanation: From 2.10.25 to 2.11.4, a request to /healthz also tries to repair Raft groups.
     source: nats-server PR 7001
+    rules:
+      - kind: bad-release
+        to: ">=2.10.25 <2.11.5"
+        when: { jetstream: clustered }
+        what: /healthz of {to} may reset Raft groups that it considers stuck.
 
   - id: removed-peers-come-back
-    kind: bad-release
-    to: "<2.11.12 or >=2.12 <2.12.3"
-    when: { jetstream: clustered }
     severity: note
-    message: "{to} confirms the removal of a peer without a quorum, and a new leader may restore removed peers"
-    hint: do not remove peers while a server is down; use 2.11.12, 2.12.3 or later
+    why: A new leader may restore the removed peer.
+    remedy: Do not remove peers while a server is down, or use 2.11.12, 2.12.3 or later.
+    explanation: natsctl removes no peers, so this concerns only your own administration of the cluster.
     source: nats-server PR 7581, PR 7602
+    rules:
+      - kind: bad-release
+        to: "<2.11.12 or >=2.12 <2.12.3"
+        when: { jetstream: clustered }
+        what: "{to} confirms the removal of a peer without a quorum."
 
   - id: removed-peer-stays-out
-    kind: bad-release
-    to: "<2.10.28 or >=2.11 <2.11.2"
-    when: { jetstream: clustered }
     severity: note
-    message: >-
-      a server running {to} that was removed from the meta group and returns is not added again, but
-      reports that it is healthy
-    hint: compare the size of the meta group with the number of servers; use 2.10.28, 2.11.2 or later
+    why: The server reports that it is healthy, but gets no streams.
+    remedy: Use 2.10.28, 2.11.2 or later.
+    explanation: >-
+      To detect it, compare the size of the meta group with the number of servers. natsctl does so at
+      every gate.
     source: nats-server PR 6815
+    rules:
+      - kind: bad-release
+        to: "<2.10.28 or >=2.11 <2.11.2"
+        when: { jetstream: clustered }
+        what: With {to}, a server that was removed from the meta group is not added again when it returns.
 
   - id: mute-after-start
-    kind: bad-release
-    to: ">=2.10.23 <2.11"
-    when: { jetstream: clustered }
     severity: note
-    message: >-
-      after a start, a server running {to} may not respond to its JetStream peers, which consider it
-      offline until it is restarted
-    hint: >-
-      natsctl restarts it; in a manual upgrade, restart the server that has no contact with the
-      leader of the meta group
+    why: Its peers consider it offline until it is restarted.
+    remedy: natsctl restarts it if this happens.
+    explanation: >-
+      This race occurs on busy hosts. In a manual upgrade, restart the server that has no contact with
+      the leader of the meta group.
     source: nats-server sendq.go, internalLoop; seen with 2.10.27 on a busy host
+    rules:
+      - kind: bad-release
+        to: ">=2.10.23 <2.11"
+        when: { jetstream: clustered }
+        what: After a start, a server that runs {to} may not respond to its JetStream peers.
 
   - id: stream-peers-come-back
-    kind: bad-release
-    to: ">=2.10 <2.12.10 or >=2.14 <2.14.2"
-    when: { jetstream: clustered }
     severity: note
-    message: "{to} may restore a peer of a stream after the stream was moved off it"
-    hint: compare the peers of each stream before and after the upgrade; use 2.12.10, 2.14.2 or later
+    why: The stream then has a replica too many.
+    remedy: Use 2.12.10, 2.14.2 or later.
+    explanation: To detect it, compare the peers of each stream before and after the upgrade.
     source: nats-server PR 8258
+    rules:
+      - kind: bad-release
+        to: ">=2.10 <2.12.10 or >=2.14 <2.14.2"
+        when: { jetstream: clustered }
+        what: "{to} may restore a peer of a stream after the stream was moved off it."
 
   - id: route-missing-after-reconnect
-    kind: bad-release
-    to: ">=2.10 <2.12.15 or >=2.14 <2.14.5"
     severity: note
-    message: a route of {to} may remain missing after a reconnect
-    hint: the gates check the routes between all servers; restart the server that lacks one
+    why: Messages between the two servers are lost until one of them restarts.
+    remedy: If a gate reports a missing route, restart the server that lacks it.
+    explanation: This race was fixed in 2.12.15 and 2.14.5. The gates check the routes between all servers.
     source: nats-server PR 8454
+    rules:
+      - kind: bad-release
+        to: ">=2.10 <2.12.15 or >=2.14 <2.14.5"
+        what: A route of {to} may remain missing after a reconnect.
 
-  # ---- downgrades
+  # ---- Downgrades. Each `what` must also read well after "In a rollback, ".
 
   - id: store-before-tombstones
-    kind: downgrade
-    from: ">=2.10"
-    to: "<2.9.22"
-    when: { jetstream: on }
     severity: error
-    message: >-
-      {to} cannot read the store that {from} writes: servers do not become healthy, streams lose
-      their leaders, acknowledged messages reappear
-    hint: 2.9.22 is the oldest release that reads it; downgrade to 2.9.22 or later
+    why: Streams would lose their leaders, and acknowledged messages would reappear.
+    remedy: Use 2.9.22 or later.
+    explanation: >-
+      2.10 changed the format of the JetStream store. 2.9.22 is the oldest release that reads the new
+      format. With an older one, the servers do not become healthy.
     source: nats-server release 2.10.0, downgrade note; seen from 2.10.27 to 2.9.10
-
-  - id: settings-of-2.10
-    kind: downgrade
-    to: "<2.10"
-    when: { asset_uses: [subject_transform, subject_transforms, filter_subjects, compression, first_seq, consumer_limits] }
-    severity: error
-    message: "{to} silently drops settings introduced in 2.10 and reports that it is healthy: {matches}"
-    hint: remove these settings from the streams and consumers first, or use 2.10 or later
-    source: seen from 2.15.1 to 2.9.10
+    rules:
+      - kind: downgrade
+        from: ">=2.10"
+        to: "<2.9.22"
+        when: { jetstream: on }
+        what: "{to} cannot read the store that {from} writes."
 
   - id: settings-vanish
-    kind: downgrade
-    to: "<2.11.9"
-    when: { api_level: too-new }
     severity: error
-    message: >-
-      {to} drops settings of streams and consumers that require a later API level, and reports that
-      it is healthy: {matches}
-    hint: remove these settings first, or use a release with that API level
-    source: ADR-44; seen from 2.15.1 to 2.10.27
+    why: The streams and consumers would change their behavior while the servers report no problem.
+    remedy: Remove these settings first, or use a release that knows them.
+    explanation: >-
+      Before 2.11.9, a server silently drops the settings of a stream or consumer that it does not know.
+      Since 2.11, each stream and consumer has the API level that it needs in its metadata.
+    source: ADR-44; seen from 2.15.1 to 2.10.27 and 2.9.10
+    rules:
+      - kind: downgrade
+        to: "<2.10"
+        when: { asset_uses: [subject_transform, subject_transforms, filter_subjects, compression, first_seq, consumer_limits] }
+        what: "{to} drops the settings that 2.10 introduced: {matches}."
+      - kind: downgrade
+        to: "<2.11.9"
+        when: { api_level: too-new }
+        what: "{to} drops the settings that need a later API level: {matches}."
 
   - id: assets-offline
-    kind: downgrade
-    to: ">=2.11.9"
-    when: { api_level: too-new }
-    severity: error
-    acceptable: true
-    message: "{to} takes streams and consumers offline that require a later API level: {matches}"
-    hint: remove these settings first, or use a release with that API level
+    severity: risk
+    why: They stay offline until the servers run a later release again.
+    remedy: Remove these settings first, or use a release with that API level.
+    explanation: >-
+      Since 2.11.9, a server keeps the data of a stream or consumer that needs a later API level, but
+      does not serve it.
     source: ADR-44
+    rules:
+      - kind: downgrade
+        to: ">=2.11.9"
+        when: { api_level: too-new }
+        what: "{to} does not serve what needs a later API level: {matches}."
 
   - id: store-index
-    kind: downgrade
-    to: ">=2.9.22"
-    when: { jetstream: on, store_index: newer }
-    severity: warning
-    message: >-
-      {to} does not read the store index of {from}: at its first start it reads all messages again
-      and logs "Stream state magic and version mismatch"
-    hint: increase policy.gates.timeout in proportion to the size of the store
+    severity: note
+    why: Its first start takes longer, because it reads all messages again.
+    remedy: Increase policy.gates.timeout in proportion to the size of the store.
+    explanation: >-
+      The server logs "Stream state magic and version mismatch", and rebuilds the index from the
+      messages. No data is lost.
     source: nats-server server/filestore.go; seen from 2.15.1 to 2.10.27
-
-  - id: desired-state-back
-    kind: downgrade
-    from: ">=2.15"
-    to: "<2.14.7"
-    when: { jetstream: clustered }
-    severity: warning
-    message: "{to} does not complete moves and scaling of streams and consumers that {from} started"
-    hint: wait until they are complete; use 2.14.7 or later
-    source: NATS documentation, upgrade to 2.15 (ADR-62)
+    rules:
+      - kind: downgrade
+        to: ">=2.9.22"
+        when: { jetstream: on, store_index: newer }
+        what: "{to} does not read the store index of {from}."
 
   - id: vendor-policy
-    kind: downgrade
-    when: { minor: differs }
-    severity: warning
-    message: >-
-      from {from} to {to} is a downgrade to another minor version; the vendor supports only the
-      current and the previous patch version
-    hint: rehearse it with a copy of your configs and data
+    severity: note
+    why: The makers of nats-server do not support such a downgrade.
+    remedy: Rehearse it with a copy of your configs and data.
+    explanation: Downgrades are supported only from the current to the previous patch version.
     source: NATS documentation, upgrading a cluster
+    rules:
+      - kind: downgrade
+        when: { minor: differs }
+        what: "{to} replaces {from}, which is a later minor version."
 
-  # ---- config keys
+  # ---- Config keys. Each `what` must also read well after "In a rollback, ".
 
-  - id: conf-of-2.10
-    kind: config-key
-    to: "<2.10"
-    when: { conf: [cluster.compression, cluster.pool_size, cluster.accounts, leafnodes.compression, leafnodes.remotes.compression, leafnodes.handshake_first, authorization.auth_callout, accounts.auth_callout, logfile_max_num, log_max_num, jetstream.sync_interval] }
+  - id: config-too-new
     severity: error
-    acceptable: true
-    message: "{to} does not start with config keys introduced in 2.10: {matches}"
-    hint: upgrade first and add the key afterwards; remove it before a downgrade
-    source: nats-server release 2.10.0
-
-  - id: conf-of-2.10-patches
-    kind: config-key
-    to: "<2.10.4"
-    when: { conf: [prof_block_rate, tls.handshake_first, mqtt.reject_qos2_publish, mqtt.downgrade_qos2_subscribe] }
-    severity: error
-    acceptable: true
-    message: "{to} does not start with config keys introduced in 2.10.2 and 2.10.4: {matches}"
-    hint: upgrade first and add the key afterwards; remove it before a downgrade
-    source: nats-server PR 4587, PR 4642, PR 4705
-
-  - id: conf-of-2.10.26
-    kind: config-key
-    to: "<2.10.26"
-    when: { conf: [no_fast_producer_stall, max_closed_clients, leafnodes.remotes.first_info_timeout] }
-    severity: error
-    acceptable: true
-    message: "{to} does not start with config keys introduced in 2.10.26: {matches}"
-    hint: upgrade first and add the key afterwards; remove it before a downgrade
-    source: nats-server PR 6500, PR 6497, PR 5424
-
-  - id: conf-of-2.11
-    kind: config-key
-    to: "<2.11"
-    when: { conf: [jetstream.strict, jetstream.max_buffered_msgs, jetstream.max_buffered_size, accounts.*.jetstream.cluster_traffic] }
-    severity: error
-    acceptable: true
-    message: "{to} does not start with config keys introduced in 2.11: {matches}"
-    hint: upgrade first and add the key afterwards; remove it before a downgrade
-    source: nats-server PR 5858, PR 5796, PR 5466
-
-  - id: conf-of-2.11.2
-    kind: config-key
-    to: "<2.11.2"
-    when: { conf: [default_sentinel, trace_headers] }
-    severity: error
-    acceptable: true
-    message: "{to} does not start with config keys introduced in 2.11.2: {matches}"
-    hint: upgrade first and add the key afterwards; remove it before a downgrade
-    source: nats-server PR 6577, PR 6638
-
-  - id: conf-of-2.11.11
-    kind: config-key
-    to: "<2.11.11 or >=2.12 <2.12.2"
-    when: { conf: [write_timeout, cluster.write_timeout, gateway.write_timeout, leafnodes.write_timeout, jetstream.meta_compact, jetstream.meta_compact_size] }
-    severity: error
-    acceptable: true
-    message: "{to} does not start with config keys introduced in 2.11.11 and 2.12.2: {matches}"
-    hint: upgrade first and add the key afterwards; remove it before a downgrade
-    source: nats-server PR 7484, PR 7521
-
-  - id: conf-of-2.12
-    kind: config-key
-    to: "<2.12"
-    when: { conf: [server_metadata, proxies, tls.allow_insecure_cipher_suites, cluster.connect_backoff, gateway.connect_backoff, leafnodes.isolate_leafnode_interest, leafnodes.remotes.disabled] }
-    severity: error
-    acceptable: true
-    message: "{to} does not start with config keys introduced in 2.12: {matches}"
-    hint: upgrade first and add the key afterwards; remove it before a downgrade
-    source: nats-server PR 6935, PR 7153, PR 7144, PR 7238
-
-  - id: conf-of-2.12-patches
-    kind: config-key
-    to: "<2.12.2"
-    when: { conf: [proxy_protocol, cluster.write_deadline, gateway.write_deadline, leafnodes.write_deadline, leafnodes.remotes.proxy] }
-    severity: error
-    acceptable: true
-    message: "{to} does not start with config keys introduced in 2.12.1 and 2.12.2: {matches}"
-    hint: upgrade first and add the key afterwards; remove it before a downgrade
-    source: nats-server PR 7405, PR 7242, PR 7456
-
-  - id: conf-of-2.14
-    kind: config-key
-    to: "<2.14"
-    when: { conf: [feature_flags, jetstream.info_queue_limit, leafnodes.remotes.ignore_discovered_servers] }
-    severity: error
-    acceptable: true
-    message: "{to} does not start with config keys introduced in 2.14: {matches}"
-    hint: >-
-      upgrade first and add the key afterwards; if the upgrade itself requires a feature flag,
-      accept this rule instead; remove the key before a downgrade
-    source: nats-server PR 7866, PR 7898, PR 8067; seen with 2.9.10 and 2.10.27
-
-  - id: conf-of-2.15
-    kind: config-key
-    to: "<2.15"
-    when: { conf: jetstream.limits.default_max_consumers }
-    severity: error
-    acceptable: true
-    message: "{to} does not start with config keys introduced in 2.15: {matches}"
-    hint: upgrade first and add the key afterwards; remove it before a downgrade
-    source: NATS documentation, upgrade to 2.15; seen with 2.10.27
-
-  - id: conf-refused
-    kind: config-key
-    when: { conf_test: refused }
-    severity: error
-    acceptable: true
-    message: "{to} rejects the config: {matches}"
-    hint: correct the config so that both releases accept it
-    source: nats-server -t of that release
+    why: The server would stay down.
+    remedy: Remove these keys, or use a release that knows them.
+    explanation: >-
+      nats-server does not start with a config key that it does not know. Add a new key after the upgrade
+      to the release that introduced it, and remove it before a downgrade.
+    source: >-
+      nats-server release 2.10.0; PR 4587, 4642, 4705, 5424, 5466, 5796, 5858, 6497, 6500, 6577, 6638, 6935,
+      7144, 7153, 7238, 7242, 7405, 7456, 7484, 7521, 7866, 7898, 8067; NATS documentation, upgrade to 2.15
+    rules:
+      - kind: config-key
+        to: "<2.10"
+        when: { conf: [cluster.compression, cluster.pool_size, cluster.accounts, leafnodes.compression, leafnodes.remotes.compression, leafnodes.handshake_first, authorization.auth_callout, accounts.auth_callout, logfile_max_num, log_max_num, jetstream.sync_interval] }
+        what: "{to} does not know these keys of 2.10: {matches}."
+      - kind: config-key
+        to: "<2.10.4"
+        when: { conf: [prof_block_rate, tls.handshake_first, mqtt.reject_qos2_publish, mqtt.downgrade_qos2_subscribe] }
+        what: "{to} does not know these keys of 2.10.2 and 2.10.4: {matches}."
+      - kind: config-key
+        to: "<2.10.26"
+        when: { conf: [no_fast_producer_stall, max_closed_clients, leafnodes.remotes.first_info_timeout] }
+        what: "{to} does not know these keys of 2.10.26: {matches}."
+      - kind: config-key
+        to: "<2.11"
+        when: { conf: [jetstream.strict, jetstream.max_buffered_msgs, jetstream.max_buffered_size, accounts.*.jetstream.cluster_traffic] }
+        what: "{to} does not know these keys of 2.11: {matches}."
+      - kind: config-key
+        to: "<2.11.2"
+        when: { conf: [default_sentinel, trace_headers] }
+        what: "{to} does not know these keys of 2.11.2: {matches}."
+      - kind: config-key
+        to: "<2.11.11 or >=2.12 <2.12.2"
+        when: { conf: [write_timeout, cluster.write_timeout, gateway.write_timeout, leafnodes.write_timeout, jetstream.meta_compact, jetstream.meta_compact_size] }
+        what: "{to} does not know these keys of 2.11.11 and 2.12.2: {matches}."
+      - kind: config-key
+        to: "<2.12"
+        when: { conf: [server_metadata, proxies, tls.allow_insecure_cipher_suites, cluster.connect_backoff, gateway.connect_backoff, leafnodes.isolate_leafnode_interest, leafnodes.remotes.disabled] }
+        what: "{to} does not know these keys of 2.12: {matches}."
+      - kind: config-key
+        to: "<2.12.2"
+        when: { conf: [proxy_protocol, cluster.write_deadline, gateway.write_deadline, leafnodes.write_deadline, leafnodes.remotes.proxy] }
+        what: "{to} does not know these keys of 2.12.1 and 2.12.2: {matches}."
+      - kind: config-key
+        to: "<2.14"
+        when: { conf: [feature_flags, jetstream.info_queue_limit, leafnodes.remotes.ignore_discovered_servers] }
+        what: "{to} does not know these keys of 2.14: {matches}."
+      - kind: config-key
+        to: "<2.15"
+        when: { conf: jetstream.limits.default_max_consumers }
+        what: "{to} does not know these keys of 2.15: {matches}."
+      - kind: config-key
+        when: { conf_test: refused }
+        what: "{to} rejects the config: {matches}."

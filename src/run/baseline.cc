@@ -18,13 +18,16 @@ Json to_json(const cluster::JetStreamBaseline& jetstream) {
                             stream.last_seq,
                             stream.first_ts,
                             stream.last_ts,
-                            stream.subjects});
+                            stream.subjects,
+                            static_cast<int>(stream.storage)});
   auto consumers = Json::object();
   for (const auto& [name, consumer] : jetstream.consumers)
-    consumers.set(
-        name,
-        Json::Array{
-            consumer.delivered, consumer.ack_floor, consumer.served, consumer.is_ephemeral});
+    consumers.set(name,
+                  Json::Array{consumer.delivered,
+                              consumer.ack_floor,
+                              consumer.served,
+                              consumer.is_ephemeral,
+                              static_cast<int>(consumer.storage)});
   auto peers = Json::object();
   for (const auto& [id, name] : jetstream.peers)
     peers.set(id, name);
@@ -58,13 +61,15 @@ cluster::JetStreamBaseline jetstream_from_json(const Json& json) {
                                .last_seq = number(list, 2),
                                .first_ts = text(list, 3),
                                .last_ts = text(list, 4),
-                               .subjects = number(list, 5)};
+                               .subjects = number(list, 5),
+                               .storage = static_cast<cluster::Storage>(number(list, 6))};
   }
   for (const auto& [name, list] : json["consumers"].fields()) {
     jetstream.consumers[name] = {.delivered = number(list, 0),
                                  .ack_floor = number(list, 1),
                                  .served = flag(list, 2),
-                                 .is_ephemeral = flag(list, 3)};
+                                 .is_ephemeral = flag(list, 3),
+                                 .storage = static_cast<cluster::Storage>(number(list, 4))};
   }
   for (const auto& source : json["silent"].texts())
     jetstream.silent.insert(source);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/recovery.h"
 
-#include "checks/preflight.h"
+#include "checks/rollback_blocker.h"
 #include "run/rollback_steps.h"
 
 #include <algorithm>

@@ -5,7 +5,7 @@
 #include "actions/server.h"
 #include "base/text.h"
 #include "checks/check_table.h"
-#include "checks/preflight.h"
+#include "checks/late_incompatibility.h"
 #include "cluster/raft_groups.h"
 #include "cluster/snapshot_summary.h"
 #include "platform/platform.h"

@@ -7,6 +7,7 @@
 #include "output/findings_text.h"
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
+#include "rules/descriptions.h"
 
 #include <algorithm>
 
@@ -68,6 +69,7 @@ void list_findings(const Settings& settings) {
 
 std::vector<findings::Description> finding_catalog() {
   auto catalog = findings::all_kinds();
+  std::ranges::copy(rules::descriptions(), std::back_inserter(catalog));
   std::ranges::sort(catalog, {}, &findings::Description::id);
   return catalog;
 }

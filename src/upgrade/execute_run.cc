@@ -9,7 +9,8 @@
 #include "base/log.h"
 #include "base/proc.h"
 #include "base/text.h"
-#include "checks/preflight.h"
+#include "checks/failed_logins.h"
+#include "checks/other_releases.h"
 #include "gates/gate_waiter.h"
 #include "output/console.h"
 #include "output/reports.h"
@@ -119,7 +120,7 @@ run::RunnerOptions runner_options(Session& session,
   result.loss = [&traffic](run::Count count) { return traffic.loss(count); };
   result.count_lost_messages = [&traffic] { return traffic.current_result().handover.lost; };
   result.find_outdated_servers = [&session] {
-    return checks::other_releases(session.plan, *session.poller, *session.clock);
+    return checks::other_releases(session.plan, *session.poller);
   };
   if (traffic.flows()) result.traffic = [&traffic] { return traffic.finish(); };
   return result;
@@ -216,8 +217,8 @@ void skip_preflight(std::vector<actions::Action>& actions) {
 // The probe tries all servers and reports only the last one, so logins are checked separately.
 std::string describe_probe_failure(Session& session, const Error& error) {
   std::vector<std::string> login_errors;
-  for (const auto& finding : checks::check_logins(session.plan, session.poller->poll_now()))
-    login_errors.push_back(finding.sentence());
+  for (const auto& finding : checks::failed_logins(session.plan, session.poller->poll_now()))
+    login_errors.push_back(findings::to_line(finding));
   return login_errors.empty() ? error.what : base::join(login_errors, "\n");
 }
 

@@ -2,11 +2,11 @@
 #pragma once
 
 #include "base/clock.h"
-#include "checks/preflight.h"
 #include "cluster/poller.h"
 #include "platform/executor.h"
 #include "playbook/playbook.h"
 #include "playbook/preview.h"
+#include "release/release_download.h"
 #include "run/runner_context.h"
 #include "upgrade/settings.h"
 

@@ -33,7 +33,7 @@ struct UpgradeFixture {
   plan::Plan plan;
   std::unique_ptr<base::Clock> clock = base::system_clock();
   cluster::Poller poller{*clock};
-  checks::Executors executors;
+  platform::Executors executors;
   cluster::Baseline before;
   std::stop_source stop;
   bool temp_expected = false;

@@ -41,18 +41,20 @@ struct SingleReplica {
 }  // namespace
 
 TEST_SUITE("streams") {
-  TEST_CASE_FIXTURE(SingleReplica, "by default, what the plan does not give up is kept online") {
+  TEST_CASE_FIXTURE(SingleReplica, "a stream is kept online unless keep_online leaves it out") {
     auto& policy = fixture.plan.policy.jetstream;
     CHECK(decision() == "kept online");
     CHECK(cluster::observe(fixture.plan, fixture.now()).replication.disk == 2000);
-    policy.accept_offline = {"*"};
-    CHECK(decision() == "not selected");
+    fixture.plan.policy.accept = {{"stream-offline", "stream-lost"}};
+    CHECK(decision() == "kept online");
     fixture.stream().storage = "memory";
     CHECK(decision() == "kept online");
-    policy.accept_loss = {"*"};
+    policy.keep_online.emplace();
     CHECK(decision() == "not selected");
-    policy.keep_online.emplace().emplace_back("APP/*");
+    policy.keep_online->emplace_back("APP/*");
     CHECK(decision() == "kept online");
+    fixture.plan.policy.accept.add("stream-unhealthy:ORDERS");
+    CHECK(decision() == "not selected");
   }
 
   TEST_CASE_FIXTURE(SingleReplica, "replicas are added only where there is room for them") {

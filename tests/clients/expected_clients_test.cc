@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "clients/expected_clients.h"
 
-#include "probe/probe_connection.h"
+#include "cluster/client_library.h"
 
 #include <doctest/doctest.h>
 
@@ -17,14 +17,6 @@ nats::ConnInfo go_client(const std::string& name, const std::string& ip = "10.0.
   return {.ip = ip, .subscriptions = 1, .name = name, .lang = "go"};
 }
 
-nats::ConnInfo subscriber(const std::vector<std::string>& subjects, int port = 1000) {
-  auto client = go_client("shop");
-  client.port = port;
-  for (const auto& subject : subjects)
-    client.subscriptions_list_detail.push_back({.subject = subject});
-  return client;
-}
-
 nats::ConnInfo closed_at(nats::ConnInfo client, base::WallTime time, const std::string& reason) {
   client.stop = time;
   client.reason = reason;
@@ -33,12 +25,12 @@ nats::ConnInfo closed_at(nats::ConnInfo client, base::WallTime time, const std::
 
 clients::ExpectedClients expecting(const ConnectionList& leaving, const ConnectionList& all) {
   clients::ExpectedClients expected;
-  expected.add(leaving, all, {"batch-*"}, kListed);
+  expected.add(leaving, all, {{"missing-clients:batch-*"}}, kListed);
   return clients::ExpectedClients::from_json(expected.to_json());
 }
 
 std::string missing_from(clients::ExpectedClients expected, const ConnectionList& now) {
-  return expected.update(now).text();
+  return clients::client_names(expected.update(now));
 }
 
 }  // namespace
@@ -100,60 +92,9 @@ TEST_SUITE("actions: expected clients") {
     CHECK(missing_from(expected, {}) == "service (10.0.0.1)");
   }
 
-  TEST_CASE("a client is not back without one of its subjects or queue groups") {
-    const auto before = subscriber({"orders", "refunds", "session.1"}, 1);
-    const auto expected = expecting({before}, {before});
-    CHECK(missing_from(expected, {subscriber({"orders", "session.1"})}) ==
-          "shop (10.0.0.1) without its subscription to refunds");
-    CHECK(missing_from(expected, {subscriber({"orders", "session.2"})}) != "");
-    CHECK(missing_from(expected, {subscriber({"orders", "refunds", "session.2"})}) == "");
-    auto worker = subscriber({"jobs"}, 1);
-    worker.subscriptions_list_detail.front().qgroup = "q";
-    CHECK(missing_from(expecting({worker}, {worker}), {subscriber({"jobs"})}) != "");
-    const auto tenant = subscriber({"a", "tenant.Xk3vR8uQmZ1pLw0aB7cD9e.orders"}, 1);
-    CHECK(missing_from(expecting({tenant}, {tenant}), {subscriber({"a"})}) != "");
-  }
-
-  TEST_CASE("a client that stays connected may change its subscriptions, and replaces none") {
-    const auto leaving = subscriber({"orders", "payments"}, 1);
-    const auto expected = expecting({leaving}, {leaving, subscriber({"orders", "job.42"}, 2)});
-    CHECK(missing_from(expected,
-                       {subscriber({"orders", "payments"}, 3), subscriber({"orders"}, 2)}) == "");
-    CHECK(missing_from(expected,
-                       {subscriber({"orders"}, 3), subscriber({"orders", "job.43"}, 2)}) != "");
-  }
-
-  TEST_CASE("the new subject of one client does not replace the lost one of another") {
-    const ConnectionList all{subscriber({"u", "payments"}, 1), subscriber({"v"}, 2)};
-    const auto expected = expecting(all, all);
-    CHECK(missing_from(expected, {subscriber({"u"}, 3), subscriber({"v", "new"}, 4)}) != "");
-    CHECK(missing_from(expected, {subscriber({"u", "new"}, 3), subscriber({"v"}, 4)}) == "");
-  }
-
-  TEST_CASE("another subscriber of the same name does not replace a missing subscription") {
-    const auto leaving = subscriber({"orders", "refunds"}, 1);
-    const auto staying = subscriber({"orders", "refunds"}, 2);
-    auto expected = expecting({leaving}, {leaving, staying});
-    const auto returned = subscriber({"orders"}, 3);
-    CHECK(missing_from(expected, {returned, staying}) != "");
-    const auto more = subscriber({"orders"}, 4);
-    expected.add({more}, {returned, staying, more}, {}, kListed + 1min);  // the next node
-    CHECK(missing_from(expected, {returned, staying, more}) != "");
-  }
-
-  TEST_CASE("inboxes, and subscriptions that a client has ended, are not expected") {
-    const auto before =
-        subscriber({"orders", "_INBOX.a.*", "reply.Xk3vR8uQmZ1pLw0aB7cD9e", "job.7"});
-    const auto after = subscriber({"orders"}, 2000);
-    auto expected = expecting({before}, {before});
-    CHECK(missing_from(expected, {after}) == "shop (10.0.0.1) without its subscription to job.7");
-    expected.remove_finished({closed_at(subscriber({"orders"}), kListed + 1s, "Kicked")});
-    CHECK(missing_from(expected, {after}) == "");
-  }
-
   TEST_CASE("accepted clients, port checks and natsctl's own clients are not expected") {
     const ConnectionList all{
-        go_client("batch-7"), {.ip = "10.0.0.9"}, go_client(std::string(probe::kProbeName))};
+        go_client("batch-7"), {.ip = "10.0.0.9"}, go_client(std::string(cluster::kProbeName))};
     CHECK(expecting(all, all).empty());
   }
 }

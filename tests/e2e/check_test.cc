@@ -5,6 +5,7 @@
 #include "tests/e2e/jetstream_client.h"
 #include "tests/e2e/testbed.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
@@ -62,12 +63,11 @@ TEST_SUITE("rehearsal: check") {
       const auto result = testbed.natsctl({"check", testbed.plan()});
       CAPTURE(result.text);
       CHECK(result.exit_code == 3);
-      CHECK(result.has(
-          "consumer APP > ORDERS > FORGETFUL keeps its acknowledgments only in the memory of"));
-      CHECK(result.has("accept_loss: [APP/ORDERS/FORGETFUL]"));
-      CHECK(result.has("consumer APP > ORDERS > " + ephemeral + " keeps its acknowledgments only"));
-      CHECK_FALSE(result.has("SAFE has"));
-      CHECK(result.has("before a server stops: SHOP (1 stream, 1 consumer)"));
+      CHECK(support::finds(result.text, "stream-lost", "APP/ORDERS/FORGETFUL"));
+      CHECK(support::finds(result.text, "stream-lost", "APP/ORDERS/*"));  // the ephemeral one
+      CHECK_FALSE(result.has("SAFE"));
+      CHECK(support::finds(result.text, "leaders-not-moved", "SHOP"));
+      CHECK_FALSE(support::finds(result.text, "leaders-not-moved", "APP"));
     }
   }
 }

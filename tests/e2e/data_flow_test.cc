@@ -9,6 +9,7 @@
 #include "tests/e2e/testbed.h"
 #include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 
 #include <atomic>
 #include <csignal>
@@ -173,12 +174,12 @@ TEST_SUITE("rehearsal: data flow") {
         "the consumer is named",
         [&] {
           check = testbed.natsctl({"check", "--playbook", "config", testbed.plan()});
-          return check.has("accept_unhealthy: [APP/ORDERS/GHOST]");
+          return support::finds(check.text, "stream-unhealthy", "APP/ORDERS/GHOST") &&
+                 check.has("nats consumer rm");
         },
         kLong);
     CHECK(check.exit_code == 3);
-    CHECK(check.has("nats consumer rm ORDERS GHOST"));
-    testbed.change_plan("policy: {", "policy: { jetstream: { accept_unhealthy: [ORDERS/GHOST] },");
+    testbed.accept({"stream-unhealthy:ORDERS/GHOST"});
     auto text = *base::read_file(testbed.path("A.conf"));
     testbed.file("A.conf", text + "max_pending: 10000000\n");  // requires a restart
     support::eventually(

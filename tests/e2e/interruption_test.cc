@@ -6,6 +6,7 @@
 #include "tests/e2e/testbed.h"
 #include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 #include "tests/support/wire.h"
 
 #include <atomic>
@@ -175,7 +176,7 @@ TEST_CASE("a server whose advertised address is blocked is reported") {
   wait_until_served(clients);
   const auto checked = testbed.natsctl({"check", testbed.plan()});
   CAPTURE(checked.text);
-  CHECK(checked.has("B: advertised addresses unreachable from this host"));
+  CHECK(support::finds(checked.text, "unreachable-advertised-address", "B"));
   CHECK(checked.has(blocked));
 }
 
@@ -185,6 +186,7 @@ TEST_CASE("a single server is restarted only if the plan accepts the brief downt
   options.from = Release::real("2.9");
   options.to = Release::real("2.10");
   options.jetstream = true;
+  options.accepted = {"no-rollback"};
   Testbed testbed(options);
   testbed.change_plan("use: always", "use: never");
   const auto config = testbed.config_of("A");
@@ -202,10 +204,10 @@ TEST_CASE("a single server is restarted only if the plan accepts the brief downt
   const auto checked = testbed.natsctl({"check", testbed.plan()});
   CAPTURE(checked.text);
   CHECK(checked.exit_code == 3);
-  CHECK(checked.has("accept_interruption: true"));
+  CHECK(support::problem_ids(checked.text) == support::Ids{"single-server", "stream-offline"});
   CHECK(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 3);
 
-  testbed.change_plan("policy: { ", "policy: { accept_interruption: true, ");
+  testbed.accept({"single-server", "stream-offline:ORDERS"});
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CAPTURE(result.text);
   CHECK(result.exit_code == 0);
@@ -246,7 +248,7 @@ TEST_CASE("resume starts a stopped single server although the probe cannot conne
   options.plan = "probe: { max_gap: 1m }\n";
   Testbed testbed(options);
   testbed.change_plan("use: always", "use: never");
-  testbed.change_plan("policy: { ", "policy: { accept_interruption: true, ");
+  testbed.accept({"single-server"});
   testbed.up();
   testbed.kill_at("after step_finished A/stop-node");
   const auto killed = testbed.natsctl({"upgrade", "--yes", testbed.plan()});

@@ -29,6 +29,7 @@ TestbedOptions with_jetstream(const std::string& permissions) {
   options.from = Release::real("2.9");
   options.to = Release::real("2.10");
   options.jetstream = true;
+  options.accepted = {"no-rollback"};
   options.gate_timeout = "8s";
   options.users = fmt::format(
       "authorization {{ users = [\n  {{ user: app, password: secret }}\n"
@@ -132,7 +133,7 @@ TEST_SUITE("rehearsal: failures") {
     JetStreamClient client(urls_of(testbed, options));
     client.make_stream("ORDERS", 3);
     REQUIRE(client.publish("ORDERS.1"));
-    testbed.change_plan("policy: {", "policy: { accept_rules: [duplicate-messages],");
+    testbed.accept({"duplicate-messages"});
     const auto dies = rehearsal::fake_server_binary(
         testbed, options.to.version, "echo 'nats-server: open /logs: no such folder' >&2; exit 1");
     testbed.change_plan(options.to.binary, dies);
@@ -160,7 +161,7 @@ TEST_SUITE("rehearsal: failures") {
     client.make_stream("ORDERS", 3);
     for (int i = 0; i < 20; ++i)
       REQUIRE(client.publish("ORDERS.1"));
-    testbed.change_plan("policy: {", "policy: { accept_rules: [duplicate-messages],");
+    testbed.accept({"duplicate-messages"});
     // The new server runs, but the gate never passes.
     auto playbook = *base::read_file(support::in_project("playbooks/rolling.yaml"));
     const std::string expected = "on-target-version, identity";

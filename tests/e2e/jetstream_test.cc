@@ -3,6 +3,7 @@
 #include "tests/e2e/jetstream_client.h"
 #include "tests/e2e/testbed.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 
 #include <algorithm>
 
@@ -95,8 +96,7 @@ TEST_SUITE("rehearsal: jetstream") {
     JetStreamClient client(cluster.urls);
     client.make_stream("WORK", 3, R"({"retention":"workqueue"})");
     client.make_consumer("WORK", "WORKER", R"({"ack_wait":1000000000})");
-    cluster.testbed->change_plan(
-        "policy: {", "policy: { accept_rules: [raft-delete-range-possible, expected-sequence],");
+    cluster.testbed->accept({"skip-releases"});
     const auto opened = net::NatsConnection::open({.servers = cluster.urls});
     REQUIRE(opened);
     auto& connection = **opened;
@@ -132,13 +132,14 @@ TEST_SUITE("rehearsal: jetstream") {
     const auto refused = cluster.upgrade();  // streams with one replica are not accepted yet
     CAPTURE(refused.text);
     CHECK(refused.exit_code == 3);
-    CHECK(refused.has("accept_offline: [$G/SINGLE]"));
-    CHECK(refused.has("accept_loss: [$G/CACHE]"));
-    cluster.testbed->change_plan(
-        "policy: { jetstream: { keep_online: [] },",
-        // This test creates no mirror, and publishes without headers.
-        "policy: { jetstream: { accept_offline: [SINGLE], accept_loss: [CACHE] }, "
-        "accept_rules: [raft-delete-range-possible, expected-sequence, duplicate-messages],");
+    CHECK(support::finds(refused.text, "stream-offline", "$G/SINGLE"));
+    CHECK(support::finds(refused.text, "stream-lost", "$G/CACHE"));
+    // This test creates no mirror, and publishes without headers.
+    cluster.testbed->accept({"stream-offline:SINGLE",
+                             "stream-lost:CACHE",
+                             "skip-releases",
+                             "no-rollback",
+                             "duplicate-messages"});
 
     rehearsal::Traffic traffic(cluster.urls, "ORDERS.2");
     for (const std::string line : {"2.10", "newest"}) {

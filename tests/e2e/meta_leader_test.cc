@@ -8,6 +8,7 @@
 #include "tests/e2e/jetstream_client.h"
 #include "tests/e2e/testbed.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 #include "tests/support/wire.h"
 
 #include <csignal>
@@ -125,8 +126,7 @@ TEST_SUITE("rehearsal: meta leader") {
     options.plan = "system_auth: { user: sys, password_file: sys.password }\n";
     const Testbed testbed(options);
     testbed.file("sys.password", "sesame\n");
-    testbed.change_plan("policy: {",
-                        "policy: { accept_rules: [raft-delete-range-possible, expected-sequence],");
+    testbed.accept({"no-rollback"});
     testbed.up();
     upgrade_with_one_move(testbed, [] { return false; });
   }
@@ -134,8 +134,7 @@ TEST_SUITE("rehearsal: meta leader") {
   TEST_CASE("without a system account user anywhere, natsctl moves clients and leaders itself") {
     const Testbed testbed(three_with_jetstream("2.10", "newest"));
     testbed.change_plan("use: always", "use: auto");
-    testbed.change_plan("policy: {",
-                        "policy: { accept_rules: [raft-delete-range-possible, expected-sequence],");
+    testbed.accept({"skip-releases"});
     testbed.up();
     std::vector<std::unique_ptr<net::NatsConnection>> clients;
     for (int i = 0; i < 12; ++i) {
@@ -148,8 +147,7 @@ TEST_SUITE("rehearsal: meta leader") {
       clients.push_back(*std::move(opened));
     }
     rehearsal::JetStreamClient(base::split(testbed.urls(), ',')).make_stream("ORDERS", 3);
-    CHECK(testbed.natsctl({"check", testbed.plan()})
-              .has("C: gives natsctl access to the system account"));
+    CHECK(support::finds(testbed.natsctl({"check", testbed.plan()}).text, "temp-node-access", "C"));
 
     Password password;
     bool killed = false;

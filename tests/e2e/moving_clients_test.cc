@@ -6,6 +6,7 @@
 #include "tests/e2e/testbed.h"
 #include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 
 #include <atomic>
 #include <csignal>
@@ -185,12 +186,13 @@ TEST_CASE("a client that does not reconnect is reported, and a drained server ke
   Cluster cluster(three_nodes(Release::real("2.10"), Release::real("newest")));
   cluster.connect("gone-for-good", cluster.url("n1"), net::ConnectSettings::Reconnect::none);
   cluster.connect("batch-7", cluster.url("n3"), net::ConnectSettings::Reconnect::none);
-  cluster.testbed.change_plan("policy: {", "policy: { accept_missing_clients: [batch-*],");
+  cluster.testbed.accept({"missing-clients:batch-*"});
   for (int i = 0; i < 18; ++i)
     cluster.connect("app", cluster.testbed.urls(), net::ConnectSettings::Reconnect::forever);
   const auto checked = cluster.testbed.natsctl({"check", cluster.testbed.plan()});
-  CHECK(checked.has("20 clients with C 3."));
-  CHECK(checked.has("monitored over HTTP"));
+  CHECK(support::finds(checked.text, "client-library"));
+  CHECK(checked.has("20 clients"));
+  CHECK(support::finds(checked.text, "monitoring-path", "n1"));
 
   const auto drained = cluster.testbed.natsctl({"drain", "n2", cluster.testbed.plan()});
   CAPTURE(drained.text);
@@ -237,27 +239,6 @@ TEST_CASE(
   CHECK(repeated.has("have not returned: gone-for-good"));
   cluster.connect("gone-for-good", cluster.url("n2"), net::ConnectSettings::Reconnect::none);
   CHECK(cluster.testbed.natsctl(upgrade).exit_code == 0);
-}
-
-TEST_CASE("a client that returns without one of its subscriptions is reported") {
-  Cluster cluster(three_nodes(Release::real("2.10"), Release::real("newest")));
-  const auto subscribe = [&](const std::string& node, const std::vector<std::string>& subjects) {
-    cluster.connect("shop", cluster.url(node), net::ConnectSettings::Reconnect::none);
-    for (const auto& subject : subjects)
-      REQUIRE(cluster.clients.back()->subscribe(subject, "", [](const auto&) {}));
-    REQUIRE(cluster.clients.back()->flush(std::chrono::seconds(5)));
-  };
-  subscribe("n1", {"orders", "refunds"});
-  const auto drain = cluster.testbed.start_natsctl({"drain", "n1", cluster.testbed.plan()});
-  support::eventually(
-      "the client is disconnected",
-      [&] { return cluster.clients.front()->server().empty(); },
-      std::chrono::minutes(1));
-  subscribe("n2", {"orders"});
-  const auto result = drain->wait();
-  CAPTURE(result.text);
-  CHECK(support::ended_with(result, run::Reason::clients_missing));
-  CHECK(result.has("shop (127.0.0.1) without its subscription to refunds;"));
 }
 
 TEST_CASE("clients come and go during a drain: only the one that it has cut off is missed") {

@@ -33,6 +33,7 @@ TestbedOptions three_with_jetstream() {
   options.from = Release::real("2.9");
   options.to = Release::real("2.10");
   options.jetstream = true;
+  options.accepted = {"no-rollback"};
   return options;
 }
 
@@ -81,7 +82,7 @@ void start_with_stream(const Testbed& testbed) {
   JetStreamClient client(urls_of(testbed));
   client.make_stream("ORDERS", 3, R"({"max_bytes":50000000})");
   REQUIRE(client.publish("ORDERS.1"));
-  testbed.change_plan("policy: {", "policy: { accept: [duplicate-messages],");
+  testbed.accept({"duplicate-messages"});
   support::eventually(
       "check passes",
       [&] {
@@ -124,7 +125,7 @@ TEST_SUITE("rehearsal: next start") {
     edit_user("password: typo");
     CHECK(refusals_of(testbed, {"check", testbed.plan()}) == edited);
     CHECK(refusals_of(testbed, {"check", testbed.before(), "--playbook", "restart"}) == edited);
-    testbed.change_plan("policy: {", "policy: { accept: [config-edited],");
+    testbed.accept({"config-edited"});
     const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
     CAPTURE(result.text);
     CHECK(support::ended_with(result, run::Reason::step_failed));
@@ -194,8 +195,7 @@ TEST_SUITE("rehearsal: next start") {
     // Harmless changes are notes, and accepted changes do not stop the upgrade.
     change_config(testbed, "A", "server_name", "max_pending: 100000000\nserver_name");
     change_config(testbed, "B", "jetstream/B", "other/B");
-    testbed.change_plan("accept: [",
-                        "accept: [config-edited, 'config-change:jetstream.store_dir', ");
+    testbed.accept({"config-edited", "config-change:jetstream.store_dir"});
     const auto accepted = testbed.natsctl({"check", testbed.plan()});
     CAPTURE(accepted.text);
     CHECK(accepted.exit_code == 0);

@@ -52,7 +52,7 @@ TEST_CASE("restart: every member is another process of the same release, and not
   testbed.up();
   const auto refused = play(testbed, "restart", testbed.plan());  // the plan has a newer release
   CHECK(refused.exit_code == 3);
-  CHECK(refused.has("this playbook does not change the release"));
+  CHECK(support::finds(refused.text, "wrong-playbook"));
   const auto before = testbed.server_ids();
   const auto result = play(testbed, "restart", testbed.before());
   CAPTURE(result.text);

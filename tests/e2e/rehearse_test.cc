@@ -89,9 +89,9 @@ TEST_SUITE("rehearsal: rehearse") {
     client.publish_many("ORDERS.1", 10, 20);
     client.api("STREAM.MSG.DELETE.ORDERS", base::Json::object({{"seq", 5}}));
     client.make_stream("COPY", 3, R"({"subjects":[],"mirror":{"name":"ORDERS"}})");
-    check_detected(testbed, {"kept online: ", "/SINGLE; 1 stream"});
+    check_detected(testbed, {"kept-online  APP/SINGLE"});
     testbed.change_plan("policy: {", "policy: { jetstream: { keep_online: [] },");
-    check_detected(testbed, {"[raft-delete-range:", "COPY", "SINGLE", "accept_offline"});
+    check_detected(testbed, {"raft-delete-range", "APP/COPY", "stream-offline  APP/SINGLE"});
   }
 
   TEST_CASE("a config key that the plan's release rejects is found") {
@@ -175,10 +175,8 @@ TEST_SUITE("rehearsal: rehearse") {
       const Testbed testbed(setup);
       testbed.up();
       fill(testbed);
-      testbed.change_plan(
-          "policy: {",
-          "policy: { jetstream: { accept_offline: [SINGLE], accept_loss: [CACHE] }, "
-          "accept_rules: [raft-delete-range-possible, expected-sequence],");
+      testbed.change_plan("policy: {", "policy: { jetstream: { keep_online: [] },");
+      testbed.accept({"stream-offline:SINGLE", "stream-lost:CACHE", "skip-releases"});
       testbed.change_plan("use: always", "use: never");
       const auto ids = testbed.server_ids();
       const auto taken =

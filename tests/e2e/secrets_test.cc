@@ -2,6 +2,7 @@
 #include "base/files.h"
 #include "tests/e2e/kills.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
@@ -82,8 +83,9 @@ TEST_CASE("a login that the servers refuse is named with its server, and no run 
                             : testbed.natsctl({command, "--yes", testbed.plan()});
     CAPTURE(output.text);
     CHECK(output.exit_code == 3);
-    CHECK(output.has(
-        "A, B: natsctl cannot log in with the plan's `auth`: login of user eve rejected"));
+    CHECK(support::finds(output.text, "login-failed", "A"));
+    CHECK(support::finds(output.text, "login-failed", "B"));
+    CHECK(output.has("login of user eve rejected"));
   }
   CHECK(testbed.newest_run().empty());
 }

@@ -8,6 +8,7 @@
 #include "tests/e2e/testbed.h"
 #include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 
 #include <csignal>
 
@@ -42,9 +43,8 @@ rehearsal::TestbedOptions three_servers(const std::string& from, const std::stri
 struct Shop {
   Shop(const std::string& from, const std::string& to) : testbed(three_servers(from, to)) {
     testbed.change_plan("use: always", "use: auto");
-    testbed.change_plan("policy: {",
-                        "policy: { jetstream: { }, accept_rules: [raft-delete-range-possible, "
-                        "expected-sequence, duplicate-messages],");
+    testbed.change_plan("policy: {", "policy: { jetstream: { },");
+    testbed.accept({"skip-releases", "no-rollback", "duplicate-messages"});
     testbed.up();
     for (const auto* node : {"A", "B", "D"})
       urls.push_back(fmt::format("nats://shop:shop@127.0.0.1:{}", testbed.client_port(node)));
@@ -170,7 +170,7 @@ void check_backup_and_restore(const std::string& from, const std::string& to) {
   const auto last = shop.info("FILE")["state"]["last_seq"].integer();
   REQUIRE(last >= messages);
   shop.set_policy("backup: backups");
-  if (from == "2.9") shop.set_policy("accept_offline: [FILE]");  // because of its consumer
+  if (from == "2.9") shop.testbed.accept({"stream-offline:FILE"});  // because of its consumer
   if (from == to) {
     shop.testbed.change_plan(
         "policy: {", "auth: { user: shop, password_file: password }\npolicy: { playbook: restart,");
@@ -208,8 +208,9 @@ TEST_SUITE("rehearsal: streams") {
     shop.add_stream("IDLE", 3);
     shop.set_policy("verify_content: [IDLE]");
     const auto server = shop.client->leader("FILE");
-    CHECK(shop.expect(0, {"check", shop.testbed.plan()})
-              .has("kept online: SHOP/FILE, SHOP/FILE/READER, SHOP/MEMORY"));
+    const auto checked = shop.expect(0, {"check", shop.testbed.plan()});
+    for (const auto* subject : {"SHOP/FILE", "SHOP/FILE/READER", "SHOP/MEMORY"})
+      CHECK(support::finds(checked.text, "kept-online", subject));
     CHECK(
         shop.expect(0, {"plan", shop.testbed.plan()}).has("keep online: 2 streams and 1 consumer"));
     shop.check_online({"FILE", "MEMORY"}, [&] {
@@ -257,14 +258,15 @@ TEST_SUITE("rehearsal: streams") {
     shop.set_policy("keep_online: all, keep_online_max_size: 64KiB, verify_content: [SMALL, TYPO]");
     const std::vector<std::string> check = {"check", shop.testbed.plan()};
     const auto result = shop.expect(run::kRefused, check);
-    CHECK(result.has("SHOP/LARGE cannot be kept online: larger than 64"));
-    CHECK(result.has("accept_offline: [SHOP/LARGE]"));
-    CHECK(result.has("verify_content: 'TYPO' applies to no stream"));
-    shop.set_policy("accept_offline: [LARGE]");
+    CHECK(support::finds(result.text, "stream-offline", "SHOP/LARGE"));
+    CHECK(support::finds(result.text, "kept-online", "SHOP/SMALL"));
+    CHECK(support::finds(result.text, "unused-stream-policy"));
+    shop.testbed.accept({"stream-offline:LARGE"});
     shop.expect(0, check);
     shop.testbed.change_plan("use: auto", "use: never");
-    CHECK(shop.expect(run::kRefused, check)
-              .has("SHOP/SMALL cannot be kept online: natsctl has no access"));
+    const auto without_access = shop.expect(run::kRefused, check);
+    CHECK(support::finds(without_access.text, "stream-offline", "SHOP/SMALL"));
+    CHECK(support::finds(without_access.text, "stream-unreadable", "SHOP/SMALL"));
   }
 }
 

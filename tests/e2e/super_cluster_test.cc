@@ -11,6 +11,7 @@
 #include "tests/e2e/testbed.h"
 #include "tests/support/certificates.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 #include "tests/support/wire.h"
 
 #include <algorithm>
@@ -36,6 +37,7 @@ TestbedOptions two_clusters_and_a_leaf() {
   options.from = Release::real("2.9");
   options.to = Release::real("2.10");
   options.jetstream = true;
+  options.accepted = {"no-rollback"};
   options.users = rehearsal::two_accounts("jetstream: enabled, ");
   options.gate_timeout = "60s";
   options.plan = "probe: { rate: 50, max_gap: 5s }\n";
@@ -244,10 +246,9 @@ TEST_SUITE("rehearsal: super-cluster") {
     const auto refused = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
     CAPTURE(refused.text);
     CHECK(refused.exit_code == 3);
-    CHECK(refused.has("of domain leaf has its only replica there"));
-    CHECK(refused.has("L: only server of its cluster"));
-    testbed.change_plan("policy: {",
-                        "policy: { accept_interruption: true, accept_rules: [duplicate-messages],");
+    CHECK(support::finds(refused.text, "stream-offline", "APP/ORDERS"));
+    CHECK(support::finds(refused.text, "single-server", "L"));
+    testbed.accept({"single-server:L", "stream-offline", "duplicate-messages"});
 
     const auto planned = testbed.natsctl({"plan", testbed.plan()});
     CAPTURE(planned.text);

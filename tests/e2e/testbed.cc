@@ -3,6 +3,7 @@
 
 #include "base/files.h"
 #include "base/text.h"
+#include "base/yaml_writer.h"
 #include "tests/project_paths.h"
 #include "tests/support/eventually.h"
 #include "tests/support/ports.h"
@@ -207,8 +208,9 @@ std::string Testbed::plan_text(const support::Release& release) const {
                       options_.members.front(),
                       binary);
   text += fmt::format(
-      "policy: {{ drain: {{ duration: 30s, grace: {} }}, gates: {{ stable_for: {}, timeout: {} }} "
-      "}}\n",
+      "policy: {{ {}drain: {{ duration: 30s, grace: {} }}, "
+      "gates: {{ stable_for: {}, timeout: {} }} }}\n",
+      options_.accepted.empty() ? "" : "accept: " + base::yaml_list(options_.accepted) + ", ",
       options_.grace,
       options_.stable_for,
       options_.gate_timeout);
@@ -293,6 +295,13 @@ void Testbed::change_plan(const std::string& from, const std::string& to) const 
   const auto at = text.find(from);
   if (at == std::string::npos) throw std::runtime_error("the plan does not say '" + from + "'");
   dir_.file("plan.yaml", text.replace(at, from.size(), to));
+}
+
+void Testbed::accept(const std::vector<std::string>& risks) const {
+  if (base::read_file(plan())->find(" accept: [") == std::string::npos)
+    return change_plan("policy: {", "policy: { accept: " + base::yaml_list(risks) + ",");
+  for (const auto& risk : risks)
+    change_plan(" accept: [", " accept: ['" + risk + "', ");
 }
 
 std::string Testbed::urls() const {

@@ -34,10 +34,11 @@ struct TestbedOptions {
   support::Release from = support::Release::broker();
   support::Release to = support::Release::broker_next();
   Routes routes = Routes::all_to_all;
-  std::string users;       // authorization block of every config
-  std::string cluster;     // additional lines of the cluster block
-  bool jetstream = false;  // enabled on the members
-  std::string plan;        // additional lines of both plans
+  std::string users;                  // authorization block of every config
+  std::string cluster;                // additional lines of the cluster block
+  bool jetstream = false;             // enabled on the members
+  std::string plan;                   // additional lines of both plans
+  std::vector<std::string> accepted;  // policy.accept of both plans
   std::string gate_timeout = "30s";
   std::string stable_for = "500ms";
   std::string grace = "1s";  // lame duck grace period
@@ -123,6 +124,9 @@ class Testbed {
   }
 
   void change_plan(const std::string& from, const std::string& to) const;
+
+  // Adds entries such as "stream-offline:ORDERS" to policy.accept of the plan.
+  void accept(const std::vector<std::string>& risks) const;
 
   std::filesystem::path path(const std::string& name) const { return dir_ / name; }
 

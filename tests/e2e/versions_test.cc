@@ -7,6 +7,7 @@
 #include "tests/e2e/testbed.h"
 #include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 
 #include <doctest/doctest.h>
 
@@ -21,7 +22,7 @@ TestbedOptions options(const std::string& from, const std::string& to) {
   options.members = {"A", "B", "D"};
   options.from = Release::real(from);
   options.to = Release::real(to);
-  options.plan = "";
+  options.accepted = {"no-rollback"};
   return options;
 }
 
@@ -59,17 +60,17 @@ void call_api(const Testbed& testbed, const std::string& what, const std::string
       std::chrono::seconds(60));
 }
 
-// Runs `check` until its output contains `until`, when all servers report the test's changes.
-rehearsal::CommandOutput check(const Testbed& testbed, const std::string& until) {
+// Runs `check` until it has these errors and risks, when all servers report the test's changes.
+rehearsal::CommandOutput check(const Testbed& testbed, const support::Ids& problems) {
   rehearsal::CommandOutput result;
   support::eventually(
-      "check says " + until,
+      "check finds [" + base::join({problems.begin(), problems.end()}, ", ") + "]",
       [&] {
         result = testbed.natsctl({"check", testbed.plan()});
-        return result.has(until);
+        return support::problem_ids(result.text) == problems;
       },
       std::chrono::seconds(60));
-  CAPTURE(result.text);
+  CHECK_MESSAGE(result.exit_code == (problems.empty() ? 0 : 3), result.text);
   return result;
 }
 
@@ -83,25 +84,21 @@ TEST_CASE("an upgrade with JetStream from 2.10 to 2.15 is rejected with an upgra
   testbed.up();
   call_api(
       testbed, "STREAM.CREATE.ORDERS", R"({"name":"ORDERS","subjects":["o.>"],"num_replicas":3})");
-  auto result = check(testbed, "raft-delete-range-possible");
-  CHECK(result.exit_code == 3);
-  CHECK(result.has("to 2.14 first"));
-  CHECK(result.has("PR 8520"));
+  CHECK(check(testbed, {"skip-releases"}).has("2.14"));
 
   call_api(testbed,
            "STREAM.CREATE.COPY",
            R"({"name":"COPY","num_replicas":3,"mirror":{"name":"ORDERS"}})");
-  result = check(testbed, "$G > COPY (a mirror, R3)");
-  CHECK(result.exit_code == 3);
+  CHECK(check(testbed, {"raft-delete-range", "skip-releases"}).has("$G/COPY"));
   const auto ids = testbed.server_ids();
-  result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CAPTURE(result.text);
   CHECK(result.exit_code == 3);
-  CHECK(result.has("raft-delete-range"));
+  CHECK(support::finds(result.text, "raft-delete-range"));
   CHECK(testbed.server_ids() == ids);
 
-  testbed.change_plan("policy: {", "policy: { accept_rules: [raft-delete-range],");
-  CHECK(testbed.natsctl({"check", testbed.plan()}).has("it cannot be accepted"));
+  testbed.accept({"skip-releases"});
+  check(testbed, {"raft-delete-range"});
 }
 
 TEST_CASE("publishers that may repeat messages must be accepted from 2.9 to 2.10") {
@@ -110,10 +107,10 @@ TEST_CASE("publishers that may repeat messages must be accepted from 2.9 to 2.10
   testbed.up();
   rehearsal::JetStreamClient client(base::split(testbed.urls(), ','));
   client.make_stream("ORDERS", 3, R"({"subjects":["orders"],"storage":"memory","max_msgs":10})");
-  const auto idle = check(testbed, "preflight passed");
-  CHECK(idle.has("memory-stream-catch-up"));
+  const auto idle = check(testbed, {});
+  CHECK(support::finds(idle.text, "memory-stream-catch-up"));
   REQUIRE(testbed.natsctl({"pub", "-s", testbed.urls(), "orders", "x"}).exit_code == 0);
-  CHECK(check(testbed, "accept_rules: [duplicate-messages]").exit_code == 3);
+  check(testbed, {"duplicate-messages"});
 }
 
 TEST_CASE("such publishers may be connected to an excluded cluster") {
@@ -123,9 +120,9 @@ TEST_CASE("such publishers may be connected to an excluded cluster") {
   call_api(
       testbed, "STREAM.CREATE.ORDERS", R"({"name":"ORDERS","subjects":["o.>"],"num_replicas":3})");
   REQUIRE(rehearsal::JetStreamClient(base::split(testbed.urls(), ',')).publish("o.1"));
-  check(testbed, "preflight passed");
+  check(testbed, {});
   testbed.change_plan("policy: {", "excluded_servers: ['WEST/*']\npolicy: {");
-  CHECK(check(testbed, "accept_rules: [duplicate-messages]").exit_code == 3);
+  check(testbed, {"duplicate-messages"});
 }
 
 TEST_CASE("such publishers fail the run if they appear after the preflight") {
@@ -134,7 +131,7 @@ TEST_CASE("such publishers fail the run if they appear after the preflight") {
   testbed.up();
   call_api(
       testbed, "STREAM.CREATE.ORDERS", R"({"name":"ORDERS","subjects":["o.>"],"num_replicas":3})");
-  check(testbed, "preflight passed");
+  check(testbed, {});
   const auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
   support::eventually(
       "the temporary node runs", [&] { return testbed.answers("C"); }, std::chrono::minutes(1));
@@ -163,35 +160,23 @@ TEST_CASE("a 2.15 store is not downgraded to 2.9, nor its settings to 2.10") {
   call_api(testbed,
            "STREAM.CREATE.SHORT",
            R"({"name":"SHORT","subjects":["s.>"],"num_replicas":3,"allow_msg_ttl":true})");
-  auto result = check(testbed, "$G > SHORT (API level 1)");
-  CHECK(result.exit_code == 3);
-  CHECK(result.has("store-before-tombstones"));
-  CHECK(result.has("2.9.22 is the oldest release that reads it"));
+  CHECK(check(testbed, {"settings-vanish", "store-before-tombstones"}).has("$G/SHORT"));
 
   const auto nearer = Release::real("2.10");
   const auto text = *base::read_file(testbed.before());
   testbed.file("plan.yaml", replaced(text, Release::real("newest"), nearer));
-  result = check(testbed, "settings-vanish");
-  CHECK(result.exit_code == 3);
-  CHECK_FALSE(result.has("store-before-tombstones"));
-  CHECK(result.has("store-index"));
+  CHECK(support::finds(check(testbed, {"settings-vanish"}).text, "store-index"));
 }
 
 TEST_CASE("a cluster without JetStream can skip releases if the old release accepts its config") {
   Testbed testbed(options("2.10", "newest"));
   testbed.up();
-  auto result = check(testbed, "preflight passed");
-  CHECK(result.exit_code == 0);
-  CHECK(result.has("exit-code-of-sigterm"));
+  CHECK(support::finds(check(testbed, {}).text, "exit-code-of-sigterm"));
 
   add_to_config(testbed, "B", "feature_flags { js_ack_fc_v2: false }\n");
-  result = check(testbed, "conf-of-2.14");
-  CHECK(result.exit_code == 3);
-  CHECK(result.has("B: feature_flags"));
-  CHECK(result.has("rollback"));
-  testbed.change_plan("policy: {",
-                      "policy: { accept_rules: [conf-of-2.14], accept: [config-edited],");
-  CHECK(testbed.natsctl({"check", testbed.plan()}).exit_code == 0);
+  CHECK(check(testbed, {"config-blocks-rollback", "config-edited"}).has("feature_flags"));
+  testbed.accept({"config-blocks-rollback", "config-edited"});
+  check(testbed, {});
 }
 
 TEST_SUITE_END();

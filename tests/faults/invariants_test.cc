@@ -79,7 +79,7 @@ TEST_CASE("a Raft group loses its quorum: I3, unless a fault took a server away"
 
 TEST_CASE("a stop leaves a stream without a majority: I3, whatever else may be offline") {
   auto scenario = two_upgraded();
-  scenario.evidence.plan.policy.jetstream.accept_offline = {"SINGLE"};
+  scenario.evidence.plan.policy.accept.add("stream-offline:SINGLE");
   scenario.evidence.streams = {{"$G > ORDERS", {"A", "B", "C"}}};
   scenario.log("C", 116, "JetStream cluster stream '$G > SINGLE' has NO quorum, stalled");
   CHECK(scenario.violated() == Numbers{});

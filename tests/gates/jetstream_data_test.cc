@@ -443,25 +443,25 @@ TEST_SUITE("gates: jetstream data and quorum") {
          {.name = "ELSEWHERE", .copies = {"B"}, .leader = "B", .replicas = 1}});
     const auto unmet = fixture.unmet("offline-accepted");
     CHECK(has(unmet, "stream APP > SINGLE has its only replica there"));
-    CHECK(has(unmet, "accept_offline: [APP/SINGLE]"));
+    CHECK(has(unmet, "--accept stream-offline:APP/SINGLE"));
     CHECK(has(unmet, "stream APP > PAIR has two replicas"));
     CHECK_FALSE(has(unmet, "ELSEWHERE"));
     CHECK(fixture.is_met({"raft-quorum-without-node", "loss-accepted"}));
-    fixture.plan.policy.jetstream.accept_offline = {"SINGLE", "APP/PAIR"};
+    fixture.plan.policy.accept = {{"stream-offline:SINGLE", "stream-offline:APP/PAIR"}};
     CHECK(fixture.is_met(kStop));
-    fixture.plan.policy.jetstream.accept_offline = {"OTHER/*"};
+    fixture.plan.policy.accept = {{"stream-offline:OTHER/*", "stream-lost", "single-server"}};
     CHECK_FALSE(fixture.is_met(kStop));
-    fixture.plan.policy.jetstream.accept_offline = {"*"};
+    fixture.plan.policy.accept = {{"stream-offline"}};
     CHECK(fixture.is_met(kStop));
   }
 
   TEST_CASE("accepting downtime does not accept the loss of an R1 memory stream") {
     JetStreamFixture fixture(FakeStream{
         .name = "CACHE", .copies = {"D"}, .leader = "D", .replicas = 1, .storage = "memory"});
-    fixture.plan.policy.jetstream.accept_offline = {"*"};
+    fixture.plan.policy.accept = {{"stream-offline"}};
     CHECK(has(fixture.unmet("loss-accepted"),
               "stream APP > CACHE has its 100 messages only in the memory of D"));
-    fixture.plan.policy.jetstream.accept_loss = {"CACHE"};
+    fixture.plan.policy.accept = {{"stream-lost:CACHE"}};
     CHECK(fixture.is_met(kStop));
     fixture.stream().last = fixture.stream().messages = fixture.stream().first = 0;
     fixture.show_twice();
@@ -485,14 +485,14 @@ TEST_SUITE("gates: jetstream data and quorum") {
         FakeStream{.consumers = {{.name = "ONE", .leader = "D", .replicas = 1, .in_memory = true},
                                  {.name = "THREE", .in_memory = true},
                                  {.name = "FILE", .leader = "D", .replicas = 1}}});
-    fixture.plan.policy.jetstream.accept_offline = {"*"};
+    fixture.plan.policy.accept = {{"stream-offline"}};
     const auto unmet = fixture.unmet("loss-accepted");
     CHECK(has(unmet,
               "consumer APP > ORDERS > ONE keeps its acknowledgments only in the memory of D"));
-    CHECK(has(unmet, "accept_loss: [APP/ORDERS/ONE]"));
+    CHECK(has(unmet, "--accept stream-lost:APP/ORDERS/ONE"));
     CHECK_FALSE(has(unmet, "THREE"));
     CHECK_FALSE(has(unmet, "FILE"));
-    fixture.plan.policy.jetstream.accept_loss = {"APP/ORDERS/ONE"};
+    fixture.plan.policy.accept.add("stream-lost:APP/ORDERS/ONE");
     CHECK(fixture.is_met(kStop));
 
     // The stream has three replicas; its consumers are now in memory as well.
@@ -515,7 +515,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     with_policy("explicit");
     CHECK(fixture.is_met({"offline-accepted"}));
     CHECK(has(fixture.unmet("loss-accepted"), "consumer APP > ORDERS > R4nd0m keeps"));
-    CHECK(has(fixture.unmet("loss-accepted"), "accept_loss: [APP/ORDERS/*]"));
+    CHECK(has(fixture.unmet("loss-accepted"), "--accept 'stream-lost:APP/ORDERS/*'"));
     fixture.before = support::make_baseline(fixture.plan, fixture.now());
     fixture.stream().consumers[0].ack_floor = 0;
     with_policy("explicit");
@@ -529,7 +529,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
 
   TEST_CASE("accepting a consumer reset does not accept the loss of its stream") {
     JetStreamFixture fixture(FakeStream{.consumers = {{}}});
-    fixture.plan.policy.jetstream.accept_loss = {"APP/ORDERS/DUR"};
+    fixture.plan.policy.accept = {{"stream-damaged:APP/ORDERS/DUR"}};
     fixture.stream().consumers[0].ack_floor = 0;
     fixture.stream().last = fixture.stream().messages = 50;
     fixture.show_twice();
@@ -541,9 +541,45 @@ TEST_SUITE("gates: jetstream data and quorum") {
     JetStreamFixture fixture;
     fixture.jetstream.peers = {"A", "D"};
     fixture.show_twice();
-    CHECK(has(fixture.unmet("meta-quorum-without-node"), "accept_api_offline"));
-    fixture.plan.policy.jetstream.accept_api_offline = true;
+    CHECK(has(fixture.unmet("meta-quorum-without-node"), "--accept jetstream-api-offline"));
+    fixture.plan.policy.accept = {{"jetstream-api-offline"}};
     CHECK(fixture.is_met({"meta-quorum-without-node"}));
+  }
+
+  TEST_CASE("accepting a meta group of two does not give up the quorum of a larger one") {
+    JetStreamFixture fixture;
+    fixture.plan.policy.accept = {{"jetstream-api-offline"}};
+    fixture.show_twice([](const auto& node, auto& jsz) {
+      if (node == "A") support::meta_peer(jsz, "B").offline = true;
+    });
+    CHECK_FALSE(fixture.is_met({"meta-quorum-without-node"}));
+  }
+
+  TEST_CASE("accepting the loss of memory does not hide the loss of replicated data") {
+    JetStreamFixture fixture(FakeStream{.consumers = {{}}});
+    fixture.plan.policy.accept = {{"stream-lost", "store-lost", "stream-offline"}};
+    fixture.stream().consumers[0].ack_floor = 0;
+    fixture.stream().last = fixture.stream().messages = fixture.stream().first = 0;
+    fixture.show_twice();
+    CHECK_FALSE(fixture.is_met({"no-stream-data-lost"}));
+    CHECK_FALSE(fixture.is_met({"no-consumer-state-lost"}));
+  }
+
+  TEST_CASE("accepting deleted messages does not hide a sequence that goes backwards") {
+    JetStreamFixture fixture;
+    const auto hints = [&] {
+      return gates::collect_hints(fixture.evaluate({"no-stream-data-lost"}));
+    };
+    fixture.stream().first = 51;
+    fixture.stream().messages = 50;
+    fixture.show_twice();
+    CHECK(has(hints(), "--accept deleted-messages:APP/ORDERS"));
+    fixture.plan.policy.accept = {{"deleted-messages:APP/ORDERS"}};
+    CHECK(fixture.is_met({"no-stream-data-lost"}));
+    fixture.stream().first = 1;
+    fixture.stream().last = 50;
+    fixture.show_twice();
+    CHECK(has(hints(), "--accept stream-damaged:APP/ORDERS"));
   }
 
   TEST_CASE("many unhealthy groups are shortened to a few names and a count") {

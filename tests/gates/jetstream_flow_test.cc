@@ -75,10 +75,10 @@ TEST_SUITE("gates: jetstream flow") {
     const std::vector<std::string> evaluated = {"replicas-current", "raft-quorum-without-node"};
     CHECK_FALSE(fixture.is_met(evaluated));
     for (const auto* pattern : {"ORDERS/GHOST", "APP/ORDERS/GHOST", "ORDERS"}) {
-      fixture.plan.policy.jetstream.accept_unhealthy = {pattern};
+      fixture.plan.policy.accept = {{std::string("stream-unhealthy:") + pattern}};
       CHECK(fixture.is_met(evaluated));
     }
-    fixture.plan.policy.jetstream.accept_unhealthy = {"ORDERS/DUR", "GHOST"};
+    fixture.plan.policy.accept = {{"stream-unhealthy:ORDERS/DUR", "stream-unhealthy:GHOST"}};
     CHECK_FALSE(fixture.is_met(evaluated));
 
     nats::Healthz health{.status = "unavailable",
@@ -90,8 +90,9 @@ TEST_SUITE("gates: jetstream flow") {
           {"healthz-ok"},
           {fixture.plan, fixture.step, seen, fixture.before, fixture.clock.now(), false});
     };
-    CHECK(has(gates::collect_hints(evaluate_health()), "accept_unhealthy: [APP/ORDERS/GHOST]"));
-    fixture.plan.policy.jetstream.accept_unhealthy = {"ORDERS/GHOST"};
+    CHECK(
+        has(gates::collect_hints(evaluate_health()), "--accept stream-unhealthy:APP/ORDERS/GHOST"));
+    fixture.plan.policy.accept = {{"stream-unhealthy:ORDERS/GHOST"}};
     CHECK(gates::all_met(evaluate_health()));
     health.errors = *base::Json::parse(
         R"([{"type":"CONSUMER","account":"APP","stream":"ORDERS","consumer":"GHOST"},)"

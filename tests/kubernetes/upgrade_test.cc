@@ -87,7 +87,8 @@ class Cluster {
   // A plan up to its `policy: {`.
   void write(const std::string& text) const {
     const auto rest =
-        "drain: { duration: 30s, grace: 1s }, gates: { stable_for: 1s, timeout: 90s } }\n"
+        "accept: [no-rollback], drain: { duration: 30s, grace: 1s }, "
+        "gates: { stable_for: 1s, timeout: 90s } }\n"
         "probe: { rate: 50, subscribers: 3, max_lost: 0, max_gap: 30s }\n";
     REQUIRE(base::write_file(plan(), text + rest));
   }

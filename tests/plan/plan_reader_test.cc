@@ -288,8 +288,9 @@ TEST_SUITE("natsctl: plan errors") {
          "  on_failure: panic\n  drain:",
          "15:3: policy.on_failure: invalid value 'panic'; expected one of pause, rollback"},
         {"  drain:",
-         "  accept_rules: [strict-ap]\n  drain:",
-         "15:3: policy.accept_rules: unknown rule 'strict-ap'; did you mean 'strict-api'?"},
+         "  max_unavailable: 2\n  drain:",
+         "15:3: policy: unknown key 'max_unavailable'; known keys: playbook, drain, gates, canary, "
+         "jetstream, rebalance, on_failure, accept"},
         {"  version: 2.10.28",
          "  version: newest",
          "5:3: release.version: invalid server version 'newest'; expected a version like 2.10.27"},

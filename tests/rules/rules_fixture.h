@@ -4,9 +4,8 @@
 #include "nats/config_parser.h"
 #include "rules/evaluate_rules.h"
 #include "rules/rule_reader.h"
+#include "tests/support/findings.h"
 
-#include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -16,9 +15,8 @@
 namespace rules_fixture {
 
 using rules::AssetFacts;
-using rules::Direction;
 using rules::Facts;
-using rules::Severity;
+using support::Ids;
 
 inline nats::ConfigValue config(const std::string& text) {
   auto parsed = nats::parse_config(text, "t.conf");
@@ -54,40 +52,29 @@ inline Facts with_config(Facts facts, const std::string& text) {
   return facts;
 }
 
-inline std::optional<rules::Finding> finding(const Facts& facts,
-                                             const std::string& rule,
-                                             Direction direction = Direction::upgrade) {
-  for (auto& found : rules::evaluate_rules(rules::built_in_rules(), facts)) {
-    if (found.rule == rule && found.direction == direction) return found;
-  }
-  return std::nullopt;
+inline findings::Findings evaluate(const Facts& facts) {
+  return rules::evaluate_rules(rules::built_in_rules(), facts);
 }
 
-// Returns "error", "warning", "note", or "" if the rule does not apply.
-inline std::string verdict(const Facts& facts,
-                           const std::string& rule,
-                           Direction direction = Direction::upgrade) {
-  REQUIRE_MESSAGE(rules::built_in_rules().find(rule), rule);
-  const auto found = finding(facts, rule, direction);
-  if (!found) return "";
-  return found->severity == Severity::error     ? "error"
-         : found->severity == Severity::warning ? "warning"
-                                                : "note";
+// Returns "error", "risk", "note", or "" if there is no finding with this ID.
+inline std::string verdict(const Facts& facts, const std::string& id) {
+  REQUIRE_MESSAGE(rules::built_in_rules().find(id), id);
+  const auto found = findings::with_id(evaluate(facts), id);
+  return found.empty() ? "" : findings::name_of(found.front().severity);
 }
 
-inline std::string rollback_finding(const Facts& facts, const std::string& rule) {
-  return verdict(facts, rule, Direction::rollback);
+// Returns whether the finding with this ID names a stream, a release or a key.
+inline bool names(const Facts& facts, const std::string& id, const std::string& name) {
+  const auto found = findings::with_id(evaluate(facts), id);
+  return found.size() == 1 &&
+         (found.front().what + found.front().remedy).find(name) != std::string::npos;
 }
 
-inline std::set<std::string> blocks(const Facts& facts) {
-  std::set<std::string> ids;
-  for (const auto& found : rules::evaluate_rules(rules::built_in_rules(), facts)) {
-    if (found.severity == Severity::error) ids.insert(found.rule);
-  }
-  return ids;
+inline Ids problems(const Facts& facts) {
+  return support::problem_ids(evaluate(facts));
 }
 
-inline const AssetFacts kMirror{.name = "APP > COPY", .replicas = 3, .mirror = true};
-inline const AssetFacts kStream{.name = "APP > ORDERS", .replicas = 3};
+inline const AssetFacts kMirror{.name = "APP/COPY", .replicas = 3, .mirror = true};
+inline const AssetFacts kStream{.name = "APP/ORDERS", .replicas = 3};
 inline const char* const kFlagOff = "feature_flags { js_raft_delete_range: false }\n";
 }  // namespace rules_fixture

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Parsing and evaluation of compatibility rules, independent of their content.
+#include "rules/descriptions.h"
 #include "tests/rules/rules_fixture.h"
 
 using namespace rules_fixture;
@@ -8,30 +9,37 @@ using namespace rules_fixture;
 TEST_SUITE_BEGIN("rules");
 
 TEST_CASE("the built-in rules are valid and complete") {
-  base::Problems problems;
-  const auto read = rules::read_rules("rules.yaml", std::string(rules::built_in_text()), problems);
-  CHECK(base::to_text(problems) == "");
-  CHECK(read.rules.size() > 40);
-  for (const auto& rule : read.rules) {
-    CAPTURE(rule.id);
-    CHECK_FALSE(rule.message.empty());
-    CHECK_FALSE(rule.hint.empty());
-    CHECK_FALSE(rule.source.empty());
+  base::Problems mistakes;
+  const auto read = rules::read_rules("rules.yaml", std::string(rules::built_in_text()), mistakes);
+  CHECK(base::to_text(mistakes) == "");
+  CHECK(rules::descriptions().size() == read.incompatibilities.size());
+  for (const auto& incompatibility : read.incompatibilities) {
+    const auto& description = incompatibility.description;
+    CAPTURE(description.id);
+    CHECK_FALSE(description.source.empty());
+    std::vector texts = {description.why, description.explanation, incompatibility.remedy};
+    for (const auto& rule : incompatibility.rules)
+      texts.push_back(rule.what);
+    for (const auto& text : texts) {
+      CHECK(text.ends_with('.'));
+      CHECK(text.find("PR ") == std::string::npos);
+    }
   }
 }
 
 TEST_CASE("every mistake in a file of rules is found") {
-  base::Problems problems;
+  base::Problems mistakes;
   rules::read_rules(
       "r.yaml",
       "milestones: [{ since: 2.10, index: 1, api_level: 0 }]\n"
-      "rules:\n"
-      "  - { id: a, kind: sideways, severity: note, message: s, hint: w, source: x }\n"
-      "  - { id: a, kind: upgrade, severity: note, message: s, hint: w, source: x,\n"
-      "      from: about 2, when: { moon: full } }\n",
-      problems);
-  const auto text = base::to_text(problems);
-  for (const auto* part : {"2.10", "sideways", "about", "moon", "duplicate rule 'a'"}) {
+      "incompatibilities:\n"
+      "  - { id: a, severity: note, why: s, remedy: w, explanation: e, source: x,\n"
+      "      rules: [{ kind: sideways, what: s }] }\n"
+      "  - { id: a, severity: warning, why: s, remedy: w, explanation: e, source: x,\n"
+      "      rules: [{ kind: upgrade, what: s, from: about 2, when: { moon: full } }] }\n",
+      mistakes);
+  const auto text = base::to_text(mistakes);
+  for (const auto* part : {"2.10", "sideways", "warning", "about", "moon", "duplicate ID 'a'"}) {
     CAPTURE(part);
     CHECK(text.find(part) != std::string::npos);
   }
@@ -58,69 +66,64 @@ TEST_CASE("version ranges ignore suffixes, and omitted parts are 0") {
 TEST_CASE("streams that could not be seen count as if they were mirrors, and full") {
   auto facts = cluster("2.10.27", "2.15.1");
   facts.assets.reset();
-  CHECK(blocks(facts) ==
-        std::set<std::string>{"discard-new-full", "expected-sequence", "raft-delete-range"});
-  CHECK(finding(facts, "raft-delete-range")->message.find("unknown") != std::string::npos);
+  CHECK(problems(facts) == Ids{"no-rollback", "raft-delete-range", "skip-releases", "stream-full"});
+  CHECK(names(facts, "raft-delete-range", "unknown"));
 }
 
 TEST_CASE("a cluster that already runs both releases is not blocked") {
   auto half = with(cluster("2.10.27", "2.15.1"), kMirror);
   half.servers[0].version = "2.15.1";
-  CHECK(verdict(half, "raft-delete-range") == "warning");
-  CHECK(finding(half, "raft-delete-range")->servers == std::vector<std::string>{"B", "D"});
+  CHECK(problems(half).empty());
+  CHECK(names(half, "mixed-releases", "APP/COPY"));
 }
 
-TEST_CASE("an unsafe rollback is a warning, or an error if the plan requires rollback") {
+TEST_CASE("an unsafe rollback is a risk, or an error if the plan asks for a rollback") {
   auto facts = cluster("2.9.10", "2.10.27");
-  CHECK(blocks(facts).empty());
-  CHECK(rollback_finding(facts, "store-before-tombstones") == "warning");
-  facts.requires_rollback = true;
-  CHECK(rollback_finding(facts, "store-before-tombstones") == "error");
-  CHECK(rollback_finding(cluster("2.9.22", "2.10.27"), "store-before-tombstones") == "");
-  CHECK(rollback_finding(cluster("2.10.27", "2.10.27"), "store-before-tombstones") == "");
+  CHECK(problems(facts) == Ids{"no-rollback"});
+  CHECK(verdict(facts, "no-rollback") == "risk");
+  facts.rollback = rules::Rollback::on_failure;
+  CHECK(problems(facts) == Ids{"no-automatic-rollback"});
+  CHECK(verdict(facts, "no-automatic-rollback") == "error");
+  CHECK(problems(cluster("2.9.22", "2.10.27")).empty());
+  CHECK(problems(core("2.9.10", "2.10.27")).empty());
 }
 
-TEST_CASE("a config that the release's own test rejects is an error") {
+TEST_CASE("the way back from a rollback is not evaluated") {
+  auto facts = cluster("2.9.10", "2.10.27");
+  facts.rollback = rules::Rollback::none;
+  CHECK(problems(facts).empty());
+}
+
+TEST_CASE("a config that the running release rejects is a risk of its own") {
   auto facts = core("2.10.27", "2.15.1");
   facts.servers[1].config_errors["2.10.27"] = "b.conf:3:1: unknown field \"new\"";
-  CHECK(verdict(facts, "conf-refused") == "");
-  CHECK(rollback_finding(facts, "conf-refused") == "error");
-  CHECK(finding(facts, "conf-refused", Direction::rollback)->message.find("b.conf:3:1") !=
-        std::string::npos);
+  CHECK(problems(facts) == Ids{"config-blocks-rollback"});
+  CHECK(names(facts, "config-blocks-rollback", "b.conf:3:1"));
 }
 
-TEST_CASE("an accepted warning becomes a note") {
-  auto facts = cluster("2.11.9", "2.12.4");
-  facts.accepted = {"strict-api"};
-  CHECK(verdict(facts, "strict-api") == "note");
-  CHECK(finding(facts, "strict-api")->accepted);
-}
-
-TEST_CASE("an error that can be accepted has a hint how") {
-  auto facts = cluster("2.10.27", "2.15.1");
-  const auto* how = "policy: { accept_rules: [raft-delete-range-possible] }";
-  CHECK(finding(facts, "raft-delete-range-possible")->hint.find(how) != std::string::npos);
-  facts.accepted = {"raft-delete-range-possible"};
-  CHECK(finding(facts, "raft-delete-range-possible")->hint.find(how) == std::string::npos);
-}
-
-TEST_CASE("every running release is evaluated, without duplicate findings") {
+TEST_CASE("all running releases and all rules of an ID yield one finding") {
   auto facts = core("2.9.10", "2.15.1");
   facts.servers[2].version = "2.10.27";
-  int sigterm = 0;
-  for (const auto& found : rules::evaluate_rules(rules::built_in_rules(), facts))
-    sigterm += found.rule == "exit-code-of-sigterm" ? 1 : 0;
-  CHECK(sigterm == 2);  // for 2.9.10 and for 2.10.27
-  int routes = 0;
-  for (const auto& found : rules::evaluate_rules(rules::built_in_rules(), facts))
-    routes += found.rule == "routes-of-2.9" ? 1 : 0;
-  CHECK(routes == 1);
+  CHECK(names(facts, "exit-code-of-sigterm", "2.9.10"));
+  CHECK(names(facts, "exit-code-of-sigterm", "2.10.27"));
+  CHECK(names(cluster("2.10.27", "2.15.1"), "skip-releases", "last 2.12"));
+  CHECK(names(cluster("2.10.27", "2.15.1"), "skip-releases", "last 2.14"));
 }
 
 TEST_CASE("no rule blocks the same release or a patch upgrade") {
-  CHECK(blocks(cluster("2.10.27", "2.10.27")).empty());
-  CHECK(blocks(cluster("2.10.26", "2.10.27")).empty());
-  CHECK(blocks(with(cluster("2.15.0", "2.15.1"), kMirror)).empty());
+  CHECK(problems(cluster("2.10.27", "2.10.27")).empty());
+  CHECK(problems(cluster("2.10.26", "2.10.27")).empty());
+  CHECK(problems(with(cluster("2.15.0", "2.15.1"), kMirror)).empty());
+}
+
+// Scripts outside this repository accept exactly these.
+TEST_CASE("an ordinary cluster with publishers has only the risks that follow from its releases") {
+  const AssetFacts busy{.name = "APP/ORDERS", .uses = {"publishers", "discard_new", "retention"}};
+  CHECK(problems(with(cluster("2.9.10", "2.10.27"), busy)) ==
+        Ids{"duplicate-messages", "no-rollback"});
+  CHECK(problems(with(cluster("2.10.27", "2.15.1"), busy)) == Ids{"skip-releases"});
+  CHECK(verdict(with(cluster("2.9.10", "2.10.27"), busy), "duplicate-messages") == "risk");
+  CHECK(verdict(cluster("2.10.27", "2.15.1"), "skip-releases") == "risk");
 }
 
 TEST_SUITE_END();

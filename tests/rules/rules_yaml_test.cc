@@ -9,55 +9,47 @@ TEST_SUITE_BEGIN("rules");
 
 TEST_CASE("2.12 to 2.15 with JetStream is blocked by existing or possible replicated mirrors") {
   const auto plain = cluster("2.12.4", "2.15.1");
-  CHECK(blocks(plain) == std::set<std::string>{"raft-delete-range-possible"});
-  CHECK(blocks(with(plain, kStream)) == std::set<std::string>{"raft-delete-range-possible"});
+  CHECK(problems(plain) == Ids{"skip-releases"});
+  CHECK(problems(with(plain, kStream)) == Ids{"skip-releases"});
   const auto mirrored = with(plain, kMirror);
-  CHECK(blocks(mirrored) == std::set<std::string>{"raft-delete-range"});
-  const auto found = finding(mirrored, "raft-delete-range");
-  CHECK(found->message.find("APP > COPY (a mirror, R3)") != std::string::npos);
-  CHECK(found->hint.find("2.14") != std::string::npos);
-  CHECK(found->servers == std::vector<std::string>{"A", "B", "D"});
+  CHECK(problems(mirrored) == Ids{"raft-delete-range"});
+  CHECK(names(mirrored, "raft-delete-range", "APP/COPY"));
+  CHECK(names(mirrored, "raft-delete-range", "2.14"));
 }
 
 TEST_CASE("2.15 is allowed via 2.14, without JetStream, on one server or with the flag off") {
-  CHECK(blocks(with(cluster("2.12.4", "2.14.8"), kMirror)).empty());
-  CHECK(blocks(with(cluster("2.14.8", "2.15.1"), kMirror)).empty());
-  CHECK(blocks(core("2.10.27", "2.15.1")).empty());
-  CHECK(blocks(core("2.9.10", "2.15.1")).empty());
+  CHECK(problems(with(cluster("2.12.4", "2.14.8"), kMirror)).empty());
+  CHECK(problems(with(cluster("2.14.8", "2.15.1"), kMirror)).empty());
+  CHECK(problems(core("2.10.27", "2.15.1")).empty());
+  CHECK(problems(core("2.9.10", "2.15.1")).empty());
   auto single = cluster("2.10.27", "2.15.1");
   for (auto& server : single.servers)
     server.jetstream = server.name == "A";
-  CHECK(verdict(single, "raft-delete-range-possible") == "");
+  CHECK(verdict(single, "skip-releases") == "");
   auto off = with_config(with(cluster("2.12.4", "2.15.1"), kMirror), kFlagOff);
   CHECK(verdict(off, "raft-delete-range") == "");
   off.servers[1].config = config("server_name: B\n");
   CHECK(verdict(off, "raft-delete-range") == "error");
 }
 
-TEST_CASE("following the hint about delete ranges clears the finding") {
-  auto off = with_config(with(cluster("2.10.27", "2.15.1"), kMirror), kFlagOff);
-  CHECK(blocks(off) == std::set<std::string>{"conf-of-2.14", "expected-sequence"});
-  off.accepted = {"conf-of-2.14", "expected-sequence"};
-  CHECK(blocks(off).empty());
-  const auto hint = finding(with(cluster("2.10.27", "2.15.1"), kMirror), "raft-delete-range")->hint;
-  CHECK(hint.find("accept conf-of-2.14") != std::string::npos);
+TEST_CASE("turning delete ranges off leaves only risks") {
+  const auto off = with_config(with(cluster("2.10.27", "2.15.1"), kMirror), kFlagOff);
+  CHECK(problems(off) == Ids{"config-blocks-rollback", "skip-releases"});
 }
 
-TEST_CASE("a third release is blocked unless the plan accepts it") {
+TEST_CASE("a third release is a risk") {
   auto facts = core("2.10.25", "2.10.27");
   facts.servers[2].version = "2.10.27";
   CHECK(verdict(facts, "three-releases") == "");
   facts.servers[2].version = "2.10.26";
-  CHECK(verdict(facts, "three-releases") == "error");
-  facts.accepted = {"three-releases"};
-  CHECK(verdict(facts, "three-releases") == "warning");
+  CHECK(verdict(facts, "three-releases") == "risk");
 }
 
 TEST_CASE("enabling the flag in 2.14 has the same risk") {
   const auto on =
       with_config(cluster("2.12.4", "2.14.8"), "feature_flags { js_raft_delete_range: on }\n");
-  CHECK(verdict(on, "raft-delete-range-on") == "error");
-  CHECK(verdict(cluster("2.12.4", "2.14.8"), "raft-delete-range-on") == "");
+  CHECK(verdict(on, "raft-delete-range") == "error");
+  CHECK(verdict(cluster("2.12.4", "2.14.8"), "raft-delete-range") == "");
 }
 
 TEST_CASE("a store of 2.10 or later cannot be downgraded below 2.9.22") {
@@ -66,104 +58,89 @@ TEST_CASE("a store of 2.10 or later cannot be downgraded below 2.9.22") {
   CHECK(verdict(cluster("2.10.27", "2.9.22"), "store-before-tombstones") == "");
   CHECK(verdict(cluster("2.9.25", "2.9.10"), "store-before-tombstones") == "");
   CHECK(verdict(core("2.15.1", "2.9.10"), "store-before-tombstones") == "");
-  auto accepted = cluster("2.15.1", "2.9.10");
-  accepted.accepted = {"store-before-tombstones"};
-  CHECK(verdict(accepted, "store-before-tombstones") == "error");
-  CHECK(finding(accepted, "store-before-tombstones")->hint.find("cannot be accepted") !=
-        std::string::npos);
 }
 
 TEST_CASE("settings that a release does not know would vanish, or their streams go offline") {
-  const AssetFacts with_ttl{.name = "APP > TTL", .level = 1, .uses = {"allow_msg_ttl"}};
-  const AssetFacts scheduled{.name = "APP > LATER", .level = 2, .uses = {"allow_msg_schedules"}};
+  const AssetFacts with_ttl{.name = "APP/TTL", .level = 1, .uses = {"allow_msg_ttl"}};
+  const AssetFacts scheduled{.name = "APP/LATER", .level = 2, .uses = {"allow_msg_schedules"}};
   CHECK(verdict(with(cluster("2.15.1", "2.10.27"), with_ttl), "settings-vanish") == "error");
   CHECK(verdict(with(cluster("2.12.4", "2.11.8"), scheduled), "settings-vanish") == "error");
   CHECK(verdict(with(cluster("2.12.4", "2.11.8"), with_ttl), "settings-vanish") == "");
-  CHECK(verdict(with(cluster("2.12.4", "2.11.9"), scheduled), "assets-offline") == "error");
+  CHECK(verdict(with(cluster("2.12.4", "2.11.9"), scheduled), "assets-offline") == "risk");
   CHECK(verdict(with(cluster("2.15.1", "2.10.27"), kStream), "settings-vanish") == "");
-  CHECK(rollback_finding(with(cluster("2.10.27", "2.14.8"), with_ttl), "settings-vanish") ==
-        "warning");
-  CHECK(finding(with(cluster("2.15.1", "2.10.27"), with_ttl), "settings-vanish")
-            ->message.find("APP > TTL (API level 1)") != std::string::npos);
+  CHECK(names(with(cluster("2.10.27", "2.14.8"), with_ttl), "no-rollback", "APP/TTL"));
+  CHECK(names(with(cluster("2.15.1", "2.10.27"), with_ttl), "settings-vanish", "APP/TTL"));
 }
 
 TEST_CASE("2.9 drops settings that 2.10 introduced") {
-  const AssetFacts filtered{.name = "APP > S > C", .uses = {"filter_subjects"}};
-  CHECK(verdict(with(cluster("2.10.27", "2.9.25"), filtered), "settings-of-2.10") == "error");
-  CHECK(verdict(with(cluster("2.10.27", "2.9.25"), kStream), "settings-of-2.10") == "");
-  CHECK(rollback_finding(with(cluster("2.9.25", "2.10.27"), filtered), "settings-of-2.10") ==
-        "warning");
+  const AssetFacts filtered{.name = "APP/S/C", .uses = {"filter_subjects"}};
+  CHECK(verdict(with(cluster("2.10.27", "2.9.25"), filtered), "settings-vanish") == "error");
+  CHECK(verdict(with(cluster("2.10.27", "2.9.25"), kStream), "settings-vanish") == "");
+  CHECK(verdict(with(cluster("2.9.25", "2.10.27"), filtered), "no-rollback") == "risk");
 }
 
 TEST_CASE("a downgrade reports the store index, the minor version and unfinished moves") {
   const auto down = cluster("2.15.1", "2.10.27");
-  CHECK(verdict(down, "store-index") == "warning");
-  CHECK(verdict(down, "vendor-policy") == "warning");
-  CHECK(verdict(down, "desired-state-back") == "warning");
+  CHECK(verdict(down, "store-index") == "note");
+  CHECK(verdict(down, "vendor-policy") == "note");
+  CHECK(verdict(down, "desired-state") == "note");
   CHECK(verdict(cluster("2.12.5", "2.12.1"), "store-index") == "");
   CHECK(verdict(cluster("2.15.1", "2.14.8"), "store-index") == "");
-  CHECK(verdict(cluster("2.15.1", "2.14.8"), "desired-state-back") == "");
+  CHECK(verdict(cluster("2.15.1", "2.14.8"), "desired-state") == "");
   CHECK(verdict(cluster("2.12.5", "2.12.4"), "vendor-policy") == "");
-  CHECK(rollback_finding(cluster("2.10.27", "2.15.1"), "store-index") == "note");
-  CHECK(rollback_finding(core("2.10.27", "2.15.1"), "vendor-policy") == "note");
+  CHECK(verdict(cluster("2.10.27", "2.15.1"), "store-index") == "note");
+  CHECK(verdict(core("2.10.27", "2.15.1"), "vendor-policy") == "note");
 }
 
 TEST_CASE("going up to 2.12 and 2.15 changes what clients may do") {
-  CHECK(verdict(cluster("2.11.9", "2.12.4"), "strict-api") == "warning");
+  CHECK(verdict(cluster("2.11.9", "2.12.4"), "strict-api") == "note");
   CHECK(verdict(cluster("2.12.1", "2.12.4"), "strict-api") == "");
   CHECK(verdict(core("2.10.27", "2.15.1"), "strict-api") == "");
-  CHECK(verdict(cluster("2.12.4", "2.15.1"), "desired-state") == "warning");
+  CHECK(verdict(cluster("2.12.4", "2.15.1"), "desired-state") == "note");
   CHECK(verdict(cluster("2.14.7", "2.15.1"), "desired-state") == "");
-  const AssetFacts many{.name = "APP > KV", .consumers = 1005};
-  const AssetFacts few{.name = "APP > KV", .consumers = 1000};
-  CHECK(verdict(with(cluster("2.14.8", "2.15.1"), many), "thousand-consumers") == "warning");
+  const AssetFacts many{.name = "APP/KV", .consumers = 1005};
+  const AssetFacts few{.name = "APP/KV", .consumers = 1000};
+  CHECK(verdict(with(cluster("2.14.8", "2.15.1"), many), "thousand-consumers") == "note");
   CHECK(verdict(with(cluster("2.14.8", "2.15.1"), few), "thousand-consumers") == "");
   CHECK(verdict(with(cluster("2.15.1", "2.15.2"), many), "thousand-consumers") == "");
 }
 
 TEST_CASE("streams that can be full are named before 2.10 runs together with 2.14") {
-  const AssetFacts capped{.name = "APP > CAPPED", .uses = {"discard_new"}};
-  const AssetFacts full{.name = "APP > FULL", .uses = {"near_max_bytes"}};
-  const AssetFacts once{.name = "APP > ONCE", .uses = {"discard_new_per_subject"}};
-  CHECK(verdict(with(cluster("2.10.27", "2.15.1"), once), "discard-new-full") == "error");
-  CHECK(verdict(with(cluster("2.9.10", "2.10.27"), full), "discard-new-bytes") == "error");
-  CHECK(verdict(with(cluster("2.10.5", "2.10.27"), full), "discard-new-bytes") == "");
-  CHECK(verdict(cluster("2.10.27", "2.15.1"), "expected-sequence") == "error");
-  CHECK(verdict(cluster("2.12.4", "2.15.1"), "expected-sequence") == "");
-  CHECK(verdict(with(cluster("2.10.27", "2.15.1"), full), "discard-new-full") == "error");
-  CHECK(verdict(with(cluster("2.10.27", "2.15.1"), capped), "discard-new-full") == "");
-  CHECK(verdict(with(cluster("2.10.27", "2.15.1"), capped), "discard-new") == "warning");
+  const AssetFacts capped{.name = "APP/CAPPED", .uses = {"discard_new"}};
+  const AssetFacts full{.name = "APP/FULL", .uses = {"near_max_bytes"}};
+  const AssetFacts once{.name = "APP/ONCE", .uses = {"discard_new_per_subject"}};
+  CHECK(verdict(with(cluster("2.10.27", "2.15.1"), once), "stream-full") == "risk");
+  CHECK(verdict(with(cluster("2.9.10", "2.10.27"), full), "stream-full") == "risk");
+  CHECK(verdict(with(cluster("2.10.5", "2.10.27"), full), "stream-full") == "");
+  CHECK(verdict(cluster("2.10.27", "2.14.8"), "skip-releases") == "risk");
+  CHECK(verdict(cluster("2.12.4", "2.14.8"), "skip-releases") == "");
+  CHECK(verdict(with(cluster("2.10.27", "2.15.1"), full), "stream-full") == "risk");
+  CHECK(verdict(with(cluster("2.10.27", "2.15.1"), capped), "stream-full") == "");
+  CHECK(verdict(with(cluster("2.10.27", "2.15.1"), capped), "discard-new") == "note");
   CHECK(verdict(with(cluster("2.12.5", "2.15.1"), capped), "discard-new") == "");
   CHECK(verdict(cluster("2.10.27", "2.15.1"), "discard-new") == "");
 }
 
 TEST_CASE("a consumer that its application could not create again is named before") {
-  const AssetFacts fewer{.name = "APP > LOGS > C1", .uses = {"num_replicas"}};
-  CHECK(verdict(with(cluster("2.9.10", "2.10.27"), fewer), "consumer-replicas") == "warning");
+  const AssetFacts fewer{.name = "APP/LOGS/C1", .uses = {"num_replicas"}};
+  CHECK(verdict(with(cluster("2.9.10", "2.10.27"), fewer), "consumer-replicas") == "note");
   CHECK(verdict(with(cluster("2.9.15", "2.10.27"), fewer), "consumer-replicas") == "");
   CHECK(verdict(cluster("2.9.10", "2.10.27"), "consumer-replicas") == "");
 }
 
-TEST_CASE("known bad releases are blocked where they do harm, unless the plan accepts them") {
-  for (const auto& [version, rule] : {std::pair{"2.10.19", "bad-2.10.19"},
-                                      std::pair{"2.10.25", "bad-2.10.25"},
-                                      std::pair{"2.9.12", "bad-2.9.12"},
-                                      std::pair{"2.9.7", "bad-2.9.7"}}) {
+TEST_CASE("known bad releases are a risk where they do harm") {
+  for (const auto* version : {"2.10.19", "2.10.25", "2.9.12", "2.9.7"}) {
     CAPTURE(version);
-    auto facts = cluster("2.9.5", version);
-    CHECK(blocks(facts) == std::set<std::string>{rule});
-    facts.accepted = {rule};
-    CHECK(verdict(facts, rule) == "warning");
-    CHECK(finding(facts, rule)->accepted);
+    CHECK(verdict(cluster("2.9.5", version), "defective-release") == "risk");
   }
-  CHECK(verdict(core("2.10.18", "2.10.19"), "bad-2.10.19") == "");
-  CHECK(verdict(cluster("2.10.18", "2.10.20"), "bad-2.10.19") == "");
-  CHECK(verdict(cluster("2.10.19", "2.10.27"), "bad-2.10.19") == "");
+  CHECK(verdict(core("2.10.18", "2.10.19"), "defective-release") == "");
+  CHECK(verdict(cluster("2.10.18", "2.10.20"), "defective-release") == "");
+  CHECK(verdict(cluster("2.10.19", "2.10.27"), "defective-release") == "");
 }
 
 TEST_CASE("prereleases are reported, packager suffixes are not") {
   for (const auto* version : {"2.12.0-RC.1", "2.15.0-dev", "2.12.0-preview.2", "2.11.0-beta.1"})
-    CHECK(verdict(core("2.10.27", version), "prerelease") == "warning");
+    CHECK(verdict(core("2.10.27", version), "prerelease") == "note");
   CHECK(verdict(core("2.10.27", "2.11.1-binary"), "prerelease") == "");
   CHECK(verdict(core("2.10.27", "2.11.1"), "prerelease") == "");
 }
@@ -191,7 +168,7 @@ TEST_CASE("names with blanks are refused from 2.11 on") {
 }
 
 TEST_CASE("requirements for /healthz and peers differ by release") {
-  CHECK(verdict(cluster("2.10.18", "2.10.23"), "healthz-cancels-catchup") == "warning");
+  CHECK(verdict(cluster("2.10.18", "2.10.23"), "healthz-cancels-catchup") == "note");
   CHECK(verdict(cluster("2.10.18", "2.10.24"), "healthz-cancels-catchup") == "");
   CHECK(verdict(cluster("2.9.10", "2.9.17"), "healthz-recreates-assets") == "note");
   CHECK(verdict(cluster("2.10.18", "2.10.25"), "healthz-recreates-assets") == "");
@@ -230,16 +207,15 @@ TEST_CASE("exit codes and /healthz responses differ by release") {
   CHECK(verdict(with_config(core("2.11.11", "2.12.4"), limits), "lame-duck-counts-twice") == "");
   // Not affected without a limit.
   CHECK(verdict(core("2.10.27", "2.12.4"), "lame-duck-counts-twice") == "");
-  CHECK(verdict(core("2.9.10", "2.15.1"), "routes-of-2.9") == "note");
-  CHECK(verdict(core("2.10.27", "2.9.10"), "routes-of-2.9") == "note");
-  CHECK(verdict(core("2.10.27", "2.15.1"), "routes-of-2.9") == "");
+  CHECK(verdict(core("2.9.10", "2.15.1"), "single-routes") == "note");
+  CHECK(verdict(core("2.10.27", "2.9.10"), "single-routes") == "note");
+  CHECK(verdict(core("2.10.27", "2.15.1"), "single-routes") == "");
 }
 
 TEST_CASE("queue interest over gateways and cipher suites matter to configs that have them") {
   const auto up = core("2.10.27", "2.12.4");
   CHECK(verdict(up, "gateway-queue-interest") == "");
-  CHECK(verdict(with_config(up, "gateway { name: east }\n"), "gateway-queue-interest") ==
-        "warning");
+  CHECK(verdict(with_config(up, "gateway { name: east }\n"), "gateway-queue-interest") == "note");
   CHECK(verdict(up, "insecure-cipher-suites") == "");
   CHECK(verdict(with_config(up, "tls { cipher_suites: [\"TLS_RSA_WITH_RC4_128_SHA\"] }\n"),
                 "insecure-cipher-suites") == "note");
@@ -247,37 +223,33 @@ TEST_CASE("queue interest over gateways and cipher suites matter to configs that
 
 TEST_CASE("a config key is rejected for older releases, in upgrades and rollbacks") {
   struct Row {
-    const char* rule;
     const char* config;
     const char* refuses;
     const char* takes;
   };
 
   const Row rows[] = {
-      {"conf-of-2.10", "cluster { compression: accept }\n", "2.9.25", "2.10.0"},
-      {"conf-of-2.10-patches", "tls { handshake_first: true }\n", "2.10.3", "2.10.4"},
-      {"conf-of-2.10.26", "max_closed_clients: 5\n", "2.10.25", "2.10.26"},
-      {"conf-of-2.11", "jetstream { strict: false }\n", "2.10.27", "2.11.0"},
-      {"conf-of-2.11.2", "trace_headers: true\n", "2.11.1", "2.11.2"},
-      {"conf-of-2.11.11", "write_timeout: close\n", "2.12.1", "2.11.11"},
-      {"conf-of-2.12", "server_metadata { a: b }\n", "2.11.11", "2.12.0"},
-      {"conf-of-2.12-patches", "proxy_protocol: true\n", "2.12.1", "2.12.2"},
-      {"conf-of-2.14", "feature_flags { js_ack_fc_v2: true }\n", "2.12.8", "2.14.0"},
-      {"conf-of-2.15", "jetstream { limits { default_max_consumers: 5 } }\n", "2.14.8", "2.15.0"},
+      {"cluster { compression: accept }\n", "2.9.25", "2.10.0"},
+      {"tls { handshake_first: true }\n", "2.10.3", "2.10.4"},
+      {"max_closed_clients: 5\n", "2.10.25", "2.10.26"},
+      {"jetstream { strict: false }\n", "2.10.27", "2.11.0"},
+      {"trace_headers: true\n", "2.11.1", "2.11.2"},
+      {"write_timeout: close\n", "2.12.1", "2.11.11"},
+      {"server_metadata { a: b }\n", "2.11.11", "2.12.0"},
+      {"proxy_protocol: true\n", "2.12.1", "2.12.2"},
+      {"feature_flags { js_ack_fc_v2: true }\n", "2.12.8", "2.14.0"},
+      {"jetstream { limits { default_max_consumers: 5 } }\n", "2.14.8", "2.15.0"},
   };
   for (const auto& row : rows) {
-    CAPTURE(row.rule);
-    CHECK(verdict(with_config(core("2.9.1", row.refuses), row.config), row.rule) == "error");
-    CHECK(verdict(with_config(core("2.9.1", row.takes), row.config), row.rule) == "");
-    auto up = with_config(core(row.refuses, "2.15.9"), row.config);
-    CHECK(rollback_finding(up, row.rule) == "error");
-    CHECK(rollback_finding(with_config(core(row.takes, "2.15.9"), row.config), row.rule) == "");
-    CHECK(rollback_finding(core(row.refuses, "2.15.9"), row.rule) == "");
-    up.accepted = {row.rule};
-    CHECK(rollback_finding(up, row.rule) == "warning");
-    auto there = with_config(core("2.9.1", row.refuses), row.config);
-    there.accepted = {row.rule};
-    CHECK(verdict(there, row.rule) == "error");
+    CAPTURE(row.config);
+    const auto problems_with = [&](const char* runs, const char* target) {
+      return problems(with_config(core(runs, target), row.config));
+    };
+    CHECK(problems_with("2.15.9", row.refuses) == Ids{"config-too-new"});
+    CHECK(problems_with("2.15.9", row.takes).empty());
+    CHECK(problems_with(row.refuses, "2.15.9") == Ids{"config-blocks-rollback"});
+    CHECK(problems_with(row.takes, "2.15.9").empty());
+    CHECK(problems(core(row.refuses, "2.15.9")).empty());
   }
 }
 

@@ -2,7 +2,8 @@
 #pragma once
 
 #include "actions/action.h"
-#include "checks/preflight.h"
+#include "cluster/poller.h"
+#include "platform/executor.h"
 #include "tests/support/fake_clock.h"
 #include "tests/support/fake_cluster.h"
 #include "tests/support/fake_executor.h"
@@ -14,7 +15,7 @@ struct JetStreamHosts {
   support::FakeClock clock{support::FakeClock::Waits::jump};
   cluster::Poller poller{clock};
   plan::Plan plan = cluster.plan();
-  checks::Executors executors;
+  platform::Executors executors;
   std::shared_ptr<std::vector<std::string>> calls = std::make_shared<std::vector<std::string>>();
 
   JetStreamHosts() {

@@ -57,8 +57,7 @@ std::unique_ptr<rehearsal::Testbed> start_cluster(bool with_jetstream) {
   auto testbed = std::make_unique<rehearsal::Testbed>(setup);
   testbed->up();
   if (!with_jetstream) return testbed;
-  testbed->change_plan("policy: {",
-                       "policy: { accept_rules: [raft-delete-range-possible, expected-sequence],");
+  testbed->accept({"skip-releases"});
   rehearsal::JetStreamClient client(base::split(testbed->urls(), ','));
   for (const auto& name : setup.members)
     client.make_stream("STREAM_" + name, 4);

@@ -171,7 +171,11 @@ findings::Findings stops_without_quorum(const Timeline& timeline) {
 findings::Findings quorum_is_kept(const Timeline& timeline) {
   // Source: nats-server server/raft.go, lostQuorumIntervalDefault; a server reports it that late.
   constexpr auto kReportedAfter = std::chrono::seconds(20);
-  const auto& accepted = timeline.plan().policy.jetstream;
+  const bool accepts_outages =
+      std::ranges::any_of(timeline.plan().policy.accept.entries, [](const std::string& entry) {
+        const auto id = findings::id_of(entry);
+        return id == "stream-offline" || id == "jetstream-api-offline";
+      });
   const auto& streams = timeline.evidence().streams;
   auto result = stops_without_quorum(timeline);
   for (const auto& process : timeline.evidence().processes) {
@@ -179,8 +183,7 @@ findings::Findings quorum_is_kept(const Timeline& timeline) {
       const bool is_replicated = std::any_of(streams.begin(), streams.end(), [&](const auto& one) {
         return line.text.find("'" + one.name + "'") != std::string::npos;
       });
-      const bool is_accepted =
-          !is_replicated && (accepted.accept_api_offline || !accepted.accept_offline.empty());
+      const bool is_accepted = !is_replicated && accepts_outages;
       if (is_accepted || timeline.lost_servers(line.time - kReportedAfter, line.time)) continue;
       result.push_back(
           found(process.node + " lost the quorum of a Raft group",

@@ -10,4 +10,4 @@ nodes:
   - { name: N3, client: 10.0.0.3:4222, route: 10.0.0.3:6222, config: conf/n3.conf }
 policy:
   playbook: rolling
-  jetstream: { accept_offline: [CACHE, "APP/*"], accept_loss: [CACHE] }
+  accept: ["stream-offline:APP/*", "stream-lost:CACHE"]

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/leaders.h"
+#include "cluster/leaders.h"
 
 #include "base/text.h"
 #include "nats/version.h"
@@ -8,22 +8,22 @@
 
 #include <fmt/core.h>
 
-namespace actions {
+namespace cluster {
 
 bool is_domain_of_temp_node(const plan::Plan& plan,
-                            const cluster::Snapshot& snapshot,
+                            const Snapshot& snapshot,
                             const std::string& domain) {
   if (!plan.temp_node) return false;
   const auto members = plan.nodes_of_cluster(plan.cluster_of(plan.temp_node->node.name));
   return std::any_of(members.begin(), members.end(), [&](const plan::Node* node) {
     const auto* sample = snapshot.find(node->name);
-    return sample && cluster::has_jetstream(*sample) && cluster::domain_of(*sample) == domain;
+    return sample && has_jetstream(*sample) && domain_of(*sample) == domain;
   });
 }
 
-LeaderOverview find_leaders(cluster::Poller& poller) {
+LeaderOverview find_leaders(Poller& poller) {
   LeaderOverview result{.snapshot = poller.poll_now(), .groups = {}};
-  for (auto& [key, group] : cluster::raft_groups(result.snapshot)) {
+  for (auto& [key, group] : raft_groups(result.snapshot)) {
     const auto* leader = group.leader();
     if (leader && !leader->replicas().empty()) result.groups[key] = group;
   }
@@ -38,25 +38,25 @@ std::vector<std::string> LeaderOverview::led_by(const std::string& node) const {
   return keys;
 }
 
-base::Result<cluster::JetStreamApi> open_api(const plan::Plan& plan,
-                                             const cluster::Poller& poller,
-                                             const cluster::Snapshot& snapshot,
-                                             const std::string& domain,
-                                             const std::string& but) {
+base::Result<JetStreamApi> open_api(const plan::Plan& plan,
+                                    const Poller& poller,
+                                    const Snapshot& snapshot,
+                                    const std::string& domain,
+                                    const std::string& but) {
   const auto* system = poller.system();
   if (system && is_domain_of_temp_node(plan, snapshot, domain) && system->settings().password)
-    return cluster::JetStreamApi::of_every_account(system->settings());
+    return JetStreamApi::of_every_account(system->settings());
   std::vector<std::string> servers;
   for (const auto& node : plan.nodes) {
     const auto* sample = snapshot.find(node.name);
-    if (node.name != but && sample && sample->varz && cluster::domain_of(*sample) == domain)
+    if (node.name != but && sample && sample->varz && domain_of(*sample) == domain)
       servers.push_back(net::client_url(node.client));
   }
   if (servers.empty()) return base::Error(base::ErrorCode::not_found, "no other node responds");
-  return cluster::JetStreamApi::open(servers, plan.auth);
+  return JetStreamApi::open(servers, plan.auth);
 }
 
-bool supports_placement(const cluster::Snapshot& snapshot, const std::string& node) {
+bool supports_placement(const Snapshot& snapshot, const std::string& node) {
   const auto version = nats::Version::parse(snapshot.find(node)->varz->version);
   return version && *version >= nats::Version{.major = 2, .minor = 11, .patch = 0};
 }
@@ -70,4 +70,4 @@ std::string count_of_groups(const LeaderOverview& leaders, const std::vector<std
                      base::count_of(keys.size() - streams, "consumer"));
 }
 
-}  // namespace actions
+}  // namespace cluster

@@ -1,45 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actions/action.h"
 #include "cluster/jetstream_api.h"
+#include "cluster/poller.h"
+#include "cluster/raft_groups.h"
+#include "plan/plan.h"
 
-#include <set>
 #include <string>
 #include <vector>
 
-// Helpers shared by the actions that move JetStream leaders.
-namespace actions {
+// Finds the leaders of JetStream groups, and the API with which they can be moved.
+namespace cluster {
 
 // The leaders of all groups with more than one replica.
 struct LeaderOverview {
-  cluster::Snapshot snapshot;  // `groups` points into it
-  cluster::RaftGroups groups;
+  Snapshot snapshot;  // `groups` points into it
+  RaftGroups groups;
 
   std::vector<std::string> led_by(const std::string& node) const;  // group keys
 };
 
-LeaderOverview find_leaders(cluster::Poller& poller);
+LeaderOverview find_leaders(Poller& poller);
 
 // The temporary node has no JetStream, and reaches the domain of its cluster's members.
 bool is_domain_of_temp_node(const plan::Plan& plan,
-                            const cluster::Snapshot& snapshot,
+                            const Snapshot& snapshot,
                             const std::string& domain);
 
 // Returns access to the streams of every account in the JetStream domain, if the temporary node
 // gives it. Otherwise connects to a member of the domain other than `but`, with the credentials of
 // the plan's `auth`.
-base::Result<cluster::JetStreamApi> open_api(const plan::Plan& plan,
-                                             const cluster::Poller& poller,
-                                             const cluster::Snapshot& snapshot,
-                                             const std::string& domain,
-                                             const std::string& but = {});
+base::Result<JetStreamApi> open_api(const plan::Plan& plan,
+                                    const Poller& poller,
+                                    const Snapshot& snapshot,
+                                    const std::string& domain,
+                                    const std::string& but = {});
 
 // Returns whether a step-down request to the node may name the new leader. Servers before 2.11
 // choose it themselves.
-bool supports_placement(const cluster::Snapshot& snapshot, const std::string& node);
+bool supports_placement(const Snapshot& snapshot, const std::string& node);
 
 // "12 streams and 3 consumers"
 std::string count_of_groups(const LeaderOverview& leaders, const std::vector<std::string>& keys);
 
-}  // namespace actions
+}  // namespace cluster

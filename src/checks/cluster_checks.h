@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "checks/check.h"
+
+// The checks of the servers as a cluster, and of their clients.
+namespace checks {
+
+// Checks that each node is the server that the plan describes, and that the servers are healthy and
+// form a full mesh with room for each other's clients.
+findings::Findings check_cluster(const Input& input);
+
+// Checks that the plan lists or excludes every server of its clusters. Sends requests to unlisted
+// servers.
+findings::Findings check_members(const Input& input);
+
+// Checks each login of the plan on every server, and that `system_auth` reaches the system account.
+findings::Findings check_logins(const Input& input);
+
+// Notes how each node is monitored, and whether natsctl will have access to the system account.
+findings::Findings check_monitoring(const Input& input);
+
+// Notes the messages that do not reach their subscribers on other servers. Sends requests to every
+// member.
+findings::Findings check_interest(const Input& input);
+
+// Notes how the connected clients will get through a restart. Sends requests to every member.
+findings::Findings check_clients(const Input& input);
+
+}  // namespace checks

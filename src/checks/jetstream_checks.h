@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "checks/check.h"
+
+// The checks of JetStream and its streams. Those that need the JetStream API assume access to every
+// account if the input has no poller.
+namespace checks {
+
+// Checks that the meta group and the groups of all streams and consumers are complete.
+findings::Findings check_jetstream(const Input& input);
+
+// Reports each stream and consumer that has too few replicas for a restart: as a note if the run
+// keeps it online, and otherwise as a risk.
+findings::Findings check_streams(const Input& input);
+
+// Checks that the JetStream data of each node is stored outside its container or Pod.
+findings::Findings check_store(const Input& input);
+
+// Checks that the run can make the backup that the plan asks for.
+findings::Findings check_backup(const Input& input);
+
+// Checks that the run can read the streams of policy.jetstream.verify_content.
+findings::Findings check_content_verification(const Input& input);
+
+// Notes the accounts whose leaders natsctl cannot move before a server stops.
+findings::Findings check_leaders(const Input& input);
+
+}  // namespace checks

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "checks/late_incompatibility.h"
+
+#include "checks/version_facts.h"
+#include "cluster/raft_groups.h"
+#include "playbook/playbook.h"
+#include "rules/evaluate_rules.h"
+#include "rules/rule_reader.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+namespace checks {
+
+namespace {
+
+bool has_grown(const cluster::RaftGroupView& stream, const cluster::NodeBaseline& before) {
+  std::uint64_t last_seq = 0;
+  if (before.jetstream && before.jetstream->streams.contains(stream.stream_key()))
+    last_seq = before.jetstream->streams.at(stream.stream_key()).last_seq;
+  return std::ranges::any_of(stream.replicas, [&](const auto& replica) {
+    return replica.stream->state.last_seq > last_seq;
+  });
+}
+
+}  // namespace
+
+std::string find_late_incompatibility(const plan::Plan& plan,
+                                      const playbook::Steps& steps,
+                                      const cluster::Snapshot& now,
+                                      const cluster::Baseline& before) {
+  auto facts = version_facts(plan, now, config::read_server_configs(plan));
+  if (!facts.assets) return {};  // the verification reports that
+  const auto baseline = before.find(cluster::kWholeCluster);
+  const bool compares = playbook::has_effect(steps, playbook::Effect::reads_replicas);
+  for (const auto& [key, group] : cluster::raft_groups(now)) {
+    const auto asset = std::ranges::find(*facts.assets, group.path(), &rules::AssetFacts::name);
+    if (!group.consumer.empty() || asset == facts.assets->end()) continue;
+    if (compares &&
+        plan::matches_asset(plan.policy.jetstream.verify_content, group.account, group.stream)) {
+      facts.assets->erase(asset);
+    } else if (baseline != before.end() && has_grown(group, baseline->second)) {
+      asset->uses.insert("publishers");  // even if they are gone by now
+    }
+  }
+  for (auto& server : facts.servers) {
+    if (const auto at = before.find(server.name); at != before.end())
+      server.version = at->second.version;
+  }
+  const auto mixed_mesh = rules::built_in_rules().only(rules::Kind::mixed_mesh);
+  const auto found = rules::evaluate_rules(mixed_mesh, facts);
+  facts.assets->clear();
+  const auto without_streams = rules::evaluate_rules(mixed_mesh, facts);
+  for (const auto& finding : findings::blocking(found, plan.policy.accept)) {
+    if (findings::with_id(without_streams, finding.id).empty())
+      return fmt::format(
+          "{} To compare their replicas, add the streams to policy.jetstream.verify_content and "
+          "repeat the upgrade. [{}]",
+          finding.what,
+          finding.id);
+  }
+  return {};
+}
+
+}  // namespace checks

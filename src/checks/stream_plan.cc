@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "checks/stream_plan.h"
+
+#include "cluster/leaders.h"
+#include "cluster/replication.h"
+
+#include <algorithm>
+
+namespace checks {
+
+bool is_restarted(const Input& input, const std::string& node) {
+  const auto* sample = input.now.find(node);
+  const bool is_up_to_date = input.release_change != playbook::ReleaseChange::none && sample &&
+                             sample->varz && sample->varz->version == input.plan.release.version;
+  return !is_up_to_date && std::ranges::count(input.nodes, node, &plan::Node::name) > 0;
+}
+
+PlannedAccess::PlannedAccess(const Input& input) : input_(input) {
+  if (input.poller) access_.emplace(input.plan, *input.poller);
+}
+
+std::string PlannedAccess::obstacle(const cluster::RaftGroupView& group) {
+  const bool has_temp_node = std::ranges::any_of(input_.steps.list, playbook::is_access_only) &&
+                             cluster::is_domain_of_temp_node(input_.plan, input_.now, group.domain);
+  if (!access_ || has_temp_node) return {};
+  const auto permitted = access_->check(group);
+  return permitted ? std::string() : permitted.error().what;
+}
+
+std::optional<std::string> PlannedReplicas::obstacle_of(const std::string& key,
+                                                        const cluster::RaftGroupView& group) const {
+  for (const auto& selected : {key, group.stream_key()}) {
+    if (const auto at = obstacles.find(selected); at != obstacles.end()) return at->second;
+  }
+  return std::nullopt;
+}
+
+PlannedReplicas planned_replicas(const Input& input) {
+  const bool adds = playbook::has_effect(input.steps, playbook::Effect::adds_replicas);
+  PlannedAccess access(input);
+  PlannedReplicas planned;
+  auto candidates = cluster::replication_candidates(input.plan, input.now, input.before);
+  for (auto& [key, group, obstacle] : candidates) {
+    if (obstacle.empty())
+      obstacle = adds ? access.obstacle(group) : "the playbook has no step add-replicas";
+    planned.obstacles[key] = obstacle;
+  }
+  planned.total = cluster::total_of(candidates);
+  return planned;
+}
+
+}  // namespace checks

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/missing_subscriptions.h"
+
+#include "base/wait.h"
+#include "platform/for_each_node_parallel.h"
+
+#include <mutex>
+#include <optional>
+
+#include <fmt/core.h>
+
+namespace cluster {
+
+namespace {
+
+const findings::Kind kMissingSubscription(
+    {.id = "missing-subscription",
+     .severity = findings::Severity::note,
+     .why = "These messages are lost, although every health check succeeds.",
+     .explanation = "Each server must know the subscriptions of the others, in its cluster and "
+                    "behind gateways. A server can miss one after a route has reconnected. During "
+                    "a run, natsctl repairs the subscriptions of streams by moving their leader. "
+                    "For those of clients and leaf nodes, it pauses until they have reconnected.",
+     .source = "seen with 2.10.27"});
+
+constexpr base::nanoseconds kInterestPollInterval = std::chrono::milliseconds(500);
+// A busy server processes subscriptions late.
+constexpr base::nanoseconds kMissingDuration = std::chrono::seconds(3);
+constexpr std::size_t kMaxMissingSubscriptions = 5;  // that get a finding
+
+// Returns the stream that owns the subscription; nullptr if it is not a stream's. A stream
+// subscribes to its subjects and, as a mirror or with sources, to their delivery subjects.
+const RaftGroupView* owning_stream(const MissingInterest& missing,
+                                   const Subscriptions& subscriptions,
+                                   const LeaderOverview& leaders) {
+  const auto& own = subscriptions.servers.at(missing.at).own;
+  for (const auto& key : leaders.led_by(missing.at)) {
+    const auto& group = leaders.groups.at(key);
+    if (!group.consumer.empty() || group.account != missing.subscriber.account) continue;
+    const auto& config = group.leader()->stream->config;
+    for (const auto& subject : config.subjects) {
+      const auto at = own.find({group.account, subject});
+      if (at != own.end() && at->second.contains(missing.subscriber)) return &group;
+    }
+  }
+  return nullptr;
+}
+
+std::string describe_subscriber(const Poller& poller, const MissingInterest& missing) {
+  if (!missing.subscriber.leaf.empty()) return "leaf node " + missing.subscriber.leaf;
+  const auto clients = poller.clients(missing.at);
+  if (!clients) return fmt::format("subscriber cid:{}", missing.subscriber.cid);
+  for (const auto& client : *clients) {
+    if (client.cid == missing.subscriber.cid)
+      return "client " + (client.name.empty() ? fmt::format("cid:{}", client.cid) : client.name);
+  }
+  return "a stream or consumer";
+}
+
+findings::Finding missing_subscription(const Poller& poller,
+                                       const MissingInterest& missing,
+                                       const RaftGroupView* stream) {
+  const auto& [account, subject] = missing.subscription;
+  return kMissingSubscription.at(
+      missing.unknown_to,
+      fmt::format("Messages published there to '{}' (account {}) do not reach {} on {}.",
+                  subject,
+                  account,
+                  stream ? stream->name() : describe_subscriber(poller, missing),
+                  missing.at),
+      stream
+          ? fmt::format("As a user of account {}, run: nats stream cluster step-down {}",
+                        stream->account,
+                        stream->stream)
+          : fmt::format("Reconnect the subscriber if it is a client or leaf node, or restart {}.",
+                        missing.unknown_to));
+}
+
+}  // namespace
+
+std::vector<const plan::Node*> comparable_servers(const plan::Plan& plan) {
+  std::vector<const plan::Node*> servers;
+  for (const auto* nodes : {&plan.nodes, &plan.excluded_nodes}) {
+    for (const auto& node : *nodes)
+      servers.push_back(&node);
+  }
+  return servers;
+}
+
+Subscriptions fetch_subscriptions(const Poller& poller,
+                                  const std::vector<const plan::Node*>& members) {
+  Subscriptions subscriptions;
+  std::mutex mutex;
+  platform::for_each_node_parallel(members, [&](const plan::Node& node) {
+    auto interest = poller.interest(node.name);
+    const std::lock_guard guard(mutex);
+    if (!interest) {
+      subscriptions.unchecked[node.name] = fmt::format(
+          "no response: {}; subscriptions known to it were not checked", interest.error().what);
+      subscriptions.failed.insert(node.name);
+      return;
+    }
+    if (interest->is_too_large) {
+      subscriptions.unchecked[node.name] = fmt::format(
+          "subscriptions known to it were not checked: it has more than {}", kMaxSubscriptions);
+      return;
+    }
+    if (interest->hides_gateways)
+      subscriptions.unchecked[node.name] =
+          "subscriptions behind its gateways were not checked: releases before 2.10.26 do not list "
+          "them";
+    subscriptions.servers[node.name] = *std::move(interest);
+  });
+  return subscriptions;
+}
+
+base::Result<std::pair<std::set<MissingInterest>, Subscriptions>> find_missing_subscriptions(
+    const Poller& poller, const std::vector<const plan::Node*>& members, const std::string& node) {
+  Subscriptions subscriptions;
+  std::optional<std::set<MissingInterest>> missing;
+  const auto have_all_arrived = [&] {
+    subscriptions = fetch_subscriptions(poller, members);
+    auto now = missing_interest(subscriptions.servers);
+    std::erase_if(now, [&](const MissingInterest& one) {
+      const bool is_relevant = node.empty() || one.at == node || one.unknown_to == node;
+      return !is_relevant || (missing && !missing->contains(one));
+    });
+    missing = std::move(now);
+    return missing->empty();
+  };
+  TRY(base::wait_until(
+      {"waiting for subscriptions to reach all servers", kMissingDuration, kInterestPollInterval},
+      have_all_arrived));
+  return std::pair(*std::move(missing), std::move(subscriptions));
+}
+
+Causes find_causes(const Poller& poller,
+                   const std::set<MissingInterest>& missing,
+                   const Subscriptions& subscriptions,
+                   const LeaderOverview& leaders) {
+  Causes causes;
+  for (const auto& one : missing) {
+    const auto* stream = owning_stream(one, subscriptions, leaders);
+    if (stream) causes.streams.insert(stream);
+    if (causes.findings.size() < kMaxMissingSubscriptions)
+      causes.findings.push_back(missing_subscription(poller, one, stream));
+  }
+  return causes;
+}
+
+}  // namespace cluster

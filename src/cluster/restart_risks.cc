@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/restart_risks.h"
+
+namespace cluster {
+
+const findings::Kind kSingleServer(
+    {.id = "single-server",
+     .severity = findings::Severity::risk,
+     .why = "Its clients are offline while it restarts.",
+     .explanation = "A rolling upgrade moves the clients of a server to the other servers of its "
+                    "cluster. This server has none, and no temporary node can join it. natsctl "
+                    "keeps the interruption short, but messages without JetStream are lost."});
+
+const findings::Kind kJetStreamApiOffline(
+    {.id = "jetstream-api-offline",
+     .severity = findings::Severity::risk,
+     .why = "No stream or consumer can be created or changed while one of them restarts.",
+     .explanation = "The JetStream API needs a leader of the meta group, and so more than half of "
+                    "its servers. A group of two has no leader without one of them. Accepting this "
+                    "does not let natsctl stop a server of a larger group that has lost others."});
+
+const findings::Kind kStreamOffline(
+    {.id = "stream-offline",
+     .severity = findings::Severity::risk,
+     .why = "It accepts and delivers no messages while a server with a replica restarts.",
+     .explanation = "A stream or consumer needs three replicas to keep its quorum without one "
+                    "server. natsctl adds replicas for the duration of a run where it can, also if "
+                    "you accept this risk. It names only what it cannot keep online. No stored "
+                    "message is lost, but publishers get errors and have to retry."});
+
+const findings::Kind kStreamLost(
+    {.id = "stream-lost",
+     .severity = findings::Severity::risk,
+     .why = "A restart erases the messages of such a stream, and the progress of such a consumer.",
+     .explanation = "The only replica of this stream or consumer is in the memory of one server. A "
+                    "consumer that has lost its acknowledgments delivers all messages again. "
+                    "natsctl adds replicas for the duration of a run where it can, also if you "
+                    "accept this risk. The gates still watch all that is on disk or replicated.",
+     .source = "seen with 2.9.10, 2.10.27 and 2.15.1"});
+
+const findings::Kind kStoreLost(
+    {.id = "store-lost",
+     .severity = findings::Severity::risk,
+     .why = "The new container starts with an empty store, so its messages are lost.",
+     .explanation = "A container or Pod that is recreated keeps only the files on its volumes. "
+                    "Streams with replicas on other servers are restored from them. This one has "
+                    "none, and would be empty or gone while all health checks succeed."});
+
+const findings::Kind kStreamUnhealthy(
+    {.id = "stream-unhealthy",
+     .severity = findings::Severity::risk,
+     .why = "A restart can take away the replicas that still work.",
+     .explanation = "This stream or consumer has no leader, lacks a replica, or makes /healthz of "
+                    "a server fail. That may pass within a minute, so check again first. If you "
+                    "accept it as broken, the gates no longer wait for its replicas or protect its "
+                    "quorum, and natsctl neither backs it up nor keeps it online."});
+
+const findings::Kind kDeletedMessages(
+    {.id = "deleted-messages",
+     .severity = findings::Severity::risk,
+     .why = "natsctl cannot tell a deletion by an application from a loss.",
+     .explanation = "During a run, messages, a consumer or a whole stream disappeared, and no "
+                    "limit explains it. Accept this if your applications delete or purge them. The "
+                    "gates then still report sequences or acknowledgments that go backwards, "
+                    "deleted messages that reappear, and replicas that differ."});
+
+const findings::Kind kStreamDamaged(
+    {.id = "stream-damaged",
+     .severity = findings::Severity::risk,
+     .why = "Stored messages or acknowledgments may be wrong or lost.",
+     .explanation = "During a run, the sequence of a stream or the acknowledgments of a consumer "
+                    "went backwards, deleted messages reappeared, or a stream exceeded its limit. "
+                    "An application that recreates a stream or consumer has the same effect. Find "
+                    "the cause first. If you accept it, natsctl no longer compares this stream or "
+                    "consumer with its state before the run."});
+
+const findings::Kind* restart_risk(const RaftGroupView& group) {
+  const auto& stream = group.replicas.front().stream->config;
+  const bool is_consumer = !group.consumer.empty();
+  const bool has_replicas_of_stream =
+      is_consumer && group.expected_replicas() == stream.num_replicas;
+  if (group.storage() == Storage::one_memory) {
+    const bool is_lost_with_stream = has_replicas_of_stream && stream.storage == "memory";
+    return is_lost_with_stream || group.may_be_recreated() ? nullptr : &kStreamLost;
+  }
+  // An ephemeral consumer continues where it was once its server is back (observed on 2.10.27).
+  if (group.expected_replicas() > 2 || has_replicas_of_stream || group.is_ephemeral())
+    return nullptr;
+  return &kStreamOffline;
+}
+
+std::string restart_risk_subject(const RaftGroupView& group) {
+  return group.is_ephemeral() ? group.account + "/" + group.stream + "/*" : group.path();
+}
+
+bool is_loss_expected(const plan::Plan& plan, const std::string& path, Storage storage) {
+  const auto& accepted = plan.policy.accept;
+  return (storage == Storage::one_memory && accepted.covers(kStreamLost.id, path)) ||
+         (storage == Storage::one_disk && accepted.covers(kStoreLost.id, path));
+}
+
+bool is_known_unhealthy(const plan::Plan& plan, const RaftGroupView& group) {
+  return plan.policy.accept.covers(kStreamUnhealthy.id, group.path());
+}
+
+}  // namespace cluster

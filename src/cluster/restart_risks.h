@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "cluster/raft_groups.h"
+#include "findings/finding.h"
+#include "plan/plan.h"
+
+#include <string>
+
+// What the restart of a server can do to clients and streams. The checks raise these risks before a
+// run. Gates and actions ask whether they are accepted, and then overlook that one effect only.
+namespace cluster {
+
+extern const findings::Kind kSingleServer;         // subject: a node
+extern const findings::Kind kJetStreamApiOffline;  // no subject
+
+// The subject of these is RaftGroupView::path().
+extern const findings::Kind kStreamOffline;
+extern const findings::Kind kStreamLost;
+extern const findings::Kind kStoreLost;
+extern const findings::Kind kStreamUnhealthy;
+extern const findings::Kind kDeletedMessages;  // raised only during a run
+extern const findings::Kind kStreamDamaged;    // likewise
+
+// Returns kStreamLost or kStreamOffline if a restart of one of the group's servers has that effect.
+// Returns nullptr if it has neither, and for a consumer that only shares the fate of its stream.
+const findings::Kind* restart_risk(const RaftGroupView& group);
+
+// Returns the subject under which to report that risk: the path, with * in place of the random name
+// of an ephemeral consumer.
+std::string restart_risk_subject(const RaftGroupView& group);
+
+// Returns whether the stream or consumer has a single replica whose loss is accepted.
+bool is_loss_expected(const plan::Plan& plan, const std::string& path, Storage storage);
+
+// Returns whether the group is accepted as broken, so that nothing should wait for it.
+bool is_known_unhealthy(const plan::Plan& plan, const RaftGroupView& group);
+
+}  // namespace cluster

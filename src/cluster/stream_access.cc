@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/stream_access.h"
+
+#include "cluster/leaders.h"
+#include "nats/version.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+namespace cluster {
+
+base::Result<JetStreamApi*> StreamAccess::api(const RaftGroupView& group) {
+  if (!apis_.contains(group.domain)) {
+    auto opened = TRY(open_api(plan_, poller_, poller_.latest(), group.domain));
+    apis_.emplace(group.domain, std::move(opened));
+  }
+  return &apis_.at(group.domain);
+}
+
+base::Result<base::Json> StreamAccess::info(const RaftGroupView& group) {
+  return TRY(api(group))->request(group, "INFO");
+}
+
+base::Result<void> StreamAccess::check(const RaftGroupView& group) {
+  const std::pair account(group.domain, group.account);
+  if (!has_user_.contains(account)) {
+    auto stream = group;
+    stream.consumer.clear();
+    const auto client = api(group);
+    const auto has = client ? (*client)->has(stream) : client.error();
+    has_user_[account] = has && *has;
+  }
+  if (has_user_.at(account)) return {};
+  return base::Error(
+      base::ErrorCode::refused,
+      fmt::format("natsctl has no access to the JetStream API of account {}; set `auth` "
+                  "to one of its users, or use a temporary node that gives access (no "
+                  "`system_auth`, `use: auto`)",
+                  group.account));
+}
+
+bool supports_backup(const RaftGroupView& stream, const Snapshot& now) {
+  return std::all_of(stream.replicas.begin(), stream.replicas.end(), [&](const auto& replica) {
+    const auto& varz = now.nodes.at(replica.node).varz;
+    const auto version = nats::Version::parse(varz ? varz->version : "");
+    return replica.stream->config.storage != "memory" ||
+           (version && *version >= nats::Version{2, 15, 0});
+  });
+}
+
+}  // namespace cluster

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "cluster/jetstream_api.h"
+#include "cluster/poller.h"
+#include "cluster/raft_groups.h"
+#include "plan/plan.h"
+
+#include <map>
+#include <string>
+#include <utility>
+
+// Access to single streams and consumers, in whichever account they are.
+namespace cluster {
+
+// The JetStream API of each domain, opened at its first use; see open_api(). Not thread-safe.
+class StreamAccess {
+ public:
+  StreamAccess(const plan::Plan& plan, const Poller& poller) : plan_(plan), poller_(poller) {}
+
+  base::Result<JetStreamApi*> api(const RaftGroupView& group);
+
+  // Returns the response to an INFO request.
+  base::Result<base::Json> info(const RaftGroupView& group);
+
+  // Returns an error with the remedy unless natsctl has a user in the account of the group, which
+  // is one of a snapshot. Sends one request per account.
+  base::Result<void> check(const RaftGroupView& group);
+
+ private:
+  const plan::Plan& plan_;
+  const Poller& poller_;
+  std::map<std::string, JetStreamApi> apis_;                      // by domain
+  std::map<std::pair<std::string, std::string>, bool> has_user_;  // by domain and account
+};
+
+// Returns whether the servers can take a snapshot of the stream. Before 2.15 they cannot if it is in
+// memory.
+bool supports_backup(const RaftGroupView& stream, const Snapshot& now);
+
+}  // namespace cluster

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "findings/finding.h"
+
+#include <vector>
+
+namespace rules {
+
+// Returns every kind of finding that the built-in rules can raise. They are data, so
+// findings::all_kinds() does not contain them.
+std::vector<findings::Description> descriptions();
+
+}  // namespace rules

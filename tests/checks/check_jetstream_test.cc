@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "checks/jetstream_checks.h"
+#include "tests/checks/check_fixture.h"
+#include "tests/support/fake_jetstream.h"
+
+#include <doctest/doctest.h>
+
+using support::finds;
+using support::Ids;
+using support::problem_ids;
+
+namespace {
+
+// A and B with JetStream, and the stream APP/PAIR on both.
+struct JetStreamPair : CheckFixture {
+  support::FakeJetStream jetstream;
+
+  JetStreamPair() {
+    jetstream.servers = jetstream.peers = {"A", "B"};
+    jetstream.streams = {{.name = "PAIR", .copies = {"A", "B"}, .replicas = 2}};
+    jetstream.show(cluster);
+  }
+
+  findings::Findings found_by(
+      const std::function<findings::Findings(const checks::Input&)>& check) {
+    jetstream.show(cluster);
+    return findings(check);
+  }
+
+  void make_single(const std::string& storage) {
+    jetstream.streams = {
+        {.name = "SINGLE", .copies = {"B"}, .leader = "B", .replicas = 1, .storage = storage}};
+  }
+};
+
+}  // namespace
+
+TEST_SUITE("checks: JetStream") {
+  TEST_CASE_FIXTURE(JetStreamPair, "a meta group of two is a risk if a server restarts") {
+    CHECK(problem_ids(found_by(checks::check_jetstream)) == Ids{"jetstream-api-offline"});
+    plan.release.version = "2.9.10";
+    CHECK(found_by(checks::check_jetstream).empty());
+  }
+
+  TEST_CASE_FIXTURE(JetStreamPair, "a stream without a leader is a risk, also if it is accepted") {
+    jetstream.streams[0].leader.clear();
+    plan.policy.accept.add("stream-unhealthy");
+    CHECK(finds(found_by(checks::check_jetstream), "stream-unhealthy", "APP/PAIR"));
+  }
+
+  TEST_CASE_FIXTURE(JetStreamPair, "a replica that is behind is noted") {
+    CHECK_FALSE(finds(found_by(checks::check_jetstream), "replicas-behind"));
+    jetstream.streams[0].ends_at["B"] = 40;
+    CHECK(finds(found_by(checks::check_jetstream), "replicas-behind", "B"));
+  }
+
+  TEST_CASE_FIXTURE(JetStreamPair, "a server whose JetStream state is unknown is an error") {
+    const auto found = found_by([](const checks::Input& input) {
+      auto now = input.now;
+      now.nodes.at("B").jetstream.reset();
+      return checks::check_jetstream({input.occasion,
+                                      input.plan,
+                                      input.steps,
+                                      input.release_change,
+                                      input.nodes,
+                                      now,
+                                      input.before,
+                                      input.configs,
+                                      input.hosts,
+                                      input.executors,
+                                      input.poller,
+                                      input.clock});
+    });
+    CHECK(problem_ids(found) == Ids{"jetstream-unknown"});
+  }
+
+  TEST_CASE_FIXTURE(JetStreamPair, "servers missing from the plan have no follow-up findings") {
+    jetstream.peers = {"A", "B", "E"};
+    jetstream.streams = {{.copies = {"A", "B", "E"}, .leader = "E"}};
+    SUBCASE("a follower") {}
+    SUBCASE("the meta leader") {
+      jetstream.meta_leader = "E";
+    }
+    const auto found = found_by(checks::check_jetstream);
+    CHECK(problem_ids(found) == Ids{"unlisted-jetstream-servers"});
+    CHECK(finds(found, "unlisted-jetstream-servers", "E"));
+  }
+}
+
+TEST_SUITE("checks: streams") {
+  TEST_CASE_FIXTURE(JetStreamPair, "a stream that cannot get three replicas has one risk") {
+    CHECK(finds(found_by(checks::check_streams), "stream-offline", "APP/PAIR"));
+    make_single("file");
+    CHECK(problem_ids(found_by(checks::check_streams)) == Ids{"stream-offline"});
+    make_single("memory");
+    CHECK(problem_ids(found_by(checks::check_streams)) == Ids{"stream-lost"});
+  }
+
+  TEST_CASE_FIXTURE(JetStreamPair, "a stream on a server that is not restarted has no risk") {
+    make_single("memory");
+    cluster.change("B", [&](auto& b) { b.version = plan.release.version; });
+    CHECK(found_by(checks::check_streams).empty());
+    release_change = playbook::ReleaseChange::none;
+    CHECK(finds(found_by(checks::check_streams), "stream-lost", "APP/SINGLE"));
+  }
+
+  TEST_CASE_FIXTURE(JetStreamPair, "every stream is reported, so that each can be accepted") {
+    jetstream.streams.clear();
+    for (int i = 0; i < 40; ++i)
+      jetstream.streams.push_back(
+          {.name = "KV_" + std::to_string(i), .copies = {"B"}, .leader = "B", .replicas = 1});
+    CHECK(findings::with_id(found_by(checks::check_streams), "stream-offline").size() == 40);
+  }
+}
+
+TEST_SUITE("checks: store") {
+  TEST_CASE_FIXTURE(JetStreamPair, "a store outside any volume is a risk for its only replicas") {
+    dir.file("B.conf", "jetstream { store_dir: /data }");
+    host("B").state.persistent_directories = std::vector<std::string>{"/database"};
+    CHECK(finds(found_by(checks::check_store), "store-not-on-volume", "B"));
+    CHECK(problem_ids(found_by(checks::check_store)).empty());
+    make_single("file");
+    CHECK(finds(found_by(checks::check_store), "store-lost", "APP/SINGLE"));
+    dir.file("B.conf", "jetstream: enabled");  // stores in /tmp
+    CHECK(finds(found_by(checks::check_store), "store-lost", "APP/SINGLE"));
+  }
+
+  TEST_CASE_FIXTURE(JetStreamPair, "a volume, a plain process or no JetStream has no finding") {
+    make_single("file");
+    CHECK(found_by(checks::check_store).empty());
+    host("B").state.persistent_directories = std::vector<std::string>{"/data"};
+    for (const auto* config : {"jetstream { store_dir: /data }",
+                               "jetstream { store_dir: /data/js }",
+                               "port: 4222",
+                               "jetstream: disabled"}) {
+      CAPTURE(config);
+      dir.file("B.conf", config);
+      CHECK(found_by(checks::check_store).empty());
+    }
+  }
+}

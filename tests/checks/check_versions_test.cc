@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "checks/rollback_blocker.h"
+#include "checks/version_checks.h"
+#include "tests/checks/check_fixture.h"
+
+#include <doctest/doctest.h>
+
+using support::finds;
+using support::Ids;
+using support::problem_ids;
+
+namespace {
+
+void enable_jetstream(CheckFixture& fixture, const nats::Jsz& jsz = {}) {
+  for (const auto* node : {"A", "B"})
+    fixture.cluster.change(node, [&](auto& server) { server.jsz = jsz; });
+}
+
+}  // namespace
+
+TEST_SUITE("checks: versions") {
+  TEST_CASE_FIXTURE(CheckFixture, "the release must be the change that the playbook requires") {
+    using playbook::ReleaseChange;
+    const auto found_with = [&](ReleaseChange change) {
+      release_change = change;
+      return findings(checks::check_release_change);
+    };
+    CHECK(found_with(ReleaseChange::any).empty());
+    CHECK(finds(found_with(ReleaseChange::none), "wrong-playbook", "A"));
+    CHECK(finds(found_with(ReleaseChange::downgrade), "wrong-playbook", "B"));
+    plan.release.version = "2.9.9";
+    CHECK(found_with(ReleaseChange::downgrade).empty());
+    CHECK(finds(found_with(ReleaseChange::any), "downgrade"));
+    plan.release.version = "2.9.10";
+    CHECK(found_with(ReleaseChange::none).empty());
+  }
+
+  TEST_CASE_FIXTURE(CheckFixture, "a config that the running binary rejects is a risk") {
+    CHECK(problem_ids(findings(checks::check_versions)).empty());
+    host("B").outcome = {1, "b.conf:1:1: unknown field \"new\"\n"};
+    CHECK(problem_ids(findings(checks::check_versions)) == Ids{"config-blocks-rollback"});
+    host("B").fail["run"] = "no such program";
+    CHECK(finds(findings(checks::check_versions), "rollback-untested", "B"));
+  }
+
+  TEST_CASE_FIXTURE(CheckFixture,
+                    "rules depend on the streams, and missing data is the worst case") {
+    plan.release.version = "2.15.1";
+    nats::Jsz jsz;
+    enable_jetstream(*this, jsz);
+    CHECK_FALSE(finds(findings(checks::check_versions), "raft-delete-range"));
+    SUBCASE("a replicated mirror") {
+      jsz.account_details = {{.name = "APP", .stream_detail = {{.name = "COPY"}}}};
+      auto& copy = jsz.account_details[0].stream_detail[0].config;
+      copy.num_replicas = 3;
+      copy.mirror = base::Json::object({{"name", "ORDERS"}});
+    }
+    SUBCASE("no data") {
+      jsz.disabled = true;
+    }
+    enable_jetstream(*this, jsz);
+    CHECK(finds(findings(checks::check_versions), "raft-delete-range"));
+  }
+
+  TEST_CASE_FIXTURE(CheckFixture, "on_failure: rollback requires that a rollback is possible") {
+    enable_jetstream(*this);
+    CHECK(problem_ids(findings(checks::check_versions)) == Ids{"no-rollback"});
+    plan.policy.on_failure = plan::OnFailure::rollback;
+    CHECK(problem_ids(findings(checks::check_versions)) == Ids{"no-automatic-rollback"});
+  }
+
+  TEST_CASE_FIXTURE(CheckFixture, "accepting no-rollback does not allow one") {
+    enable_jetstream(*this);
+    plan.policy.accept.add("no-rollback");
+    const auto now = cluster.snapshot(clock.now());
+    const auto blocker = [&](const std::string& version, bool has_jetstream) {
+      return checks::rollback_blocker(
+          plan, now, "A", {.version = version, .has_jetstream = has_jetstream});
+    };
+    CHECK(blocker("2.9.10", true).ends_with("[store-before-tombstones]"));
+    CHECK(blocker("2.9.10", false) == "");
+    CHECK(blocker("2.9.22", true) == "");
+  }
+
+  TEST_CASE("a server's last output shows whether it opened its store") {
+    const std::string before =
+        "[41] 2026/12/21 21:21:36.1 [INF] Initiating JetStream Shutdown...\n"
+        "[41] 2026/12/21 21:21:36.2 [INF] Server Exiting..\n";
+    const std::string early = "2026/12/21 21:21:43 error opening file: open /logs/nats.log\n";
+    const std::string late =
+        "[52] 2026/12/21 21:21:43.1 [INF] Starting JetStream\n"
+        "[52] 2026/12/21 21:21:43.2 [FTL] Can't start JetStream\n";
+    CHECK(checks::exited_before_opening_store(early, 41));
+    CHECK(checks::exited_before_opening_store(before + early, 41));
+    // Unknown PID: the output may be from another process.
+    CHECK_FALSE(checks::exited_before_opening_store(before + early, 0));
+    CHECK_FALSE(checks::exited_before_opening_store(before + late, 41));
+    CHECK_FALSE(checks::exited_before_opening_store(before, 41));  // missing output proves nothing
+    CHECK_FALSE(checks::exited_before_opening_store("", 41));
+    CHECK_FALSE(checks::exited_before_opening_store("panic: runtime error\n", 41));
+  }
+}
