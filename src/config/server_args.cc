@@ -67,19 +67,27 @@ bool takes_value(const std::string& name) {
 }
 
 struct Argument {
-  std::string name;
-  std::string value;
+  std::string name = {};  // empty for a word that is no flag
+  std::string value = {};
+  std::vector<std::string> words = {};
+
+  bool is_config() const { return name == "c" || name == "config"; }
 };
 
+// nats-server accepts one or two dashes.
 std::vector<Argument> parse_arguments(const std::vector<std::string>& args) {
   std::vector<Argument> result;
   for (std::size_t i = 0; i < args.size(); ++i) {
+    auto& argument = result.emplace_back(Argument{.words = {args[i]}});
     if (!args[i].starts_with("-")) continue;
-    const auto name = args[i].substr(args[i].starts_with("--") ? 2 : 1);
-    if (const auto equals = name.find('='); equals != std::string::npos) {
-      result.push_back({name.substr(0, equals), name.substr(equals + 1)});
-    } else {
-      result.push_back({name, takes_value(name) && i + 1 < args.size() ? args[++i] : ""});
+    const auto flag = args[i].substr(args[i].starts_with("--") ? 2 : 1);
+    const auto equals = flag.find('=');
+    argument.name = flag.substr(0, equals);
+    if (equals != std::string::npos) {
+      argument.value = flag.substr(equals + 1);
+    } else if (takes_value(flag) && i + 1 < args.size()) {
+      argument.value = args[++i];
+      argument.words.push_back(argument.value);
     }
   }
   return result;
@@ -152,10 +160,26 @@ void remove_unused_logins(ConfigValue& tree) {
 
 }  // namespace
 
+CommandLine read_command_line(const std::vector<std::string>& command,
+                              const std::filesystem::path& working_directory) {
+  CommandLine line;
+  if (command.empty()) return line;
+  for (const auto& argument : parse_arguments({command.begin() + 1, command.end()})) {
+    const auto path = (working_directory / argument.value).lexically_normal();
+    if (argument.name == "P" || argument.name == "pid") line.pid_file = path;
+    if (argument.is_config()) {
+      line.config = path;
+    } else {
+      line.args.insert(line.args.end(), argument.words.begin(), argument.words.end());
+    }
+  }
+  return line;
+}
+
 std::string find_config_argument(const std::vector<std::string>& args) {
   std::string file;
-  for (const auto& [name, value] : parse_arguments(args)) {
-    if (name == "c" || name == "config") file = value;
+  for (const auto& argument : parse_arguments(args)) {
+    if (argument.is_config()) file = argument.value;
   }
   return file;
 }
@@ -165,10 +189,10 @@ void apply_arguments(ConfigValue& tree, const std::vector<std::string>& args) {
   const bool has_tls = std::ranges::any_of(
       arguments, [](const Argument& argument) { return argument.name.starts_with("tls"); });
   if (has_tls) tree.remove("tls");  // the arguments override the whole block
-  for (const auto& [name, value] : arguments) {
-    if (const auto* flag = find_flag(name)) apply_flag(tree, *flag, value);
+  for (const auto& argument : arguments) {
+    if (const auto* flag = find_flag(argument.name)) apply_flag(tree, *flag, argument.value);
   }
-  if (!arguments.empty()) remove_unused_logins(tree);
+  if (!args.empty()) remove_unused_logins(tree);
 }
 
 }  // namespace config

@@ -3,11 +3,23 @@
 
 #include "nats/config_value.h"
 
+#include <filesystem>
 #include <string>
 #include <vector>
 
-// nats-server's command line arguments, where they have an equivalent in the config.
+// nats-server's command line arguments. Pure.
 namespace config {
+
+// The parts of a server's command line that belong to a plan's node.
+struct CommandLine {
+  std::filesystem::path config;
+  std::filesystem::path pid_file;
+  std::vector<std::string> args;  // without the program and the config file
+};
+
+// `command` begins with the program. Relative paths are resolved in the working directory.
+CommandLine read_command_line(const std::vector<std::string>& command,
+                              const std::filesystem::path& working_directory);
 
 // Returns the file after the last -c or --config; empty if there is none.
 std::string find_config_argument(const std::vector<std::string>& args);

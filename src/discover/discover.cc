@@ -2,6 +2,7 @@
 #include "discover/discover.h"
 
 #include "base/text.h"
+#include "config/server_args.h"
 #include "plan/image_reference.h"
 #include "plan/secret_arguments.h"
 #include "platform/platform.h"
@@ -94,8 +95,8 @@ class Discovery {
       node.route = reachable(varz.cluster.addr, varz.cluster.cluster_port, server);
     }
     node.monitor = server.monitor;
-    auto line =
-        read_command_line(server.installation.command, server.installation.working_directory);
+    auto line = config::read_command_line(server.installation.command,
+                                          server.installation.working_directory);
     node.config = line.config;
     node.args = plan::without_secrets(std::move(line.args));
     node.pid_file = line.pid_file;

@@ -60,15 +60,4 @@ struct DiscoveredPlan {
 DiscoveredPlan discover(const std::vector<DiscoveredServer>& servers,
                         const DiscoveryOptions& options);
 
-// The parts of a server's command line that belong to a plan's node.
-struct CommandLine {
-  fs::path config;
-  fs::path pid_file;
-  // Without the config file; options that write the PID file are kept.
-  std::vector<std::string> args;
-};
-
-CommandLine read_command_line(const std::vector<std::string>& command,
-                              const fs::path& working_directory);
-
 }  // namespace discover

@@ -6,6 +6,7 @@
 #include "cluster/system_monitoring_client.h"
 #include "cluster/take_sample.h"
 #include "config/read_config.h"
+#include "config/server_args.h"
 #include "discover/reported_servers.h"
 #include "discover/server_lookup.h"
 #include "net/http_client.h"
@@ -279,7 +280,7 @@ void inspect_remote_hosts(FoundServers& found,
 // Reads the config file that the server's command line names.
 base::Result<void> read_config(DiscoveredServer& server) {
   const auto& place = server.installation;
-  auto line = read_command_line(place.command, place.working_directory);
+  auto line = config::read_command_line(place.command, place.working_directory);
   if (line.config.empty()) return {};
   const plan::Node node{.name = server.varz.server_name,
                         .client = client_address(server),

@@ -2,6 +2,7 @@
 #include "config/server_config.h"
 
 #include "config/read_config.h"
+#include "config/server_args.h"
 #include "config/server_settings.h"
 #include "tests/support/server_config.h"
 #include "tests/support/temp_dir.h"
@@ -59,6 +60,18 @@ TEST_SUITE("config: server config") {
     CHECK(server_config(config.text()).tree() == config.tree());
     CHECK(server_config("accounts: [ ONE, TWO ]").accounts() ==
           std::vector<std::string>{"ONE", "TWO"});
+  }
+
+  TEST_CASE("a command line gives config and pid file, in every form that nats-server takes") {
+    using Words = std::vector<std::string>;
+    for (const auto& words : {Words{"n", "-c", "a.conf", "-P", "p", "-V"},
+                              Words{"n", "--config", "a.conf", "-P", "p", "-V"},
+                              Words{"n", "-config=a.conf", "-P", "p", "-V"}}) {
+      const auto line = config::read_command_line(words, "/etc");
+      CHECK(line.config == "/etc/a.conf");
+      CHECK(line.pid_file == "/etc/p");
+      CHECK(line.args == Words{"-P", "p", "-V"});
+    }
   }
 
   TEST_CASE("server arguments are equivalent to config keys") {

@@ -241,18 +241,6 @@ TEST_SUITE("natsctl: discover") {
     CHECK(found.plan.temp_node);
   }
 
-  TEST_CASE("a command line gives config and pid file, in every form that nats-server takes") {
-    using Words = std::vector<std::string>;
-    for (const auto& words : {Words{"n", "-c", "a.conf", "-P", "p", "-V"},
-                              Words{"n", "--config", "a.conf", "-P", "p", "-V"},
-                              Words{"n", "-config=a.conf", "-P", "p", "-V"}}) {
-      const auto line = discover::read_command_line(words, "/etc");
-      CHECK(line.config == "/etc/a.conf");
-      CHECK(line.pid_file == "/etc/p");
-      CHECK(line.args == Words{"-P", "p", "-V"});
-    }
-  }
-
   TEST_CASE("no servers yield no plan") {
     CHECK(discover::discover({}, to()).plan.nodes.empty());
   }

@@ -1,13 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/contains.h"
 #include "base/text.h"
 #include "checks/config_checks.h"
-#include "checks/resource_limits.h"
 #include "checks/running_node.h"
-#include "cluster/snapshot_summary.h"
 #include "platform/platform.h"
 
-#include <algorithm>
 #include <string>
 
 #include <fmt/core.h>
@@ -75,39 +71,10 @@ findings::Findings find_missing_directories(const RunningNode& running) {
   return found;
 }
 
-// Returns the disk space that staging takes: the previous and the new binary.
-std::uint64_t bytes_to_stage(const RunningNode& running) {
-  const auto& release = running.input.plan.release_of(running.node);
-  std::error_code failure;
-  const auto size = plan::fs::file_size(release.binary, failure);
-  return failure || base::contains(running.host.releases, release.version) ? 0 : 2 * size;
-}
-
 }  // namespace
 
 findings::Findings check_directories(const Input& input) {
   return check_running_nodes(input, find_missing_directories);
-}
-
-findings::Findings check_resources(const Input& input) {
-  const bool has_clients = std::ranges::any_of(
-      input.now.nodes, [](const auto& node) { return cluster::client_count(node.second) > 0; });
-  const auto release = nats::Version::parse(input.plan.release.version);
-  return check_running_nodes(input, [&](const RunningNode& running) {
-    // Without streams and clients, it needs no more resources than it has.
-    if (!running.host.running || (!cluster::has_jetstream(running.sample) && !has_clients))
-      return findings::Findings();
-    const auto resources = running.executor.resources(
-        running.host.running->id, running.config.jetstream().store_dir, running.node.executor.dir);
-    return check_resource_limits({.plan = input.plan,
-                                  .node = running.node,
-                                  .config = running.config,
-                                  .now = input.now,
-                                  .sample = running.sample,
-                                  .resources = resources ? *resources : platform::Resources(),
-                                  .release_bytes = bytes_to_stage(running),
-                                  .release = release ? std::optional(*release) : std::nullopt});
-  });
 }
 
 }  // namespace checks
