@@ -1,21 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <stop_token>
 
 namespace base {
 
-// Converts SIGINT, SIGTERM and SIGHUP into stop requests; SIGHUP never into an immediate one.
-// The first signal requests a graceful stop at the
-// next safe point (`graceful`), the second an immediate stop (`immediate`). A dedicated thread waits for
-// the signals, so no code runs in a signal handler. Threads started later inherit the blocked
-// signal mask.
+// Converts SIGINT, SIGTERM and SIGHUP into stop requests:
 //
-// Create at most one per process, in main() before any other thread starts.
+// 1. The first signal requests a graceful stop. A run continues to its next safe point, and
+//    everything else is canceled.
+// 2. The second signal requests an immediate stop, unless it is SIGHUP.
+// 3. Two seconds later, the clean-up is canceled too.
+//
+// If natsctl still runs half a second after a signal, a line on stderr acknowledges it. A dedicated
+// thread waits for the signals, so no code runs in a signal handler. Threads started later inherit
+// the blocked signal mask.
+//
+// Create at most one per process, in main() before any other thread starts. Thread-safe.
 class Interrupt {
  public:
+  static constexpr const char* kHowToStop = "Press Ctrl-C again to stop immediately.";
+
   Interrupt();
   ~Interrupt();
   Interrupt(const Interrupt&) = delete;
@@ -23,6 +29,10 @@ class Interrupt {
 
   std::stop_token graceful() const;
   std::stop_token immediate() const;
+  std::stop_token cleanup() const;
+
+  // Returns true once, after the first signal. The caller then acknowledges it in its own words.
+  bool take_acknowledgment() const;
 
  private:
   struct State;

@@ -12,8 +12,8 @@
 #include "platform/go_arch.h"
 #include "platform/last_output.h"
 #include "platform/platform.h"
+#include "base/wait.h"
 
-#include <thread>
 
 #include <fmt/core.h>
 
@@ -26,7 +26,7 @@ using base::ErrorCode;
 using base::Json;
 using base::Result;
 
-constexpr int kMaxRemoveAttempts = 20;
+constexpr base::nanoseconds kRemoveTimeout = std::chrono::seconds(30);
 constexpr base::nanoseconds kRemoveRetryInterval = std::chrono::milliseconds(500);
 
 constexpr base::nanoseconds kContainerStartTimeout =
@@ -226,11 +226,13 @@ Result<void> ContainerExecutor::create(const Container& model, const ContainerRe
 // Retries, because the engine may be restarting a failing container repeatedly. Podman then fails
 // with "container state improper" instead of waiting.
 Result<void> ContainerExecutor::force_remove(const std::string& name) {
-  for (int attempts_left = kMaxRemoveAttempts;; --attempts_left) {
-    auto removed = engine_->remove(container_path(name) + "?force=1");
-    if (removed || attempts_left == 0) return removed;
-    std::this_thread::sleep_for(kRemoveRetryInterval);
-  }
+  Result<void> removed;
+  const auto is_removed = [&] {
+    removed = engine_->remove(container_path(name) + "?force=1");
+    return static_cast<bool>(removed);
+  };
+  TRY(base::wait_until({"waiting for the engine to remove " + name, kRemoveTimeout, kRemoveRetryInterval}, is_removed));
+  return removed;
 }
 
 Result<void> ContainerExecutor::apply_changes(const std::vector<ContainerChange>& changes,

@@ -6,6 +6,7 @@
 #include "platform/container/container_spec.h"
 #include "platform/go_arch.h"
 #include "platform/version_line.h"
+#include "base/wait.h"
 
 #include <cerrno>
 #include <csignal>
@@ -151,6 +152,7 @@ Result<base::CommandResult> ContainerImages::run(const base::Command& command,
     return base::CommandResult{.status = static_cast<int>((*status)["StatusCode"].integer()),
                                .output = text_of_logs(logs)};
   }();
+  const base::CleanupScope cleanup;
   const auto removed = engine_.remove(path + "?force=1");
   if (result && !removed) return removed.error();
   return result;

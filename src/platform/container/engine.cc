@@ -4,8 +4,8 @@
 #include "base/text.h"
 #include "net/http_client.h"
 #include "net/ssh_socket.h"
+#include "base/wait.h"
 
-#include <thread>
 
 #include <fmt/core.h>
 
@@ -47,16 +47,16 @@ class SocketEngine final : public Engine {
                                         .max_response_bytes = kMaxResponseBytes}) {}
 
   Result<std::string> request(const EngineRequest& request) override {
-    auto response = attempt(request);
-    // The engine may have closed the reused connection.
-    if (request.method == "GET" && response.failure == Failure::lost) response = attempt(request);
-    // The request was not accepted, so it can be repeated.
-    const auto start_time = std::chrono::steady_clock::now();
-    while (was_available_ && is_unavailable(response) &&
-           std::chrono::steady_clock::now() - start_time < kEngineRestartTimeout) {
-      std::this_thread::sleep_for(kEngineRetryInterval);
+    net::HttpResponse response;
+    const auto is_final = [&] {
       response = attempt(request);
-    }
+      // The engine may have closed the reused connection.
+      if (request.method == "GET" && response.failure == Failure::lost) response = attempt(request);
+      // A request that was not accepted can be repeated.
+      return !was_available_ || !is_unavailable(response);
+    };
+    TRY(base::wait_until({"waiting for the container engine at " + address_, kEngineRestartTimeout, kEngineRetryInterval}, is_final));
+    if (response.failure == Failure::canceled) TRY(base::check_canceled());
     const bool failed = response.failure != Failure::none;
     if (failed && !forwarding_error_.what.empty()) return forwarding_error_;
     if (failed) return connection_error(response, request);

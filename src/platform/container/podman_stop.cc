@@ -7,8 +7,8 @@
 #include "net/reachability.h"
 #include "platform/container/container_names.h"
 #include "platform/container/container_ports.h"
+#include "base/wait.h"
 
-#include <thread>
 #include <utility>
 
 #include <fmt/core.h>
@@ -76,15 +76,15 @@ Result<void> PodmanStop::start_lame_duck() {
                              client_.text()));
   }
   TRY(engine_.post("/containers/" + container_.id + "/kill?signal=SIGUSR2"));
-  const auto start_time = std::chrono::steady_clock::now();
-  while (std::chrono::steady_clock::now() - start_time < kLameDuckStartTimeout) {
+  const Error failed(ErrorCode::timeout, container_.name + " did not enter lame duck mode");
+  const auto has_closed_port = [&]() -> Result<bool> {
     const auto container_ports = read_ports_();
-    if (!container_ports) break;
-    const auto ports = to_plan_ports(container_, *container_ports, client_.host);
-    if (!base::contains(ports, client_.port)) return stop(kDrainTimeout);
-    std::this_thread::sleep_for(kLameDuckPollInterval);
-  }
-  return Error(ErrorCode::timeout, container_.name + " did not enter lame duck mode");
+    if (!container_ports) return failed;
+    return !base::contains(to_plan_ports(container_, *container_ports, client_.host), client_.port);
+  };
+  const base::Wait wait{container_.name + ": waiting for lame duck mode", kLameDuckStartTimeout, kLameDuckPollInterval};
+  if (!TRY(base::wait_until(wait, has_closed_port))) return failed;
+  return stop(kDrainTimeout);
 }
 
 Result<void> PodmanStop::stop(std::chrono::seconds timeout) {

@@ -9,8 +9,8 @@
 #include "platform/host/release_store.h"
 #include "platform/last_output.h"
 #include "platform/node_lease.h"
+#include "base/wait.h"
 
-#include <thread>
 
 #include <fmt/core.h>
 
@@ -79,6 +79,7 @@ Result<HostResponse> run_host_script(net::Transport& transport,
   command_options.argv = {"sh", "-c", host_script(), "natsctl", privileges};
   command_options.argv.insert(command_options.argv.end(), arguments.begin(), arguments.end());
   command_options.separate_stderr = true;
+  command_options.progress = "waiting for a command on " + transport.host();
   const auto result = TRY(transport.run(command_options));
   if (!result.ok()) return host_error(transport.host(), spec, result);
   auto response = HostResponse::read(result.output);
@@ -105,14 +106,13 @@ Result<HostResponse> HostExecutor::run_script_once(const std::vector<std::string
 
 Result<HostResponse> HostExecutor::run_script(const std::vector<std::string>& arguments,
                                               const base::Command& command_options) {
-  const auto start_time = std::chrono::steady_clock::now();
-  for (;;) {
-    auto response = run_script_once(arguments, command_options);
-    const bool lost = !response && response.error().code == ErrorCode::timeout;
-    const bool can_retry = std::chrono::steady_clock::now() - start_time < kReconnectTimeout;
-    if (!lost || !was_reachable_ || !can_retry) return response;
-    std::this_thread::sleep_for(kReconnectInterval);
-  }
+  Result<HostResponse> response = HostResponse();
+  const auto is_final = [&] {
+    response = run_script_once(arguments, command_options);
+    return response || response.error().code != ErrorCode::timeout || !was_reachable_;
+  };
+  TRY(base::wait_until({"waiting for the connection to " + transport_->host(), kReconnectTimeout, kReconnectInterval}, is_final));
+  return response;
 }
 
 Result<void> HostExecutor::execute_script(const std::vector<std::string>& arguments,
@@ -475,6 +475,7 @@ Result<bool> HostExecutor::send(const plan::fs::path& from, const plan::fs::path
   if (sent) return true;
   if (sent.error().code == ErrorCode::timeout) return false;
   if (sent.error().what.find("No space left") != std::string::npos)
+    const base::CleanupScope cleanup;
     static_cast<void>(remove_file(part));  // frees the disk, at the cost of a new upload
   return sent.error();
 }

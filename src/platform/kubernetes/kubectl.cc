@@ -4,9 +4,9 @@
 #include "base/process.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "base/wait.h"
 
 #include <algorithm>
-#include <thread>
 
 #include <fmt/core.h>
 
@@ -123,31 +123,30 @@ Result<std::string> Kubectl::run(const std::vector<std::string>& args,
   base::Command command{.argv = command_line(args), .timeout = timeout};
   command.input = input;
   command.separate_stderr = true;
-  const auto start_time = std::chrono::steady_clock::now();
+  command.progress = "waiting for kubectl " + args.front();
+  
   const auto request = args.front() + " " + (args.size() > 1 ? args[1] : "");
-  for (;;) {
-    auto result = base::run_command(command);
-    if (!result && result.error().code == ErrorCode::not_found) {
-      return Error(
-          ErrorCode::not_found,
-          fmt::format(
-              "{} not found; install kubectl (Debian: kubernetes-client), or set executor.kubectl",
-              base_command_.front()));
-    }
+  Result<base::CommandResult> result = base::CommandResult();
+  const auto is_final = [&] {
+    result = base::run_command(command);
     const bool is_down = result ? !result->ok() && is_unavailable(result->errors)
                                 : result.error().code == ErrorCode::timeout;
-    const auto now = std::chrono::steady_clock::now();
-    if (is_down) last_outage_ = now;
+    if (is_down) last_outage_ = std::chrono::steady_clock::now();
     const bool is_starting = result && !result->ok() && may_be_starting(request, result->errors);
-    if ((!is_down && !is_starting) || succeeded_requests_.empty() ||
-        now - start_time >= kOutageTimeout) {
-      if (!result) return std::move(result).error();
-      if (!result->ok()) return kubectl_error(result->errors);
-      succeeded_requests_.insert(request);
-      return std::move(result->output);
-    }
-    std::this_thread::sleep_for(kRetryInterval);
+    return (!is_down && !is_starting) || succeeded_requests_.empty();
+  };
+  TRY(base::wait_until({"waiting for the Kubernetes API server", kOutageTimeout, kRetryInterval}, is_final));
+  if (!result && result.error().code == ErrorCode::not_found) {
+    return Error(
+        ErrorCode::not_found,
+        fmt::format(
+            "{} not found; install kubectl (Debian: kubernetes-client), or set executor.kubectl",
+            base_command_.front()));
   }
+  if (!result) return std::move(result).error();
+  if (!result->ok()) return kubectl_error(result->errors);
+  succeeded_requests_.insert(request);
+  return std::move(result->output);
 }
 
 Result<Json> Kubectl::run_json(const std::vector<std::string>& args, const std::string& input) {

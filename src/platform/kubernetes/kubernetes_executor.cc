@@ -13,8 +13,8 @@
 #include "platform/kubernetes/trial_run.h"
 #include "platform/last_output.h"
 #include "platform/version_line.h"
+#include "base/wait.h"
 
-#include <thread>
 
 #include <fmt/core.h>
 #include <unistd.h>
@@ -156,10 +156,11 @@ Result<void> KubernetesExecutor::save_output() const {
   auto follow = kubectl_.command_line({"logs", pod_, "-c", container_, "--tail=50", "-f"});
   follow.insert(follow.begin(), "/usr/bin/env");
   TRY(base::start_detached({.argv = follow, .log = file, .directory = {}, .environment = {}}));
-  std::error_code none;
-  for (base::nanoseconds waited{}; waited < kOutputTimeout && plan::fs::file_size(file, none) == 0;
-       waited += kOutputPollInterval)
-    std::this_thread::sleep_for(kOutputPollInterval);
+  const auto has_output = [&] {
+    std::error_code none;
+    return plan::fs::file_size(file, none) != 0;
+  };
+  TRY(base::wait_until({node_.name + ": waiting for the log of its Pod", kOutputTimeout, kOutputPollInterval}, has_output));
   return {};
 }
 
@@ -210,9 +211,8 @@ Result<void> KubernetesExecutor::signal_server(const Pod& pod, Signal signal) {
 // ignores the SIGTERM that follows.
 Result<void> KubernetesExecutor::start_lame_duck(const Pod& pod) {
   TRY(signal_server(pod, Signal::lame_duck));
-  for (base::nanoseconds waited{}; waited < kMinGracePeriod && net::is_reachable(node_.client);
-       waited += kDrainPollInterval)
-    std::this_thread::sleep_for(kDrainPollInterval);
+  const auto has_closed_port = [this] { return !net::is_reachable(node_.client); };
+  TRY(base::wait_until({node_.name + ": waiting for lame duck mode", kMinGracePeriod, kDrainPollInterval}, has_closed_port));
   return {};
 }
 
@@ -298,17 +298,18 @@ Result<bool> KubernetesExecutor::delete_outdated_pod(const std::optional<Pod>& f
 // previous one.
 Result<void> KubernetesExecutor::prepare_next_pod(const std::string& image) {
   TRY(client_.update_template_image(image));
-  auto stateful_set = TRY(client_.set());
-  for (base::nanoseconds waited{}; !stateful_set.is_observed; waited += kPodPollInterval) {
-    if (waited >= kControllerTimeout) {
-      return Error(ErrorCode::timeout,
-                   fmt::format("{}: StatefulSet {} is not processed by its controller; check "
-                               "kube-controller-manager",
-                               node_.name,
-                               stateful_set.name));
-    }
-    std::this_thread::sleep_for(kPodPollInterval);
+  StatefulSet stateful_set;
+  const auto is_observed = [&]() -> Result<bool> {
     stateful_set = TRY(client_.set());
+    return stateful_set.is_observed;
+  };
+  const base::Wait wait{node_.name + ": waiting for the StatefulSet controller", kControllerTimeout, kPodPollInterval};
+  if (!TRY(base::wait_until(wait, is_observed))) {
+    return Error(ErrorCode::timeout,
+                 fmt::format("{}: StatefulSet {} is not processed by its controller; check "
+                             "kube-controller-manager",
+                             node_.name,
+                             stateful_set.name));
   }
   if (stateful_set.replicas > ordinal_of(pod_)) return {};
   if (stateful_set.replicas < ordinal_of(pod_)) {
@@ -349,10 +350,12 @@ Result<base::ProcessId> KubernetesExecutor::start(const StartSpec&) {
 
 Result<base::ProcessId> KubernetesExecutor::wait_for_next_pod(const std::string& image) {
   PodStartTimeout timeout;
-  for (;;) {
-    const auto found = TRY(client_.pod());
+  base::Wait wait{.interval = kPodPollInterval};
+  std::optional<Pod> found;
+  const auto is_running = [&]() -> Result<bool> {
+    found = TRY(client_.pod());
     const bool is_next = !TRY(delete_outdated_pod(found, image));
-    if (is_next && found->running) return process_of(*found);
+    if (is_next && found->running) return true;
     if (is_next && timeout.has_failed(*found)) return start_error(*found);
     if (!is_next) timeout.restart();
     if (timeout.has_expired()) {
@@ -363,8 +366,12 @@ Result<base::ProcessId> KubernetesExecutor::wait_for_next_pod(const std::string&
                                      : fmt::format("Pod {} was not created", pod_),
                                timeout.max_duration()));
     }
-    std::this_thread::sleep_for(kPodPollInterval);
-  }
+    const auto* awaited = is_next ? "start" : found ? "be deleted" : "be created";
+    wait.progress = fmt::format("{}: waiting for Pod {} to {}", node_.name, pod_, awaited);
+    return false;
+  };
+  TRY(base::wait_until(wait, is_running));
+  return process_of(*found);
 }
 
 // ---- images: their availability on the Pod's Kubernetes node, and the output of their binaries

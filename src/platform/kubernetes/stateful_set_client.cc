@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/kubernetes/stateful_set_client.h"
 
+#include "base/wait.h"
+
 #include <algorithm>
-#include <thread>
 
 #include <fmt/core.h>
 
@@ -67,16 +68,18 @@ Result<std::vector<Pod>> StatefulSetClient::find_pods(const StatefulSet& set) {
 
 Result<void> StatefulSetClient::change_set(
     const std::function<Result<Json>(const StatefulSet& set)>& change) {
-  for (int attempts_left = kMaxPatchAttempts;; --attempts_left) {
+  int attempts_left = kMaxPatchAttempts;
+ const auto try_to_patch = [&]() -> Result<bool> {
     const auto stateful_set = TRY(set());
     const auto patch = TRY(change(stateful_set));
-    if (patch.is_null()) return {};
-    const auto changed = kubectl_.patch("statefulset", stateful_set.name, patch, "strategic");
-    if (changed) return {};
-    if (changed.error().code != ErrorCode::protocol || attempts_left == 0)
-      return Error(changed.error()).in(fmt::format("{}: StatefulSet {}", node_, stateful_set.name));
-    std::this_thread::sleep_for(kPatchRetryInterval);
-  }
+    if (patch.is_null()) return true;
+ const auto changed = kubectl_.patch("statefulset", stateful_set.name, patch, "strategic");
+    if (changed) return true;
+    if (changed.error().code == ErrorCode::protocol && attempts_left-- > 0) return false;
+    return Error(changed.error()).in(fmt::format("{}: StatefulSet {}", node_, stateful_set.name));
+  };
+  TRY(base::wait_until({.progress = node_ + ": waiting for others to stop changing the StatefulSet", .interval = kPatchRetryInterval}, try_to_patch));
+  return {};
 }
 
 Result<void> StatefulSetClient::write_record(const std::function<void(PodRecord& record)>& change) {

@@ -9,8 +9,8 @@
 #include "platform/kubernetes/pod_start_timeout.h"
 #include "platform/kubernetes/trial_pod.h"
 #include "platform/last_output.h"
+#include "base/wait.h"
 
-#include <thread>
 
 #include <fmt/core.h>
 
@@ -171,13 +171,16 @@ Result<base::ProcessId> TemporaryPodExecutor::start(const StartSpec& spec) {
     server_pod.files.push_back(file);
   const auto stateful_set = TRY(set());
   PodStartTimeout timeout;
-  for (auto existing = TRY(current_pod()); !existing.name.empty(); existing = TRY(current_pod())) {
+  const auto is_deleted = [&]() -> Result<bool> {
+    const auto existing = TRY(current_pod());
+    if (existing.name.empty()) return true;
     if (existing.running && !existing.terminating) return pod_error("already running");
     if (timeout.has_expired())
       return pod_error("still being deleted after " + timeout.max_duration());
     if (!existing.terminating) TRY(kubectl_.remove(existing.object));
-    std::this_thread::sleep_for(kTemporaryPodPollInterval);
-  }
+    return false;
+  };
+  TRY(base::wait_until({.progress = node_.name + ": waiting for its previous Pod to be deleted", .interval = kTemporaryPodPollInterval}, is_deleted));
   for (const auto& object :
        {service_of(stateful_set, server_pod), pod_of(stateful_set, server_pod)}) {
     const auto created = kubectl_.create(object);
@@ -189,16 +192,19 @@ Result<base::ProcessId> TemporaryPodExecutor::start(const StartSpec& spec) {
 
 Result<base::ProcessId> TemporaryPodExecutor::wait_until_running() {
   PodStartTimeout timeout;
-  for (;;) {
-    const auto pod = TRY(current_pod());
-    if (pod.running) return process_of(pod);
+  Pod pod;
+ const auto is_running = [&]() -> Result<bool> {
+ pod = TRY(current_pod());
+ if (pod.running) return true;
     if (pod.name.empty()) return pod_error("deleted during startup");
     if (timeout.has_failed(pod)) {
       const auto lines = pod.exited ? last_output(kMaxTemporaryPodErrorLines) : std::string();
       return pod_error(fmt::format("failed to start: {}{}", pod.message, format_last_lines(lines)));
     }
-    std::this_thread::sleep_for(kTemporaryPodPollInterval);
-  }
+    return false;
+  };
+  TRY(base::wait_until({.progress = node_.name + ": waiting for its Pod to start", .interval = kTemporaryPodPollInterval}, is_running));
+  return process_of(pod);
 }
 
 // The server is the first process of its container, because the Pod does not share processes.

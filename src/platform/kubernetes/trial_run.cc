@@ -2,8 +2,8 @@
 #include "platform/kubernetes/trial_run.h"
 
 #include "base/text.h"
+#include "base/wait.h"
 
-#include <thread>
 
 #include <fmt/core.h>
 
@@ -30,37 +30,43 @@ Result<void> remove_finished_trials(Kubectl& kubectl, const std::string& target_
   return {};
 }
 
+base::CommandResult result_of_trial(Kubectl& kubectl, const Json& object) {
+  const auto logs = kubectl.run({"logs", object["metadata"]["name"].text(), "-c", kTrialContainer});
+  const bool has_failed = object["status"]["phase"].text() == "Failed";
+  const auto& status = object["status"]["containerStatuses"].items();
+  const auto terminated = status.empty() ? Json() : status.front()["state"]["terminated"];
+  base::CommandResult result{.status = static_cast<int>(terminated["exitCode"].integer(has_failed)),
+                             .output = logs ? *logs : ""};
+  if (base::trim(result.output).empty()) result.output = read_pod(object, kTrialContainer).message;
+  if (!status.empty()) result.errors = status.front()["imageID"].text();
+  return result;
+}
+
 Result<base::CommandResult> wait_for_trial(Kubectl& kubectl,
                                            const Json& trial,
                                            base::nanoseconds timeout) {
   const auto name = trial["metadata"]["name"].text();
+  Json object;
   base::nanoseconds image_error_time{};
   std::string reason;  // the pull error, which is more specific than the backoff that follows
-  for (base::nanoseconds waited{};; waited += kTrialPollInterval) {
-    const auto object = TRY(kubectl.get("pod", name));
-    const auto trial_state = read_pod(object, kTrialContainer);
+  const auto has_ended = [&]() -> Result<bool> {
+    object = TRY(kubectl.get("pod", name));
     const auto phase = object["status"]["phase"].text();
-    if (phase == "Succeeded" || phase == "Failed") {
-      const auto logs = kubectl.run({"logs", name, "-c", kTrialContainer});
-      const auto& status = object["status"]["containerStatuses"].items();
-      const auto terminated = status.empty() ? Json() : status.front()["state"]["terminated"];
-      base::CommandResult result{
-          .status = static_cast<int>(terminated["exitCode"].integer(phase == "Failed")),
-          .output = logs ? *logs : ""};
-      if (base::trim(result.output).empty()) result.output = trial_state.message;
-      if (!status.empty()) result.errors = status.front()["imageID"].text();
-      return result;
-    }
+    if (phase == "Succeeded" || phase == "Failed") return true;
+    const auto trial_state = read_pod(object, kTrialContainer);
     if (trial_state.reason != "ImagePullBackOff" || reason.empty()) reason = trial_state.message;
     image_error_time =
         is_image_error(trial_state) ? image_error_time + kTrialPollInterval : base::nanoseconds{};
     const bool is_permanent =
         trial_state.reason == "RunContainerError" || trial_state.reason == "CreateContainerError" ||
         trial_state.reason == "CreateContainerConfigError" || trial_state.reason == "OutOfpods";
-    if (is_permanent || image_error_time >= kImageErrorTimeout || waited >= timeout)
+    if (is_permanent || image_error_time >= kImageErrorTimeout)
       return Error(ErrorCode::refused, reason);
-    std::this_thread::sleep_for(kTrialPollInterval);
-  }
+    return false;
+  };
+  if (!TRY(base::wait_until({"waiting for the trial Pod " + name, timeout, kTrialPollInterval}, has_ended)))
+    return Error(ErrorCode::refused, reason);
+  return result_of_trial(kubectl, object);
 }
 
 }  // namespace
@@ -75,6 +81,7 @@ Result<base::CommandResult> run_trial(Kubectl& kubectl,
     created = kubectl.get("pod", trial.name);
   if (!created) return std::move(created).error();
   auto result = wait_for_trial(kubectl, *created, timeout);
+  const base::CleanupScope cleanup;
   const auto removed = kubectl.remove(*created, std::chrono::seconds(0));
   if (result && !removed) return removed.error();
   return result;
