@@ -10,6 +10,7 @@
 #include <thread>
 
 #include <fmt/core.h>
+#include <poll.h>
 #include <pthread.h>
 #include <unistd.h>
 
@@ -19,9 +20,12 @@ namespace {
 
 constexpr milliseconds kAcknowledgmentDelay(500);
 constexpr std::chrono::seconds kCleanupTime(2);
+constexpr std::chrono::seconds kExitTime(3);
 
-// Avoids stdio, whose lock another thread may hold.
+// Never blocks: it avoids the locks of stdio, and drops the line if nobody reads stderr.
 void acknowledge(const std::string& text) {
+  pollfd errors{STDERR_FILENO, POLLOUT, 0};
+  if (::poll(&errors, 1, 0) != 1) return;
   const auto line = fmt::format("natsctl: {}\n", text);
   [[maybe_unused]] const auto written = ::write(STDERR_FILENO, line.data(), line.size());
 }
@@ -38,15 +42,20 @@ struct Interrupt::State {
         });
       } else if (signal != SIGHUP && immediate.request_stop()) {
         is_acknowledged = true;
-        after_second = std::jthread([this](const std::stop_token& stop) {
-          if (!real_clock().wait(kAcknowledgmentDelay, stop)) return;
-          acknowledge("Stopped. Cleaning up.");
-          if (real_clock().wait(kCleanupTime - kAcknowledgmentDelay, stop)) cleanup.request_stop();
-        });
+        after_second = std::jthread([this](const std::stop_token& stop) { enforce_stop(stop); });
       }
     }
   }
 
+  void enforce_stop(const std::stop_token& end) {
+    if (!real_clock().wait(kAcknowledgmentDelay, end)) return;
+    acknowledge("Cleaning up.");
+    if (!real_clock().wait(kCleanupTime - kAcknowledgmentDelay, end)) return;
+    cleanup.request_stop();
+    if (real_clock().wait(kExitTime, end)) ::_exit(exit_code);
+  }
+
+  int exit_code = 0;
   std::stop_source graceful;
   std::stop_source immediate;
   std::stop_source cleanup;
@@ -57,7 +66,8 @@ struct Interrupt::State {
   std::jthread receiver;  // last, so that it is joined first
 };
 
-Interrupt::Interrupt() : state_(std::make_unique<State>()) {
+Interrupt::Interrupt(int exit_code) : state_(std::make_unique<State>()) {
+  state_->exit_code = exit_code;
   auto& signals = state_->signals;
   sigemptyset(&signals);
   sigaddset(&signals, SIGINT);

@@ -12,6 +12,7 @@ namespace base {
 //    everything else is canceled.
 // 2. The second signal requests an immediate stop, unless it is SIGHUP.
 // 3. Two seconds later, the clean-up is canceled too.
+// 4. If a call that cannot be canceled still blocks three seconds after that, the process exits.
 //
 // If natsctl still runs half a second after a signal, a line on stderr acknowledges it. A dedicated
 // thread waits for the signals, so no code runs in a signal handler. Threads started later inherit
@@ -22,7 +23,7 @@ class Interrupt {
  public:
   static constexpr const char* kHowToStop = "Press Ctrl-C again to stop immediately.";
 
-  Interrupt();
+  explicit Interrupt(int exit_code);  // for step 4
   ~Interrupt();
   Interrupt(const Interrupt&) = delete;
   Interrupt& operator=(const Interrupt&) = delete;

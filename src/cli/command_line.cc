@@ -6,6 +6,7 @@
 #include "base/environment.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "base/wait.h"
 #include "upgrade/acceptance.h"
 
 #include <map>
@@ -191,7 +192,8 @@ std::string hint_for(const CLI::App& app, int argc, char** argv) {
 }  // namespace
 
 int run_command_line(int argc, char** argv) {
-  const base::Interrupt interrupt;
+  const base::Interrupt interrupt(run::kPaused);
+  const base::WaitScope scope({.stop = interrupt.graceful(), .stop_cleanup = interrupt.cleanup()});
   Globals globals;
   globals.interrupt = &interrupt;
   CLI::App app(

@@ -25,6 +25,7 @@ int write_snapshot(Session& session, const run::fs::path& file) {
   session.poller->poll_now();
   const auto cluster = rehearsal::read_cluster(
       session.plan, *session.poller, session.poller->latest(), session.executors);
+  if (const int exit_code = output::fail_if_interrupted(session.settings.output)) return exit_code;
   if (!cluster) return fail(cluster.error(), run::kRefused);
   if (auto written = base::write_file(file, rehearsal::to_text(*cluster)); !written)
     return fail(written.error(), run::kInternalError);
@@ -49,6 +50,7 @@ int discover_cluster(const Globals& globals, const DiscoverOptions& options) {
   request.auth = globals.auth;
   request.system_auth = globals.system;
   auto discovered = discover::discover_cluster(request);
+  if (const int exit_code = output::fail_if_interrupted(globals.output)) return exit_code;
   if (!discovered) {
     return fail(
         discovered.error(),
@@ -61,6 +63,7 @@ int discover_cluster(const Globals& globals, const DiscoverOptions& options) {
     Session session(globals, result.plan);
     return write_snapshot(session, options.snapshot);
   }
+  if (const int exit_code = output::fail_if_interrupted(globals.output)) return exit_code;
   const auto text = plan::write_plan(result.plan, result.comments);
   if (options.out.empty()) {
     print(text);

@@ -32,6 +32,7 @@ int show_runbook(const Globals& globals, const upgrade::PlanFiles& options) {
   auto plan = session->plan;
   for (auto& node : plan.nodes)
     platform::add_launcher(node, *session->executors.at(node.name));
+  if (const int exit_code = output::fail_if_interrupted(globals.output)) return exit_code;
   print(playbook::to_runbook(plan, *playbook, preview, gates::condition_words(), manual_commands));
   return run::kSuccess;
 }

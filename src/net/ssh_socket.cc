@@ -2,6 +2,7 @@
 #include "net/ssh_socket.h"
 
 #include "base/shell.h"
+#include "base/wait.h"
 #include "net/ssh_command.h"
 #include "net/transport.h"
 
@@ -93,6 +94,8 @@ Result<void> SshSocket::open() {
                "--",
                spec_.host,
                base::shell_line({"sh", "-c", remote_command(destination_)})});
+  // Without keep_alive, because the renewal of a lease may need this socket, whose mutex is held.
+  const base::WaitScope scope({.stop = base::wait_context().stop});
   auto started = base::ScopedProcess::start(argv, kSocketMarker, kOpenTimeout);
   if (!started) {
     return started.error().code == ErrorCode::io ? ssh_error(spec_.host, started.error().what)

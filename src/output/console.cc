@@ -2,11 +2,14 @@
 #include "output/console.h"
 
 #include "base/json.h"
+#include "base/wait.h"
 #include "output/terminal.h"
 
 #include <cstdio>
 #include <iostream>
+#include <optional>
 
+#include <poll.h>
 #include <unistd.h>
 
 namespace output {
@@ -27,6 +30,24 @@ void print_error(const std::string& line) {
   std::fwrite(text.data(), 1, text.size(), stderr);
 }
 
+namespace {
+
+// Reads the answer to a prompt. Returns nothing after Ctrl-C or Ctrl-D.
+std::optional<std::string> read_reply() {
+  constexpr int kMaxCancelDelayMillis = 50;
+  // A terminal delivers only whole lines.
+  const auto has_line = [] {
+    pollfd input{STDIN_FILENO, POLLIN, 0};
+    return ::poll(&input, 1, kMaxCancelDelayMillis) > 0;
+  };
+  std::string reply;
+  if (!base::wait_until({.interval = {}}, has_line) || !std::getline(std::cin, reply))
+    return std::nullopt;
+  return reply;
+}
+
+}  // namespace
+
 bool can_ask() {
   return ::isatty(STDIN_FILENO) == 1;
 }
@@ -39,8 +60,8 @@ int ask_to_confirm(const std::string& question) {
     return run::kUsageError;
   }
   print(question + " [y/N] ");
-  std::string reply;
-  std::getline(std::cin, reply);
+  const auto reply = read_reply();
+  if (!reply) print("\n");
   if (reply == "y" || reply == "Y" || reply == "yes") return run::kSuccess;
   print_line(with_reason("nothing was changed", run::Reason::declined));
   return run::kRefused;
@@ -58,6 +79,11 @@ int fail(Output format, run::Reason reason, const std::string& text) {
       base::Json::object({{"reason", id_of(reason)}, {"exit_code", exit_code}, {"text", text}});
   if (format != Output::text) print_line(format == Output::json ? json.dump_pretty() : json.dump());
   return exit_code;
+}
+
+int fail_if_interrupted(Output format) {
+  if (base::check_canceled()) return run::kSuccess;
+  return fail(format, run::Reason::interrupted, "stopped, and nothing was changed");
 }
 
 std::string with_reason(const std::string& text, run::Reason reason) {

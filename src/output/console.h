@@ -34,4 +34,8 @@ int fail(Output format, run::Reason reason, const std::string& text);
 // Returns "the text [locked]". The manual explains each ID.
 std::string with_reason(const std::string& text, run::Reason reason);
 
+// For a command that has only read so far. After Ctrl-C, what it has read is incomplete and must not
+// be used. Then this says so and returns the exit code. Otherwise it returns 0.
+int fail_if_interrupted(Output format);
+
 }  // namespace output

@@ -1,13 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "output/run_view.h"
 
+#include "output/console.h"
 #include "output/event_format.h"
+#include "run/control_request.h"
 
 namespace output {
 
 namespace {
 
 constexpr base::milliseconds kFollowInterval{100};
+
+std::string describe_way_to_safe_point(const run::RunState& state) {
+  if (state.request) return "Finishing the " + std::string(name_of(*state.request)) + ".";
+  const auto node = state.recovering.value_or(state.node_in_progress());
+  return "Finishing " + (node.empty() ? "the current step" : "node " + node) + ", then pausing.";
+}
 
 }  // namespace
 
@@ -49,6 +57,10 @@ base::Result<void> RunView::follow(run::JournalReader& reader,
       if (event.ending() != nullptr) return {};
     }
     if (is_last_read) return {};
+    if (interrupt_ != nullptr && interrupt_->take_acknowledgment()) {
+      printer_.clear();
+      print_error(describe_way_to_safe_point(state) + " " + base::Interrupt::kHowToStop);
+    }
     if (format_ == Output::text && terminal.smart && !state.run.empty() && !state.reason)
       printer_.show(render(progress_, clock.wall(), terminal));
     clock.wait(kFollowInterval, stop);

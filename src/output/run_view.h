@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/clock.h"
+#include "base/interrupt.h"
 #include "output/console.h"
 #include "output/line_printer.h"
 #include "output/progress_state.h"
@@ -27,6 +28,10 @@ class RunView {
   RunView(std::FILE* out, Output format, const Terminal& terminal)
       : format_(format), printer_(out, terminal) {}
 
+  // For the process that executes the run: after the first Ctrl-C, follow() says on stderr what the
+  // run is finishing. `interrupt` must outlive the view.
+  void acknowledge_signals(const base::Interrupt& interrupt) { interrupt_ = &interrupt; }
+
   // Takes note of an event without printing it.
   void add(const run::Event& event);
 
@@ -45,6 +50,7 @@ class RunView {
   Output format_;
   LinePrinter printer_;
   ProgressState progress_;
+  const base::Interrupt* interrupt_ = nullptr;
   std::vector<run::Event> events_;  // only for the format json
 };
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "probe/traffic_probe.h"
 
+#include "base/wait.h"
 #include "probe/confirmed_publisher.h"
 #include "probe/handover_subscriber.h"
 #include "probe/plain_subscriber.h"
@@ -68,16 +69,16 @@ struct TrafficProbe::State {
     const auto end = clock.now() + kMeshTimeout;
     for (std::size_t i = 0; i < publishers.size(); ++i) {
       const auto greeting = fmt::format("publisher {}", i);
-      for (;;) {
+      const auto is_received = [&]() -> base::Result<bool> {
         TRY(publishers[i]->greet(greeting));
-        if (ledger.is_greeted_by_all(greeting, MessageLedger::Kind::handover) &&
-            ledger.is_greeted_by_all(greeting, MessageLedger::Kind::plain))
-          break;
-        if (clock.now() > end) {
-          return base::Error(base::ErrorCode::timeout,
-                             "not every subscriber receives messages on " + servers.subject);
-        }
-        clock.wait(kMaintainInterval, {});
+        return ledger.is_greeted_by_all(greeting, MessageLedger::Kind::handover) &&
+               ledger.is_greeted_by_all(greeting, MessageLedger::Kind::plain);
+      };
+      if (!TRY(base::wait_until({"", end - clock.now(), kMaintainInterval},
+                                is_received,
+                                {.clock = &clock, .stop = base::wait_context().stop}))) {
+        return base::Error(base::ErrorCode::timeout,
+                           "not every subscriber receives messages on " + servers.subject);
       }
     }
     return {};
@@ -104,12 +105,12 @@ struct TrafficProbe::State {
 
   // Waits for outstanding confirmations; what is unconfirmed afterwards stays so.
   void drain(ConfirmedPublisher& publisher) {
-    const auto end = clock.now() + kConfirmationTimeout;
-    for (;;) {
+    const auto is_confirmed = [&] {
       publisher.send(0);
-      if (publisher.all_confirmed() || clock.now() >= end) return;
-      clock.wait(kMaintainInterval, {});
-    }
+      return publisher.all_confirmed();
+    };
+    static_cast<void>(base::wait_until(
+        {"", kConfirmationTimeout, kMaintainInterval}, is_confirmed, {.clock = &clock}));
   }
 
   void start_threads() {
@@ -193,10 +194,13 @@ ProbeResult TrafficProbe::result() const {
 
 ProbeResult TrafficProbe::finish() {
   State::stop_threads(state_->sender_threads);
-  const auto end = state_->clock.now() + kArrivalTimeout;
-  while (!state_->ledger.complete() && state_->clock.now() < end)
-    state_->clock.wait(kMaintainInterval, {});
-  return state_->ledger.result(state_->clock.now(), true);
+  const auto is_complete = [this] { return state_->ledger.complete(); };
+  const auto waited =
+      base::wait_until({"", kArrivalTimeout, kMaintainInterval},
+                       is_complete,
+                       {.clock = &state_->clock, .stop = base::wait_context().stop});
+  // After a cancellation, a message that is still on its way does not count as lost.
+  return state_->ledger.result(state_->clock.now(), static_cast<bool>(waited));
 }
 
 }  // namespace probe

@@ -3,6 +3,7 @@
 
 #include "base/base64.h"
 #include "base/text.h"
+#include "base/wait.h"
 #include "cluster/raft_groups.h"
 #include "cluster/restart_risks.h"
 #include "gates/gate_waiter.h"
@@ -238,21 +239,22 @@ struct JetStreamLoad::State {
                               const std::string& what,
                               const Json& payload,
                               const std::stop_token& stop) {
-    constexpr auto kPause = 250ms;
     const auto text = payload.is_null() ? std::string() : payload.dump();
     std::string cause;
-    for (const auto end = steady_clock::now() + kApiRetryTimeout; steady_clock::now() < end;) {
-      if (stop.stop_requested()) return Error(ErrorCode::canceled, "interrupted");
+    Result<Json> json = Json();
+    const auto has_succeeded = [&]() -> Result<bool> {
       const auto answer = client.connection->request("$JS.API." + what, text, kApiTimeout);
-      auto json = answer ? Json::parse(answer->data) : Result<Json>(answer.error());
-      if (json && !json->find("error")) return json;
+      json = answer ? Json::parse(answer->data) : Result<Json>(answer.error());
+      if (json && !json->find("error")) return true;
       cause = json ? (*json)["error"]["description"].text() : json.error().what;
       const auto error = json ? (*json)["error"] : Json();
       const auto code = error["code"].integer();
       const bool is_final = code == 404 || (code == 400 && error["err_code"].integer() != kNoPeers);
-      if (is_final) break;
-      std::this_thread::sleep_for(kPause);
-    }
+      if (is_final) return Error(ErrorCode::refused, cause);
+      return false;
+    };
+    if (TRY(base::wait_until({.timeout = kApiRetryTimeout}, has_succeeded, {.stop = stop})))
+      return json;
     return Error(ErrorCode::refused, cause);
   }
 
@@ -563,10 +565,13 @@ std::vector<std::string> wait_for_replicas(const plan::Plan& sandbox,
   gates::GateWaiter waiter(*clock, [&] { return poller.poll_now(); });
   const auto result = waiter.wait({.plan = sandbox, .step = step, .before = nothing, .stop = stop});
   if (result.end != gates::GateResult::End::passed) return {result.sentence(*step.gate)};
-  auto differences = replica_differences(poller.poll_now());
-  for (const auto end = steady_clock::now() + kCatchUpTimeout;
-       !differences.empty() && steady_clock::now() < end && clock->wait(250ms, stop);)
+  std::vector<std::string> differences;
+  const auto are_equal = [&] {
     differences = replica_differences(poller.poll_now());
+    return differences.empty();
+  };
+  // However the wait ends, the last differences are the result.
+  static_cast<void>(base::wait_until({.timeout = kCatchUpTimeout}, are_equal, {.stop = stop}));
   return differences;
 }
 

@@ -230,8 +230,10 @@ Input read_running_cluster(const upgrade::Settings& settings, const Options& opt
   auto playbook = upgrade::load_playbook(session.plan, options.files.playbook);
   if (!playbook) return input;
   input.playbook = *std::move(playbook);
-  input.failed = report_findings(
-      settings, options, session.plan, upgrade::review_cluster(session, input.playbook).findings);
+  const auto review = upgrade::review_cluster(session, input.playbook);
+  input.failed = output::fail_if_interrupted(settings.output);
+  if (input.failed != run::kSuccess) return input;
+  input.failed = report_findings(settings, options, session.plan, review.findings);
   if (input.failed != run::kSuccess) return input;
   auto cluster =
       read_cluster(session.plan, *session.poller, session.poller->latest(), session.executors);
@@ -285,7 +287,7 @@ int prepare_and_rehearse(const upgrade::Settings& settings, const Options& optio
                                       input.cluster,
                                       {.given = options.from_binary,
                                        .executors = input.session ? input.session->executors : none,
-                                       .download = upgrade::download_options(settings),
+                                       .download = upgrade::download_options(),
                                        .directory = (*binaries)->path()});
   if (!releases) return fail_to_begin(options, input.plan, releases.error());
   input.session.reset();  // stops polling the real cluster

@@ -3,6 +3,7 @@
 
 #include "base/files.h"
 #include "base/proc.h"
+#include "base/wait.h"
 #include "rehearsal/sandbox_certificates.h"
 #include "rehearsal/sandbox_config.h"
 #include "rehearsal/sandbox_logins.h"
@@ -10,7 +11,6 @@
 
 #include <csignal>
 #include <set>
-#include <thread>
 #include <tuple>
 
 #include <fmt/format.h>
@@ -170,11 +170,14 @@ Result<Sandbox> make_sandbox(const SandboxSource& source, const fs::path& direct
 
 void remove_sandbox(const fs::path& directory) {
   constexpr auto kPause = std::chrono::milliseconds(10);
-  for (auto left = processes_of(directory); !left.empty(); left = processes_of(directory)) {
+  const auto are_gone = [&] {
+    const auto left = processes_of(directory);
     for (const int pid : left)
       ::kill(pid, SIGKILL);
-    std::this_thread::sleep_for(kPause);
-  }
+    return left.empty();
+  };
+  // Nothing cancels this, because no server of a sandbox may remain.
+  static_cast<void>(base::wait_until({.interval = kPause}, are_gone, {}));
   std::error_code failure;
   fs::remove_all(directory, failure);
 }

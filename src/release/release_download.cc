@@ -9,7 +9,6 @@
 #include "base/tar.h"
 #include "base/text.h"
 #include "base/units.h"
-#include "base/wait.h"
 #include "net/download.h"
 #include "platform/go_arch.h"
 #include "platform/version_line.h"
@@ -166,7 +165,7 @@ class Fetch {
             "{}: {} of {}", file, base::format_bytes(received), base::format_bytes(total)));
       }
     };
-    const base::WaitScope scope({.stop = options_.stop});
+
     auto fetched =
         net::download({.url = url(file), .max_bytes = kMaxArchive, .on_progress = progress});
     if (!fetched && fetched.error().code == ErrorCode::canceled)

@@ -6,7 +6,6 @@
 #include <filesystem>
 #include <functional>
 #include <optional>
-#include <stop_token>
 #include <string>
 
 // Downloads official nats-server releases and keeps them in the user's cache directory, which has
@@ -44,7 +43,6 @@ struct DownloadOptions {
   std::string mirror = {};
   // Receives a message before a download and every few seconds during it.
   std::function<void(const std::string&)> on_progress = nullptr;
-  std::stop_token stop = {};  // cancels a download
 };
 
 struct ReleaseBinary {
@@ -59,7 +57,7 @@ struct ReleaseBinary {
 //
 // Errors contain the URL and a remedy, and leave nothing in the cache: not_found if the release or
 // its archive for the platform does not exist, invalid for a wrong checksum or version, canceled
-// after `stop`, io for everything else.
+// through the WaitContext, io for everything else.
 //
 // Thread-safe. Concurrent calls wait for each other.
 base::Result<ReleaseBinary> fetch_release(const std::string& version,

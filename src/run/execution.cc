@@ -2,6 +2,7 @@
 #include "run/execution.h"
 
 #include "base/contains.h"
+#include "base/wait.h"
 #include "cluster/snapshot_summary.h"
 #include "gates/conditions.h"
 #include "platform/for_each_node_parallel.h"
@@ -40,7 +41,7 @@ Execution::Execution(RunnerContext& runner_context, RunnerOptions runner_options
       options(std::move(runner_options)),
       recorder(journal),
       leases(context.plan,
-             context.executors,
+             context.lease_executors,
              context.clock,
              {.run = journal.run(), .process = options.process, .host = options.host},
              options.take_over),
@@ -74,23 +75,26 @@ base::Result<void> Execution::check_complete(const cluster::Snapshot& snapshot) 
 }
 
 base::Result<cluster::Snapshot> Execution::wait_for_complete_snapshot(const playbook::Step& step) {
-  constexpr auto kSnapshotInterval = std::chrono::milliseconds(250);
-  const auto end = context.clock.now() + context.plan.policy.gates.timeout;
-  for (;;) {
-    auto snapshot = context.poller.poll_now();
-    const auto complete = check_complete(snapshot);
-    if (complete) return snapshot;
-    if (context.clock.now() >= end) return complete.error();
-    steps.report_progress(step, complete.error().what);
-    if (!context.clock.wait(kSnapshotInterval, options.graceful))
-      return base::Error(base::ErrorCode::canceled, "stopped on request");
-  }
+  cluster::Snapshot snapshot;
+  base::Result<void> complete;
+  const auto is_complete = [&] {
+    snapshot = context.poller.poll_now();
+    complete = check_complete(snapshot);
+    if (!complete) steps.report_progress(step, complete.error().what);
+    return static_cast<bool>(complete);
+  };
+  TRY(base::wait_until({.timeout = context.plan.policy.gates.timeout},
+                       is_complete,
+                       {.clock = &context.clock, .stop = options.graceful}));
+  TRY(complete);
+  return snapshot;
 }
 
 base::Result<void> Execution::record_baseline(const cluster::Snapshot& snapshot,
                                               const std::vector<std::string>& nodes,
                                               const std::string& version) {
   const auto pids = find_server_pids(context, nodes);
+  TRY(base::check_canceled());  // the snapshot may be old, and PIDs may be missing
   cluster::Baseline baseline;
   for (const auto& node : nodes) {
     const auto* sample = snapshot.find(node);

@@ -2,6 +2,7 @@
 #include "run/node_leases.h"
 
 #include "base/text.h"
+#include "base/wait.h"
 #include "platform/for_each_node_parallel.h"
 
 #include <mutex>
@@ -13,6 +14,16 @@ namespace run {
 using base::Error;
 using base::ErrorCode;
 using base::Result;
+
+namespace {
+
+// The commands that handle a lease must not renew the leases in turn.
+base::WaitContext without_callbacks() {
+  const auto& outer = base::wait_context();
+  return {.clock = outer.clock, .stop = outer.stop, .stop_cleanup = outer.stop_cleanup};
+}
+
+}  // namespace
 
 LeaseOwner LeaseOwner::parse(const std::string& text) {
   const auto slash = text.rfind('/');
@@ -42,6 +53,7 @@ std::vector<std::string> NodeLeases::all_nodes() const {
 // plan is processed separately.
 void NodeLeases::for_each_node(const std::vector<std::string>& nodes,
                                const std::function<void(const std::string& node)>& action) const {
+  const base::WaitScope scope(without_callbacks());
   std::vector<const plan::Node*> found;
   for (const auto& name : nodes) {
     if (const auto* node = plan_.find(name)) {
@@ -78,6 +90,7 @@ Result<void> NodeLeases::take_lease(platform::Executor& executor,
 }
 
 Result<void> NodeLeases::take(const std::string& node, const OwnerState& owner_state) {
+  const base::WaitScope scope(without_callbacks());
   const platform::Executor::Lease lease{
       .owner = owner_.text(), .host = owner_.host, .expires = clock_.wall() + kLeaseDuration};
   auto taken = take_lease(*executors_.at(node), lease, owner_state);
@@ -130,12 +143,15 @@ Result<void> NodeLeases::renew(const std::string& node) {
 }
 
 void NodeLeases::keep() {
+  const std::unique_lock lock(keep_mutex_, std::try_to_lock);
+  if (!lock) return;
   std::vector<std::string> due;
   for (auto& [node, renewed] : renewed_) {
     if (clock_.now() - renewed < kRenewInterval) continue;
     due.push_back(node);
     renewed = clock_.now();
   }
+  if (due.empty()) return;
   for_each_node(due, [this](const std::string& node) { static_cast<void>(take(node, nullptr)); });
 }
 
@@ -151,6 +167,7 @@ std::string NodeLeases::releasable_owner(platform::Executor& executor,
 }
 
 void NodeLeases::release_all(const OwnerState& owner_state) {
+  const base::CleanupScope cleanup;
   for_each_node(all_nodes(), [&](const std::string& node) {
     auto& executor = *executors_.at(node);
     // A lease that cannot be released expires.

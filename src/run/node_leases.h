@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <string>
 
 namespace run {
@@ -75,11 +76,12 @@ class NodeLeases {
   base::Result<void> renew(const std::string& node);
 
   // Renews leases that are due; called during waits. Errors are ignored, because the next renew()
-  // reports them before the next change.
+  // reports them before the next change. Several threads may call it at the same time, but not
+  // together with another method.
   void keep();
 
   // Releases all leases, including those of an earlier process of this run if this process has not
-  // acquired any.
+  // acquired any. Also works after a cancellation.
   void release_all(const OwnerState& owner_state);
 
   bool held() const { return !renewed_.empty(); }
@@ -98,6 +100,7 @@ class NodeLeases {
   base::Clock& clock_;
   LeaseOwner owner_;
   bool take_over_;
+  std::mutex keep_mutex_;
   std::map<std::string, base::Time> renewed_;  // by node
   std::string last_renewed_node_;              // the node of the last renew()
   base::Time last_renewal_{};

@@ -4,6 +4,7 @@
 #include "actions/reconnects.h"
 #include "actions/server.h"
 #include "base/text.h"
+#include "base/wait.h"
 #include "checks/check_table.h"
 #include "checks/late_incompatibility.h"
 #include "cluster/raft_groups.h"
@@ -29,16 +30,36 @@ Result<Outcome> Runner::begin(RunStarted started, findings::Findings found) {
   TRY(run_.recorder.record({.data = std::move(started)}));
   if (!found.empty()) TRY(run_.recorder.record({.data = FindingsRecorded{std::move(found)}}));
   TRY(run_.record_acceptances());
-  return end(TRY(execute_steps()));
+  return run_to_end([this] { return execute_steps(); });
 }
 
 Result<Outcome> Runner::resume() {
-  auto early = TRY(Resumption(run_, recovery_, incidents_).prepare());
-  return end(early ? *std::move(early) : TRY(execute_steps()));
+  return run_to_end([this]() -> Result<Outcome> {
+    auto early = TRY(Resumption(run_, recovery_, incidents_).prepare());
+    if (early) return *std::move(early);
+    return execute_steps();
+  });
 }
 
 Result<Outcome> Runner::handle_request(ControlRequest request) {
-  return end(TRY(incidents_.handle_request({.request = request})));
+  return run_to_end([&] { return incidents_.handle_request({.request = request}); });
+}
+
+// Only an immediate stop cancels commands and the waits of executors. A graceful one lets them
+// finish, and takes effect through the stop token of the step.
+Result<Outcome> Runner::run_to_end(const std::function<Result<Outcome>()>& work) {
+  const base::WaitScope scope({.clock = &run_.context.clock,
+                               .stop = run_.options.immediate,
+                               .stop_cleanup = base::wait_context().stop_cleanup,
+                               .keep_alive = [this] { run_.leases.keep(); }});
+  auto outcome = work();
+  const bool is_interrupted = outcome && outcome->reason == Reason::interrupted;
+  if (run_.options.immediate.stop_requested() && !is_interrupted) {
+    // Any other outcome may rest on canceled commands.
+    outcome = incidents_.interrupt();
+    if (outcome) outcome->is_recorded = state().phase != Phase::finished;
+  }
+  return end(TRY(std::move(outcome)));
 }
 
 Result<Outcome> Runner::execute_steps() {
@@ -120,7 +141,9 @@ Result<void> Runner::renew_lease(const Step& step) {
 }
 
 StepOutcome Runner::execute(const Step& step) {
-  if (const auto prepared = prepare(step); !prepared) return StepOutcome::of(prepared.error());
+  auto prepared = prepare(step);
+  if (const auto running = base::check_canceled(); !running) prepared = running;
+  if (!prepared) return StepOutcome::of(prepared.error());
   // A node in progress is completed before a graceful stop takes effect; elsewhere the run stops at
   // the first request.
   const bool completes_node = (step.type().changes() && run_.context.plan.is_member(step.node)) ||

@@ -3,6 +3,7 @@
 
 #include "run/resumption.h"
 
+#include <functional>
 #include <set>
 #include <stop_token>
 #include <string>
@@ -47,6 +48,7 @@ class Runner {
   const RunState& state() const { return run_.state(); }
 
  private:
+  base::Result<Outcome> run_to_end(const std::function<base::Result<Outcome>()>& work);
   base::Result<Outcome> execute_steps();
   base::Result<EarlyOutcome> stop_if_requested();
   base::Result<bool> update_node_order(const playbook::Step& next);

@@ -25,6 +25,8 @@ struct RunnerContext {
   const plan::Plan& plan;
   const std::vector<actions::Action>& actions;
   std::map<std::string, std::unique_ptr<platform::Executor>>& executors;
+  // A second executor for each node, because leases are renewed while the first one waits.
+  NodeLeases::Executors& lease_executors;
   cluster::Poller& poller;
   base::Clock& clock;
   // Blocks until the gate has passed: GateWaiter::wait() and GateResult::status().

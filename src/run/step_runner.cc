@@ -4,6 +4,7 @@
 #include "actions/server.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "base/wait.h"
 #include "platform/last_output.h"
 #include "playbook/playbook.h"
 
@@ -97,6 +98,7 @@ void StepRunner::report_progress(const playbook::Step& step,
                                  std::string text,
                                  StepWaiting waiting) {
   leases_.keep();
+  const std::lock_guard lock(progress_mutex_);
   const auto now = context_.clock.now();
   const bool is_early = last_progress_at_ && now - *last_progress_at_ < kProgressInterval;
   if (text == last_progress_ || is_early) return;
@@ -275,12 +277,17 @@ StepOutcome StepRunner::execute(const playbook::Step& step, const std::stop_toke
   if (!started) return StepOutcome::of(started.error());
   if (step.type().changes() && step.type().effect != playbook::Effect::stages_release)
     has_made_changes_ = true;
+  auto waits = base::wait_context();
+  waits.on_progress = [&](const std::string& text) { report_progress(step, text); };
+  const base::WaitScope scope(std::move(waits));
   auto done = apply_and_wait(step, stop);
   const bool is_recovery = recorder_.state().find(step.id) == nullptr;
   if (!done && attempt_.start_failed && step.type().starts_member() && !is_recovery) {
     report_progress(step, done.error().what + "; starting it once more");
     done = apply_and_wait(step, stop);
   }
+  // A step whose commands were canceled has neither succeeded nor failed, whatever it says.
+  if (const auto running = base::check_canceled(); !running) done = running;
   if (!done) return failure_of_attempt(done.error());
   const auto finished = recorder_.record({.step = step.id,
                                           .node = step.node,

@@ -7,6 +7,7 @@
 #include "run/runner_context.h"
 
 #include <map>
+#include <mutex>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -93,6 +94,7 @@ class StepRunner {
   NodeLeases& leases_;
   Attempt attempt_;
   bool has_made_changes_ = false;
+  std::mutex progress_mutex_;  // the threads of a parallel step report their progress, too
   std::string last_progress_;
   std::optional<base::Time> last_progress_at_;
   // Time of the last progress event, by its text without numbers.

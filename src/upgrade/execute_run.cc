@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/proc.h"
 #include "base/text.h"
+#include "base/wait.h"
 #include "checks/failed_logins.h"
 #include "checks/other_releases.h"
 #include "gates/gate_waiter.h"
@@ -17,6 +18,7 @@
 #include "output/run_view.h"
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
+#include "platform/platform.h"
 #include "run/cluster_sampler.h"
 #include "run/control_request.h"
 #include "run/runner.h"
@@ -89,6 +91,13 @@ bool is_alive(const std::string& process) {
   return id && to_text(*id) == process;
 }
 
+run::NodeLeases::Executors make_lease_executors(const Session& session) {
+  run::NodeLeases::Executors executors;
+  for (const auto& name : session.servers())
+    executors[name] = platform::make_executor(*session.plan.find(name));
+  return executors;
+}
+
 run::RunnerOptions runner_options(Session& session,
                                   const ActiveRun& active_run,
                                   const StopConditions& stops,
@@ -140,6 +149,7 @@ void report_stopped_server(Session& session,
                            const run::RunState& state) {
   const auto at = session.executors.find(state.node_in_progress());
   if (at == session.executors.end()) return;
+  const base::CleanupScope cleanup;
   const auto facts = at->second->facts();
   if (facts && !facts->running)
     output::print_error(
@@ -183,9 +193,12 @@ void write_report(const ActiveRun& active_run,
 
 // Starts the thread that prints the events from now on. A slow reader of stdout blocks only that
 // thread. When it is stopped, it first prints all that is in the journal.
-std::jthread start_view(const Session& session, const run::Journal& journal) {
+std::jthread start_view(const Session& session,
+                        const run::Journal& journal,
+                        const RunOptions& options) {
   run::JournalReader reader(journal.path());
   output::RunView view(stdout, session.settings.output, session.settings.terminal());
+  if (options.keeps_run) view.acknowledge_signals(*session.settings.interrupt);
   // follow() reports an error, because it reads the same lines again.
   if (const auto earlier = reader.read()) {
     for (const auto& event : *earlier)
@@ -278,9 +291,11 @@ RunSummary run_steps(Session& session,
   run::WaitAtGate wait_at_gate = [&](const gates::GateRequest& request) {
     return waiter.wait(request).status(*request.step.gate);
   };
+  auto lease_executors = make_lease_executors(session);
   run::RunnerContext context{.plan = session.plan,
                              .actions = actions,
                              .executors = session.executors,
+                             .lease_executors = lease_executors,
                              .poller = *session.poller,
                              .clock = *session.clock,
                              .wait_at_gate = std::move(wait_at_gate)};
@@ -288,7 +303,7 @@ RunSummary run_steps(Session& session,
   auto runner_settings = runner_options(session, active_run, stops, **traffic, options);
   if (lacks_probe) runner_settings.pending_request = [] { return run::ControlRequest::pause; };
   run::Runner runner(context, std::move(runner_settings), journal);
-  auto view = start_view(session, journal);
+  auto view = start_view(session, journal, options);
   const auto outcome = [&] {
     const run::ClusterSampler sampler(
         journal, *session.clock, [&] { return session.poller->latest(); });

@@ -51,7 +51,7 @@ std::string verdict_on(const findings::Findings& blocking, const output::Termina
 Review review_cluster(Session& session, const playbook::Playbook& playbook) {
   auto& poller = *session.poller;
   poller.poll_now();
-  session.clock->wait(kTimeBetweenSamples, {});
+  session.clock->wait(kTimeBetweenSamples, session.settings.graceful());
   const auto now = poller.poll_now();
   Review review{.preview = playbook::make_preview(
                     session.plan, playbook, cluster::observe(session.plan, now)),
@@ -64,7 +64,7 @@ Review review_cluster(Session& session, const playbook::Playbook& playbook) {
                                review.preview.steps,
                                now,
                                {session.executors, poller, *session.clock, std::move(previous)},
-                               download_options(session.settings));
+                               download_options());
   return review;
 }
 
@@ -92,6 +92,7 @@ int check_plan(const Settings& settings, const PlanFiles& files) {
   const auto playbook = session ? load_playbook(session->plan, files.playbook) : std::nullopt;
   if (!playbook) return run::kUsageError;
   const auto review = review_cluster(*session, *playbook);
+  if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
   return print_verdict(settings, review.findings, session->plan.policy.accept);
 }
 
@@ -100,6 +101,7 @@ int show_plan(const Settings& settings, const PlanFiles& files) {
   const auto playbook = session ? load_playbook(session->plan, files.playbook) : std::nullopt;
   if (!playbook) return run::kUsageError;
   const auto review = review_cluster(*session, *playbook);
+  if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
   const auto& plan = session->plan;
   if (settings.output == output::Output::text) {
     output::print(playbook::to_text(plan, review.preview) + "\n");

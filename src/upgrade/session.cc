@@ -66,15 +66,14 @@ plan::ClusterView Session::view() {
 
 bool Session::complete_releases() {
   const auto found =
-      release::complete_releases(plan, poller->latest(), executors, download_options(settings));
+      release::complete_releases(plan, poller->latest(), executors, download_options());
   for (const auto& finding : found)
     output::print_error(findings::to_line(finding));
   return found.empty();
 }
 
-release::DownloadOptions download_options(const Settings& settings) {
-  return {.on_progress = [](const std::string& text) { output::print_error(text); },
-          .stop = settings.graceful()};
+release::DownloadOptions download_options() {
+  return {.on_progress = [](const std::string& text) { output::print_error(text); }};
 }
 
 std::vector<std::string> Session::servers() const {

@@ -18,8 +18,8 @@
 
 namespace upgrade {
 
-// Progress is printed to stderr, and the first SIGINT cancels a download.
-release::DownloadOptions download_options(const Settings& settings);
+// Progress is printed to stderr.
+release::DownloadOptions download_options();
 
 // A plan with executors and a monitoring poller: the context of every command for a cluster.
 struct Session {

@@ -100,6 +100,7 @@ int upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
         fmt::format("{}: held by {}", (settings.state_dir / "lock").string(), holder->description));
   }
   const auto review = review_cluster(*session, *playbook);
+  if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
   const auto reviewed_at = session->clock->now();
   if (const int exit_code = confirm(*session, review, options.yes)) return exit_code;
   run_options.is_checked = session->clock->now() - reviewed_at < kMaxAgeOfReview;

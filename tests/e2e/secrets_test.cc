@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/files.h"
 #include "tests/e2e/kills.h"
+#include "tests/support/environment.h"
 #include "tests/support/eventually.h"
 #include "tests/support/findings.h"
 
@@ -31,11 +32,45 @@ void start_with_passwords(const Testbed& testbed, const rehearsal::TestbedOption
 
 TEST_SUITE_BEGIN("rehearsal: secrets");
 
+TEST_CASE("the debug log shows commands and requests, but no secret") {
+  auto options = rehearsal::quick();
+  options.users = rehearsal::two_accounts();  // the password of sys is "sesame"
+  options.plan =
+      "system_auth: { user: sys, password_command: 'echo sesame' }\n"
+      "hooks: { before_node: 'echo $HOOK_TOKEN' }\n";
+  Testbed testbed(options);
+  testbed.up();
+  const support::ScopedVariable token("HOOK_TOKEN", "sesame");
+  const auto url = fmt::format("nats://sys:sesame@127.0.0.1:{}", testbed.client_port("A"));
+  const auto debug = [&](std::vector<std::string> words) {
+    words.insert(words.end(), {"--log-level", "debug"});
+    auto result = testbed.natsctl(words);
+    CHECK_MESSAGE(result.exit_code == 0, result.text);
+    CHECK_MESSAGE(!result.has("sesame"), result.text);
+    return result;
+  };
+
+  CHECK_FALSE(testbed.natsctl({"check", testbed.plan()}).has(" debug "));
+  CHECK(debug({"request", "--server", url, "$SYS.REQ.SERVER.PING", ""}).has("debug nats connect"));
+  CHECK(debug({"check", testbed.plan()}).has("debug run the command that prints a secret"));
+  const auto upgraded = debug({"upgrade", "--yes", testbed.plan()});
+  const auto log = base::read_or_empty(testbed.newest_run() / "natsctl.log");
+  const auto varz = fmt::format("debug http 127.0.0.1:{} GET /varz", testbed.monitor_port("A"));
+  for (const auto& line : std::vector<std::string>{
+           varz, "debug nats request $SYS.", "debug run /bin/sh -c ...", "debug start /bin/sh"}) {
+    CAPTURE(line);
+    CHECK(upgraded.has(line));
+    CHECK(log.find(line) != std::string::npos);
+  }
+  CHECK(log.find("sesame") == std::string::npos);
+}
+
 TEST_CASE("passwords in the arguments of servers stay there: no output and no run contains them") {
   const auto options = rehearsal::quick();
   Testbed testbed(options);
   start_with_passwords(testbed, options);
-  const auto output = [&](const std::vector<std::string>& words) {
+  const auto output = [&](std::vector<std::string> words) {
+    words.insert(words.end(), {"--log-level", "debug"});
     const auto result = testbed.natsctl(words);
     CAPTURE(words.front());
     CAPTURE(result.text);

@@ -4,6 +4,7 @@
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/process.h"
+#include "base/wait.h"
 #include "tests/support/eventually.h"
 #include "tests/support/release_server.h"
 
@@ -144,7 +145,7 @@ TEST_SUITE("exec: release downloads") {
     SUBCASE("natsctl is interrupted") {
       std::stop_source stop;
       stop.request_stop();
-      downloads.options.stop = stop.get_token();
+      const base::WaitScope scope({.stop = stop.get_token()});
       CHECK(downloads.refused("2.14.7", own).code == ErrorCode::canceled);
     }
   }

@@ -155,6 +155,7 @@ run::RunnerContext RunnerFixture::view() {
   return {.plan = plan,
           .actions = actions_,
           .executors = executors_,
+          .lease_executors = executors_,
           .poller = poller_,
           .clock = clock,
           .wait_at_gate = [this](const gates::GateRequest& request) { return wait(request); }};

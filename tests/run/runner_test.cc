@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/runner.h"
 
+#include "base/wait.h"
 #include "probe/message_ledger.h"
 #include "tests/run/runner_fixture.h"
+
+#include <algorithm>
 
 #include <doctest/doctest.h>
 
@@ -381,6 +384,31 @@ TEST_CASE("a second interrupt stops at once, and the run can still be resumed") 
   fixture.options.immediate = {};
   CHECK(fixture.resume().reason == Reason::succeeded);
   check_upgraded(fixture);
+}
+
+TEST_CASE(
+    "a wait inside an executor is journaled, renews the leases and ends at the second signal") {
+  RunnerFixture fixture;
+  std::stop_source graceful;
+  std::stop_source immediate;
+  fixture.options.graceful = graceful.get_token();
+  fixture.options.immediate = immediate.get_token();
+  const auto second_signal_at = fixture.clock.now() + 3 * run::NodeLeases::kLeaseDuration;
+  const auto never = [&] {
+    graceful.request_stop();
+    CHECK(fixture.executor("B").held->expires > fixture.clock.wall());
+    if (fixture.clock.now() >= second_signal_at) immediate.request_stop();
+    return false;
+  };
+  fixture.when_waiting = [&](const std::string& step) {
+    if (step != "A/start-node") return;
+    CHECK_FALSE(base::wait_until(
+        {"waiting for a Pod", std::chrono::hours(1), std::chrono::minutes(1)}, never));
+  };
+  CHECK(fixture.upgrade().reason == Reason::interrupted);
+  CHECK(immediate.stop_requested());
+  CHECK_FALSE(fixture.executor("B").held);
+  CHECK(std::ranges::count(fixture.events(), "waiting for a Pod", &run::Event::text) == 1);
 }
 
 TEST_CASE("a deadline pauses the run between two nodes") {

@@ -3,6 +3,7 @@
 
 #include "base/files.h"
 #include "base/text.h"
+#include "base/wait.h"
 #include "platform/audit.h"
 #include "platform/container/compose_update.h"
 #include "platform/container/container_audit.h"
@@ -12,8 +13,6 @@
 #include "platform/go_arch.h"
 #include "platform/last_output.h"
 #include "platform/platform.h"
-#include "base/wait.h"
-
 
 #include <fmt/core.h>
 
@@ -231,7 +230,9 @@ Result<void> ContainerExecutor::force_remove(const std::string& name) {
     removed = engine_->remove(container_path(name) + "?force=1");
     return static_cast<bool>(removed);
   };
-  TRY(base::wait_until({"waiting for the engine to remove " + name, kRemoveTimeout, kRemoveRetryInterval}, is_removed));
+  TRY(base::wait_until(
+      {"waiting for the engine to remove " + name, kRemoveTimeout, kRemoveRetryInterval},
+      is_removed));
   return removed;
 }
 

@@ -2,11 +2,11 @@
 #include "platform/container/container_images.h"
 
 #include "base/text.h"
+#include "base/wait.h"
 #include "platform/audit.h"
 #include "platform/container/container_spec.h"
 #include "platform/go_arch.h"
 #include "platform/version_line.h"
-#include "base/wait.h"
 
 #include <cerrno>
 #include <csignal>

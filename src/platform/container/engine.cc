@@ -2,10 +2,9 @@
 #include "platform/container/engine.h"
 
 #include "base/text.h"
+#include "base/wait.h"
 #include "net/http_client.h"
 #include "net/ssh_socket.h"
-#include "base/wait.h"
-
 
 #include <fmt/core.h>
 
@@ -55,7 +54,10 @@ class SocketEngine final : public Engine {
       // A request that was not accepted can be repeated.
       return !was_available_ || !is_unavailable(response);
     };
-    TRY(base::wait_until({"waiting for the container engine at " + address_, kEngineRestartTimeout, kEngineRetryInterval}, is_final));
+    TRY(base::wait_until({"waiting for the container engine at " + address_,
+                          kEngineRestartTimeout,
+                          kEngineRetryInterval},
+                         is_final));
     if (response.failure == Failure::canceled) TRY(base::check_canceled());
     const bool failed = response.failure != Failure::none;
     if (failed && !forwarding_error_.what.empty()) return forwarding_error_;

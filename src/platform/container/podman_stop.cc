@@ -3,11 +3,11 @@
 
 #include "base/contains.h"
 #include "base/descriptor.h"
+#include "base/wait.h"
 #include "net/host_names.h"
 #include "net/reachability.h"
 #include "platform/container/container_names.h"
 #include "platform/container/container_ports.h"
-#include "base/wait.h"
 
 #include <utility>
 
@@ -82,7 +82,9 @@ Result<void> PodmanStop::start_lame_duck() {
     if (!container_ports) return failed;
     return !base::contains(to_plan_ports(container_, *container_ports, client_.host), client_.port);
   };
-  const base::Wait wait{container_.name + ": waiting for lame duck mode", kLameDuckStartTimeout, kLameDuckPollInterval};
+  const base::Wait wait{container_.name + ": waiting for lame duck mode",
+                        kLameDuckStartTimeout,
+                        kLameDuckPollInterval};
   if (!TRY(base::wait_until(wait, has_closed_port))) return failed;
   return stop(kDrainTimeout);
 }

@@ -3,14 +3,13 @@
 
 #include "base/digest.h"
 #include "base/text.h"
+#include "base/wait.h"
 #include "plan/secret_arguments.h"
 #include "platform/host/host_script.h"
 #include "platform/host/process_audit.h"
 #include "platform/host/release_store.h"
 #include "platform/last_output.h"
 #include "platform/node_lease.h"
-#include "base/wait.h"
-
 
 #include <fmt/core.h>
 
@@ -111,7 +110,10 @@ Result<HostResponse> HostExecutor::run_script(const std::vector<std::string>& ar
     response = run_script_once(arguments, command_options);
     return response || response.error().code != ErrorCode::timeout || !was_reachable_;
   };
-  TRY(base::wait_until({"waiting for the connection to " + transport_->host(), kReconnectTimeout, kReconnectInterval}, is_final));
+  TRY(base::wait_until({"waiting for the connection to " + transport_->host(),
+                        kReconnectTimeout,
+                        kReconnectInterval},
+                       is_final));
   return response;
 }
 
@@ -476,7 +478,7 @@ Result<bool> HostExecutor::send(const plan::fs::path& from, const plan::fs::path
   if (sent.error().code == ErrorCode::timeout) return false;
   if (sent.error().what.find("No space left") != std::string::npos)
     const base::CleanupScope cleanup;
-    static_cast<void>(remove_file(part));  // frees the disk, at the cost of a new upload
+  static_cast<void>(remove_file(part));  // frees the disk, at the cost of a new upload
   return sent.error();
 }
 

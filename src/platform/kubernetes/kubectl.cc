@@ -124,7 +124,7 @@ Result<std::string> Kubectl::run(const std::vector<std::string>& args,
   command.input = input;
   command.separate_stderr = true;
   command.progress = "waiting for kubectl " + args.front();
-  
+
   const auto request = args.front() + " " + (args.size() > 1 ? args[1] : "");
   Result<base::CommandResult> result = base::CommandResult();
   const auto is_final = [&] {
@@ -135,7 +135,8 @@ Result<std::string> Kubectl::run(const std::vector<std::string>& args,
     const bool is_starting = result && !result->ok() && may_be_starting(request, result->errors);
     return (!is_down && !is_starting) || succeeded_requests_.empty();
   };
-  TRY(base::wait_until({"waiting for the Kubernetes API server", kOutageTimeout, kRetryInterval}, is_final));
+  TRY(base::wait_until({"waiting for the Kubernetes API server", kOutageTimeout, kRetryInterval},
+                       is_final));
   if (!result && result.error().code == ErrorCode::not_found) {
     return Error(
         ErrorCode::not_found,

@@ -3,6 +3,7 @@
 
 #include "base/files.h"
 #include "base/text.h"
+#include "base/wait.h"
 #include "net/reachability.h"
 #include "platform/audit.h"
 #include "platform/kubernetes/kubernetes_lease.h"
@@ -13,8 +14,6 @@
 #include "platform/kubernetes/trial_run.h"
 #include "platform/last_output.h"
 #include "platform/version_line.h"
-#include "base/wait.h"
-
 
 #include <fmt/core.h>
 #include <unistd.h>
@@ -160,7 +159,9 @@ Result<void> KubernetesExecutor::save_output() const {
     std::error_code none;
     return plan::fs::file_size(file, none) != 0;
   };
-  TRY(base::wait_until({node_.name + ": waiting for the log of its Pod", kOutputTimeout, kOutputPollInterval}, has_output));
+  TRY(base::wait_until(
+      {node_.name + ": waiting for the log of its Pod", kOutputTimeout, kOutputPollInterval},
+      has_output));
   return {};
 }
 
@@ -212,7 +213,9 @@ Result<void> KubernetesExecutor::signal_server(const Pod& pod, Signal signal) {
 Result<void> KubernetesExecutor::start_lame_duck(const Pod& pod) {
   TRY(signal_server(pod, Signal::lame_duck));
   const auto has_closed_port = [this] { return !net::is_reachable(node_.client); };
-  TRY(base::wait_until({node_.name + ": waiting for lame duck mode", kMinGracePeriod, kDrainPollInterval}, has_closed_port));
+  TRY(base::wait_until(
+      {node_.name + ": waiting for lame duck mode", kMinGracePeriod, kDrainPollInterval},
+      has_closed_port));
   return {};
 }
 
@@ -303,7 +306,9 @@ Result<void> KubernetesExecutor::prepare_next_pod(const std::string& image) {
     stateful_set = TRY(client_.set());
     return stateful_set.is_observed;
   };
-  const base::Wait wait{node_.name + ": waiting for the StatefulSet controller", kControllerTimeout, kPodPollInterval};
+  const base::Wait wait{node_.name + ": waiting for the StatefulSet controller",
+                        kControllerTimeout,
+                        kPodPollInterval};
   if (!TRY(base::wait_until(wait, is_observed))) {
     return Error(ErrorCode::timeout,
                  fmt::format("{}: StatefulSet {} is not processed by its controller; check "

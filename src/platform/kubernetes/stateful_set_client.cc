@@ -69,16 +69,18 @@ Result<std::vector<Pod>> StatefulSetClient::find_pods(const StatefulSet& set) {
 Result<void> StatefulSetClient::change_set(
     const std::function<Result<Json>(const StatefulSet& set)>& change) {
   int attempts_left = kMaxPatchAttempts;
- const auto try_to_patch = [&]() -> Result<bool> {
+  const auto try_to_patch = [&]() -> Result<bool> {
     const auto stateful_set = TRY(set());
     const auto patch = TRY(change(stateful_set));
     if (patch.is_null()) return true;
- const auto changed = kubectl_.patch("statefulset", stateful_set.name, patch, "strategic");
+    const auto changed = kubectl_.patch("statefulset", stateful_set.name, patch, "strategic");
     if (changed) return true;
     if (changed.error().code == ErrorCode::protocol && attempts_left-- > 0) return false;
     return Error(changed.error()).in(fmt::format("{}: StatefulSet {}", node_, stateful_set.name));
   };
-  TRY(base::wait_until({.progress = node_ + ": waiting for others to stop changing the StatefulSet", .interval = kPatchRetryInterval}, try_to_patch));
+  TRY(base::wait_until({.progress = node_ + ": waiting for others to stop changing the StatefulSet",
+                        .interval = kPatchRetryInterval},
+                       try_to_patch));
   return {};
 }
 

@@ -3,14 +3,13 @@
 
 #include "base/base64.h"
 #include "base/text.h"
+#include "base/wait.h"
 #include "net/reachability.h"
 #include "platform/kubernetes/kubernetes_lease.h"
 #include "platform/kubernetes/pod_audit.h"
 #include "platform/kubernetes/pod_start_timeout.h"
 #include "platform/kubernetes/trial_pod.h"
 #include "platform/last_output.h"
-#include "base/wait.h"
-
 
 #include <fmt/core.h>
 
@@ -180,7 +179,9 @@ Result<base::ProcessId> TemporaryPodExecutor::start(const StartSpec& spec) {
     if (!existing.terminating) TRY(kubectl_.remove(existing.object));
     return false;
   };
-  TRY(base::wait_until({.progress = node_.name + ": waiting for its previous Pod to be deleted", .interval = kTemporaryPodPollInterval}, is_deleted));
+  TRY(base::wait_until({.progress = node_.name + ": waiting for its previous Pod to be deleted",
+                        .interval = kTemporaryPodPollInterval},
+                       is_deleted));
   for (const auto& object :
        {service_of(stateful_set, server_pod), pod_of(stateful_set, server_pod)}) {
     const auto created = kubectl_.create(object);
@@ -193,9 +194,9 @@ Result<base::ProcessId> TemporaryPodExecutor::start(const StartSpec& spec) {
 Result<base::ProcessId> TemporaryPodExecutor::wait_until_running() {
   PodStartTimeout timeout;
   Pod pod;
- const auto is_running = [&]() -> Result<bool> {
- pod = TRY(current_pod());
- if (pod.running) return true;
+  const auto is_running = [&]() -> Result<bool> {
+    pod = TRY(current_pod());
+    if (pod.running) return true;
     if (pod.name.empty()) return pod_error("deleted during startup");
     if (timeout.has_failed(pod)) {
       const auto lines = pod.exited ? last_output(kMaxTemporaryPodErrorLines) : std::string();
@@ -203,7 +204,9 @@ Result<base::ProcessId> TemporaryPodExecutor::wait_until_running() {
     }
     return false;
   };
-  TRY(base::wait_until({.progress = node_.name + ": waiting for its Pod to start", .interval = kTemporaryPodPollInterval}, is_running));
+  TRY(base::wait_until({.progress = node_.name + ": waiting for its Pod to start",
+                        .interval = kTemporaryPodPollInterval},
+                       is_running));
   return process_of(pod);
 }
 

@@ -4,7 +4,6 @@
 #include "base/text.h"
 #include "base/wait.h"
 
-
 #include <fmt/core.h>
 
 namespace platform {
@@ -64,7 +63,8 @@ Result<base::CommandResult> wait_for_trial(Kubectl& kubectl,
       return Error(ErrorCode::refused, reason);
     return false;
   };
-  if (!TRY(base::wait_until({"waiting for the trial Pod " + name, timeout, kTrialPollInterval}, has_ended)))
+  if (!TRY(base::wait_until({"waiting for the trial Pod " + name, timeout, kTrialPollInterval},
+                            has_ended)))
     return Error(ErrorCode::refused, reason);
   return result_of_trial(kubectl, object);
 }

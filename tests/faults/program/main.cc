@@ -3,6 +3,7 @@
 // Upgrades copies of a running cluster while faults occur. tests/faults/seeds starts clusters for it.
 #include "base/interrupt.h"
 #include "base/text.h"
+#include "run/exit_code.h"
 #include "tests/faults/inject/seeds.h"
 
 #include <algorithm>
@@ -40,7 +41,7 @@ std::optional<faults::SeedOptions> parse(const std::vector<std::string>& words) 
 }  // namespace
 
 int main(int argc, char** argv) {
-  const base::Interrupt interrupt;
+  const base::Interrupt interrupt(run::kPaused);
   auto options = parse(std::vector<std::string>(argv + 1, argv + argc));
   if (!options) {
     std::fputs(kUsage, stderr);
