@@ -146,7 +146,7 @@ std::string reason(const base::Result<void>& result) {
 }
 
 // Executes the complete upgrade step by step, with traffic that must not lose messages.
-void upgrade(const support::Release& from, const support::Release& to) {
+void check_upgrade(const support::Release& from, const support::Release& to) {
   UpgradeFixture site(from);
   auto local = site.local();
   CHECK(reason(rehearsal::up(local)) == "");
@@ -191,11 +191,11 @@ void upgrade(const support::Release& from, const support::Release& to) {
 
 TEST_SUITE("actions: an upgrade of servers") {
   TEST_CASE("the actions upgrade a real cluster under traffic") {
-    upgrade(support::Release::real("2.9"), support::Release::real("2.10"));
+    check_upgrade(support::Release::real("2.9"), support::Release::real("2.10"));
   }
 
   TEST_CASE("the actions upgrade a cluster of bundled brokers under traffic") {
-    upgrade(support::Release::broker(), support::Release::broker_next());
+    check_upgrade(support::Release::broker(), support::Release::broker_next());
   }
 
   TEST_CASE("a release that exits immediately is reported with its last output and reverted") {

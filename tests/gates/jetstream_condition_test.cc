@@ -43,7 +43,9 @@ TEST_SUITE("gates: jetstream") {
         const auto jsz = recorded(version, node.name);
         for (const auto& stream : jsz.account_details.at(0).stream_detail) {
           const bool alone = stream.config.num_replicas == 1;
-          CHECK(has(fixture.unmet("offline-accepted"), stream.name) == alone);
+          const bool in_memory = stream.config.storage == "memory";
+          CHECK(has(fixture.unmet("offline-accepted"), stream.name) == (alone && !in_memory));
+          CHECK(has(fixture.unmet("loss-accepted"), stream.name) == (alone && in_memory));
         }
       }
     }
