@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/manual_commands.h"
-#include "actions/server.h"
+#include "actions/common/manual_commands.h"
+#include "actions/common/server.h"
 #include "release/complete_releases.h"
 
 // activate-release and its recovery: selects the staged binary for the node's next start. Atomic.

@@ -2,8 +2,8 @@
 #include "actions/backup_streams.h"
 
 #include "actions/action_factories.h"
-#include "actions/manual_commands.h"
-#include "actions/stream_access.h"
+#include "actions/common/manual_commands.h"
+#include "actions/common/replicas.h"
 #include "base/files.h"
 #include "base/s2_reader.h"
 #include "base/text.h"

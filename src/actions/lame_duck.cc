@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/client_drain.h"
-#include "actions/manual_commands.h"
-#include "actions/reconnects.h"
-#include "actions/server.h"
+#include "actions/common/client_drain.h"
+#include "actions/common/manual_commands.h"
+#include "actions/common/reconnects.h"
+#include "actions/common/server.h"
 #include "cluster/client_library.h"
 #include "cluster/snapshot_summary.h"
 #include "gates/evaluation.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/manual_commands.h"
-#include "actions/reconnects.h"
+#include "actions/common/manual_commands.h"
+#include "actions/common/reconnects.h"
 #include "base/process.h"
 #include "base/text.h"
 #include "base/units.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/manual_commands.h"
+#include "actions/common/manual_commands.h"
 #include "base/text.h"
 #include "cluster/leaders.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/manual_commands.h"
-#include "actions/reconnects.h"
-#include "actions/server.h"
+#include "actions/common/manual_commands.h"
+#include "actions/common/reconnects.h"
+#include "actions/common/server.h"
 #include "base/text.h"
 #include "config/config_files.h"
 

@@ -3,7 +3,7 @@
 // Runs the checks of checks/check_table.h within a run. `upgrade` has run them before it asked for
 // confirmation, so it skips this step unless the answer took long or the run is resumed.
 #include "actions/action_factories.h"
-#include "actions/manual_commands.h"
+#include "actions/common/manual_commands.h"
 #include "checks/check_table.h"
 
 namespace actions {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/manual_commands.h"
-#include "actions/server.h"
+#include "actions/common/manual_commands.h"
+#include "actions/common/server.h"
 #include "base/text.h"
 #include "config/config_files.h"
 #include "platform/for_each_node_parallel.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/lost_raft_responses.h"
-#include "actions/manual_commands.h"
-#include "actions/server.h"
+#include "actions/common/lost_raft_responses.h"
+#include "actions/common/manual_commands.h"
+#include "actions/common/server.h"
 
 // start-node: starts the active release with the plan's config and arguments.
 namespace actions {

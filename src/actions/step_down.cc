@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/manual_commands.h"
-#include "actions/meta_leader.h"
-#include "actions/server.h"
-#include "actions/stream_access.h"
+#include "actions/common/manual_commands.h"
+#include "actions/common/meta_leader.h"
+#include "actions/common/replicas.h"
+#include "actions/common/server.h"
 #include "cluster/leaders.h"
 #include "nats/version.h"
 

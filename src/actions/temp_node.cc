@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/client_drain.h"
-#include "actions/manual_commands.h"
-#include "actions/reconnects.h"
-#include "actions/server.h"
+#include "actions/common/client_drain.h"
+#include "actions/common/manual_commands.h"
+#include "actions/common/reconnects.h"
+#include "actions/common/server.h"
 #include "base/text.h"
 #include "cluster/temp_node_access.h"
 #include "config/read_config.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/client_drain.h"
+#include "actions/common/client_drain.h"
 #include "clients/applications.h"
 
 #include <algorithm>

@@ -2,8 +2,8 @@
 #include "actions/verify_content.h"
 
 #include "actions/action_factories.h"
-#include "actions/manual_commands.h"
-#include "actions/stream_access.h"
+#include "actions/common/manual_commands.h"
+#include "actions/common/replicas.h"
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/text.h"

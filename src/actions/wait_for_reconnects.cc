@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/manual_commands.h"
-#include "actions/reconnects.h"
+#include "actions/common/manual_commands.h"
+#include "actions/common/reconnects.h"
 
 // wait-for-reconnects: waits until the clients closed by lame-duck have reconnected, or names the
 // missing ones. Runs after the member has been restarted, because clients that know only this

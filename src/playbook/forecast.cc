@@ -21,7 +21,7 @@ using base::nanoseconds;
 // Mean jitter factor: a pause is a uniformly random part of the maximum, but at least half of it.
 constexpr double kJitter = 0.625;
 constexpr double kFirstBatch = 0.1;  // fraction of the clients; see clients/pacing.h
-// See actions/client_drain.cc.
+// See actions/common/client_drain.cc.
 constexpr nanoseconds kUnusedGrace = 1s;  // if no client reacts to the notification
 constexpr nanoseconds kPerClient = 10ms;
 constexpr nanoseconds kMaxPerBatch = 500ms;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rehearsal/local_cluster.h"
 
-#include "actions/server.h"
+#include "actions/common/server.h"
 #include "base/text.h"
 #include "cluster/snapshot_summary.h"
 #include "config/temp_node_config.h"

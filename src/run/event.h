@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actions/reconnect_verdict.h"
-#include "actions/scaled_group.h"
+#include "actions/common/reconnect_verdict.h"
+#include "actions/common/scaled_group.h"
 #include "base/clock.h"
 #include "base/json.h"
 #include "cluster/sample.h"

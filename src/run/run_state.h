@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actions/scaled_group.h"
+#include "actions/common/scaled_group.h"
 #include "cluster/sample.h"
 #include "findings/acceptances.h"
 #include "playbook/step.h"

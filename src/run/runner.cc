@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/runner.h"
 
-#include "actions/reconnects.h"
-#include "actions/server.h"
+#include "actions/common/reconnects.h"
+#include "actions/common/server.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "checks/check_table.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/step_runner.h"
 
-#include "actions/server.h"
+#include "actions/common/server.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "base/wait.h"

@@ -2,7 +2,7 @@
 #include "upgrade/execute_run.h"
 
 #include "actions/action_table.h"
-#include "actions/reconnects.h"
+#include "actions/common/reconnects.h"
 #include "base/build_info.h"
 #include "base/digest.h"
 #include "base/host_name.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_table.h"
-#include "actions/server.h"
+#include "actions/common/server.h"
 #include "base/proc.h"
 #include "cluster/snapshot_summary.h"
 #include "gates/gate_waiter.h"

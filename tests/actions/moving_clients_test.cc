@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/reconnects.h"
+#include "actions/common/reconnects.h"
 #include "clients/pacing.h"
 #include "playbook/forecast.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "checks/host_checks.h"
 
-#include "actions/server.h"
+#include "actions/common/server.h"
 #include "base/contains.h"
 #include "platform/platform.h"
 #include "tests/checks/check_fixture.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/run/runner_fixture.h"
 
-#include "actions/server.h"
+#include "actions/common/server.h"
 
 namespace runner_fixture {
 

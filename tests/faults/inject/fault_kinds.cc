@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/faults/inject/fault_kinds.h"
 
-#include "actions/server.h"
+#include "actions/common/server.h"
 #include "base/files.h"
 #include "base/log.h"
 #include "base/proc.h"

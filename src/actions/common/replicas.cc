@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/stream_access.h"
+#include "actions/common/replicas.h"
 
 #include "cluster/leaders.h"
 #include "cluster/restart_risks.h"

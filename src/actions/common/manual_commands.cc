@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/manual_commands.h"
+#include "actions/common/manual_commands.h"
 
 #include "base/shell.h"
 

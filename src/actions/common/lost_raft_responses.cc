@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/lost_raft_responses.h"
+#include "actions/common/lost_raft_responses.h"
 
-#include "actions/server.h"
+#include "actions/common/server.h"
 
 #include <algorithm>
 

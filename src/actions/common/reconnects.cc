@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/reconnects.h"
+#include "actions/common/reconnects.h"
 
-#include "actions/server.h"
+#include "actions/common/server.h"
 #include "base/contains.h"
 #include "base/files.h"
 #include "base/log.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/scaled_group.h"
+#include "actions/common/scaled_group.h"
 
 #include "base/text.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/server.h"
+#include "actions/common/server.h"
 
 #include "cluster/snapshot_summary.h"
 #include "config/config_files.h"

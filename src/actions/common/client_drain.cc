@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/client_drain.h"
+#include "actions/common/client_drain.h"
 
-#include "actions/reconnects.h"
+#include "actions/common/reconnects.h"
 #include "base/text.h"
 #include "clients/client_balance.h"
 #include "clients/pacing.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/meta_leader.h"
+#include "actions/common/meta_leader.h"
 
 #include <fmt/core.h>
 

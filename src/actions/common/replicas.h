@@ -4,11 +4,13 @@
 #include "actions/action.h"
 #include "cluster/stream_access.h"
 
+#include <functional>
 #include <map>
+#include <set>
 #include <string>
 
-// Helpers shared by the actions that work on single streams and consumers. Groups are identified by
-// their keys in cluster::RaftGroups. Not thread-safe.
+// Waits for the replicas and leaders of single streams and consumers. Groups are identified by their
+// keys in cluster::RaftGroups.
 namespace actions {
 
 // Polls until every JetStream server has reported its state, so that no stream is missing.
