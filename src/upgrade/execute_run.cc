@@ -98,6 +98,19 @@ run::NodeLeases::Executors make_lease_executors(const Session& session) {
   return executors;
 }
 
+run::NodeLeases::OwnerState lease_owner_state(const run::RunStore& store) {
+  return [store](const std::string& text) {
+    const auto owner = run::LeaseOwner::parse(text);
+    std::error_code failure;
+    const bool is_known = run::fs::exists(store.journal_of(owner.run), failure);
+    // No other process holds the lock of this state directory, so a lease from the same directory that
+    // records no process is stale.
+    if (owner.process.empty() ? !is_known : is_alive(owner.process))
+      return run::NodeLeases::Holder::alive;
+    return is_known ? run::NodeLeases::Holder::dead_and_resumable : run::NodeLeases::Holder::dead;
+  };
+}
+
 run::RunnerOptions runner_options(Session& session,
                                   const ActiveRun& active_run,
                                   const StopConditions& stops,
@@ -112,16 +125,7 @@ run::RunnerOptions runner_options(Session& session,
   result.host = base::host_name();
   result.process = this_process();
   result.take_over = options.take_over;
-  result.lease_owner_state = [store = active_run.store](const std::string& text) {
-    const auto owner = run::LeaseOwner::parse(text);
-    std::error_code failure;
-    const bool is_known = run::fs::exists(store.journal_of(owner.run), failure);
-    // This process holds the lock of its state directory, so a lease from the same directory that
-    // records no process is stale.
-    if (owner.process.empty() ? !is_known : is_alive(owner.process))
-      return run::NodeLeases::Holder::alive;
-    return is_known ? run::NodeLeases::Holder::dead_and_resumable : run::NodeLeases::Holder::dead;
-  };
+  result.lease_owner_state = lease_owner_state(active_run.store);
   result.signal = session.settings.graceful();
   result.pending_request = [store = active_run.store, run = active_run.run] {
     return store.pending_request(run);
@@ -342,6 +346,12 @@ RunSummary fail_to_lock(const Settings& settings, const Error& error) {
 }
 
 }  // namespace
+
+std::string describe_other_run(Session& session) {
+  const run::LeaseOwner nobody{.run = {}, .process = {}, .host = base::host_name()};
+  const run::NodeLeases leases(session.plan, session.executors, *session.clock, nobody, false);
+  return leases.other_owner(lease_owner_state(session.settings.store()));
+}
 
 std::optional<plan::Plan> load_plan_of_run(const run::RunStore& store, const run::RunState& state) {
   const auto text = base::read_file(store.plan_of(state.run));

@@ -55,6 +55,9 @@ RunSummary handle_idle_run(Session& session,
                            run::ControlRequest request,
                            RunOptions options);
 
+// Returns which run holds the lease of a node and may still be alive; empty: none. Read-only.
+std::string describe_other_run(Session& session);
+
 // Returns the plan as it was when the run started, with all risks that the run has accepted since.
 // Prints errors.
 std::optional<plan::Plan> load_plan_of_run(const run::RunStore& store, const run::RunState& state);

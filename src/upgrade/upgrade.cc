@@ -101,6 +101,14 @@ int upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
   }
   const auto review = review_cluster(*session, *playbook);
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
+  // The findings may be the effects of a run elsewhere, and their remedies would disturb it.
+  if (!run_options.take_over &&
+      !findings::blocking(review.findings, session->plan.policy.accept).empty()) {
+    if (const auto other = describe_other_run(*session); !other.empty())
+      return output::fail(settings.output,
+                          run::Reason::locked,
+                          other + "; if that natsctl no longer runs, pass --take-over");
+  }
   const auto reviewed_at = session->clock->now();
   if (const int exit_code = confirm(*session, review, options.yes)) return exit_code;
   run_options.is_checked = session->clock->now() - reviewed_at < kMaxAgeOfReview;
