@@ -124,11 +124,12 @@ TEST_SUITE("broker: TLS listeners") {
       for (const Release& release : both()) {
         CAPTURE(only_1_2);
         CAPTURE(release.binary.string());
-        const Certificate ann = authority.issue("ann", "ann");
-        authority.shorten(ann, std::chrono::seconds(2));
-        const auto expiry = std::chrono::steady_clock::now() + std::chrono::seconds(3);
         const ServerProcess server(
             with_config(release, authority.tls_block(certificate, "verify: true")));
+        // Issued only now, because the start of the server may take longer than it is valid.
+        const Certificate ann = authority.issue("ann", "ann");
+        authority.shorten(ann, std::chrono::seconds(3));
+        const auto expiry = std::chrono::steady_clock::now() + std::chrono::seconds(4);
         const auto connect_client = [&](const Wire* resumed) {
           Wire wire(server.port());
           wire.info();

@@ -50,7 +50,7 @@ using Sequences = std::vector<std::uint64_t>;
 TEST_SUITE_BEGIN("rehearsal: data");
 
 TEST_CASE("a generated message has its size and reveals every change") {
-  for (const std::size_t size : {32, 100, 5000}) {
+  for (const std::size_t size : {32U, 100U, 5000U}) {
     auto text = rehearsal::make_message(17, size);
     CHECK(text.size() == size);
     CHECK(rehearsal::number_of(text) == 17);
