@@ -60,9 +60,8 @@ findings::Findings check_streams(const Input& input) {
     const auto obstacle = planned.obstacle_of(key, group);
     if (obstacle && obstacle->empty()) {
       if (planned.obstacles.contains(key))
-        found.push_back(kKeptOnline.at(group.path(),
-                                       "It has three replicas during the run. In total: " +
-                                           playbook::describe_replication(planned.total) + "."));
+        found.push_back(
+            kKeptOnline.at(group.path(), playbook::describe_replication(planned.total) + "."));
     } else if (risk && has_restarted_replica(input, group)) {
       found.push_back(risk->at(cluster::restart_risk_subject(group),
                                describe_replicas(group) +
