@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/incident_handler.h"
 
+#include "checks/check_table.h"
 #include "cluster/snapshot_summary.h"
 #include "playbook/playbook.h"
 #include "run/control_request.h"
@@ -9,6 +10,7 @@
 #include "run/rollback_steps.h"
 
 #include <algorithm>
+#include <map>
 
 #include <fmt/format.h>
 
@@ -118,6 +120,8 @@ Result<Outcome> IncidentHandler::handle_request(const RequestReceived& received)
       return reject(Reason::usage_error, "cannot roll back: this run changed no release");
     if (const auto missing = missing_previous_release(); !missing.empty())
       return reject(Reason::cannot_roll_back, "cannot roll back: " + missing);
+    if (const auto checked = check_rollback(); !checked)
+      return reject(Reason::findings, checked.error().what);
   }
   TRY(run_.recorder.record({.text = name_of(request) + " requested", .data = received}));
   TRY(run_.record_acceptances());
@@ -290,6 +294,32 @@ std::string IncidentHandler::missing_previous_release() const {
       return fmt::format("{}: {}", node, reason);
   }
   return {};
+}
+
+// A rollback restarts the upgraded nodes like any other run, with their previous release as its
+// target. A node that is partly changed is recovered in any case.
+Result<void> IncidentHandler::check_rollback() const {
+  const auto& state = run_.state();
+  auto& context = run_.context;
+  std::map<std::string, std::vector<std::string>> nodes_by_release;
+  for (const auto& node : nodes_to_roll_back(state)) {
+    const auto before = state.before.find(node);
+    if (is_upgraded(node) && before != state.before.end() && !before->second.version.empty())
+      nodes_by_release[before->second.version].push_back(node);
+  }
+  findings::Findings found;
+  for (const auto& [version, nodes] : nodes_by_release) {
+    auto plan = context.plan;
+    plan.release.version = version;
+    findings::append(found,
+                     checks::check_nodes(checks::Occasion::before_rollback,
+                                         plan,
+                                         state.steps,
+                                         nodes,
+                                         state.before,
+                                         {context.executors, context.poller, context.clock}));
+  }
+  return findings::refusal(found, context.plan.policy.accept);
 }
 
 // Returns "A runs 2.10.28, B runs 2.10.27", according to the journal.

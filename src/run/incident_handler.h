@@ -56,6 +56,7 @@ class IncidentHandler {
   base::Result<EarlyOutcome> pause_if_requested();
   Outcome reject(Reason reason, std::string cause);
   std::string missing_previous_release() const;
+  base::Result<void> check_rollback() const;
   std::string describe_versions() const;
   std::string next_to_roll_back(const std::vector<std::string>& nodes) const;
   bool is_upgraded(const std::string& node) const;
