@@ -1,5 +1,5 @@
 # Entry points for developers. CMake (CMakePresets.json) does the work.
-.PHONY: all demo test test-streams test-faults test-seeds test-lab test-containers test-kubernetes sweep bench bench-disruption bench-rehearsal sanitize lint format clean
+.PHONY: all demo test test-streams test-faults test-seeds test-lab test-containers test-kubernetes sweep bench bench-disruption bench-rehearsal sanitize docs lint format clean
 
 # Both programs, in build/: natsctl, and releases/VERSION/nats-broker.
 all: build/build.ninja
@@ -61,7 +61,7 @@ test-seeds: all
 	@tests/faults/seeds build 2.9 1 25
 	@tests/faults/seeds build 2.10 26 25
 
-# What rehearsals with SIZES nodes cost, each until DEADLINE at most; writes the table of src/rehearsal/README.md.
+# What rehearsals with SIZES nodes cost, each until DEADLINE at most.
 SIZES = 3 9 27 81 100
 DEADLINE = 45s
 bench-rehearsal: build/build.ninja
@@ -98,6 +98,11 @@ bench-disruption: build/build.ninja
 # The tests with the address, undefined behavior and thread sanitizers.
 sanitize:
 	@.ci/sanitize
+
+# Generates the references in docs/reference from the tables of natsctl.
+docs: build/build.ninja
+	@cmake --build --preset release --target docs_tests
+	@DOCS_UPDATE=1 build/tests/docs/docs_tests
 
 # Checks formatting and runs static analysis; `make format` fixes the formatting.
 lint:

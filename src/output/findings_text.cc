@@ -75,8 +75,14 @@ std::string heading_of(const Block& block, const Terminal& terminal) {
   const auto& [label, color] = kLabels.at(block.standing);
   auto heading = terminal.paint(color, label) + " " +
                  terminal.paint(Color::bold, block.variants.front().finding.id);
-  if (!subjects.empty()) heading += "  " + base::first_few(subjects, kMaxSubjects);
-  return heading + "\n";
+  if (subjects.empty()) return heading + "\n";
+  const auto with_subjects = [&](std::size_t count) {
+    return heading + "  " + base::first_few(subjects, count);
+  };
+  auto count = kMaxSubjects;
+  while (count > 1 && std::cmp_greater(columns(with_subjects(count)), terminal.width))
+    --count;
+  return with_subjects(count) + "\n";
 }
 
 // Says what differs between the subjects first, and what they have in common once.

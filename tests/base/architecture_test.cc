@@ -21,21 +21,10 @@ namespace {
 using Names = std::vector<std::string>;
 
 // The directories of each program, in dependency order.
-const Names kNatsctl = {"base",
-                        "nats",
-                        "rules",
-                        "plan",
-                        "playbook",
-                        "exec",
-                        "monitor",
-                        "gates",
-                        "actions",
-                        "run",
-                        "report",
-                        "rehearsal",
-                        "verify",
-                        "faults",
-                        "cli"};
+const Names kNatsctl = {"base",    "nats",     "findings",  "rules",  "plan",    "playbook",
+                        "net",     "platform", "cluster",   "probe",  "release", "config",
+                        "clients", "gates",    "discover",  "checks", "actions", "run",
+                        "output",  "upgrade",  "rehearsal", "cli"};
 const Names kBroker = {"base",
                        "nats",
                        "broker/log",
@@ -84,9 +73,7 @@ const std::vector<LibraryUsers>& library_users() {
        std::regex("boost/beast.*"),
        {"src/net/download.cc", "broker/net/http_message.cc", "broker/ocsp/http_get.cc"}},
       {"cpp-httplib", std::regex("httplib.*"), {"src/net/http_client.cc"}},
-      {"libnats",
-       std::regex("nats/nats\\.h|nats\\.h"),
-       {"src/probe/traffic_probe.cc", "src/monitor/nats_connection"}},
+      {"libnats", std::regex("nats/nats\\.h|nats\\.h"), {"src/net/nats_connection"}},
       {"CLI11", std::regex("CLI/.*"), {"src/cli/", "broker/main/flags.cc"}},
       {"zlib",
        std::regex("zlib\\.h"),
@@ -134,9 +121,10 @@ bool is_project_directory(const std::string& dir) {
   return known(kNatsctl) || known(kBroker);
 }
 
-// "broker/net" of "broker/net/mailbox.h".
+// "broker/net" of "broker/net/mailbox.h", and "platform" of "platform/host/launch.h".
 std::string directory_of(const std::string& include) {
-  return fs::path(include).parent_path().string();
+  if (include.starts_with("broker/")) return fs::path(include).parent_path().string();
+  return include.substr(0, include.find('/'));
 }
 
 // Returns the directories that a directory links in CMake, directly or transitively.

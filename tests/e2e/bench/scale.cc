@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Measures a rehearsal for each number in $SIZES, with that many nats-brokers, and writes the table of src/rehearsal/README.md.
+// Measures a rehearsal for each number in $SIZES, with that many nats-brokers, and prints a table.
 #include "base/files.h"
 #include "base/text.h"
 #include "run/exit_code.h"
 #include "tests/e2e/testbed.h"
 #include "tests/project_paths.h"
-#include "tests/support/replace_part.h"
 
 #include <fstream>
 #include <iostream>
@@ -163,6 +162,5 @@ TEST_CASE("rehearsals of large clusters succeed") {
                          cost.peak_kib / 1024,
                          limiting_factor(cost));
     std::cout << result.text << table << std::flush;
-    support::replace_part(support::in_project("src/rehearsal/README.md"), "scale", table);
   }
 }
