@@ -23,9 +23,10 @@ set(BROKER_NEXT_VERSION 2.10.28)
 find_program(CCACHE ccache)
 if(CCACHE)
   # Relative paths let clones share the cache. GCC's precompiled headers are not reproducible, so precompiled() provides a
-  # checksum.
+  # checksum. Clang gets the header's absolute path as a separate argument, which that checksum makes redundant.
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros
-      CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1 ${CCACHE})
+      CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1
+      CCACHE_IGNOREOPTIONS=${CMAKE_SOURCE_DIR}/* ${CCACHE})
 endif()
 execute_process(COMMAND ${CMAKE_CXX_COMPILER} --version OUTPUT_VARIABLE COMPILER_RELEASE)
 find_program(MOLD mold)
@@ -89,8 +90,10 @@ set(STANDARD_HEADERS
 # which therefore contains the releases of the compiler and the libraries.
 function(precompiled library releases)
   target_precompile_headers(${library} PRIVATE ${ARGN})
-  file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${library}.dir/cmake_pch.hxx.gch.sum
-       CONTENT "${COMPILER_RELEASE}${releases} ${ARGN}" @ONLY)
+  foreach(extension gch pch)  # of GCC and of Clang
+    file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${library}.dir/cmake_pch.hxx.${extension}.sum
+         CONTENT "${COMPILER_RELEASE}${releases} ${ARGN}" @ONLY)
+  endforeach()
 endfunction()
 precompiled(standard_library "fmt ${fmt_VERSION}" ${STANDARD_HEADERS})
 

@@ -72,7 +72,7 @@ bench-rehearsal: build/build.ninja
 test-streams: all
 	@.ci/install-packages test
 	@tests/support/get-nats-servers
-	@build/tests/e2e/e2e_tests --no-skip -ts='rehearsal: streams*'
+	@build/tests/e2e/e2e_tests --no-skip -ts='e2e: streams*'
 
 # Kills natsctl at every journal event, each in a separate upgrade. It takes half an hour.
 sweep: all

@@ -15,7 +15,7 @@ base::Result<void> repeat_checks(Context& context) {
   const auto found = checks::check_before_run(plan,
                                               context.steps ? *context.steps : playbook::Steps(),
                                               context.poller.poll_now(),
-                                              {context.executors, context.poller, context.clock});
+                                              {context.executors, context.poller});
   return findings::refusal(found, plan.policy.accept);
 }
 

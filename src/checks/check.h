@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "base/clock.h"
 #include "cluster/poller.h"
 #include "cluster/sample.h"
 #include "config/read_config.h"
@@ -44,7 +43,7 @@ struct PreviousRun {
 // All that a check may look at. It is collected once for all checks.
 struct Input {
   Occasion occasion;
-  const plan::Plan& plan;  // with the binary or image of each node
+  const plan::Plan& plan;  // with the release that the nodes are to run
   const playbook::Steps& steps;
   playbook::ReleaseChange release_change;  // what the playbook requires of the release
   // The members to check: all before a run, otherwise those that are about to change.
@@ -53,12 +52,11 @@ struct Input {
   const cluster::Baseline& before;       // the nodes before the run; empty before a run
   const config::ServerConfigs& configs;  // of `nodes`
 
-  // The rest is empty or null if natsctl only has a recorded snapshot of the cluster. Checks whose
-  // row has Needs::live_cluster do not run then.
+  // A recorded snapshot of the cluster has only the free space of hosts, no executors and no poller.
+  // Checks whose row has Needs::live_cluster do not run then.
   const std::map<std::string, base::Result<platform::Facts>>& hosts;  // of `nodes`
   platform::Executors& executors;
   cluster::Poller* poller;
-  base::Clock& clock;
   std::optional<PreviousRun> previous_run = {};
 
   // Returns the state of the node's host; nullptr if it cannot be reached.

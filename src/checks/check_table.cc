@@ -53,7 +53,7 @@ const std::vector<Check>& check_table() {
       // Hosts
       {check_host_access, live_cluster, {before_run, before_node}},
       {check_processes, live_cluster, {before_run}},
-      {check_disk_space, live_cluster, {before_run}},
+      {check_disk_space, snapshot, {before_run}},
       {check_platforms, live_cluster, {before_run}},
       {check_drain_time, live_cluster, {before_run}},
       {check_new_addresses, live_cluster, {before_run}},
@@ -117,7 +117,6 @@ findings::Findings check_live_cluster(const CheckRequest& request, const LiveClu
                      .hosts = hosts,
                      .executors = live.executors,
                      .poller = &live.poller,
-                     .clock = live.clock,
                      .previous_run = live.previous_run});
 }
 

@@ -34,7 +34,6 @@ findings::Findings run_checks(const Input& input);
 struct LiveCluster {
   platform::Executors& executors;
   cluster::Poller& poller;
-  base::Clock& clock;
   std::optional<PreviousRun> previous_run = {};
 };
 

@@ -155,6 +155,12 @@ bool add_acceptances(Globals& globals,
   return upgrade::has_known_ids(given, origin);
 }
 
+bool read_acceptances(Globals& globals, const std::vector<std::string>& lists) {
+  const bool is_variable_valid =
+      add_acceptances(globals, {base::environment_variable("NATSCTL_ACCEPT")}, "NATSCTL_ACCEPT");
+  return add_acceptances(globals, lists, "--accept") && is_variable_valid;
+}
+
 // Returns "natsctl drain NODE PLAN".
 std::string usage_of(const CLI::App& command) {
   auto usage = "natsctl " + command.get_name();
@@ -234,13 +240,14 @@ int run_command_line(int argc, char** argv) {
   }
   complete_globals(globals);
   const auto* command = app.get_subcommands().front();
-  if (command->get_option_no_throw("--accept") != nullptr) {
-    const auto variable = base::environment_variable("NATSCTL_ACCEPT");
-    const bool is_variable_valid = add_acceptances(globals, {variable}, "NATSCTL_ACCEPT");
-    if (!add_acceptances(globals, accept_lists, "--accept") || !is_variable_valid)
-      return run::kUsageError;
-  }
-  return handlers.at(command)(globals);
+  const bool is_valid = command->get_option_no_throw("--accept") == nullptr ||
+                        read_acceptances(globals, accept_lists);
+  const int exit_code = is_valid ? handlers.at(command)(globals) : run::kUsageError;
+  // Readers of the input report their errors one by one, so the reason follows here.
+  if (exit_code == run::kUsageError && globals.output != output::Output::text &&
+      !output::has_printed())
+    return fail(globals.output, run::Reason::usage_error, "the input is invalid");
+  return exit_code;
 }
 
 }  // namespace cli

@@ -5,6 +5,7 @@
 #include "base/wait.h"
 #include "output/terminal.h"
 
+#include <atomic>
 #include <cstdio>
 #include <iostream>
 #include <optional>
@@ -14,11 +15,22 @@
 
 namespace output {
 
+namespace {
+
+std::atomic<bool> has_called_print = false;
+
+}  // namespace
+
+bool has_printed() {
+  return has_called_print;
+}
+
 void print_line(const std::string& line) {
   print(line + "\n");
 }
 
 void print(const std::string& text) {
+  has_called_print = true;
   const auto shown = output::for_terminal(text);
   std::fwrite(shown.data(), 1, shown.size(), stdout);
   std::fflush(stdout);

@@ -18,6 +18,9 @@ void print_line(const std::string& line);
 void print_error(const std::string& line);
 void print(const std::string& text);
 
+// Returns whether print() has been called.
+bool has_printed();
+
 // Returns whether stdin is a terminal, at which an operator can answer.
 bool can_ask();
 

@@ -22,9 +22,10 @@ const findings::Kind kSnapshotOnly(
     {.id = "snapshot-only",
      .severity = findings::Severity::note,
      .why = "Some checks need the running cluster.",
-     .explanation = "A snapshot has monitoring data and configs. It does not show processes, "
-                    "services, disk space, free ports, edited configs, unlisted servers, clients "
-                    "or logins, so the checks of these did not run."});
+     .explanation =
+         "A snapshot has monitoring data and configs. It does not show processes, "
+         "services, current disk space, free ports, edited configs, unlisted servers, clients "
+         "or logins, so the checks of these did not run."});
 
 }  // namespace
 
@@ -34,10 +35,14 @@ findings::Findings check_snapshot(const plan::Plan& plan,
   findings::Findings found;
   std::vector<const plan::Node*> nodes;
   config::ServerConfigs configs;
+  std::map<std::string, base::Result<platform::Facts>> hosts;
   for (const auto& node : plan.nodes) {
     nodes.push_back(&node);
     if (const auto* recorded = snapshot.find(node.name)) {
       configs.emplace(node.name, recorded->config);
+      platform::Facts host;
+      host.free_bytes = recorded->free_bytes;
+      if (!recorded->os.empty()) hosts.emplace(node.name, std::move(host));
     } else {
       found.push_back(kNotInSnapshot.at(
           node.name, "The snapshot does not have this node.", "Take it again with this plan."));
@@ -55,10 +60,9 @@ findings::Findings check_snapshot(const plan::Plan& plan,
                               .now = now,
                               .before = {},
                               .configs = configs,
-                              .hosts = {},
+                              .hosts = hosts,
                               .executors = none,
-                              .poller = nullptr,
-                              .clock = *base::system_clock()});
+                              .poller = nullptr});
   found.push_back(kSnapshotOnly.at(
       "",
       fmt::format("The checks saw only the snapshot of {}.", base::format_time(snapshot.taken)),

@@ -317,7 +317,7 @@ Result<void> IncidentHandler::check_rollback() const {
                                          state.steps,
                                          nodes,
                                          state.before,
-                                         {context.executors, context.poller, context.clock}));
+                                         {context.executors, context.poller}));
   }
   return findings::refusal(found, context.plan.policy.accept);
 }

@@ -205,7 +205,7 @@ Result<void> Runner::check_config(const std::string& node) const {
                                          state().steps,
                                          {node},
                                          state().before,
-                                         {context.executors, context.poller, context.clock});
+                                         {context.executors, context.poller});
   return findings::refusal(found, context.plan.policy.accept);
 }
 

@@ -2,6 +2,7 @@
 #include "upgrade/review.h"
 
 #include "base/contains.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "checks/check_table.h"
 #include "cluster/snapshot_summary.h"
@@ -21,12 +22,26 @@ namespace {
 // replicated; one that it lacks in both is reported.
 constexpr base::nanoseconds kTimeBetweenSamples = std::chrono::milliseconds(300);
 
+constexpr std::size_t kMaxNamedSubjects = 3;
+
 std::vector<std::string> ids_with(findings::Severity severity, const findings::Findings& found) {
   std::vector<std::string> ids;
   for (const auto& finding : found) {
     if (finding.severity == severity && !base::contains(ids, finding.id)) ids.push_back(finding.id);
   }
   return ids;
+}
+
+// Returns the value of --accept for these risks. It names their subjects unless there are many.
+std::string value_that_accepts(const findings::Findings& risks,
+                               const std::vector<std::string>& ids) {
+  findings::Acceptances needed;
+  for (const auto& id : ids) {
+    const auto with_id = findings::with_id(risks, id);
+    for (const auto& risk : with_id)
+      needed.add(with_id.size() > kMaxNamedSubjects ? id : findings::entry_for(risk));
+  }
+  return base::shell_word(base::join(needed.entries, ","));
 }
 
 // Says what has to happen before the upgrade.
@@ -41,7 +56,7 @@ std::string verdict_on(const findings::Findings& blocking, const output::Termina
     text += fmt::format("Avoid {}, or accept {} with:\n  --accept {}\n",
                         base::count_of(risks.size(), "risk"),
                         risks.size() == 1 ? "it" : "them",
-                        base::join(risks, ","));
+                        value_that_accepts(blocking, risks));
   }
   return text + "Details: natsctl explain " + (errors.empty() ? risks : errors).front() + "\n";
 }
@@ -59,12 +74,11 @@ Review review_cluster(Session& session, const playbook::Playbook& playbook) {
                 .previous_run = find_previous_run(session.settings.store(), session.plan)};
   std::optional<checks::PreviousRun> previous;
   if (review.previous_run) previous = describe_for_checks(*review.previous_run, session.plan);
-  review.findings =
-      checks::check_before_run(session.plan,
-                               review.preview.steps,
-                               now,
-                               {session.executors, poller, *session.clock, std::move(previous)},
-                               download_options());
+  review.findings = checks::check_before_run(session.plan,
+                                             review.preview.steps,
+                                             now,
+                                             {session.executors, poller, std::move(previous)},
+                                             download_options());
   return review;
 }
 

@@ -37,7 +37,7 @@ std::string contents_of(const std::filesystem::path& file) {
 
 }  // namespace
 
-TEST_SUITE("exec: process") {
+TEST_SUITE("base: process") {
   TEST_CASE("a command returns its exit code, stdout and stderr") {
     const auto outcome = base::run_command(shell("echo out; echo err >&2; exit 7"));
     REQUIRE(outcome);

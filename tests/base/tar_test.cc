@@ -19,7 +19,7 @@ std::string tar(const std::vector<std::string>& words) {
 
 }  // namespace
 
-TEST_SUITE("exec: archives of one file") {
+TEST_SUITE("base: archives of one file") {
   TEST_CASE("tar reads what is written, whatever its length") {
     for (const std::size_t length : {0U, 1U, 511U, 512U, 513U, 100'000U}) {
       CAPTURE(length);

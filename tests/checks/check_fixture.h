@@ -74,7 +74,6 @@ struct CheckFixture {
                   .configs = config::read_server_configs(nodes),
                   .hosts = hosts,
                   .executors = executors,
-                  .poller = &poller,
-                  .clock = clock});
+                  .poller = &poller});
   }
 };

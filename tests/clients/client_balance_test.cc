@@ -5,7 +5,7 @@
 
 using namespace clients;
 
-TEST_SUITE("actions: client balance") {
+TEST_SUITE("clients: client balance") {
   TEST_CASE("clients above the mean are surplus, rounded to whole clients") {
     const clients::Load load = {{"A", 61}, {"B", 29}, {"C", 0}};
     CHECK(clients::summarize_load(load).max_over_mean() == doctest::Approx(61.0 / 30));

@@ -35,7 +35,7 @@ std::string missing_from(clients::ExpectedClients expected, const ConnectionList
 
 }  // namespace
 
-TEST_SUITE("actions: expected clients") {
+TEST_SUITE("clients: expected clients") {
   TEST_CASE("a client is back when it has its subscriptions, from any address") {
     const auto orders = go_client("orders");
     const auto expected = expecting({orders}, {orders, go_client("not-disconnected")});

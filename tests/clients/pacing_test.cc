@@ -3,7 +3,7 @@
 
 #include <doctest/doctest.h>
 
-TEST_SUITE("actions: departures") {
+TEST_SUITE("clients: departures") {
   TEST_CASE("only notified clients that disconnect or drain prolong the grace period") {
     const nats::ConnInfo plain{.cid = 1, .subscriptions = 3};
     const nats::ConnInfo worker{.cid = 2, .subscriptions = 3};

@@ -14,7 +14,7 @@ nats::ConnInfo client(const std::string& lang, const std::string& version) {
 
 }  // namespace
 
-TEST_SUITE("monitor: client libraries") {
+TEST_SUITE("cluster: client libraries") {
   TEST_CASE("a client library supports lame duck notifications from a minimum version") {
     using cluster::LameDuckSupport;
     CHECK(cluster::lame_duck_support("go", "1.31.0") == LameDuckSupport::supported);

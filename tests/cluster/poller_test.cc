@@ -26,7 +26,7 @@ struct PollerFixture {
 
 }  // namespace
 
-TEST_SUITE("monitor: poller") {
+TEST_SUITE("cluster: poller") {
   TEST_CASE("poll_now returns samples taken after the call") {
     PollerFixture fixture;
     support::eventually("A answers",
@@ -123,7 +123,7 @@ TEST_SUITE("monitor: poller") {
   }
 }
 
-TEST_SUITE("monitor: sample history") {
+TEST_SUITE("cluster: sample history") {
   // Samples of a server that answers JetStream requests immediately.
   struct SampleFixture {
     cluster::SampleHistory memory;

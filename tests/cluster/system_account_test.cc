@@ -34,7 +34,7 @@ std::set<std::string> names(SystemAccount& system, std::size_t max_responses) {
 
 }  // namespace
 
-TEST_SUITE("monitor: system account") {
+TEST_SUITE("cluster: system account") {
   TEST_CASE("every server answers for itself, by name and by id, on every release") {
     for (const auto& release : real_releases()) {
       CAPTURE(release.version);
@@ -121,7 +121,7 @@ TEST_SUITE("monitor: system account") {
   }
 }
 
-TEST_SUITE("monitor: logging in") {
+TEST_SUITE("cluster: logging in") {
   const char* const kSeed = "SUAAAAICAMCAKBQHBAEQUCYMBUHA6EARCIJRIFIWC4MBSGQ3DQOR4H776Y";
   const char* const kPublic = "UAB2CB576PHBBPQ5ODORRZ2LYCMWPZGWGCN2KDK7DXOIMZASKUY3RLKK";
 

@@ -65,7 +65,7 @@ bool is_whole(const cluster::Snapshot& seen) {
 
 }  // namespace
 
-TEST_SUITE("monitor: system monitoring client") {
+TEST_SUITE("cluster: system monitoring client") {
   TEST_CASE("the system account shows what HTTP shows, on every release") {
     for (const auto* line : {"2.9", "2.10", "newest"}) {
       CAPTURE(line);

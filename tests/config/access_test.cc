@@ -32,7 +32,7 @@ std::string unreachable_reason(int port, const plan::Auth& auth) {
 
 }  // namespace
 
-TEST_SUITE("natsctl: authentication") {
+TEST_SUITE("config: authentication") {
   TEST_CASE("an auth callout is recognized in every spelling") {
     const std::string usual =
         service("auth_callout { issuer: A, account: AUTH, auth_users: [auth], xkey: X }");

@@ -58,7 +58,7 @@ const std::string kConfig =
 
 }  // namespace
 
-TEST_SUITE("actions: temporary node config") {
+TEST_SUITE("config: temporary node config") {
   TEST_CASE(
       "the temporary node has the member's users, limits and route login, and its own paths") {
     Derivation derive;

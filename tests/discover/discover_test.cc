@@ -34,7 +34,7 @@ discover::DiscoveryOptions to(const std::string& version = "") {
 
 }  // namespace
 
-TEST_SUITE("natsctl: discover") {
+TEST_SUITE("discover: discover") {
   TEST_CASE("running servers yield a valid plan with all paths and addresses") {
     const auto found = discover::discover({server("b", 100), server("a", 0)}, to("2.10.28"));
     const auto text = plan::write_plan(found.plan, found.comments);

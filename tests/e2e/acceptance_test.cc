@@ -13,14 +13,14 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-using rehearsal::Testbed;
+using e2e::Testbed;
 
 namespace {
 
 // A cluster of one server, whose upgrade has the risk `single-server`.
 struct SingleServer : Testbed {
-  static rehearsal::TestbedOptions options() {
-    auto options = rehearsal::quick();
+  static e2e::TestbedOptions options() {
+    auto options = e2e::quick();
     options.members = {"A"};
     return options;
   }
@@ -37,8 +37,8 @@ struct SingleServer : Testbed {
   }
 };
 
-rehearsal::TestbedOptions three_with_jetstream() {
-  rehearsal::TestbedOptions options;
+e2e::TestbedOptions three_with_jetstream() {
+  e2e::TestbedOptions options;
   options.members = {"A", "B", "D"};
   options.from = options.to = support::Release::real("2.10");
   options.jetstream = true;
@@ -54,7 +54,7 @@ support::Ids all_ids(const std::string& output) {
 
 }  // namespace
 
-TEST_SUITE("rehearsal: accepting risks") {
+TEST_SUITE("e2e: accepting risks") {
   TEST_CASE("upgrade shows all findings of check before it asks, and yes accepts the risks") {
     const SingleServer testbed;
     const auto checked = testbed.natsctl({"check", testbed.plan()});
@@ -80,7 +80,7 @@ TEST_SUITE("rehearsal: accepting risks") {
   }
 
   TEST_CASE("upgrade does not ask if there is an error") {
-    const Testbed testbed(rehearsal::quick());  // no server runs
+    const Testbed testbed(e2e::quick());  // no server runs
     auto upgrade = testbed.natsctl_on_terminal({"upgrade", testbed.plan()});
     CHECK(upgrade.wait() == 3);
     CHECK_FALSE(support::problem_ids(upgrade.output()).empty());
@@ -132,7 +132,7 @@ TEST_SUITE("rehearsal: accepting risks") {
   TEST_CASE("plan agrees with check about streams that the run keeps online") {
     const Testbed testbed(three_with_jetstream());
     testbed.up();
-    rehearsal::JetStreamClient(std::vector{testbed.urls()}).make_stream("SINGLE", 1);
+    e2e::JetStreamClient(std::vector{testbed.urls()}).make_stream("SINGLE", 1);
     testbed.change_plan("use: always", "use: auto");
     const auto playbook = testbed.file("restart.yaml",
                                        "apiVersion: natsctl/v1\nkind: Playbook\nname: restart\n"
@@ -162,7 +162,7 @@ TEST_SUITE("rehearsal: accepting risks") {
         testbed.natsctl({"upgrade", "--yes", "--playbook", "restart", testbed.plan()});
     REQUIRE_MESSAGE(killed.exit_code == 128 + SIGKILL, killed.text);
     testbed.kill_at("");
-    rehearsal::JetStreamClient(std::vector{testbed.urls()})
+    e2e::JetStreamClient(std::vector{testbed.urls()})
         .make_stream("CACHE", 1, R"({"storage":"memory"})");
     const auto paused = testbed.natsctl({"resume"});
     CAPTURE(paused.text);

@@ -11,8 +11,8 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-using rehearsal::Testbed;
-using rehearsal::TestbedOptions;
+using e2e::Testbed;
+using e2e::TestbedOptions;
 
 namespace {
 
@@ -41,7 +41,7 @@ std::string yaml_port(const Testbed& testbed, const std::string& node) {
 
 }  // namespace
 
-TEST_SUITE_BEGIN("rehearsal: bad input");
+TEST_SUITE_BEGIN("e2e: bad input");
 
 TEST_CASE("all plan errors are reported at once with location and hint, before any change") {
   Testbed testbed;
@@ -179,7 +179,7 @@ TEST_CASE("a binary that reports another version is detected before any change")
 
 TEST_SUITE_END();
 
-TEST_SUITE_BEGIN("rehearsal: a bad release");
+TEST_SUITE_BEGIN("e2e: a bad release");
 
 namespace {
 

@@ -10,9 +10,9 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-using rehearsal::JetStreamClient;
-using rehearsal::Testbed;
-using rehearsal::TestbedOptions;
+using e2e::JetStreamClient;
+using e2e::Testbed;
+using e2e::TestbedOptions;
 using support::Release;
 
 namespace {
@@ -40,7 +40,7 @@ std::vector<std::string> urls_as(const Testbed& testbed, const std::string& user
 
 }  // namespace
 
-TEST_SUITE("rehearsal: check") {
+TEST_SUITE("e2e: check") {
   TEST_CASE("check names JetStream data that would be lost and leaders that cannot be moved") {
     for (const std::string from : {"2.9", "2.10"}) {
       CAPTURE(from);

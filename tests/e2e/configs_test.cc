@@ -28,9 +28,9 @@
 namespace {
 
 namespace fs = std::filesystem;
-using rehearsal::Deployment;
-using rehearsal::kCluster;
-using rehearsal::kListen;
+using e2e::Deployment;
+using e2e::kCluster;
+using e2e::kListen;
 
 struct Ports {
   int client = support::free_port();
@@ -237,7 +237,7 @@ class Cluster {
 
   const Deployment& deployment_;
   const support::Release& release_;
-  support::JwtIssuer jwt_issuer_ = rehearsal::operator_and_accounts();
+  support::JwtIssuer jwt_issuer_ = e2e::operator_and_accounts();
   support::TempDir dir_;
   Ports a_;
   Ports b_;
@@ -248,11 +248,11 @@ class Cluster {
 
 }  // namespace
 
-TEST_SUITE_BEGIN("rehearsal: typical configurations");
+TEST_SUITE_BEGIN("e2e: typical configurations");
 
 TEST_CASE("a restart passes check, and the temporary node admits the same clients as the members") {
   const auto release = support::Release::real("2.10");
-  const auto all = rehearsal::deployments();
+  const auto all = e2e::deployments();
   std::vector<std::unique_ptr<Cluster>> clusters;
   for (const auto& deployment : all)
     clusters.push_back(std::make_unique<Cluster>(deployment, release));

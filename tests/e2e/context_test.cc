@@ -18,7 +18,7 @@
 namespace {
 
 namespace fs = std::filesystem;
-using rehearsal::Testbed;
+using e2e::Testbed;
 
 bool is_root() {
   return ::geteuid() == 0;
@@ -66,10 +66,10 @@ std::string process_context_of(const Testbed& testbed, const std::string& node) 
 
 }  // namespace
 
-TEST_SUITE_BEGIN("rehearsal: context");
+TEST_SUITE_BEGIN("e2e: context");
 
 TEST_CASE("a restarted server keeps its process context, also after kill -9 and in a rollback") {
-  const auto options = rehearsal::quick();
+  const auto options = e2e::quick();
   Testbed testbed(options);
   fs::permissions(testbed.path(""), fs::perms(0755));
   const auto starter = custom_launcher(testbed, options.from);
@@ -103,7 +103,7 @@ TEST_CASE("a restarted server keeps its process context, also after kill -9 and 
 }
 
 TEST_CASE("a process context that cannot be reproduced fails check") {
-  const auto options = rehearsal::quick();
+  const auto options = e2e::quick();
   Testbed testbed(options);
   fs::permissions(testbed.path(""), fs::perms(0755));
   for (const auto& node : options.members) {

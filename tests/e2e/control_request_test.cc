@@ -8,16 +8,16 @@
 
 #include <doctest/doctest.h>
 
-using rehearsal::Testbed;
-using rehearsal::TestbedOptions;
+using e2e::Testbed;
+using e2e::TestbedOptions;
 using support::Release;
 
 namespace {
 
 // Starts an upgrade and returns once one of the members runs the new release; D is the third
 // member.
-std::unique_ptr<rehearsal::NatsctlProcess> upgrade_until_one_is_done(const Testbed& testbed,
-                                                                     const TestbedOptions& setup) {
+std::unique_ptr<e2e::NatsctlProcess> upgrade_until_one_is_done(const Testbed& testbed,
+                                                               const TestbedOptions& setup) {
   auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
   support::eventually(
       "a member runs the release",
@@ -58,7 +58,7 @@ TestbedOptions three_brokers() {
 
 }  // namespace
 
-TEST_SUITE_BEGIN("rehearsal: control requests");
+TEST_SUITE_BEGIN("e2e: control requests");
 
 TEST_CASE("pause exits with 4 between two nodes, abort with 0 after removing the temporary node") {
   const auto setup = three_brokers();

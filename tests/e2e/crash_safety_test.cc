@@ -12,9 +12,9 @@
 #include <fmt/format.h>
 #include <sys/resource.h>
 
-using rehearsal::killed_at_each;
-using rehearsal::Testbed;
-using rehearsal::TestbedOptions;
+using e2e::killed_at_each;
+using e2e::Testbed;
+using e2e::TestbedOptions;
 using support::Release;
 
 namespace {
@@ -47,37 +47,36 @@ void survive(const TestbedOptions& options, const std::vector<std::string>& plac
 
 }  // namespace
 
-TEST_SUITE_BEGIN("rehearsal: crash safety");
+TEST_SUITE_BEGIN("e2e: crash safety");
 
 TEST_CASE("killed before and after every journal event: same result, one start per node") {
-  survive(rehearsal::quick(),
-          rehearsal::kill_points_of(tutorial_steps("A", "B"), {"before", "after"}));
+  survive(e2e::quick(), e2e::kill_points_of(tutorial_steps("A", "B"), {"before", "after"}));
 }
 
 TEST_CASE("real servers, killed at random journal events: same result, one start per node") {
-  auto options = rehearsal::quick();
+  auto options = e2e::quick();
   options.from = Release::real("2.9");
   options.to = Release::real("2.10");
-  const auto all = rehearsal::kill_points_of(tutorial_steps("A", "B"), {"before", "amid", "after"});
+  const auto all = e2e::kill_points_of(tutorial_steps("A", "B"), {"before", "amid", "after"});
   CAPTURE(seed());
-  survive(options, rehearsal::sample_of(all, 16, seed()));
+  survive(options, e2e::sample_of(all, 16, seed()));
 }
 
 TEST_CASE("real servers, killed at random times: same result, one start per node") {
-  auto options = rehearsal::quick();
+  auto options = e2e::quick();
   options.from = Release::real("2.10");
   options.to = Release::real("newest");
   Testbed testbed(options);
   testbed.up();
   CAPTURE(seed());
-  const auto result = rehearsal::killed_at_any_time(testbed, 6, seed());
+  const auto result = e2e::killed_at_any_time(testbed, 6, seed());
   CAPTURE(result.text);
   CHECK(result.exit_code == 0);
   check_same_end(testbed, options);
 }
 
 TEST_CASE("killed at every event of a failing upgrade: the node is recovered, and the run halts") {
-  const auto options = rehearsal::quick();
+  const auto options = e2e::quick();
   Testbed testbed(options);
   testbed.up();
   const auto& before = options.from.version;
@@ -110,7 +109,7 @@ TEST_CASE("killed at every event of a failing upgrade: the node is recovered, an
 }
 
 TEST_CASE("killed at every event of a pause, an interrupt, a resume and a rollback") {
-  const auto options = rehearsal::quick();
+  const auto options = e2e::quick();
   Testbed testbed(options);
   testbed.up();
   pause_with_temp_node(testbed);
@@ -144,7 +143,7 @@ TEST_CASE("killed at every event of a pause, an interrupt, a resume and a rollba
 }
 
 TEST_CASE("Ctrl-C pauses at a safe point and prints how to resume") {
-  const auto options = rehearsal::quick();
+  const auto options = e2e::quick();
   Testbed testbed(options);
   testbed.up();
   testbed.kill_at("before run_paused");

@@ -22,7 +22,7 @@ constexpr const char* kCtrlC = "\x03";
 // A shell script that hangs until it is released.
 class HangingScript {
  public:
-  HangingScript(const rehearsal::Testbed& testbed, const std::string& name)
+  HangingScript(const e2e::Testbed& testbed, const std::string& name)
       : path_(
             testbed.file(name,
                          "#!/bin/sh\necho $$ >\"$0.pid\"\n"
@@ -48,9 +48,9 @@ class HangingScript {
 
 }  // namespace
 
-TEST_SUITE("rehearsal: Ctrl-C") {
+TEST_SUITE("e2e: Ctrl-C") {
   TEST_CASE("Ctrl-C at the prompt ends the command, and nothing is changed") {
-    const rehearsal::Testbed testbed(rehearsal::quick());
+    const e2e::Testbed testbed(e2e::quick());
     testbed.up();
     const auto ids = testbed.server_ids();
     auto upgrade = testbed.natsctl_on_terminal({"upgrade", testbed.plan()});
@@ -62,7 +62,7 @@ TEST_SUITE("rehearsal: Ctrl-C") {
   }
 
   TEST_CASE("Ctrl-C ends a discovery that hangs on a host, and no plan is written") {
-    const rehearsal::Testbed testbed(rehearsal::quick());
+    const e2e::Testbed testbed(e2e::quick());
     const HangingScript ssh(testbed, "ssh");
     const support::ScopedVariable path(
         "PATH", testbed.dir_.path().string() + ":" + base::environment_variable("PATH"));
@@ -76,8 +76,8 @@ TEST_SUITE("rehearsal: Ctrl-C") {
   }
 
   TEST_CASE("the first Ctrl-C lets a hook and its node finish, and the second one does not") {
-    const auto options = rehearsal::quick();
-    rehearsal::Testbed testbed(options);
+    const auto options = e2e::quick();
+    e2e::Testbed testbed(options);
     const HangingScript hook(testbed, "hook");
     testbed.change_plan("policy:", "hooks: { after_node: " + hook.path() + " }\npolicy:");
     testbed.up();

@@ -18,9 +18,9 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-using rehearsal::JetStreamClient;
-using rehearsal::Testbed;
-using rehearsal::TestbedOptions;
+using e2e::JetStreamClient;
+using e2e::Testbed;
+using e2e::TestbedOptions;
 
 namespace {
 
@@ -58,7 +58,7 @@ struct Accounts {
     config = to;
   }
 
-  rehearsal::CommandOutput apply_config() const {
+  e2e::CommandOutput apply_config() const {
     return testbed->natsctl({"upgrade", "--yes", "--playbook", "config", testbed->plan()});
   }
 
@@ -101,7 +101,7 @@ void lead(JetStreamClient& client, const std::string& stream, const std::string&
 
 }  // namespace
 
-TEST_SUITE("rehearsal: data flow") {
+TEST_SUITE("e2e: data flow") {
   TEST_CASE("interrupted message flows are repaired or reported") {
     Accounts cluster;
     auto& testbed = *cluster.testbed;
@@ -169,7 +169,7 @@ TEST_SUITE("rehearsal: data flow") {
     REQUIRE(base::write_file(place, "in the way"));
     testbed.manual_start("B", cluster.options.from.binary);
     testbed.wait_for_stable_meta_group();
-    rehearsal::CommandOutput check;
+    e2e::CommandOutput check;
     support::eventually(
         "the consumer is named",
         [&] {

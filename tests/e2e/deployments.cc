@@ -3,7 +3,7 @@
 
 #include <stdexcept>
 
-namespace rehearsal {
+namespace e2e {
 
 std::vector<Deployment> deployments() {
   return {
@@ -177,4 +177,4 @@ support::JwtIssuer operator_and_accounts() {
   return jwt_issuer;
 }
 
-}  // namespace rehearsal
+}  // namespace e2e

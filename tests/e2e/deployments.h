@@ -9,7 +9,7 @@
 
 // Typical configurations from the NATS documentation, the Helm chart, nsc, Compose projects and
 // Debian's package.
-namespace rehearsal {
+namespace e2e {
 
 // Texts may contain the ports of the server (@name@, @client@, @route@, @monitor@), the route port
 // of the other server (@other@), and the keys and JWTs of support::JwtIssuer.
@@ -33,4 +33,4 @@ std::vector<Deployment> deployments();
 // Returns the keys and JWTs that the deployments use.
 support::JwtIssuer operator_and_accounts();
 
-}  // namespace rehearsal
+}  // namespace e2e

@@ -16,8 +16,8 @@ namespace {
 struct DrillCluster {
   using Client = std::unique_ptr<natsConnection, decltype(&natsConnection_Destroy)>;
 
-  static rehearsal::TestbedOptions config_of(const std::string& release) {
-    rehearsal::TestbedOptions config;
+  static e2e::TestbedOptions config_of(const std::string& release) {
+    e2e::TestbedOptions config;
     config.from = support::Release::real(release);
     config.to = support::Release::real("newest");
     return config;
@@ -53,7 +53,7 @@ struct DrillCluster {
     return cluster.varz(node)["connections"].integer();
   }
 
-  rehearsal::Testbed cluster;
+  e2e::Testbed cluster;
   std::vector<Client> clients;
 };
 
@@ -64,7 +64,7 @@ bool has_verdict(const std::string& output, const std::string& name, const std::
 
 }  // namespace
 
-TEST_SUITE("rehearsal: drill") {
+TEST_SUITE("e2e: drill") {
   TEST_CASE("a drill names the applications that reconnect badly, and leaves nothing behind") {
     DrillCluster test;
     test.connect("orders");

@@ -17,17 +17,17 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-using rehearsal::NatsctlProcess;
-using rehearsal::Testbed;
-using rehearsal::TestbedOptions;
-using rehearsal::wait_for_step;
+using e2e::NatsctlProcess;
+using e2e::Testbed;
+using e2e::TestbedOptions;
+using e2e::wait_for_step;
 using support::Release;
 
 // Reproduces each row of the failure table.
 namespace {
 
 TestbedOptions three(const Release& from, const Release& to) {
-  auto options = rehearsal::quick();
+  auto options = e2e::quick();
   options.members = {"A", "B", "D"};
   options.from = from;
   options.to = to;
@@ -65,7 +65,7 @@ void check_first_recovered(const Testbed& testbed,
 
 }  // namespace
 
-TEST_SUITE_BEGIN("rehearsal: failures");
+TEST_SUITE_BEGIN("e2e: failures");
 
 TEST_CASE("a temporary node that does not join is removed without other changes: exit 3") {
   TestbedOptions options = three_real();
@@ -140,7 +140,7 @@ TEST_CASE("another node dies during a drain: the draining server keeps running: 
   auto options = three(Release::real("2.10"), Release::real("newest"));
   options.grace = "3s";
   options.gate_timeout = "6s";
-  options.users = rehearsal::two_accounts();
+  options.users = e2e::two_accounts();
   options.plan = "system_auth: { user: sys, password_file: sys.password }\n";
   Testbed testbed(options);
   testbed.file("sys.password", "sesame\n");
@@ -167,7 +167,7 @@ TEST_CASE("another node dies during a drain: the draining server keeps running: 
 }
 
 TEST_CASE("a node restarted outside the run is not changed: exit 5") {
-  auto options = rehearsal::quick();
+  auto options = e2e::quick();
   options.grace = "20s";
   Testbed testbed(options);
   testbed.up();
@@ -276,7 +276,7 @@ TEST_CASE("unresponsive monitoring of a node halts the run: exit 5") {
 }
 
 TEST_CASE("missing disk space for the release is detected before any change: exit 3") {
-  const auto options = rehearsal::quick();
+  const auto options = e2e::quick();
   Testbed testbed(options);
   testbed.up();
   const auto ids = testbed.server_ids();
@@ -291,7 +291,7 @@ TEST_CASE("missing disk space for the release is detected before any change: exi
 }
 
 TEST_CASE("a binary replaced before its activation is rejected, and the old one serves: exit 5") {
-  auto options = rehearsal::quick();
+  auto options = e2e::quick();
   Testbed testbed(options);
   testbed.up();
   const auto copy = testbed.path("nats-broker");
@@ -346,7 +346,7 @@ TEST_CASE("a supervisor that restarts the old binary is reported, and its server
 }
 
 TEST_CASE("a second interrupt stops natsctl immediately, and the run can be resumed") {
-  const auto options = rehearsal::quick();
+  const auto options = e2e::quick();
   Testbed testbed(options);
   testbed.up();
   auto client = std::make_unique<support::Wire>(support::Wire::client(testbed.client_port("A")));
@@ -369,7 +369,7 @@ TEST_CASE("a second interrupt stops natsctl immediately, and the run can be resu
 }
 
 TEST_CASE("the deadline pauses the run between two nodes: exit 124") {
-  const auto options = rehearsal::quick();
+  const auto options = e2e::quick();
   Testbed testbed(options);
   testbed.up();
   const auto result = testbed.natsctl({"upgrade", "--yes", "--deadline", "1ms", testbed.plan()});
@@ -381,7 +381,7 @@ TEST_CASE("the deadline pauses the run between two nodes: exit 124") {
 }
 
 TEST_CASE("a traffic gap above the plan's limit stops the run: exit 9") {
-  auto options = rehearsal::quick();
+  auto options = e2e::quick();
   options.plan = "probe: { rate: 20, subscribers: 1, max_gap: 1ms }\n";
   Testbed testbed(options);
   testbed.up();

@@ -15,7 +15,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-using rehearsal::Testbed;
+using e2e::Testbed;
 using support::Release;
 
 using namespace std::chrono_literals;
@@ -108,10 +108,10 @@ struct DrainOutcome {
 
 // Drains six clients from A to B. All must have a server afterwards.
 DrainOutcome drain_six(const PinnedClient::Delays& delays, const std::string& limit_of_b = {}) {
-  rehearsal::TestbedOptions options;
+  e2e::TestbedOptions options;
   options.from = Release::real("2.10");
   options.to = options.from;
-  options.users = rehearsal::two_accounts();
+  options.users = e2e::two_accounts();
   options.plan = "system_auth: { user: sys, password_file: sys.password }\n";
   Testbed testbed(options);
   testbed.file("sys.password", "sesame\n");
@@ -141,10 +141,10 @@ DrainOutcome drain_six(const PinnedClient::Delays& delays, const std::string& li
 
 }  // namespace
 
-TEST_SUITE_BEGIN("rehearsal: interruption");
+TEST_SUITE_BEGIN("e2e: interruption");
 
 TEST_CASE("clients that know only one server are reported and do not keep it down") {
-  auto options = rehearsal::quick();
+  auto options = e2e::quick();
   options.from = Release::real("2.9");
   options.to = Release::real("2.10");
   Testbed testbed(options);
@@ -164,7 +164,7 @@ TEST_CASE("clients that know only one server are reported and do not keep it dow
 }
 
 TEST_CASE("a server whose advertised address is blocked is reported") {
-  auto options = rehearsal::quick();
+  auto options = e2e::quick();
   options.from = Release::real("2.10");
   options.to = Release::real("newest");
   const Testbed testbed(options);
@@ -181,7 +181,7 @@ TEST_CASE("a server whose advertised address is blocked is reported") {
 }
 
 TEST_CASE("a single server is restarted only if the plan accepts the brief downtime") {
-  auto options = rehearsal::quick();
+  auto options = e2e::quick();
   options.members = {"A"};
   options.from = Release::real("2.9");
   options.to = Release::real("2.10");
@@ -193,7 +193,7 @@ TEST_CASE("a single server is restarted only if the plan accepts the brief downt
   // Removes the cluster block, which is last.
   testbed.file("A.conf", config.substr(0, config.find("cluster {")));
   testbed.up();
-  rehearsal::JetStreamClient app({fmt::format("nats://127.0.0.1:{}", testbed.client_port("A"))});
+  e2e::JetStreamClient app({fmt::format("nats://127.0.0.1:{}", testbed.client_port("A"))});
   app.make_stream("ORDERS", 1);
   CHECK(app.publish_many("ORDERS.new", 100, 10) == 100);
   Clients clients;
@@ -243,7 +243,7 @@ TEST_CASE("a drain stops and fails when the other server is full") {
 }
 
 TEST_CASE("resume starts a stopped single server although the probe cannot connect") {
-  auto options = rehearsal::quick();
+  auto options = e2e::quick();
   options.members = {"A"};
   options.plan = "probe: { max_gap: 1m }\n";
   Testbed testbed(options);

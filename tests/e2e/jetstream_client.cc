@@ -9,7 +9,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-namespace rehearsal {
+namespace e2e {
 
 using base::Json;
 
@@ -171,4 +171,4 @@ int Traffic::finish() {
   return taken_;
 }
 
-}  // namespace rehearsal
+}  // namespace e2e

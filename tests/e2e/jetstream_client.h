@@ -11,7 +11,7 @@
 #include <vector>
 
 // A JetStream client for tests: creates streams and consumers, publishes and acknowledges messages.
-namespace rehearsal {
+namespace e2e {
 
 class JetStreamClient {
  public:
@@ -63,4 +63,4 @@ class Traffic {
   std::jthread thread_;
 };
 
-}  // namespace rehearsal
+}  // namespace e2e

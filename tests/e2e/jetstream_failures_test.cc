@@ -14,17 +14,17 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-using rehearsal::CommandOutput;
-using rehearsal::JetStreamClient;
-using rehearsal::Testbed;
-using rehearsal::TestbedOptions;
+using e2e::CommandOutput;
+using e2e::JetStreamClient;
+using e2e::Testbed;
+using e2e::TestbedOptions;
 using support::Release;
 
 namespace {
 
 // natsctl logs in as `upgrader`, an application as `app`.
 TestbedOptions with_jetstream(const std::string& permissions) {
-  auto options = rehearsal::quick();
+  auto options = e2e::quick();
   options.members = {"A", "B", "D"};
   options.from = Release::real("2.9");
   options.to = Release::real("2.10");
@@ -69,7 +69,7 @@ void spread_leaders(JetStreamClient& client, const TestbedOptions& options) {
 
 }  // namespace
 
-TEST_SUITE("rehearsal: failures") {
+TEST_SUITE("e2e: failures") {
   TEST_CASE("leaders that do not step down halt the run before the stop: exit 5") {
     const auto options = with_jetstream(
         R"(, permissions: { publish: { deny: "$JS.API.STREAM.LEADER.STEPDOWN.>" } })");
@@ -134,7 +134,7 @@ TEST_SUITE("rehearsal: failures") {
     client.make_stream("ORDERS", 3);
     REQUIRE(client.publish("ORDERS.1"));
     testbed.accept({"duplicate-messages"});
-    const auto dies = rehearsal::fake_server_binary(
+    const auto dies = e2e::fake_server_binary(
         testbed, options.to.version, "echo 'nats-server: open /logs: no such folder' >&2; exit 1");
     testbed.change_plan(options.to.binary, dies);
     testbed.change_plan("use: always,",

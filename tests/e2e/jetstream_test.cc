@@ -10,9 +10,9 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-using rehearsal::JetStreamClient;
-using rehearsal::Testbed;
-using rehearsal::TestbedOptions;
+using e2e::JetStreamClient;
+using e2e::Testbed;
+using e2e::TestbedOptions;
 using support::Release;
 
 namespace {
@@ -43,7 +43,7 @@ struct Cluster {
     options.to = next;
   }
 
-  rehearsal::CommandOutput upgrade() const {
+  e2e::CommandOutput upgrade() const {
     return testbed->natsctl({"upgrade", "--yes", testbed->plan()});
   }
 };
@@ -90,7 +90,7 @@ void fill(JetStreamClient& client) {
 
 }  // namespace
 
-TEST_SUITE("rehearsal: jetstream") {
+TEST_SUITE("e2e: jetstream") {
   TEST_CASE("no replica of a busy work queue keeps acknowledged messages across 2.11") {
     Cluster cluster("2.10", "newest");
     JetStreamClient client(cluster.urls);
@@ -141,7 +141,7 @@ TEST_SUITE("rehearsal: jetstream") {
                              "no-rollback",
                              "duplicate-messages"});
 
-    rehearsal::Traffic traffic(cluster.urls, "ORDERS.2");
+    e2e::Traffic traffic(cluster.urls, "ORDERS.2");
     for (const std::string line : {"2.10", "newest"}) {
       CAPTURE(line);
       if (line == "newest") cluster.then_to(line);

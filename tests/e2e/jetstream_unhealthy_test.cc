@@ -13,7 +13,7 @@
 
 #include <doctest/doctest.h>
 
-using rehearsal::JetStreamClient;
+using e2e::JetStreamClient;
 using support::Release;
 using support::ServerProcess;
 
@@ -167,7 +167,7 @@ class Servers {
 
 }  // namespace
 
-TEST_SUITE("rehearsal: unhealthy although /healthz is ok") {
+TEST_SUITE("e2e: unhealthy although /healthz is ok") {
   TEST_CASE(
       "a temporary node with JetStream enlarges the meta group, which loses its quorum earlier") {
     Servers servers({"A", "B", "D", "C"});

@@ -13,7 +13,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-namespace rehearsal {
+namespace e2e {
 
 namespace fs = std::filesystem;
 
@@ -100,4 +100,4 @@ base::Json JsClients::finish() {
   throw std::runtime_error("the JavaScript clients printed no total: " + result());
 }
 
-}  // namespace rehearsal
+}  // namespace e2e

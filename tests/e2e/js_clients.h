@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <string>
 
-namespace rehearsal {
+namespace e2e {
 
 // Returns whether Node.js and npm are installed.
 bool has_node_js();
@@ -43,4 +43,4 @@ class JsClients {
   std::FILE* input_ = nullptr;  // the clients exit when it is closed
 };
 
-}  // namespace rehearsal
+}  // namespace e2e

@@ -15,7 +15,7 @@
 
 #include <doctest/doctest.h>
 
-namespace rehearsal {
+namespace e2e {
 
 namespace {
 
@@ -169,4 +169,4 @@ void check_same_end(const Testbed& testbed, const TestbedOptions& options) {
   CHECK(testbed.kept() == kept_by_natsctl(options));
 }
 
-}  // namespace rehearsal
+}  // namespace e2e

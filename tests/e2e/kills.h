@@ -9,7 +9,7 @@
 #include <vector>
 
 // Kills natsctl at given journal records, resumes the run and checks the final state.
-namespace rehearsal {
+namespace e2e {
 
 // Returns the step IDs in the first journal record, without recovery steps.
 std::vector<std::string> steps_of(const Testbed& testbed);
@@ -55,4 +55,4 @@ void check_each_upgraded(const Testbed& testbed, const TestbedOptions& options);
 // nodes as after an uninterrupted upgrade.
 void check_same_end(const Testbed& testbed, const TestbedOptions& options);
 
-}  // namespace rehearsal
+}  // namespace e2e

@@ -9,7 +9,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-using rehearsal::Testbed;
+using e2e::Testbed;
 using support::Release;
 
 namespace {
@@ -29,10 +29,10 @@ std::string url_of(int monitor_port) {
 
 }  // namespace
 
-TEST_SUITE_BEGIN("rehearsal: members");
+TEST_SUITE_BEGIN("e2e: members");
 
 TEST_CASE("servers that the plan lacks are found, excluded by name, and noticed when they join") {
-  auto options = rehearsal::quick();
+  auto options = e2e::quick();
   options.members = {"A", "B", "D"};
   options.from = Release::real("2.9");
   options.to = Release::real("2.10");
@@ -85,10 +85,10 @@ TEST_CASE("servers that the plan lacks are found, excluded by name, and noticed 
 }
 
 TEST_CASE("a cluster behind gateways must be in the plan, or excluded as a whole") {
-  auto options = rehearsal::quick();
+  auto options = e2e::quick();
   options.members = {"A", "B", "D"};
   options.clusters = {{"A", "east"}, {"B", "east"}, {"D", "west"}};
-  options.users = rehearsal::two_accounts();
+  options.users = e2e::two_accounts();
   const Testbed testbed(options);
   testbed.up();
   forget(testbed, "D");

@@ -16,8 +16,8 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-using rehearsal::Testbed;
-using rehearsal::TestbedOptions;
+using e2e::Testbed;
+using e2e::TestbedOptions;
 using support::Release;
 
 namespace {
@@ -62,8 +62,8 @@ class Leaders {
 
 // Upgrades the cluster. `observe` is called all the time; if it returns true, natsctl is killed, and
 // the run resumed.
-rehearsal::CommandOutput upgrade_with_one_move(const Testbed& testbed,
-                                               const std::function<bool()>& observe) {
+e2e::CommandOutput upgrade_with_one_move(const Testbed& testbed,
+                                         const std::function<bool()>& observe) {
   Leaders leaders(testbed);
   support::eventually("there is a meta leader", [&] {
     leaders.observe();
@@ -119,10 +119,10 @@ struct Password {
 
 }  // namespace
 
-TEST_SUITE("rehearsal: meta leader") {
+TEST_SUITE("e2e: meta leader") {
   TEST_CASE("from 2.9 to 2.10 the meta leadership is transferred once, on request") {
     auto options = three_with_jetstream("2.9", "2.10");
-    options.users = rehearsal::two_accounts("jetstream: enabled, ");
+    options.users = e2e::two_accounts("jetstream: enabled, ");
     options.plan = "system_auth: { user: sys, password_file: sys.password }\n";
     const Testbed testbed(options);
     testbed.file("sys.password", "sesame\n");
@@ -146,7 +146,7 @@ TEST_SUITE("rehearsal: meta leader") {
       REQUIRE(opened);
       clients.push_back(*std::move(opened));
     }
-    rehearsal::JetStreamClient(base::split(testbed.urls(), ',')).make_stream("ORDERS", 3);
+    e2e::JetStreamClient(base::split(testbed.urls(), ',')).make_stream("ORDERS", 3);
     CHECK(support::finds(testbed.natsctl({"check", testbed.plan()}).text, "temp-node-access", "C"));
 
     Password password;

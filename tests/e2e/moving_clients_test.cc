@@ -14,8 +14,8 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-using rehearsal::Testbed;
-using rehearsal::TestbedOptions;
+using e2e::Testbed;
+using e2e::TestbedOptions;
 using support::Release;
 
 namespace {
@@ -27,7 +27,7 @@ TestbedOptions three_nodes(const Release& from, const Release& to) {
   options.members = {"n1", "n2", "n3"};
   options.from = from;
   options.to = to;
-  options.users = rehearsal::two_accounts();
+  options.users = e2e::two_accounts();
   options.plan = "system_auth: { user: sys, password_file: sys.password }\n";
   options.gate_timeout = "1m";
   return options;
@@ -113,7 +113,7 @@ struct Cluster {
 
 }  // namespace
 
-TEST_SUITE_BEGIN("rehearsal: moving clients");
+TEST_SUITE_BEGIN("e2e: moving clients");
 
 // Upgrades a cluster with sixty clients, and then rebalances them.
 void upgrade_and_rebalance(const Release& from, const Release& to, const std::string& temp_node) {

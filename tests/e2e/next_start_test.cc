@@ -20,9 +20,9 @@
 #include <fmt/format.h>
 #include <sys/resource.h>
 
-using rehearsal::JetStreamClient;
-using rehearsal::Testbed;
-using rehearsal::TestbedOptions;
+using e2e::JetStreamClient;
+using e2e::Testbed;
+using e2e::TestbedOptions;
 using support::Release;
 
 namespace {
@@ -93,7 +93,7 @@ void start_with_stream(const Testbed& testbed) {
 
 }  // namespace
 
-TEST_SUITE("rehearsal: next start") {
+TEST_SUITE("e2e: next start") {
   TEST_CASE("edited permissions and passwords in an included file do not pass unnoticed") {
     TestbedOptions options;
     options.from = Release::real("2.10");

@@ -38,7 +38,7 @@ class SmallPipe {
     return text_;
   }
 
-  std::string text_until_exit(rehearsal::NatsctlProcess& natsctl) {
+  std::string text_until_exit(e2e::NatsctlProcess& natsctl) {
     const auto has_ended = [&] {
       text();
       return natsctl.ended();
@@ -53,12 +53,12 @@ class SmallPipe {
   std::string text_;
 };
 
-std::vector<run::Event> events_so_far(const rehearsal::Testbed& testbed) {
+std::vector<run::Event> events_so_far(const e2e::Testbed& testbed) {
   auto events = run::load_journal(testbed.newest_run() / "journal.jsonl");
   return events ? *std::move(events) : std::vector<run::Event>();
 }
 
-void check_live_view(const std::string& screen, const rehearsal::TestbedOptions& options) {
+void check_live_view(const std::string& screen, const e2e::TestbedOptions& options) {
   for (const auto& part : {"to " + options.to.version,
                            std::string("steps,"),
                            std::string("ROLLOUT"),
@@ -73,10 +73,10 @@ void check_live_view(const std::string& screen, const rehearsal::TestbedOptions&
 TEST_SUITE_BEGIN("outputs");
 
 TEST_CASE("a resumed run has the live view, and so has another terminal that follows it") {
-  const auto options = rehearsal::quick();
-  rehearsal::Testbed testbed(options);
+  const auto options = e2e::quick();
+  e2e::Testbed testbed(options);
   testbed.up();
-  rehearsal::pause_with_temp_node(testbed);
+  e2e::pause_with_temp_node(testbed);
   ::setenv("TERM", "xterm", 1);  // NOLINT(concurrency-mt-unsafe)
   auto own = testbed.natsctl_on_terminal({"resume"});
   own.expect("resumed");
@@ -98,8 +98,8 @@ TEST_CASE("a resumed run has the live view, and so has another terminal that fol
 }
 
 TEST_CASE("a reader that blocks stdout does not delay the run, and gets every event later") {
-  const auto options = rehearsal::quick();
-  rehearsal::Testbed testbed(options);
+  const auto options = e2e::quick();
+  e2e::Testbed testbed(options);
   testbed.up();
   SmallPipe pipe;
   const auto running = testbed.start_natsctl(
@@ -118,10 +118,10 @@ TEST_CASE("a reader that blocks stdout does not delay the run, and gets every ev
 }
 
 TEST_CASE("following a run ends when its natsctl is killed") {
-  rehearsal::Testbed testbed(rehearsal::quick());
+  e2e::Testbed testbed(e2e::quick());
   testbed.up();
   const auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
-  rehearsal::wait_for_step(testbed, *running, "C/add-temp-node");
+  e2e::wait_for_step(testbed, *running, "C/add-temp-node");
   running->signal(SIGSTOP);
   SmallPipe pipe;
   const auto follower = testbed.start_natsctl({"journal", "--follow"}, pipe.descriptor());

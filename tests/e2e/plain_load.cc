@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-namespace rehearsal {
+namespace e2e {
 
 namespace {
 
@@ -114,4 +114,4 @@ LoadResult PlainLoad::finish() {
           .disconnects = disconnects_};
 }
 
-}  // namespace rehearsal
+}  // namespace e2e

@@ -12,7 +12,7 @@
 #include <thread>
 #include <vector>
 
-namespace rehearsal {
+namespace e2e {
 
 struct LoadShape {
   // steady: equal intervals. random: exponentially distributed intervals (a Poisson process).
@@ -70,4 +70,4 @@ class PlainLoad {
   std::vector<std::jthread> senders_;
 };
 
-}  // namespace rehearsal
+}  // namespace e2e

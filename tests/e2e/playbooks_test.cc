@@ -14,9 +14,9 @@
 
 #include <doctest/doctest.h>
 
-using rehearsal::CommandOutput;
-using rehearsal::Testbed;
-using rehearsal::TestbedOptions;
+using e2e::CommandOutput;
+using e2e::Testbed;
+using e2e::TestbedOptions;
 using support::Release;
 
 namespace {
@@ -43,7 +43,7 @@ void change_config(const Testbed& testbed, const std::string& node, const std::s
 
 }  // namespace
 
-TEST_SUITE_BEGIN("rehearsal: playbooks");
+TEST_SUITE_BEGIN("e2e: playbooks");
 
 TEST_CASE("restart: every member is another process of the same release, and nothing is lost") {
   TestbedOptions options;
@@ -115,7 +115,7 @@ TEST_CASE("config: reloads if possible, restarts otherwise, and never applies an
 }
 
 TEST_CASE("a custom playbook that upgrades nothing does not succeed") {
-  auto options = rehearsal::quick();
+  auto options = e2e::quick();
   options.gate_timeout = "3s";
   Testbed testbed(options);
   testbed.up();
@@ -129,7 +129,7 @@ TEST_CASE("a custom playbook that upgrades nothing does not succeed") {
 }
 
 TEST_CASE("a hook that fails or makes the config harmful restarts no server") {
-  Testbed testbed(rehearsal::quick());
+  Testbed testbed(e2e::quick());
   testbed.up();
   const auto ids = testbed.server_ids();
   const auto hook = testbed.file("hook", "exit 1\n");
@@ -147,7 +147,7 @@ TEST_CASE("a hook that fails or makes the config harmful restarts no server") {
 }
 
 TEST_CASE("the result names a temporary node that the playbook does not remove") {
-  Testbed testbed(rehearsal::quick());
+  Testbed testbed(e2e::quick());
   testbed.up();
   REQUIRE(testbed.natsctl({"add-temp-node", testbed.plan()}).exit_code == 0);
   const auto result = play(testbed, "rolling", testbed.plan());
@@ -191,7 +191,7 @@ TEST_CASE("downgrade: to an older release and to no other") {
   const auto result = play(testbed, with_short_soak(testbed, "downgrade"), testbed.plan());
   CAPTURE(result.text);
   CHECK(result.exit_code == 0);
-  rehearsal::check_each_upgraded(testbed, options);
+  e2e::check_each_upgraded(testbed, options);
 }
 
 TEST_CASE("tls-rotate: every server shows the new certificate, and none is restarted") {

@@ -16,7 +16,7 @@
 
 #include <fmt/format.h>
 
-namespace rehearsal {
+namespace e2e {
 
 namespace {
 
@@ -166,4 +166,4 @@ TrialResult TrialCluster::run() {
   return result;
 }
 
-}  // namespace rehearsal
+}  // namespace e2e

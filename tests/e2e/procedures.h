@@ -11,7 +11,7 @@
 #include <vector>
 
 // Measures what clients notice of an upgrade of real servers, by hand or by natsctl.
-namespace rehearsal {
+namespace e2e {
 
 enum class Procedure {
   kill_and_restart,  // kill -9 and start each server
@@ -69,4 +69,4 @@ class TrialCluster {
   plan::Auth auth_;  // of the applications
 };
 
-}  // namespace rehearsal
+}  // namespace e2e

@@ -5,9 +5,9 @@
 
 #include <doctest/doctest.h>
 
-using rehearsal::Procedure;
-using rehearsal::TrialCluster;
-using rehearsal::TrialResult;
+using e2e::Procedure;
+using e2e::TrialCluster;
+using e2e::TrialResult;
 
 namespace {
 
@@ -18,11 +18,11 @@ std::map<Procedure, TrialResult> run_all_procedures() {
   std::map<Procedure, TrialCluster> clusters;
   for (const auto procedure : {kill_and_restart, documented, documented_with_temp_node, natsctl}) {
     clusters.emplace(procedure,
-                     rehearsal::Trial{.procedure = procedure,
-                                      .grace = "1s",
-                                      .stable_for = std::chrono::milliseconds(500),
-                                      .load = {.pairs = 30, .message_rate = 0, .requesters = 0},
-                                      .probe = true});
+                     e2e::Trial{.procedure = procedure,
+                                .grace = "1s",
+                                .stable_for = std::chrono::milliseconds(500),
+                                .load = {.pairs = 30, .message_rate = 0, .requesters = 0},
+                                .probe = true});
   }
   std::map<Procedure, std::future<TrialResult>> runs;
   for (auto& [procedure, cluster] : clusters)
@@ -35,7 +35,7 @@ std::map<Procedure, TrialResult> run_all_procedures() {
 
 }  // namespace
 
-TEST_SUITE("rehearsal: procedures") {
+TEST_SUITE("e2e: procedures") {
   TEST_CASE("natsctl loses no more than manual procedures, balances better, and is faster") {
     auto manual = run_all_procedures();
     const auto natsctl = manual.extract(Procedure::natsctl).mapped();

@@ -10,9 +10,9 @@
 #include <doctest/doctest.h>
 #include <elf.h>
 
-using rehearsal::JetStreamClient;
-using rehearsal::Testbed;
-using rehearsal::TestbedOptions;
+using e2e::JetStreamClient;
+using e2e::Testbed;
+using e2e::TestbedOptions;
 using support::Release;
 
 namespace {
@@ -32,7 +32,7 @@ TestbedOptions three_servers_with_jetstream() {
   setup.from = Release::real("2.10");
   setup.to = Release::real("newest");
   setup.jetstream = true;
-  setup.users = rehearsal::two_accounts("jetstream: enabled, ");
+  setup.users = e2e::two_accounts("jetstream: enabled, ");
   setup.gate_timeout = "60s";
   return setup;
 }
@@ -78,7 +78,7 @@ void check_detected(const Testbed& testbed, const std::vector<std::string>& word
 
 }  // namespace
 
-TEST_SUITE("rehearsal: rehearse") {
+TEST_SUITE("e2e: rehearse") {
   TEST_CASE("a mirror with gaps, and a single replica that the plan does not mention, are found") {
     const Testbed testbed(three_servers_with_jetstream());
     testbed.up();

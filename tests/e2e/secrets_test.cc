@@ -11,12 +11,12 @@
 namespace {
 
 namespace fs = std::filesystem;
-using rehearsal::Testbed;
+using e2e::Testbed;
 
 constexpr auto kPassword = "s3sam3";
 
 // Starts the members with a login in their arguments.
-void start_with_passwords(const Testbed& testbed, const rehearsal::TestbedOptions& options) {
+void start_with_passwords(const Testbed& testbed, const e2e::TestbedOptions& options) {
   const auto program = testbed.file("start",
                                     fmt::format("#!/bin/sh\nexec {} --user ann --pass {} \"$@\"\n",
                                                 options.from.binary.string(),
@@ -30,11 +30,11 @@ void start_with_passwords(const Testbed& testbed, const rehearsal::TestbedOption
 
 }  // namespace
 
-TEST_SUITE_BEGIN("rehearsal: secrets");
+TEST_SUITE_BEGIN("e2e: secrets");
 
 TEST_CASE("the debug log shows commands and requests, but no secret") {
-  auto options = rehearsal::quick();
-  options.users = rehearsal::two_accounts();  // the password of sys is "sesame"
+  auto options = e2e::quick();
+  options.users = e2e::two_accounts();  // the password of sys is "sesame"
   options.plan =
       "system_auth: { user: sys, password_command: 'echo sesame' }\n"
       "hooks: { before_node: 'echo $HOOK_TOKEN' }\n";
@@ -66,7 +66,7 @@ TEST_CASE("the debug log shows commands and requests, but no secret") {
 }
 
 TEST_CASE("passwords in the arguments of servers stay there: no output and no run contains them") {
-  const auto options = rehearsal::quick();
+  const auto options = e2e::quick();
   Testbed testbed(options);
   start_with_passwords(testbed, options);
   const auto output = [&](std::vector<std::string> words) {
@@ -107,7 +107,7 @@ TEST_CASE("passwords in the arguments of servers stay there: no output and no ru
 }
 
 TEST_CASE("a login that the servers refuse is named with its server, and no run begins") {
-  auto options = rehearsal::quick();
+  auto options = e2e::quick();
   options.users = "authorization { users: [ { user: ann, password: ann } ] }\n";
   options.plan = "probe: {}\nauth: { user: eve, password_env: PATH }\n";
   const Testbed testbed(options);

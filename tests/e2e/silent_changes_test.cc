@@ -22,13 +22,13 @@ namespace fs = std::filesystem;
 
 // Two running servers of a release. The tests edit the config of A.
 struct RunningPair {
-  rehearsal::Testbed testbed;
+  e2e::Testbed testbed;
 
   explicit RunningPair(const std::string& config, const std::string& release = "2.10")
       : testbed(options(config, release)) {}
 
-  static rehearsal::TestbedOptions options(const std::string& config, const std::string& release) {
-    rehearsal::TestbedOptions options;
+  static e2e::TestbedOptions options(const std::string& config, const std::string& release) {
+    e2e::TestbedOptions options;
     options.from = support::Release::real(release);
     options.to = support::Release::real("newest");
     options.users = config;
@@ -44,7 +44,7 @@ struct RunningPair {
     testbed.file(file, text.replace(at, from.size(), to));
   }
 
-  rehearsal::CommandOutput check() const {
+  e2e::CommandOutput check() const {
     return testbed.natsctl({"check", "--playbook", "restart", testbed.before()});
   }
 
@@ -54,8 +54,8 @@ struct RunningPair {
   }
 
   // Checks that there is a finding with this ID about each subject. Returns the output.
-  rehearsal::CommandOutput refuses(const std::string& id,
-                                   const std::vector<std::string>& subjects = {"A"}) const {
+  e2e::CommandOutput refuses(const std::string& id,
+                             const std::vector<std::string>& subjects = {"A"}) const {
     const auto result = check();
     CAPTURE(result.text);
     CHECK(result.exit_code == 3);
@@ -66,7 +66,7 @@ struct RunningPair {
 };
 
 // Returns whether the output has the words, wherever its lines are broken.
-bool mentions(const rehearsal::CommandOutput& result, const std::string& words) {
+bool mentions(const e2e::CommandOutput& result, const std::string& words) {
   std::string text;
   std::istringstream output(result.text);
   for (std::string word; output >> word;)
@@ -75,7 +75,7 @@ bool mentions(const rehearsal::CommandOutput& result, const std::string& words) 
 }
 
 // Checks that `check` refuses tls-rotate with this finding, which names the file and its defect.
-void check_rotation_refused(const rehearsal::Testbed& testbed,
+void check_rotation_refused(const e2e::Testbed& testbed,
                             const std::string& id,
                             const std::string& defect) {
   const auto result = testbed.natsctl({"check", "--playbook", "tls-rotate", testbed.before()});
@@ -85,14 +85,14 @@ void check_rotation_refused(const rehearsal::Testbed& testbed,
   CHECK_MESSAGE(mentions(result, defect), defect);
 }
 
-void check_rotation_passes(const rehearsal::Testbed& testbed) {
+void check_rotation_passes(const e2e::Testbed& testbed) {
   const auto result = testbed.natsctl({"check", "--playbook", "tls-rotate", testbed.before()});
   CHECK_MESSAGE(result.exit_code == 0, result.text);
 }
 
 }  // namespace
 
-TEST_SUITE_BEGIN("rehearsal: silent changes");
+TEST_SUITE_BEGIN("e2e: silent changes");
 
 TEST_CASE("a lowered limit is refused, also by a playbook that keeps the release") {
   const RunningPair pair("max_payload: 4096\n");
@@ -289,7 +289,7 @@ TEST_CASE("a renewed certificate keeps its key usages and a valid chain") {
                                        clients.key.string()),
                            "2.10");
   options.cluster = root.tls_block(routes);
-  const rehearsal::Testbed testbed(options);
+  const e2e::Testbed testbed(options);
   testbed.up();
   const support::Authority successor(&root, "serverAuth");
   install(clients, successor);
@@ -312,7 +312,7 @@ TEST_CASE("a certificate that clients or other servers would reject is not loade
   const auto routes = authority.issue("routes", "server");
   auto options = RunningPair::options(authority.tls_block(clients), "2.10");
   options.cluster = authority.tls_block(routes);
-  const rehearsal::Testbed testbed(options);
+  const e2e::Testbed testbed(options);
   testbed.up();
   const auto refused = [&](const std::string& part) {
     const auto result =
@@ -352,7 +352,7 @@ TEST_CASE("certificates of the other listeners are compared with those in use") 
   };
   auto options = RunningPair::options("", "2.10");
   options.cluster = authority.tls_block(authority.issue("cluster", "server"));
-  const rehearsal::Testbed testbed(options);
+  const e2e::Testbed testbed(options);
   testbed.file("A.conf", testbed.config_of("A") + block("leafnodes") + block("websocket"));
   testbed.up();
   const auto check = [&] {
@@ -383,7 +383,7 @@ TEST_CASE("an authority can be added for clients, but not removed without accept
                              authority.file().string(),
                              client.cert.string(),
                              client.key.string());
-  const rehearsal::Testbed testbed(options);
+  const e2e::Testbed testbed(options);
   testbed.up();
   const auto rotate_to = [&](const std::string& authorities) {
     REQUIRE(base::write_file(authority.file(), authorities));
@@ -408,7 +408,7 @@ TEST_CASE("authorities that no longer include that of the clients are not loaded
                              authority.file().string(),
                              client.cert.string(),
                              client.key.string());
-  const rehearsal::Testbed testbed(options);
+  const e2e::Testbed testbed(options);
   testbed.up();
   check_rotation_passes(testbed);
   fs::copy_file(authority.file(), of_clients.file(), fs::copy_options::overwrite_existing);
@@ -420,11 +420,11 @@ TEST_CASE("a store that is no longer at its path is refused") {
   auto options = RunningPair::options("", "2.10");
   options.members = {"A"};
   options.jetstream = true;
-  const rehearsal::Testbed testbed(options);
+  const e2e::Testbed testbed(options);
   const auto config = testbed.config_of("A");
   testbed.file("A.conf", config.substr(0, config.find("cluster {")));
   testbed.up();
-  rehearsal::JetStreamClient({testbed.urls()}).make_stream("ORDERS", 1);
+  e2e::JetStreamClient({testbed.urls()}).make_stream("ORDERS", 1);
   fs::rename(testbed.path("jetstream/A"), testbed.path("jetstream/moved"));
   const auto result = testbed.natsctl({"check", testbed.before()});
   CHECK_MESSAGE(support::finds(result.text, "store-missing", "A"), result.text);

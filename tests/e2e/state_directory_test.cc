@@ -15,15 +15,15 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-using rehearsal::Testbed;
-using rehearsal::TestbedOptions;
+using e2e::Testbed;
+using e2e::TestbedOptions;
 using support::Release;
 
 // Changes to the journal, disk, host and cluster of a run between two natsctl processes.
-TEST_SUITE_BEGIN("rehearsal: crash safety");
+TEST_SUITE_BEGIN("e2e: crash safety");
 
 TEST_CASE("a truncated last journal line is dropped, and a corrupt earlier line is an error") {
-  const auto options = rehearsal::quick();
+  const auto options = e2e::quick();
   Testbed testbed(options);
   testbed.up();
   pause_with_temp_node(testbed);
@@ -52,7 +52,7 @@ TEST_CASE("a truncated last journal line is dropped, and a corrupt earlier line 
 }
 
 TEST_CASE("a repeated upgrade does not replace a run that has yet to verify a node") {
-  const auto options = rehearsal::quick();
+  const auto options = e2e::quick();
   Testbed testbed(options);
   testbed.up();
   testbed.kill_at("after step_finished A/start-node");
@@ -71,7 +71,7 @@ TEST_CASE("a repeated upgrade does not replace a run that has yet to verify a no
 }
 
 TEST_CASE("a run that ends while a server is down says so in its last line") {
-  Testbed testbed(rehearsal::quick());
+  Testbed testbed(e2e::quick());
   testbed.up();
   testbed.kill_at("after step_finished A/stop-node");
   REQUIRE(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 128 + SIGKILL);
@@ -87,7 +87,7 @@ TEST_CASE("a run that ends while a server is down says so in its last line") {
 }
 
 TEST_CASE("a full journal disk completes the node in progress and starts no other") {
-  const auto options = rehearsal::quick();
+  const auto options = e2e::quick();
   Testbed testbed(options);
   const auto disk = faults::SmallDisk::mount(testbed.path("natsctl-state"), 1024UL * 1024);
   if (!disk) return support::skip(disk.error().what);
@@ -98,7 +98,7 @@ TEST_CASE("a full journal disk completes the node in progress and starts no othe
       return testbed.answers(node);
     });
   };
-  rehearsal::wait_for_step(testbed, *running, "A/stop-node");
+  e2e::wait_for_step(testbed, *running, "A/stop-node");
   REQUIRE((*disk)->fill());
   const auto result = running->wait();
   CAPTURE(result.text);
@@ -120,7 +120,7 @@ TEST_CASE("a full journal disk completes the node in progress and starts no othe
 }
 
 TEST_CASE("resume on another host is rejected while leases may be live, and then takes them over") {
-  const auto options = rehearsal::quick();
+  const auto options = e2e::quick();
   Testbed testbed(options);
   testbed.up();
   auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
@@ -166,7 +166,7 @@ TEST_CASE("resume on another host is rejected while leases may be live, and then
 }
 
 TEST_CASE("a config edited during a pause is checked before its server stops: exit 5") {
-  const auto options = rehearsal::quick();
+  const auto options = e2e::quick();
   Testbed testbed(options);
   testbed.up();
   pause_with_temp_node(testbed);
@@ -184,7 +184,7 @@ TEST_CASE("a config edited during a pause is checked before its server stops: ex
 }
 
 TEST_CASE("drift during a pause is reported by node, and nothing is changed: exit 11") {
-  const auto options = rehearsal::quick();
+  const auto options = e2e::quick();
   Testbed testbed(options);
   testbed.up();
   pause_with_temp_node(testbed);
@@ -233,7 +233,7 @@ TEST_CASE("drift during a pause is reported by node, and nothing is changed: exi
 
 // A StatefulSet does this if its template already has the new image.
 TEST_CASE("a pending node that restarts with the new release is not restarted again") {
-  const auto options = rehearsal::quick();
+  const auto options = e2e::quick();
   Testbed testbed(options);
   testbed.up();
   pause_with_temp_node(testbed);
@@ -252,7 +252,7 @@ TEST_CASE("a pending node that restarts with the new release is not restarted ag
 }
 
 TEST_CASE("of two concurrent natsctl processes one runs, and the other reports the lock") {
-  const auto options = rehearsal::quick();
+  const auto options = e2e::quick();
   Testbed testbed(options);
   testbed.up();
   auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
@@ -269,7 +269,7 @@ TEST_CASE("of two concurrent natsctl processes one runs, and the other reports t
 }
 
 TEST_CASE("leases of a killed natsctl with another state directory are reported with a remedy") {
-  const auto options = rehearsal::quick();
+  const auto options = e2e::quick();
   Testbed testbed(options);
   testbed.up();
   testbed.kill_at("after step_finished C/add-temp-node");
@@ -293,7 +293,7 @@ TEST_CASE("leases of a killed natsctl with another state directory are reported 
 }
 
 TEST_CASE("a node that is restarted externally during its upgrade is drained again and upgraded") {
-  const auto options = rehearsal::quick();
+  const auto options = e2e::quick();
   Testbed testbed(options);
   testbed.up();
   testbed.kill_at("before step_started A/activate-release");

@@ -24,8 +24,8 @@ constexpr int kFirstMessages = 50;
 constexpr const char* kInMemory = R"({"storage":"memory"})";
 constexpr const char* kOneReplica = R"({"num_replicas":1})";
 
-rehearsal::TestbedOptions three_servers(const std::string& from, const std::string& to) {
-  auto options = rehearsal::quick();
+e2e::TestbedOptions three_servers(const std::string& from, const std::string& to) {
+  auto options = e2e::quick();
   options.members = {"A", "B", "D"};
   options.from = Release::real(from);
   options.to = Release::real(to);
@@ -88,13 +88,13 @@ struct Shop {
                         [&] { return info(stream)["config"][key] == value; });
   }
 
-  rehearsal::CommandOutput expect(int exit_code, const std::vector<std::string>& words) const {
+  e2e::CommandOutput expect(int exit_code, const std::vector<std::string>& words) const {
     auto result = testbed.natsctl(words);
     REQUIRE_MESSAGE(result.exit_code == exit_code, result.text);
     return result;
   }
 
-  rehearsal::CommandOutput expect(run::Reason reason, const std::vector<std::string>& words) const {
+  e2e::CommandOutput expect(run::Reason reason, const std::vector<std::string>& words) const {
     auto result = testbed.natsctl(words);
     REQUIRE_MESSAGE(support::ended_with(result, reason), result.text);
     return result;
@@ -111,7 +111,7 @@ struct Shop {
   // Checks that the streams accept messages during `change`, and keep them and their replica count.
   void check_online(const std::vector<std::string>& streams, const std::function<void()>& change) {
     std::map<std::string, Json> before;
-    std::map<std::string, rehearsal::Traffic> publishers;
+    std::map<std::string, e2e::Traffic> publishers;
     for (const auto& stream : streams) {
       before[stream] = info(stream);
       publishers.try_emplace(stream, urls, stream + ".live");
@@ -132,9 +132,9 @@ struct Shop {
     }
   }
 
-  rehearsal::Testbed testbed;
+  e2e::Testbed testbed;
   std::vector<std::string> urls;
-  std::optional<rehearsal::JetStreamClient> client;
+  std::optional<e2e::JetStreamClient> client;
 };
 
 // Does what `nats stream restore` does.
@@ -198,7 +198,7 @@ void check_backup_and_restore(const std::string& from, const std::string& to) {
 
 }  // namespace
 
-TEST_SUITE("rehearsal: streams") {
+TEST_SUITE("e2e: streams") {
   TEST_CASE("streams with one replica stay online and return to their server, also after kill -9") {
     Shop shop("2.10", "newest");
     shop.add_stream("FILE", 1);
@@ -271,7 +271,7 @@ TEST_SUITE("rehearsal: streams") {
 }
 
 // Run by `make test-streams`.
-TEST_SUITE("rehearsal: streams, slow" * doctest::skip()) {
+TEST_SUITE("e2e: streams, slow" * doctest::skip()) {
   TEST_CASE("every stream accepts messages from 2.9 to 2.10 to the newest, with natsctl killed") {
     Shop shop("2.9", "2.10");
     shop.add_stream("FILE1", 1);

@@ -22,9 +22,9 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-using rehearsal::JetStreamClient;
-using rehearsal::Testbed;
-using rehearsal::TestbedOptions;
+using e2e::JetStreamClient;
+using e2e::Testbed;
+using e2e::TestbedOptions;
 using support::Release;
 
 namespace {
@@ -38,7 +38,7 @@ TestbedOptions two_clusters_and_a_leaf() {
   options.to = Release::real("2.10");
   options.jetstream = true;
   options.accepted = {"no-rollback"};
-  options.users = rehearsal::two_accounts("jetstream: enabled, ");
+  options.users = e2e::two_accounts("jetstream: enabled, ");
   options.gate_timeout = "60s";
   options.plan = "probe: { rate: 50, max_gap: 5s }\n";
   return options;
@@ -111,7 +111,7 @@ TestbedOptions two_clusters_of_brokers() {
   TestbedOptions options;
   options.members = {"EA", "EB", "WA", "WB"};
   options.clusters = {{"EA", "EAST"}, {"EB", "EAST"}, {"WA", "WEST"}, {"WB", "WEST"}};
-  options.users = rehearsal::two_accounts();
+  options.users = e2e::two_accounts();
   options.gate_timeout = "60s";
   options.plan = "probe: { rate: 50, max_gap: 5s }\n";
   return options;
@@ -142,7 +142,7 @@ void upgrade_through_c(const TestbedOptions& options) {
 
 }  // namespace
 
-TEST_SUITE("rehearsal: super-cluster") {
+TEST_SUITE("e2e: super-cluster") {
   TEST_CASE("a super-cluster of brokers is rehearsed with its gateways") {
     Testbed testbed(two_clusters_of_brokers());
     testbed.up();
@@ -178,7 +178,7 @@ TEST_SUITE("rehearsal: super-cluster") {
       options.members = {"E", "W"};
       options.clusters = {{"E", "EAST"}, {"W", "WEST"}};
       options.from = options.to = Release::real(release);
-      options.users = rehearsal::two_accounts();
+      options.users = e2e::two_accounts();
       const Testbed testbed(options);
       testbed.up();
       const auto fetch = [&](const std::string& node) {

@@ -4,8 +4,8 @@
 
 #include <doctest/doctest.h>
 
-using rehearsal::Testbed;
-using rehearsal::TestbedOptions;
+using e2e::Testbed;
+using e2e::TestbedOptions;
 using support::Release;
 
 namespace {
@@ -15,7 +15,7 @@ TestbedOptions without_http(const std::string& from, const std::string& to) {
   options.from = Release::real(from);
   options.to = Release::real(to);
   options.monitored = false;
-  options.users = rehearsal::two_accounts();
+  options.users = e2e::two_accounts();
   options.plan =
       "system_auth: { user: sys, password_file: sys.password }\n"
       "probe: { rate: 50, subscribers: 2, max_gap: 5s }\n";
@@ -24,7 +24,7 @@ TestbedOptions without_http(const std::string& from, const std::string& to) {
 
 }  // namespace
 
-TEST_SUITE_BEGIN("rehearsal: system account");
+TEST_SUITE_BEGIN("e2e: system account");
 
 TEST_CASE("a cluster without any HTTP port is upgraded end to end, without a loss") {
   for (const auto& [from, to] : {std::pair("2.9", "2.10"), std::pair("2.10", "newest")}) {

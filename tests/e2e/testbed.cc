@@ -23,7 +23,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-namespace rehearsal {
+namespace e2e {
 
 namespace {
 
@@ -408,4 +408,4 @@ std::string fake_server_binary(const Testbed& testbed,
   return file;
 }
 
-}  // namespace rehearsal
+}  // namespace e2e

@@ -17,7 +17,7 @@
 
 // A cluster of real processes with its plans, and natsctl as a command line tool. The destructor
 // stops everything that the test started.
-namespace rehearsal {
+namespace e2e {
 
 struct CommandOutput {
   int exit_code = -1;
@@ -188,4 +188,4 @@ std::string fake_server_binary(const Testbed& testbed,
                                const std::string& version,
                                const std::string& instead);
 
-}  // namespace rehearsal
+}  // namespace e2e

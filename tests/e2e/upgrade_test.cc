@@ -18,8 +18,8 @@
 
 #include <doctest/doctest.h>
 
-using rehearsal::Testbed;
-using rehearsal::TestbedOptions;
+using e2e::Testbed;
+using e2e::TestbedOptions;
 using support::Release;
 
 namespace {
@@ -89,7 +89,7 @@ class ScopedTmpDir {
 constexpr const char* kTraffic = "probe: { rate: 50, subscribers: 2, max_gap: 5s }\n";
 
 void check_upgraded(const Testbed& testbed, const TestbedOptions& options) {
-  rehearsal::check_each_upgraded(testbed, options);
+  e2e::check_each_upgraded(testbed, options);
   CHECK_FALSE(std::filesystem::exists(testbed.path("state/C")));
 }
 
@@ -99,7 +99,7 @@ std::string ledger(const Testbed& testbed) {
 
 }  // namespace
 
-TEST_SUITE_BEGIN("rehearsal: upgrade");
+TEST_SUITE_BEGIN("e2e: upgrade");
 
 TEST_CASE("the tutorial: two brokers that name each other, upgraded under traffic without a loss") {
   TestbedOptions options;
@@ -142,7 +142,7 @@ TEST_CASE("a completed upgrade is not repeated") {
 
 TEST_CASE(
     "three real servers, 2.9 to 2.10, while C and JavaScript clients stay and exchange messages") {
-  if (!rehearsal::has_node_js()) return support::skip("Node.js is not installed");
+  if (!e2e::has_node_js()) return support::skip("Node.js is not installed");
   TestbedOptions options;
   options.members = {"A", "B", "D"};
   options.from = Release::real("2.9");
@@ -161,7 +161,7 @@ TEST_CASE(
   testbed.up();
   Application application(testbed.urls(), auth);
   constexpr int kClients = 6;
-  rehearsal::JsClients js(testbed.urls(), kClients, "js", "secret");
+  e2e::JsClients js(testbed.urls(), kClients, "js", "secret");
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CAPTURE(result.text);
   CHECK(result.exit_code == 0);

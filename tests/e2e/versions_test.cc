@@ -11,8 +11,8 @@
 
 #include <doctest/doctest.h>
 
-using rehearsal::Testbed;
-using rehearsal::TestbedOptions;
+using e2e::Testbed;
+using e2e::TestbedOptions;
 using support::Release;
 
 namespace {
@@ -61,8 +61,8 @@ void call_api(const Testbed& testbed, const std::string& what, const std::string
 }
 
 // Runs `check` until it has these errors and risks, when all servers report the test's changes.
-rehearsal::CommandOutput check(const Testbed& testbed, const support::Ids& problems) {
-  rehearsal::CommandOutput result;
+e2e::CommandOutput check(const Testbed& testbed, const support::Ids& problems) {
+  e2e::CommandOutput result;
   support::eventually(
       "check finds [" + base::join({problems.begin(), problems.end()}, ", ") + "]",
       [&] {
@@ -76,7 +76,7 @@ rehearsal::CommandOutput check(const Testbed& testbed, const support::Ids& probl
 
 }  // namespace
 
-TEST_SUITE_BEGIN("rehearsal: versions");
+TEST_SUITE_BEGIN("e2e: versions");
 
 TEST_CASE("an upgrade with JetStream from 2.10 to 2.15 is rejected with an upgrade path") {
   Testbed testbed(options("2.10", "newest"));
@@ -105,7 +105,7 @@ TEST_CASE("publishers that may repeat messages must be accepted from 2.9 to 2.10
   Testbed testbed(options("2.9", "2.10"));
   with_jetstream(testbed);
   testbed.up();
-  rehearsal::JetStreamClient client(base::split(testbed.urls(), ','));
+  e2e::JetStreamClient client(base::split(testbed.urls(), ','));
   client.make_stream("ORDERS", 3, R"({"subjects":["orders"],"storage":"memory","max_msgs":10})");
   const auto idle = check(testbed, {});
   CHECK(support::finds(idle.text, "memory-stream-catch-up"));
@@ -119,7 +119,7 @@ TEST_CASE("such publishers may be connected to an excluded cluster") {
   testbed.up();
   call_api(
       testbed, "STREAM.CREATE.ORDERS", R"({"name":"ORDERS","subjects":["o.>"],"num_replicas":3})");
-  REQUIRE(rehearsal::JetStreamClient(base::split(testbed.urls(), ',')).publish("o.1"));
+  REQUIRE(e2e::JetStreamClient(base::split(testbed.urls(), ',')).publish("o.1"));
   check(testbed, {});
   testbed.change_plan("policy: {", "excluded_servers: ['WEST/*']\npolicy: {");
   check(testbed, {"duplicate-messages"});
@@ -135,7 +135,7 @@ TEST_CASE("such publishers fail the run if they appear after the preflight") {
   const auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
   support::eventually(
       "the temporary node runs", [&] { return testbed.answers("C"); }, std::chrono::minutes(1));
-  rehearsal::JetStreamClient client(base::split(testbed.urls(), ','));
+  e2e::JetStreamClient client(base::split(testbed.urls(), ','));
   support::eventually(
       "a message is stored",
       [&] { return static_cast<bool>(client.publish("o.1")); },

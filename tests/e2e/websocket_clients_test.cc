@@ -25,7 +25,7 @@ void exchanges_messages(const Release& release,
        .config = fmt::format("websocket {{ listen: 127.0.0.1:{}\n{} }}", port, settings)});
   std::vector<std::string> argv = {
       "node",
-      (rehearsal::js_directory() / "websocket.mjs").string(),
+      (e2e::js_directory() / "websocket.mjs").string(),
       fmt::format("{}://127.0.0.1:{}", ca.empty() ? "ws" : "wss", port)};
   if (!ca.empty()) argv.push_back(ca);
   const auto done = base::run_command({.argv = argv, .timeout = std::chrono::seconds(60)});
@@ -43,9 +43,9 @@ void exchanges_messages(const Release& release,
 
 }  // namespace
 
-TEST_SUITE("rehearsal: websockets") {
+TEST_SUITE("e2e: websockets") {
   TEST_CASE("the JavaScript client works over websockets, in plaintext and compressed") {
-    if (!rehearsal::has_node_js()) return support::skip("Node.js is not installed");
+    if (!e2e::has_node_js()) return support::skip("Node.js is not installed");
     for (const Release& release : {Release::broker(), Release::real("2.10")}) {
       exchanges_messages(release, "no_tls: true", "");
       exchanges_messages(release, "no_tls: true, compression: true", "");

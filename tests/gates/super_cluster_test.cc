@@ -74,7 +74,7 @@ bool has(const std::string& text, const std::string& part) {
 
 }  // namespace
 
-TEST_SUITE("natsctl: super-cluster") {
+TEST_SUITE("gates: super-cluster") {
   TEST_CASE(
       "routes are expected within a cluster, gateways and leaf connections between clusters") {
     SuperCluster fixture;
@@ -224,7 +224,7 @@ TEST_SUITE("natsctl: super-cluster") {
   }
 }
 
-TEST_SUITE("natsctl: a plan of several clusters") {
+TEST_SUITE("gates: a plan of several clusters") {
   TEST_CASE("a node names its cluster, or is in the plan's, and one that is alone needs no route") {
     const auto text = plan_test::with(
         "  - { name: B, client: 127.0.0.1:4333, route: 127.0.0.1:6333, monitor: 127.0.0.1:8333 }\n",
@@ -244,7 +244,7 @@ TEST_SUITE("natsctl: a plan of several clusters") {
   }
 }
 
-TEST_SUITE("natsctl: JetStream's domains") {
+TEST_SUITE("gates: JetStream's domains") {
   TEST_CASE("each domain has a meta group of its own, and a server of none has no part in it") {
     jetstream_fixture::JetStreamFixture fixture;
     for (const auto& condition : jetstream_fixture::kBack)

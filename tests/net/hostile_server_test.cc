@@ -53,7 +53,7 @@ constexpr char kHead[] = "HTTP/1.1 200 OK\r\n";
 
 }  // namespace
 
-TEST_SUITE("monitor: hostile servers") {
+TEST_SUITE("net: hostile servers") {
   TEST_CASE("an endless response is aborted with bounded memory") {
     const std::string piece(kMiB, 'x');
     for (const auto& head : {std::string(kHead) + "X: ",

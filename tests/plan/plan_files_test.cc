@@ -38,7 +38,7 @@ struct Cluster {
 
 }  // namespace
 
-TEST_SUITE("natsctl: files a plan names") {
+TEST_SUITE("plan: files a plan names") {
   TEST_CASE("a plan whose files are all there has no problem") {
     Cluster cluster;
     CHECK(cluster.problems_of(kRight) == "");

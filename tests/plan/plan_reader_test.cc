@@ -7,7 +7,7 @@
 using namespace plan_test;
 using namespace std::chrono_literals;
 
-TEST_SUITE("natsctl: plan reader") {
+TEST_SUITE("plan: plan reader") {
   TEST_CASE("a valid plan is read completely") {
     const auto [plan, problems] = read(kRight);
     REQUIRE_MESSAGE(plan, problems);
@@ -210,7 +210,7 @@ hooks: { before_node: "echo ${X} {node}" }
   }
 }
 
-TEST_SUITE("natsctl: plan errors") {
+TEST_SUITE("plan: plan errors") {
   TEST_CASE("all errors are reported at once with line, column and a suggestion") {
     const auto text = with(
         "  version: 2.10.28\n",

@@ -30,7 +30,7 @@ std::vector<std::string> texts_near(const std::string& text) {
 
 }  // namespace
 
-TEST_SUITE("natsctl: damaged files") {
+TEST_SUITE("plan: damaged files") {
   TEST_CASE("a damaged plan is a plan or has problems, and every problem has a place in the file") {
     for (const auto& text : texts_near(kRight)) {
       base::Problems problems;

@@ -19,7 +19,7 @@ plan::Plan without_lines(plan::Plan plan) {
 
 }  // namespace
 
-TEST_SUITE("natsctl: plan writer") {
+TEST_SUITE("plan: plan writer") {
   TEST_CASE("a written plan reads back as the same plan") {
     const auto full = kRight + R"(  gates: { stable_for: 3s, timeout: 1m }
   canary: { nodes: 1, soak: 2m }

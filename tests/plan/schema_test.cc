@@ -30,7 +30,7 @@ std::optional<std::string> some_directory(const std::string&) {
 
 }  // namespace
 
-TEST_SUITE("natsctl: schemas and examples") {
+TEST_SUITE("plan: schemas and examples") {
   TEST_CASE("every example plan is valid") {
     CHECK(plans_of_the_examples().size() >= 6);
     for (const auto& file : plans_of_the_examples()) {

@@ -37,7 +37,7 @@ std::vector<double> after_upgrade(const std::vector<int>& clients, Temp temp) {
 
 }  // namespace
 
-TEST_SUITE("natsctl: forecast") {
+TEST_SUITE("playbook: forecast") {
   // Measured on real clusters of three nats-servers with 25 clients. With a temporary node a single
   // run ended with 15, 5, 5 clients, and the mean of many runs is 12.4, 8.7, 3.8. Without one: 12,
   // 13, 0, and 15.6, 9.4, 0.

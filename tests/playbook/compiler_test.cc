@@ -58,7 +58,7 @@ double max_clients_after(const playbook::Forecast& forecast) {
 
 }  // namespace
 
-TEST_SUITE("natsctl: compiler") {
+TEST_SUITE("playbook: compiler") {
   TEST_CASE("a step that occurs twice for a node has two IDs") {
     Cluster cluster({{"A", 1}});
     playbook::Playbook playbook;
@@ -187,7 +187,7 @@ TEST_SUITE("natsctl: compiler") {
   }
 }
 
-TEST_SUITE("natsctl: built-in playbooks") {
+TEST_SUITE("playbook: built-in playbooks") {
   TEST_CASE("canary: one node, then the plan's soak, then the others") {
     Cluster cluster({{"A", 1}, {"B", 2}, {"D", 3}});
     const auto soak_position = [&] {
@@ -235,7 +235,7 @@ TEST_SUITE("natsctl: built-in playbooks") {
   }
 }
 
-TEST_SUITE("natsctl: order of nodes") {
+TEST_SUITE("playbook: order of nodes") {
   TEST_CASE("without criteria the plan order is kept") {
     CHECK(Cluster({{"A", 3}, {"B", 2}, {"D", 1}}).order({}) == Names{"A", "B", "D"});
   }
@@ -259,7 +259,7 @@ TEST_SUITE("natsctl: order of nodes") {
   }
 }
 
-TEST_SUITE("natsctl: temporary node") {
+TEST_SUITE("playbook: temporary node") {
   TEST_CASE("auto uses a temporary node if it clearly lowers the peak load") {
     const auto preview = Cluster({{"A", 50}, {"B", 50}}).make_preview();
     CHECK(preview.steps.temp_node.starts_with("C is used: without it only one server is left"));

@@ -41,7 +41,7 @@ std::string problems_of(const std::string& text) {
 
 }  // namespace
 
-TEST_SUITE("natsctl: playbook reader") {
+TEST_SUITE("playbook: playbook reader") {
   TEST_CASE("a valid playbook is read completely") {
     base::Problems problems;
     const auto playbook =

@@ -61,7 +61,7 @@ std::multiset<std::string> client_count(const support::ServerProcess& server) {
 
 }  // namespace
 
-TEST_SUITE("monitor: ledger") {
+TEST_SUITE("probe: ledger") {
   TEST_CASE("a confirmed message counts as lost if it is not received in time") {
     MessageLedger ledger;
     const int sub = ledger.add_subscriber(MessageLedger::Kind::handover);
@@ -107,7 +107,7 @@ TEST_SUITE("monitor: ledger") {
   }
 }
 
-TEST_SUITE("monitor: probe limits") {
+TEST_SUITE("probe: probe limits") {
   probe::ProbeResult good() {
     probe::ProbeResult result;
     result.sent = result.confirmed = 100;
@@ -159,7 +159,7 @@ TEST_SUITE("monitor: probe limits") {
   }
 }
 
-TEST_SUITE("monitor: confirmed publisher") {
+TEST_SUITE("probe: confirmed publisher") {
   TEST_CASE("unconfirmed messages are limited to a window") {
     const auto clock = base::system_clock();
     support::ServerProcess server({.release = support::Release::real("2.10")});
@@ -198,7 +198,7 @@ TEST_SUITE("monitor: confirmed publisher") {
   }
 }
 
-TEST_SUITE("monitor: traffic probe") {
+TEST_SUITE("probe: traffic probe") {
   TEST_CASE("a missing publish permission is reported, and no traffic is counted") {
     support::ServerProcess server(
         {.release = support::Release::real("2.10"),
@@ -328,7 +328,7 @@ TEST_SUITE("monitor: traffic probe") {
   }
 }
 
-TEST_SUITE("monitor: simple client") {
+TEST_SUITE("probe: simple client") {
   TEST_CASE("a subscriber receives published messages and exits after its count") {
     support::ServerProcess server({.release = support::Release::real("2.10")});
     const net::ClientOptions client{{"nats://127.0.0.1:" + std::to_string(server.port())}, {}};

@@ -21,7 +21,7 @@ struct LocalServers : JetStreamHosts {
 
 }  // namespace
 
-TEST_SUITE("actions: up") {
+TEST_SUITE("rehearsal: up") {
   TEST_CASE("a server left out of the meta group is restarted, with a note") {
     LocalServers site;
     SUBCASE("all servers are healthy, but the leader has only two peers") {
@@ -43,8 +43,7 @@ TEST_SUITE("actions: up") {
       support::FakeJetStream().show(site.cluster);
     };
     CHECK(site.up() == "");
-    CHECK(site.result.find("D: has not joined the cluster; restarting it") !=
-          std::string::npos);
+    CHECK(site.result.find("D: has not joined the cluster; restarting it") != std::string::npos);
     CHECK(*site.calls == std::vector<std::string>{"D signal interrupt", "D start"});
   }
 

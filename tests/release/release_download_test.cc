@@ -45,7 +45,7 @@ struct Downloads {
 
 }  // namespace
 
-TEST_SUITE("exec: release downloads") {
+TEST_SUITE("release: release downloads") {
   TEST_CASE("a release is downloaded once, verified and kept in the user's cache") {
     Downloads downloads;
     downloads.server.publish_script("2.14.7", downloads.own.text());

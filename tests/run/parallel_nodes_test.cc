@@ -30,7 +30,7 @@ std::vector<const plan::Node*> pointers_to(const std::vector<plan::Node>& nodes)
 
 }  // namespace
 
-TEST_SUITE("exec: parallel nodes") {
+TEST_SUITE("run: parallel nodes") {
   TEST_CASE("local nodes and nodes on different hosts are processed concurrently") {
     for (const auto& hosts : {std::vector<std::string>{"", ""}, {"h1", "h2"}}) {
       const auto nodes = nodes_at(hosts);

@@ -108,7 +108,7 @@ double children_cpu_seconds() {
   return seconds(children.ru_utime) + seconds(children.ru_stime);
 }
 
-std::vector<run::Event> journal_of(const rehearsal::Testbed& testbed) {
+std::vector<run::Event> journal_of(const e2e::Testbed& testbed) {
   for (const auto& run : std::filesystem::directory_iterator(testbed.path("natsctl-state/runs"))) {
     auto events = run::load_journal(run.path() / "journal.jsonl");
     if (!events) throw std::runtime_error(events.error().what);
@@ -127,11 +127,11 @@ void upgrade(Figures& figures, const std::vector<int>& counts) {
              .unit = "ms",
              .by_servers = {}};
   for (const int count : counts) {
-    rehearsal::TestbedOptions options;
+    e2e::TestbedOptions options;
     options.members.clear();
     for (int i = 0; i < count; ++i)
       options.members.push_back(fmt::format("N{}", i));
-    const rehearsal::Testbed testbed(options);
+    const e2e::Testbed testbed(options);
     testbed.up();
     const auto before = children_cpu_seconds();
     const auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});

@@ -11,8 +11,8 @@
 
 namespace {
 
-using rehearsal::Trial;
-using rehearsal::TrialResult;
+using e2e::Trial;
+using e2e::TrialResult;
 
 constexpr int kRounds = 3;
 
@@ -68,7 +68,7 @@ std::string table_of(const std::vector<Method>& methods) {
 std::vector<Method> measure(const std::string& table, std::vector<Method> methods) {
   for (int round = 0; round < kRounds; ++round) {
     for (auto& method : methods) {
-      const auto& run = method.runs.emplace_back(rehearsal::TrialCluster(method.trial).run());
+      const auto& run = method.runs.emplace_back(e2e::TrialCluster(method.trial).run());
       fmt::print(stderr,
                  "{}: {}: {:.1f} s, {} of {} messages lost, {} failed requests, {} disconnects, "
                  "clients {}\n",
@@ -88,7 +88,7 @@ std::vector<Method> measure(const std::string& table, std::vector<Method> method
 
 std::vector<Method> measure_against_manual(const std::string& table, const Trial& trial) {
   auto manual = trial;
-  manual.procedure = rehearsal::Procedure::documented;
+  manual.procedure = e2e::Procedure::documented;
   auto without_account = trial;
   without_account.system_account = false;
   return measure(table,
@@ -130,7 +130,7 @@ TEST_CASE("2.9") {
 }
 
 TEST_CASE("random") {
-  measure_against_manual("random", {.load = {.timing = rehearsal::LoadShape::Timing::random}});
+  measure_against_manual("random", {.load = {.timing = e2e::LoadShape::Timing::random}});
 }
 
 TEST_CASE("nodes") {

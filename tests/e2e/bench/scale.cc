@@ -53,7 +53,7 @@ double children_cpu() {
 }
 
 // The servers must have been detached while this process was the subreaper.
-Cost measure(rehearsal::NatsctlProcess& natsctl) {
+Cost measure(e2e::NatsctlProcess& natsctl) {
   Cost cost;
   const auto started_at = Clock::now();
   auto sampled = started_at;
@@ -78,7 +78,7 @@ Cost measure(rehearsal::NatsctlProcess& natsctl) {
 }
 
 // Returns the file. The cluster is stopped again, so that it takes no CPU time.
-std::string take_snapshot(const rehearsal::Testbed& testbed) {
+std::string take_snapshot(const e2e::Testbed& testbed) {
   const std::string file = testbed.path("cluster.json");
   testbed.up();
   const auto taken = testbed.natsctl({"discover", testbed.plan(), "--snapshot", file});
@@ -127,13 +127,13 @@ TEST_CASE("rehearsals of large clusters succeed") {
       "| nodes | nodes upgraded | duration | per node | CPU of natsctl | CPU "
       "of servers | memory | limited by |\n|--:|--:|--:|--:|--:|--:|--:|---|\n";
   for (const auto& size : base::split(sizes, ' ')) {
-    rehearsal::TestbedOptions options;
+    e2e::TestbedOptions options;
     options.members.clear();
     for (int node = 1; node <= std::stoi(size); ++node)
       options.members.push_back(fmt::format("n{}", node));
     options.gate_timeout = "2m";
     options.plan = "probe: { subscribers: 3, max_gap: 10s }\n";
-    const rehearsal::Testbed testbed(options);
+    const e2e::Testbed testbed(options);
     testbed.change_plan("use: always", "use: auto");
     const auto snapshot = take_snapshot(testbed);
     ::prctl(PR_SET_CHILD_SUBREAPER, 1);

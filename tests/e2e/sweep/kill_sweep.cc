@@ -9,8 +9,8 @@
 
 #include <doctest/doctest.h>
 
-using rehearsal::Testbed;
-using rehearsal::TestbedOptions;
+using e2e::Testbed;
+using e2e::TestbedOptions;
 using support::Release;
 
 namespace {
@@ -19,7 +19,7 @@ std::vector<std::string> all_kill_points(const TestbedOptions& options) {
   Testbed testbed(options);
   testbed.up();
   REQUIRE(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 0);
-  return rehearsal::kill_points_of(rehearsal::steps_of(testbed), {"before", "amid", "after"});
+  return e2e::kill_points_of(e2e::steps_of(testbed), {"before", "amid", "after"});
 }
 
 void sweep(const TestbedOptions& options) {
@@ -45,7 +45,7 @@ void at_any_time(const TestbedOptions& options) {
     CAPTURE(seed);
     Testbed testbed(options);
     testbed.up();
-    const auto result = rehearsal::killed_at_any_time(testbed, 8, seed);
+    const auto result = e2e::killed_at_any_time(testbed, 8, seed);
     CAPTURE(result.text);
     CHECK(result.exit_code == 0);
     check_same_end(testbed, options);
@@ -57,12 +57,12 @@ void at_any_time(const TestbedOptions& options) {
 }  // namespace
 
 TEST_CASE("brokers") {
-  sweep(rehearsal::quick());
-  at_any_time(rehearsal::quick());
+  sweep(e2e::quick());
+  at_any_time(e2e::quick());
 }
 
 TEST_CASE("real servers") {
-  auto options = rehearsal::quick();
+  auto options = e2e::quick();
   options.from = Release::real("2.9");
   options.to = Release::real("2.10");
   sweep(options);

@@ -44,8 +44,8 @@ const std::vector<Defect> kDefects = {
 
 // With JetStream there are five servers: the meta group survives the loss of two, but a stream with
 // four replicas does not.
-std::unique_ptr<rehearsal::Testbed> start_cluster(bool with_jetstream) {
-  rehearsal::TestbedOptions setup;
+std::unique_ptr<e2e::Testbed> start_cluster(bool with_jetstream) {
+  e2e::TestbedOptions setup;
   setup.members = {"A", "B", "D"};
   setup.gate_timeout = "10s";
   if (with_jetstream) {
@@ -54,11 +54,11 @@ std::unique_ptr<rehearsal::Testbed> start_cluster(bool with_jetstream) {
     setup.to = support::Release::real("newest");
     setup.jetstream = true;
   }
-  auto testbed = std::make_unique<rehearsal::Testbed>(setup);
+  auto testbed = std::make_unique<e2e::Testbed>(setup);
   testbed->up();
   if (!with_jetstream) return testbed;
   testbed->accept({"skip-releases"});
-  rehearsal::JetStreamClient client(base::split(testbed->urls(), ','));
+  e2e::JetStreamClient client(base::split(testbed->urls(), ','));
   for (const auto& name : setup.members)
     client.make_stream("STREAM_" + name, 4);
   return testbed;
@@ -76,7 +76,7 @@ bool reveals(const faults::Fault& fault, const Defect& defect) {
 }
 
 // Returns the first seed with that fault, instead of running all seeds before it.
-std::uint64_t revealing_seed(const rehearsal::Testbed& testbed, const Defect& defect) {
+std::uint64_t revealing_seed(const e2e::Testbed& testbed, const Defect& defect) {
   base::Problems problems;
   const auto plan = plan::read_plan(testbed.plan(), problems);
   const auto preview =
@@ -94,7 +94,7 @@ std::uint64_t revealing_seed(const rehearsal::Testbed& testbed, const Defect& de
   return {};
 }
 
-faults::SeedOptions options_for(const rehearsal::Testbed& testbed) {
+faults::SeedOptions options_for(const e2e::Testbed& testbed) {
   return {.natsctl = support::in_build("tests/faults/natsctl_with_defects"),
           .plan = testbed.plan(),
           .evidence = testbed.path("evidence")};
