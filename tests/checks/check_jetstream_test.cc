@@ -68,8 +68,7 @@ TEST_SUITE("checks: JetStream") {
                                       input.configs,
                                       input.hosts,
                                       input.executors,
-                                      input.poller,
-                                      input.clock});
+                                      input.poller});
     });
     CHECK(problem_ids(found) == Ids{"jetstream-unknown"});
   }

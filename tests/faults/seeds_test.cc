@@ -8,7 +8,7 @@
 
 TEST_SUITE("faults: seeds") {
   TEST_CASE("an upgrade with faults keeps the invariants") {
-    const rehearsal::Testbed testbed;
+    const e2e::Testbed testbed;
     testbed.up();
     const auto results = faults::run_seeds({.natsctl = support::in_build("natsctl"),
                                             .plan = testbed.plan(),
