@@ -110,7 +110,7 @@ findings::Findings check_logins(const Input& input) {
   const auto access = system->verify();
   if (access) return {};
   const auto& kind = needs_system_account(input.plan) ? kLoginFailed : kLoginUnavailable;
-  return {kind.at("", "natsctl cannot use the system account: " + access.error().what + ".")};
+  return {kind.at("", "A connection of natsctl fails: " + access.error().what + ".")};
 }
 
 }  // namespace checks

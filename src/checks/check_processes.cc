@@ -90,7 +90,8 @@ findings::Findings check_process(const plan::Node& node,
   const bool is_responsive = sample && sample->varz;
   if (is_responsive) check_listeners(found, node, facts, *sample->varz);
   if (platform::traits_of(node.executor).has_own_network) return found;  // it is found by its name
-  if (!is_responsive && facts.running) {
+  // The system account may be silent about any server, for example after a rejected login.
+  if (!is_responsive && facts.running && node.monitor) {
     found.push_back(kWrongProcess.at(
         node.name,
         fmt::format("{} listens on {}, but no monitoring responds.",

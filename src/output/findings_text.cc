@@ -138,8 +138,8 @@ std::string explanation_text(const findings::Description& kind, const Terminal& 
   auto text = fmt::format("{} ({})\n\n{}\n{}",
                           terminal.paint(Color::bold, kind.id),
                           name_of(kind.severity),
-                          wrap(kind.why, terminal.width),
-                          wrap(std::string(base::trim(kind.explanation)), terminal.width));
+                          wrap(std::string(base::trim(kind.explanation)), terminal.width),
+                          wrap("Why it matters: " + kind.why, terminal.width));
   if (kind.severity == Severity::risk) {
     text += "\n" + wrap(fmt::format("To accept this risk, use --accept {0}. To accept it for one "
                                     "subject only, use --accept {0}:SUBJECT.",

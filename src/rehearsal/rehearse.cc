@@ -9,6 +9,7 @@
 #include "playbook/render.h"
 #include "rehearsal/snapshot_checks.h"
 #include "run/exit_code.h"
+#include "upgrade/acceptance.h"
 #include "upgrade/execute_run.h"
 
 #include <algorithm>
@@ -100,9 +101,7 @@ int write_reports(const Options& options, const std::string& cluster, const Verd
 
 // Reports why the upgrade of a sandbox cannot begin, and returns the exit code.
 int fail_to_begin(const Options& options, const plan::Plan& plan, const base::Error& error) {
-  if (error.code == base::ErrorCode::canceled) {
-    return output::fail(output::Output::text, run::Reason::interrupted, "interrupted");
-  }
+  if (const int exit_code = output::fail_if_interrupted(output::Output::text)) return exit_code;
   output::print_error(error.what);
   const upgrade::RunSummary failed{.reason = run::Reason::not_ready};
   return write_reports(
@@ -257,7 +256,8 @@ Input read_recorded_cluster(const upgrade::Settings& settings, const Options& op
   auto plan = plan::parse_plan(options.files.plan, *text, problems);
   for (const auto& problem : problems)
     output::print_error(problem.text());
-  if (!plan) return input;
+  if (!plan || !upgrade::has_known_ids(plan->policy.accept, options.files.plan + ": policy.accept"))
+    return input;
   auto playbook = upgrade::load_playbook(*plan, options.files.playbook);
   if (!playbook) return input;
   input.plan = *std::move(plan);

@@ -129,6 +129,8 @@ std::string directory_of(const std::string& include) {
 
 // Returns the directories that a directory links in CMake, directly or transitively.
 std::set<std::string> dependencies(const std::string& dir) {
+  static std::map<std::string, std::set<std::string>> known;
+  if (known.contains(dir)) return known.at(dir);
   auto text = text_of(path_of(dir) / "CMakeLists.txt");
   text = std::regex_replace(text, std::regex("#[^\n]*"), "");
   std::set<std::string> found;
@@ -139,7 +141,7 @@ std::set<std::string> dependencies(const std::string& dir) {
     if (name == dir || !is_project_directory(name) || !found.insert(name).second) continue;
     found.merge(dependencies(name));
   }
-  return found;
+  return known[dir] = found;
 }
 
 void check_order(const Names& directories) {
@@ -150,6 +152,7 @@ void check_order(const Names& directories) {
       for (const auto& include : includes_of(file)) {
         const auto included = directory_of(include);
         if (!is_project_directory(included) || included == dir) continue;
+        if (include == "net/if.h") continue;  // of the system
         CAPTURE(file.string());
         CAPTURE(include);
         CHECK_MESSAGE(before.contains(included),

@@ -139,10 +139,10 @@ TEST_SUITE("manual") {
       text += fmt::format("\n## {}\n", heading);
       for (const auto& kind : kinds) {
         if (kind["severity"].text() != severity) continue;
-        text += fmt::format("\n### {}\n\n{}\n\n{}\n",
+        text += fmt::format("\n### {}\n\n{}\n\nWhy it matters: {}\n",
                             kind["id"].text(),
-                            kind["why"].text(),
-                            base::trim(kind["explanation"].text()));
+                            base::trim(kind["explanation"].text()),
+                            kind["why"].text());
         if (!kind["source"].text().empty()) text += "\nSource: " + kind["source"].text() + "\n";
       }
     }

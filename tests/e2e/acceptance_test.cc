@@ -2,6 +2,7 @@
 
 // All commands show the same findings, and a risk is accepted in one way.
 #include "base/files.h"
+#include "base/text.h"
 #include "tests/e2e/jetstream_client.h"
 #include "tests/e2e/kills.h"
 #include "tests/e2e/testbed.h"
@@ -132,7 +133,7 @@ TEST_SUITE("e2e: accepting risks") {
   TEST_CASE("plan agrees with check about streams that the run keeps online") {
     const Testbed testbed(three_with_jetstream());
     testbed.up();
-    e2e::JetStreamClient(std::vector{testbed.urls()}).make_stream("SINGLE", 1);
+    e2e::JetStreamClient(base::split(testbed.urls(), ',')).make_stream("SINGLE", 1);
     testbed.change_plan("use: always", "use: auto");
     const auto playbook = testbed.file("restart.yaml",
                                        "apiVersion: natsctl/v1\nkind: Playbook\nname: restart\n"
@@ -154,19 +155,21 @@ TEST_SUITE("e2e: accepting risks") {
   }
 
   TEST_CASE("resume takes a risk that was accepted during the pause, and reports other edits") {
-    Testbed testbed(three_with_jetstream());
+    auto options = three_with_jetstream();
+    options.to = support::Release::real("newest");
+    Testbed testbed(options);
     testbed.up();
-    testbed.change_plan("use: always", "use: never");
-    testbed.kill_at("after step_finished cluster/preflight");
-    const auto killed =
-        testbed.natsctl({"upgrade", "--yes", "--playbook", "restart", testbed.plan()});
+    testbed.change_plan("policy: {", "policy: { jetstream: { keep_online: [] },");
+    testbed.kill_at("after step_finished C/add-temp-node");
+    const auto killed = testbed.natsctl(
+        {"upgrade", "--yes", "--accept", "skip-releases,no-rollback", testbed.plan()});
     REQUIRE_MESSAGE(killed.exit_code == 128 + SIGKILL, killed.text);
     testbed.kill_at("");
-    e2e::JetStreamClient(std::vector{testbed.urls()})
+    e2e::JetStreamClient(base::split(testbed.urls(), ','))
         .make_stream("CACHE", 1, R"({"storage":"memory"})");
     const auto paused = testbed.natsctl({"resume"});
     CAPTURE(paused.text);
-    REQUIRE(paused.exit_code != 0);
+    REQUIRE(paused.exit_code == 5);
     CHECK(paused.has("--accept"));
     CHECK(paused.has("stream-lost"));
 
@@ -175,5 +178,28 @@ TEST_SUITE("e2e: accepting risks") {
     CAPTURE(resumed.text);
     CHECK(resumed.exit_code == 0);
     CHECK(resumed.has("takes only policy.accept"));
+  }
+
+  TEST_CASE("rollback runs the checks, too, before it stops a server") {
+    auto options = e2e::quick();
+    options.from = support::Release::real("2.9");
+    options.to = support::Release::real("2.10");
+    const Testbed testbed(options);
+    testbed.up();
+    REQUIRE(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 0);
+    const auto ids = testbed.server_ids();
+    auto for_the_new_release = testbed.config_of("B");
+    for_the_new_release.insert(for_the_new_release.find("routes:"), "pool_size: 3, ");
+    testbed.file("B.conf", for_the_new_release);
+    const auto refused = testbed.natsctl({"rollback"});
+    CAPTURE(refused.text);
+    CHECK(refused.exit_code == 3);
+    CHECK(support::finds(refused.text, "config-too-new"));
+    CHECK(testbed.server_ids() == ids);
+
+    testbed.file("B.conf", testbed.config_of("B"));
+    const auto rolled_back = testbed.natsctl({"rollback"});
+    CHECK_MESSAGE(rolled_back.exit_code == 0, rolled_back.text);
+    CHECK(testbed.version("B") == options.from.version);
   }
 }

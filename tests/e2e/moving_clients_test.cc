@@ -168,7 +168,7 @@ TEST_CASE("clients that know only one server are reported and not kicked endless
   for (int i = 0; i < 6; ++i)
     cluster.connect("loyal", cluster.url("n1"), net::ConnectSettings::Reconnect::forever);
   const auto checked = cluster.testbed.natsctl({"check", cluster.testbed.plan()});
-  CHECK(checked.has("are disconnected while their server restarts"));
+  CHECK(support::finds(checked.text, "single-url-clients"));
   const auto rebalanced = cluster.testbed.natsctl({"rebalance", cluster.testbed.plan()});
   CAPTURE(rebalanced.text);
   CHECK(rebalanced.exit_code == run::kFailed);

@@ -60,7 +60,7 @@ TEST_CASE("check reports a wrong system account password") {
   const auto result = testbed.natsctl({"check", testbed.plan()});
   CAPTURE(result.text);
   CHECK(result.exit_code == 3);
-  CHECK(result.has("the system account"));
+  CHECK(support::problem_ids(result.text) == support::Ids{"login-failed", "server-unreachable"});
   CHECK_FALSE(result.has("the system account: the system account"));
   CHECK_FALSE(result.has("No server available"));
   CHECK_FALSE(result.has("guess-me"));
