@@ -160,12 +160,13 @@ TEST_CASE("a 2.15 store is not downgraded to 2.9, nor its settings to 2.10") {
   call_api(testbed,
            "STREAM.CREATE.SHORT",
            R"({"name":"SHORT","subjects":["s.>"],"num_replicas":3,"allow_msg_ttl":true})");
-  CHECK(check(testbed, {"settings-vanish", "store-before-tombstones"}).has("$G/SHORT"));
+  CHECK(check(testbed, {"settings-vanish", "skip-releases", "store-before-tombstones"})
+            .has("$G/SHORT"));
 
   const auto nearer = Release::real("2.10");
   const auto text = *base::read_file(testbed.before());
   testbed.file("plan.yaml", replaced(text, Release::real("newest"), nearer));
-  CHECK(support::finds(check(testbed, {"settings-vanish"}).text, "store-index"));
+  CHECK(support::finds(check(testbed, {"settings-vanish", "skip-releases"}).text, "store-index"));
 }
 
 TEST_CASE("a cluster without JetStream can skip releases if the old release accepts its config") {
