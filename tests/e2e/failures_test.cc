@@ -368,7 +368,7 @@ TEST_CASE("a second interrupt stops natsctl immediately, and the run can be resu
     CHECK(testbed.starts(node, options.to.version) == 1);
 }
 
-TEST_CASE("the deadline pauses the run between two nodes: exit 124") {
+TEST_CASE("the deadline pauses the run between two nodes") {
   const auto options = e2e::quick();
   Testbed testbed(options);
   testbed.up();
@@ -380,7 +380,7 @@ TEST_CASE("the deadline pauses the run between two nodes: exit 124") {
   CHECK(result.has("natsctl resume 2"));
 }
 
-TEST_CASE("a traffic gap above the plan's limit stops the run: exit 9") {
+TEST_CASE("a traffic gap above the plan's limit stops the run") {
   auto options = e2e::quick();
   options.plan = "probe: { rate: 20, subscribers: 1, max_gap: 1ms }\n";
   Testbed testbed(options);

@@ -183,7 +183,7 @@ TEST_CASE("a config edited during a pause is checked before its server stops: ex
   check_same_end(testbed, options);
 }
 
-TEST_CASE("drift during a pause is reported by node, and nothing is changed: exit 11") {
+TEST_CASE("drift during a pause is reported by node, and nothing is changed") {
   const auto options = e2e::quick();
   Testbed testbed(options);
   testbed.up();
