@@ -38,6 +38,7 @@ struct PreviousRun {
   std::string node_in_progress;
   bool is_repeated = false;  // it failed, and the plan has the same release
   cluster::Baseline before;
+  findings::Acceptances accepted;
 };
 
 // All that a check may look at. It is collected once for all checks.

@@ -27,7 +27,8 @@ const findings::Kind kUnverifiedStreams(
      .severity = findings::Severity::risk,
      .why = "The replicas of a stream may differ, and a new run would not notice it.",
      .explanation =
-         "During an earlier upgrade that failed, servers of two releases shared streams on which "
+         "During an earlier upgrade that did not succeed, servers of two releases shared streams "
+         "on which "
          "these releases can disagree. All servers may run the same release by now, so only that "
          "run knows of it. With `policy.jetstream.verify_content`, a new run compares the "
          "replicas message by message."});
@@ -47,7 +48,11 @@ findings::Findings check_previous_run(const Input& input) {
         "Continue it with natsctl resume, or end it with natsctl abort."));
   }
   if (!run.is_repeated) return found;
-  const auto rule = find_late_incompatibility(input.plan, input.steps, input.now, run.before);
+  // What the operator accepted for that run is no surprise now.
+  auto plan = input.plan;
+  for (const auto& entry : run.accepted.entries)
+    plan.policy.accept.add(entry);
+  const auto rule = find_late_incompatibility(plan, input.steps, input.now, run.before);
   if (!rule.empty()) found.push_back(kUnverifiedStreams.at(run.id, rule));
   return found;
 }

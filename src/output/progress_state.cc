@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "output/progress_state.h"
 
+#include "base/text.h"
+
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -57,6 +59,29 @@ std::string time_line(const ProgressState& progress, base::WallTime now, const T
                      left);
 }
 
+// Unmet conditions come first, and in full, since their end may say how to go on.
+std::vector<std::string> condition_lines(std::vector<run::GateCondition> conditions,
+                                         const Terminal& terminal) {
+  constexpr int kIndent = 4;
+  std::stable_partition(
+      conditions.begin(), conditions.end(), [](const auto& result) { return !result.met; });
+  std::vector<std::string> lines;
+  for (const auto& result : conditions) {
+    if (lines.size() >= kMaxResults) break;
+    const auto text = fmt::format("{:<18} {:<6} {}", result.condition, result.node, result.actual);
+    if (result.met) {
+      lines.push_back(fmt::format("    {} {}", terminal.paint(Color::green, "✓"), text));
+      continue;
+    }
+    const auto unmet =
+        fmt::format("{} {}, expected {}", terminal.paint(Color::red, "✗"), text, result.expected);
+    for (auto& line : base::split(wrap(unmet, terminal.width - 1, kIndent), '\n')) {
+      if (!line.empty() && lines.size() < kMaxResults) lines.push_back(std::move(line));
+    }
+  }
+  return lines;
+}
+
 void add_step_lines(std::vector<std::string>& lines,
                     const ProgressState& progress,
                     base::WallTime now,
@@ -70,15 +95,8 @@ void add_step_lines(std::vector<std::string>& lines,
   const auto spent = base::format_duration(whole_seconds(now - progress.step_started));
   lines.push_back(fmt::format(
       "{} {}  {}", terminal.paint(Color::blue, "▶"), *current, terminal.paint(Color::dim, spent)));
-  std::size_t shown = 0;
-  for (const auto& result : progress.conditions) {
-    if (++shown > kMaxResults) break;
-    const bool is_met = result.met;
-    const auto mark = terminal.paint(is_met ? Color::green : Color::red, is_met ? "✓" : "✗");
-    const auto expected = is_met ? "" : fmt::format(", expected {}", result.expected);
-    lines.push_back(fmt::format(
-        "    {} {:<18} {:<6} {}{}", mark, result.condition, result.node, result.actual, expected));
-  }
+  const auto conditions = condition_lines(progress.conditions, terminal);
+  lines.insert(lines.end(), conditions.begin(), conditions.end());
   if (progress.conditions.empty() && !progress.wait_text.empty())
     lines.push_back("    " + progress.wait_text);
 }

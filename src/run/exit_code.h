@@ -152,7 +152,7 @@ inline constexpr auto kReasons = std::to_array<ReasonDescription>({
      "A node could not be returned to its previous release."},
     {Reason::cannot_roll_back,
      "cannot-roll-back",
-     kManualIntervention,
+     kRefused,
      "A node cannot run its previous release, so no node was rolled back."},
     {Reason::journal_failed,
      "journal-failed",

@@ -44,7 +44,8 @@ checks::PreviousRun describe_for_checks(const run::RunState& previous, const pla
           .pending_work = run::pending_work(previous),
           .node_in_progress = previous.node_in_progress(),
           .is_repeated = !previous.succeeded() && previous.release == plan.release.version,
-          .before = previous.before};
+          .before = previous.before,
+          .accepted = previous.accepted};
 }
 
 base::Result<void> abandon_run(const Session& session,

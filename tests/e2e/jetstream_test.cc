@@ -97,7 +97,9 @@ TEST_SUITE("e2e: jetstream") {
     client.make_stream("WORK", 3, R"({"retention":"workqueue"})");
     client.make_consumer("WORK", "WORKER", R"({"ack_wait":1000000000})");
     cluster.testbed->accept({"skip-releases"});
-    const auto opened = net::NatsConnection::open({.servers = cluster.urls});
+    net::ConnectSettings settings;
+    settings.servers = cluster.urls;
+    const auto opened = net::NatsConnection::open(settings);
     REQUIRE(opened);
     auto& connection = **opened;
     REQUIRE(connection.subscribe("jobs", "", [&](const net::Message& job) {
