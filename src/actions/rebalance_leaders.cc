@@ -15,7 +15,6 @@ namespace actions {
 
 namespace {
 
-using base::ErrorCode;
 using base::Result;
 
 constexpr base::nanoseconds kElectionDuration = std::chrono::seconds(1);

@@ -264,6 +264,7 @@ Result<std::optional<Executor::Lease>> ProcessExecutor::read_lease() {
 Result<void> ProcessExecutor::release_lease(const std::string& owner) {
   const auto held = TRY(host_.read_lease());
   if (held && held->owner == owner) base::release_replacement(dir_ / kRecord);
+  base::remove_stale_files(dir_);  // of a natsctl that was killed during its last write
   return host_.release_lease(owner);
 }
 
