@@ -7,6 +7,7 @@
 #include "base/result.h"
 #include "base/wait.h"
 #include "cluster/poller.h"
+#include "findings/finding.h"
 #include "plan/plan.h"
 #include "platform/executor.h"
 #include "playbook/step.h"
@@ -41,6 +42,9 @@ struct Context {
   std::function<void(const std::string& sentence)> report_progress;
   // Adds a note to the result of the step, in the journal and in the report.
   std::function<void(const std::string& sentence)> add_note = [](const std::string&) {};
+  // Journals what the operator should know and what does not stop the run, such as a leaf node that
+  // stayed away. The report shows these notes, and the last lines of the run count them.
+  std::function<void(const findings::Findings&)> record_findings = [](const findings::Findings&) {};
   // State of the host of the step's node at the start of the step; see facts_of() in server.h.
   std::optional<platform::Facts> facts = {};
   // Waits until the cluster can do without the step's server, by current data. See confirm_stop()

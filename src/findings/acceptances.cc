@@ -38,6 +38,11 @@ void Acceptances::add(const std::string& entry) {
   if (!base::contains(entries, entry)) entries.push_back(entry);
 }
 
+void Acceptances::add_all(const std::vector<std::string>& more) {
+  for (const auto& entry : more)
+    add(entry);
+}
+
 std::string entry_for(const Finding& finding) {
   return finding.subject.empty() ? finding.id : finding.id + ":" + finding.subject;
 }
@@ -65,13 +70,15 @@ Findings blocking(const Findings& found, const Acceptances& accepted) {
 
 base::Result<void> refusal(const Findings& found, const Acceptances& accepted) {
   std::vector<std::string> lines;
+  std::vector<std::string> risks;
   for (const auto& finding : blocking(found, accepted)) {
     lines.push_back(to_line(finding));
-    if (finding.severity == Severity::risk)
-      lines.back() += " To go on anyway, add --accept " + base::shell_word(entry_for(finding));
+    if (finding.severity == Severity::risk) risks.push_back(entry_for(finding));
   }
   if (lines.empty()) return {};
-  return base::Error(base::ErrorCode::refused, base::join(lines, "\n"));
+  base::Error error(base::ErrorCode::refused, base::join(lines, "\n"));
+  if (risks.size() == lines.size()) error.risks = std::move(risks);
+  return error;
 }
 
 }  // namespace findings

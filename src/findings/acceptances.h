@@ -25,6 +25,7 @@ struct Acceptances {
 
   // Adds the entry unless it is already there.
   void add(const std::string& entry);
+  void add_all(const std::vector<std::string>& more);
 
   bool operator==(const Acceptances&) const = default;
 };
@@ -44,8 +45,8 @@ bool blocks(const Finding& finding, const Acceptances& accepted);
 // Returns the findings that stop a run.
 Findings blocking(const Findings& found, const Acceptances& accepted);
 
-// Fails with ErrorCode::refused if any finding stops a run. The error has one line for each of them,
-// and for a risk the option that accepts it.
+// Fails with ErrorCode::refused if any finding stops a run. The error has one line for each of them.
+// If all are risks, Error::risks has the entries that accept them.
 base::Result<void> refusal(const Findings& found, const Acceptances& accepted);
 
 }  // namespace findings

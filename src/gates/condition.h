@@ -23,6 +23,10 @@ struct ConditionResult {
   std::string actual;
   std::string expected;
   std::string hint = {};  // overrides the condition's hint
+  // The condition is not met because of damage that no waiting undoes. The gate fails at once.
+  bool is_damage = false;
+  // The condition would be met if these risks were accepted. They are entries for --accept.
+  std::vector<std::string> risks = {};
 
   std::string sentence() const;  // "full-mesh: B: routes to A, expected routes to A, C"
   bool operator==(const ConditionResult&) const = default;

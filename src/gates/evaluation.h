@@ -49,6 +49,17 @@ class ConditionResults {
                const std::string& actual,
                const std::string& expected,
                const std::string& hint = {});
+  // As not_met(), and the gate fails at once.
+  void damaged(const std::string& node,
+               const std::string& actual,
+               const std::string& expected,
+               const std::string& hint = {});
+  // As not_met(), and the stop of the run offers to accept `risks` (findings::entry_for()).
+  void not_accepted(const std::string& node,
+                    const std::string& actual,
+                    const std::string& expected,
+                    std::vector<std::string> risks,
+                    const std::string& hint = {});
   void unknown(const std::string& node, const std::string& actual, const std::string& expected);
   void add(const std::string& node,
            bool is_met,

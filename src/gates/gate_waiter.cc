@@ -38,7 +38,10 @@ base::Result<void> GateResult::status(const playbook::Gate& gate) const {
   const auto code = end == End::timed_out ? ErrorCode::timeout
                     : end == End::failed  ? ErrorCode::io
                                           : ErrorCode::canceled;
-  return base::Error(code, sentence(gate));
+  base::Error error(code, sentence(gate));
+  for (const auto& result : results)
+    error.risks.insert(error.risks.end(), result.risks.begin(), result.risks.end());
+  return error;
 }
 
 // Returns since when the gate's conditions have been met according to the previous wait.
@@ -84,6 +87,11 @@ GateResult GateWaiter::wait(const GateRequest& request) {
     if (!was_met) since = time;
     result.took = time - started;
     if (request.on_results) request.on_results(result.results);
+
+    auto damage = result.results;
+    std::erase_if(damage, [](const ConditionResult& one) { return !one.is_damage; });
+    result.failure = describe_unmet(damage);
+    if (!damage.empty()) return true;
 
     result.end = is_met ? End::passed : End::timed_out;
     wait.interval =

@@ -48,8 +48,8 @@ struct GateResult {
 // Waits until all conditions of a gate have been met at every poll for `stable_for`; a poll at
 // which one is not met restarts that period. The gates of `next` are evaluated at the same polls,
 // and that time counts for them if they are waited for within `max_sample_age`. The wait ends when
-// the gate's timeout has passed, or immediately when `find_failure` returns a reason. A stable
-// period in progress at the timeout may still complete.
+// the gate's timeout has passed, or at once when a condition reports damage or `find_failure`
+// returns a reason. A stable period in progress at the timeout may still complete.
 //
 // Not thread-safe.
 class GateWaiter {

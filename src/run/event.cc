@@ -103,12 +103,19 @@ void map_fields(RequestReceived& data, auto&& field) {
   field("from_elsewhere", data.from_elsewhere);
 }
 
+void map_fields(ApplicationCount& data, auto&& field) {
+  field("expected", data.expected);
+  field("back", data.back);
+}
+
 void map_fields(Ending& data, auto&& field) {
   field("reason", data.reason);
   std::int64_t exit_code = exit_code_of(data.reason);  // for scripts; natsctl reads only the reason
   field("exit_code", exit_code);
   field("traffic", data.traffic);
   field("jetstream", data.jetstream);
+  field("applications", data.applications);
+  field("risks", data.risks);
 }
 
 void map_fields(RunPaused& data, auto&& field) {

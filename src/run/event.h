@@ -44,7 +44,7 @@ struct RunStarted {
   playbook::Steps steps = {};
 };
 
-// What the checks found before the run.
+// What the checks found before the run, or what a step has noticed. Each event adds to the others.
 struct FindingsRecorded {
   static constexpr std::string_view kName = "findings_recorded";
   findings::Findings findings = {};
@@ -137,11 +137,19 @@ struct RequestReceived {
   bool from_elsewhere = false;  // another terminal sent it to the process that executed the run
 };
 
+// The applications that had a connection to a server that the run has restarted.
+struct ApplicationCount {
+  std::int64_t expected = 0;
+  std::int64_t back = 0;
+};
+
 // Why a natsctl process stopped executing the run, and what it had measured by then.
 struct Ending {
   Reason reason = Reason::internal_error;
   std::optional<probe::ProbeResult> traffic = {};
   cluster::Baseline jetstream = {};  // has only cluster::kWholeCluster; empty without JetStream
+  ApplicationCount applications = {};
+  std::vector<std::string> risks = {};  // accepting these entries lets the run continue
 };
 
 // `natsctl resume` continues the run.

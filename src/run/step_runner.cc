@@ -84,6 +84,13 @@ actions::Context StepRunner::action_context(const playbook::Step& step,
       .temp_node_expected = recorder_.state().temp_node_present,
       .report_progress = [this, &step](const std::string& text) { report_progress(step, text); },
       .add_note = [this](const std::string& note) { attempt_.notes.push_back(note); },
+      .record_findings =
+          [this, &step](const findings::Findings& found) {
+            if (found.empty()) return;
+            const auto recorded = recorder_.record(
+                {.step = step.id, .node = step.node, .data = FindingsRecorded{found}});
+            if (!recorded) base::log::warn("{}", recorded.error().what);
+          },
       .wait_until_dispensable = [this, &step, stop] { return wait_until_dispensable(step, stop); },
       .steps = &recorder_.state().steps,
       .run_directory = recorder_.directory(),
