@@ -1,6 +1,6 @@
 # Distribute the new files first (Ansible, a ConfigMap, an editor). Servers keep the old configuration until they reload it.
-# natsctl cannot see everything that an edit changes, such as passwords and permissions. So it asks you to accept the risk
-# `config-edited`, and `config-change:KEY` for each harmful change that it does see, such as a lowered limit.
+# natsctl asks you to accept `config-change:KEY` for each harmful change that it sees, such as a lowered limit. It cannot see
+# everything, such as permissions. So an edit that a server confirms by its digest (2.11+) is also the risk `config-edited`.
 apiVersion: natsctl/v1
 kind: Playbook
 name: config

@@ -6,6 +6,7 @@
 #include "net/certificate.h"
 #include "platform/platform.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 
@@ -30,12 +31,20 @@ const findings::Kind kCertificateInvalid(
 const findings::Kind kCertificateChange(
     {.id = "certificate-change",
      .severity = findings::Severity::risk,
+     .why = "Peers with a certificate of that authority would be rejected.",
+     .explanation =
+         "In a TLS handshake, a server names the authorities that it trusts. One of them is "
+         "missing "
+         "in its ca_file, and natsctl does not know which peers depend on it. This is expected "
+         "when you remove an old authority in the last step of a rotation."});
+
+const findings::Kind kCertificateNotCompared(
+    {.id = "certificate-not-compared",
+     .severity = findings::Severity::note,
      .why = "natsctl cannot test whether new connections will work with it.",
      .explanation =
-         "A certificate or an authority on disk is newer than the server's config, and natsctl "
-         "does not know all peers that depend on it. This is expected when you remove an old "
-         "authority in the last step of a rotation. If the plan has `auth.ca` and `auth.cert`, "
-         "natsctl tests the files for clients with them."});
+         "The file may be newer than what the server has loaded, as after every renewal. "
+         "natsctl could not compare it with what the server uses now."});
 
 // Returns whether the server also connects to its peers with the listener's certificate.
 bool connects_to_peers(Listener listener) {
@@ -58,7 +67,7 @@ class CertificateCheck {
     for (auto tls : running_.config.tls_of_remotes()) {
       tls.certificates.push_back(tls.ca_file);
       for (const auto& file : tls.certificates) {
-        if (may_have_changed(file)) report_change(file, "only the remote server can test it");
+        if (may_have_changed(file)) report_not_compared(file, "only the remote server can test it");
       }
     }
     return std::move(found_);
@@ -79,7 +88,7 @@ class CertificateCheck {
     // It presents its first certificate to peers that ask for no host name.
     if (file != tls.certificates.front()) {
       if (may_be_another_certificate(file))
-        report_change(file, "only the first of `certs` can be compared");
+        report_not_compared(file, "only the first of `certs` can be compared");
     } else if (const auto served = served_tls(listener, tls)) {
       if (served->certificate == *next) return;
       const auto loss = find_loss(listener, served->certificate, *next);
@@ -87,7 +96,7 @@ class CertificateCheck {
       report_invalid(file,
                      loss.empty() ? find_distrust(listener, tls, *pem, has_same_issuer) : loss);
     } else if (may_be_another_certificate(file)) {
-      report_change(file, "cannot be compared: " + served.error().what);
+      report_not_compared(file, "cannot be compared: " + served.error().what);
     }
   }
 
@@ -129,20 +138,21 @@ class CertificateCheck {
     return "is not signed by an authority in " + tls.ca_file;
   }
 
-  // One certificate stands for those of all peers if the server trusts one authority: natsctl's own
-  // for clients, the server's own for routes.
   void check_authorities(Listener listener, const TlsOptions& tls) {
-    if (!tls.verifies && !connects_to_peers(listener)) return;
-    const bool is_for_clients = listener == Listener::clients;
-    if (is_for_clients && !auth_.cert.empty())
+    if (tls.ca_file.empty() || (!tls.verifies && !connects_to_peers(listener))) return;
+    if (listener == Listener::clients && !auth_.cert.empty())
       report_invalid(auth_.cert, find_server_objection(tls, base::read_or_empty(auth_.cert)));
-    if (!may_have_changed(tls.ca_file)) return;
-    if (is_for_clients && auth_.cert.empty())
-      return report_change(tls.ca_file, "the plan has no auth.cert to test it");
-    if (!is_for_clients && listener != Listener::cluster)
-      return report_change(tls.ca_file, "the certificates of the peers are unknown");
-    if (const auto served = served_tls(listener, tls); !served || served->authorities != 1)
-      report_change(tls.ca_file, "may lack one of the present authorities");
+    if (!may_be_another_certificate(tls.ca_file)) return;
+    const auto pem = running_.executor.read_file(tls.ca_file);
+    if (!pem) return;  // -t reports it
+    const auto served = served_tls(listener, tls);
+    if (!served)
+      return report_not_compared(tls.ca_file, "cannot be compared: " + served.error().what);
+    if (std::ranges::includes(net::subjects_in(*pem), served->authorities)) return;
+    found_.push_back(
+        kCertificateChange.at(running_.node.name,
+                              tls.ca_file + " lacks an authority that the server trusts now.",
+                              "Restore it, unless no peer uses it any more."));
   }
 
   bool may_have_changed(const std::string& file) const {
@@ -155,9 +165,9 @@ class CertificateCheck {
   bool may_be_another_certificate(const std::string& file) {
     if (may_have_changed(file)) return true;
     if (!may_be_edited_) {
-      const auto edited = config::find_edited_files(
-          {running_.node, running_.varz, running_.executor, &running_.host}, running_.config);
-      may_be_edited_ = !edited || !edited->empty();
+      const config::ServerOnHost server{
+          running_.node, running_.varz, running_.executor, &running_.host};
+      may_be_edited_ = config::find_pending_edit(server, running_.config).has_value();
     }
     return *may_be_edited_;
   }
@@ -186,11 +196,9 @@ class CertificateCheck {
         running_.node.name, fmt::format("{} {}.", file, objection), "Replace the certificate."));
   }
 
-  void report_change(const std::string& file, const std::string& reason) {
-    found_.push_back(
-        kCertificateChange.at(running_.node.name,
-                              fmt::format("{} may have changed, and {}.", file, reason),
-                              "Make sure that all peers work with it."));
+  void report_not_compared(const std::string& file, const std::string& reason) {
+    found_.push_back(kCertificateNotCompared.at(
+        running_.node.name, fmt::format("{} may have changed, and {}.", file, reason)));
   }
 
   const RunningNode& running_;

@@ -7,6 +7,8 @@
 #include "config/access.h"
 #include "config/flows.h"
 #include "config/server_settings.h"
+#include "net/nats_connection.h"
+#include "net/secret.h"
 
 #include <algorithm>
 #include <array>
@@ -196,6 +198,25 @@ void add_changed_settings(ConfigChanges& changes,
   }
 }
 
+// A server does not show its secrets. But if it accepts a login of the plan, it has that secret.
+void add_changed_secret(ConfigChanges& changes, const RunningNode& running, plan::Auth auth) {
+  const auto logins = running.config.logins();
+  if (!logins || !logins->passwords.contains(auth.user)) return;
+  const auto secret = net::read_secret(auth.user.empty() ? auth.token : auth.password);
+  if (!secret || secret->empty() || *secret == logins->passwords.at(auth.user)) return;
+  const auto what = auth.user.empty() ? "the token of the clients"
+                                      : fmt::format("the password of user {}", auth.user);
+  net::ConnectSettings settings;
+  settings.servers = {net::client_url(running.node.client)};
+  settings.name = "natsctl check";
+  if (auth.ca.empty()) auth.ca = running.input.plan.auth.ca;
+  settings.auth = std::move(auth);
+  settings.reconnect = net::ConnectSettings::Reconnect::none;
+  if (!net::NatsConnection::open(settings)) return;  // check_logins() reports it
+  changes.push_back(
+      {"authorization", "changes " + what, "Clients with the present one would be rejected."});
+}
+
 // Streams belong to an account. If the next start disables JetStream for it, they remain on disk,
 // but are inaccessible.
 void add_hidden_streams(ConfigChanges& changes, const RunningNode& running) {
@@ -227,7 +248,7 @@ void add_lost_clients(ConfigChanges& changes,
   std::vector<std::string> rejected;
   std::vector<std::string> moved;
   for (const auto& client : clients) {
-    if (!client.kind.empty() && client.kind != "Client") continue;
+    if (!config::is_subject_to_logins(client, running.config)) continue;
     const auto next = config::next_account(client, *logins);
     if (next == config::account_of(client)) continue;
     const auto name = client.name.empty() ? fmt::format("cid:{}", client.cid) : client.name;
@@ -283,6 +304,9 @@ base::Result<ConfigChanges> find_config_changes(const RunningNode& running) {
   add_changed_settings(changes, running, accounts);
   add_hidden_streams(changes, running);
   add_lost_clients(changes, running, clients);
+  add_changed_secret(changes, running, running.input.plan.auth);
+  if (const auto& auth = running.input.plan.system_auth)
+    add_changed_secret(changes, running, *auth);
   TRY(add_changed_flows(changes, running, accounts));
   return changes;
 }

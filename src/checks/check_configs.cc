@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/first_few.h"
+#include "base/text.h"
 #include "checks/config_checks.h"
 #include "checks/running_node.h"
 #include "config/access.h"
@@ -43,34 +44,36 @@ const findings::Kind kConfigRejected(
 
 const findings::Kind kUsersDiffer(
     {.id = "users-differ",
-     .severity = findings::Severity::error,
+     .severity = findings::Severity::risk,
      .why = "Clients that reconnect to another server would be rejected or gain permissions.",
      .explanation = "Each server enforces its own users, accounts and permissions. An upgrade "
                     "moves every client to another server of the cluster, so all of them must "
-                    "have the same ones. Their order and the spelling of keys do not matter."});
+                    "have the same ones. Their order and the spelling of keys do not matter. Two "
+                    "bcrypt hashes count as equal, since each has its own salt."});
 
 const findings::Kind kConfigEdited(
     {.id = "config-edited",
      .severity = findings::Severity::risk,
-     .why = "The server will load the edit, and natsctl cannot see everything that it changes.",
+     .why = "The server will load the edit, and natsctl cannot see all that it changes.",
      .explanation =
-         "A server does not show its passwords, its permissions and many other settings. If its "
-         "config was edited after the server loaded it, natsctl cannot tell whether they changed. "
-         "A client that is locked out or loses a permission may go unnoticed, because the server "
-         "stays healthy. Review the edit before you accept it. The playbook `config` always "
-         "raises this risk, because it exists to load an edit.\n\n"
-         "natsctl compares digests if the server is 2.11 or later and the config has no variables "
-         "or includes. Otherwise it compares the times of the files, so a file that was only "
-         "rewritten also counts. If a time is unknown, this is a risk for a config with logins.\n\n"
+         "Since 2.11, a server reports a digest of its config, and that of the files is another "
+         "one. A server does not show its secrets, its permissions and many other settings, so "
+         "natsctl cannot tell whether the edit changes them. A client that loses a permission may "
+         "go unnoticed, because the server stays healthy.\n\n"
          "Harmful changes that monitoring does show are reported as `config-change`, which you "
          "accept separately."});
 
-const findings::Kind kConfigAgeUnknown(
-    {.id = "config-age-unknown",
+const findings::Kind kConfigMaybeEdited(
+    {.id = "config-maybe-edited",
      .severity = findings::Severity::note,
-     .why = "The server would load an edit that natsctl cannot see.",
-     .explanation = "natsctl could not find out when the config was last changed. The config has "
-                    "no logins, so no client can be locked out by a changed password."});
+     .why = "natsctl cannot tell an edit from a file that was only written again.",
+     .explanation =
+         "A file of the config is newer than what the server has loaded, or its time is unknown. "
+         "Servers before 2.11 report no digest of their config. In a container or a Pod, natsctl "
+         "cannot compute the digest of a config with variables or includes.\n\n"
+         "natsctl still compares the files with all that the server shows, such as its limits and "
+         "the users of its clients, and reports harmful differences as `config-change`. The run "
+         "stops if a server rejects the logins of clients that were connected."});
 
 // Observed with 2.9.10, 2.10.27 and 2.15.1.
 findings::Findings find_start_errors(const std::string& node, const config::ServerConfig& config) {
@@ -118,21 +121,20 @@ findings::Findings check_release_accepts_config(const RunningNode& running) {
 }
 
 findings::Findings check_edited_config(const RunningNode& running) {
-  const auto& name = running.node.name;
-  const auto edited = config::find_edited_files(
+  const auto edit = config::find_pending_edit(
       {running.node, running.varz, running.executor, &running.host}, running.config);
-  if (!edited) {
-    const auto logins = running.config.logins();
-    const auto& kind = !logins || logins->needed ? kConfigEdited : kConfigAgeUnknown;
-    return {kind.at(name,
-                    "Its config may have been edited after the server loaded it.",
-                    "Make sure that the config is as you expect.")};
+  if (!edit) return {};
+  const auto files = base::first_few(edit->files, 3);
+  const auto secured = config::protected_by_secrets(running.config);
+  const auto review = fmt::format("Review the edit{}{}.",
+                                  secured.empty() ? "" : ", above all the secrets of ",
+                                  base::join(secured, ", "));
+  if (edit->is_certain) {
+    return {kConfigEdited.at(
+        running.node.name, files + " changed after the server loaded it.", review)};
   }
-  if (edited->empty()) return {};
-  return {kConfigEdited.at(name,
-                           fmt::format("{} changed after the server loaded its config.",
-                                       base::first_few({edited->begin(), edited->end()}, 3)),
-                           "Review the edit, above all its passwords and permissions.")};
+  return {kConfigMaybeEdited.at(
+      running.node.name, files + " may have changed after the server loaded it.", review)};
 }
 
 }  // namespace

@@ -60,8 +60,9 @@ findings::Findings find_missing_directories(const RunningNode& running) {
                                          fmt::format("The directory of {} does not exist.", file),
                                          "Create it for the server's user."));
   }
-  const auto reported = running.varz.jetstream["config"]["store_dir"].text();
-  if (reported.empty() || !has_file_streams(running.sample)) return found;
+  if (!has_file_streams(running.sample)) return found;
+  const auto& reported = running.sample.jetstream->jsz.config.store_dir;
+  if (reported.empty()) return found;
   const auto store = config::absolute_path(node, reported);
   if (lacks_directory(running.executor, store, "/*/streams")) {
     found.push_back(kStoreMissing.at(node.name,

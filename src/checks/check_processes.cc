@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/contains.h"
+#include "base/yaml_writer.h"
 #include "checks/for_each_host.h"
 #include "checks/host_checks.h"
+#include "config/read_config.h"
+#include "config/server_args.h"
 #include "net/port_check.h"
+#include "plan/secret_arguments.h"
 #include "platform/platform.h"
 
 #include <chrono>
@@ -31,6 +35,23 @@ const findings::Kind kWrongProcess(
      .explanation =
          "natsctl finds a server's process by the node's `client` address, and observes it "
          "at its `monitor` address. Both must belong to the same server."});
+
+const findings::Kind kCommandUnknown(
+    {.id = "command-unknown",
+     .severity = findings::Severity::error,
+     .why = "It would restart without its cluster, its data and its users.",
+     .explanation =
+         "natsctl starts a server with the node's `config` and `args`. `natsctl discover` fills "
+         "them in if it finds the server's process. For that, it must run on the server's host as "
+         "the server's user or as root, or reach the host with --ssh."});
+
+const findings::Kind kCommandChanges(
+    {.id = "command-changes",
+     .severity = findings::Severity::risk,
+     .why = "The server would not restart as it runs now.",
+     .explanation = "natsctl starts a server with the node's `config` and `args`, and these differ "
+                    "from the command line of the running process. Accept this only if the upgrade "
+                    "is meant to change that command line."});
 
 constexpr const char* kCorrectAddresses = "Correct `client` or `monitor` in the plan.";
 
@@ -82,6 +103,51 @@ void check_client_address(findings::Findings& found,
   }
 }
 
+// `file` is an argument of the server, so it may be relative or lead through symbolic links.
+bool is_same_config(const plan::Node& node,
+                    platform::Executor& executor,
+                    const plan::fs::path& file,
+                    const plan::fs::path& planned) {
+  if (file == planned) return true;
+  if (file.empty() || planned.empty()) return false;
+  const auto same = executor.run({{"test",
+                                   config::absolute_path(node, file).string(),
+                                   "-ef",
+                                   config::absolute_path(node, planned).string()}});
+  return same && same->ok();
+}
+
+findings::Findings check_command(const plan::Node& node,
+                                 const platform::Facts& facts,
+                                 platform::Executor& executor) {
+  if (!platform::traits_of(node.executor).takes_plan_arguments) return {};
+  auto command = platform::start_spec(node).args;
+  if (command.empty()) {
+    return {kCommandUnknown.at(node.name,
+                               "The plan has neither `config` nor `args` for the server.",
+                               "Add them, or run `natsctl discover` with access to its host.")};
+  }
+  if (!facts.running) return {};
+  command.insert(command.begin(), "nats-server");
+  const auto planned = config::read_command_line(plan::without_secrets(command), {});
+  const auto running = config::read_command_line(plan::without_secrets(facts.running->command), {});
+  findings::Findings found;
+  if (!is_same_config(node, executor, running.config, planned.config)) {
+    found.push_back(kCommandChanges.at(
+        node.name,
+        fmt::format("The server runs with {}, unlike the plan.",
+                    running.config.empty() ? "no config file" : running.config.string()),
+        "Correct `config` in the plan."));
+  }
+  if (running.args != planned.args) {
+    found.push_back(kCommandChanges.at(
+        node.name,
+        "The server runs with other arguments than the plan has.",
+        fmt::format("Set `args: {}` in the plan.", base::yaml_list(running.args))));
+  }
+  return found;
+}
+
 findings::Findings check_process(const plan::Node& node,
                                  const platform::Facts& facts,
                                  const cluster::Snapshot& now) {
@@ -108,6 +174,12 @@ findings::Findings check_process(const plan::Node& node,
 findings::Findings check_processes(const Input& input) {
   return for_each_host(input, [&](const plan::Node& node, const platform::Facts& facts) {
     return check_process(node, facts, input.now);
+  });
+}
+
+findings::Findings check_commands(const Input& input) {
+  return for_each_host(input, [&](const plan::Node& node, const platform::Facts& facts) {
+    return check_command(node, facts, *input.executors.at(node.name));
   });
 }
 

@@ -53,6 +53,7 @@ const std::vector<Check>& check_table() {
       // Hosts
       {check_host_access, live_cluster, {before_run, before_node}},
       {check_processes, live_cluster, {before_run}},
+      {check_commands, live_cluster, {before_run}},
       {check_disk_space, snapshot, {before_run}},
       {check_platforms, live_cluster, {before_run}},
       {check_drain_time, live_cluster, {before_run}},

@@ -16,15 +16,15 @@ findings::Findings check_users(const Input& input);
 // yet, the step that stages it makes this test.
 findings::Findings check_release_accepts_configs(const Input& input);
 
-// Reports config files that were edited after the server loaded them.
+// Reports config files that were, or may have been, edited after the server loaded them.
 findings::Findings check_edited_configs(const Input& input);
 
 // Reports the differences between each config and its running server, as far as monitoring shows
 // them. Sends requests for accounts and clients.
 findings::Findings check_config_changes(const Input& input);
 
-// Reports certificates and authorities on disk with which new connections would fail, and changed
-// ones for which that is unknown. Starts TLS handshakes with each server: on its client port, and
+// Reports certificates and authorities on disk with which new connections would fail, and notes
+// changed ones for which that is unknown. Starts TLS handshakes with each server: on its client port, and
 // on the ports whose files have changed.
 findings::Findings check_certificates(const Input& input);
 

@@ -19,6 +19,9 @@ findings::Finding host_unreachable(const std::string& node, const base::Error& e
 // Checks that the process behind a node's client address is the server that its monitoring shows (I2).
 findings::Findings check_processes(const Input& input);
 
+// Checks that each server will restart with the config file and the arguments that it has now.
+findings::Findings check_commands(const Input& input);
+
 // Checks that natsctl's directory for each node is writable and has room for the releases.
 findings::Findings check_disk_space(const Input& input);
 

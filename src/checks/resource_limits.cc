@@ -149,10 +149,8 @@ std::uint64_t free_at_start(const NextStart& next) {
 
 std::optional<StorageLimit> file_limit(const NextStart& next,
                                        const config::JetStreamOptions& options,
-                                       const nats::Jsz& jsz,
-                                       const base::Json& running) {
-  StorageLimit limit{
-      .key = "max_file_store", .reason = {}, .now = running["max_storage"].unsigned_integer()};
+                                       const nats::Jsz& jsz) {
+  StorageLimit limit{.key = "max_file_store", .reason = {}, .now = jsz.config.max_storage};
   if (options.limits.file) {
     limit.bytes = *options.limits.file;
     limit.now = 0;
@@ -250,15 +248,14 @@ void check_store_of(findings::Findings& found, const NextStart& next) {
   const auto options = next.config.jetstream();
   if (!options.enabled || !next.sample.jetstream) return;
   const auto& jsz = next.sample.jetstream->jsz;
-  const auto& running = next.sample.varz->jetstream["config"];
   check_store_disk(found, next, jsz);
   check_account_usage(found, next, jsz);
-  if (const auto limit = file_limit(next, options, jsz, running)) {
+  if (const auto limit = file_limit(next, options, jsz)) {
     check_limit(found, next, *limit, storage_use(jsz, "file"));
     check_account_reservations(found, next, jsz, limit->bytes);
   }
   // Three quarters of the host's memory, as determined by the running server too.
-  const auto memory = options.limits.memory.value_or(running["max_memory"].unsigned_integer());
+  const auto memory = options.limits.memory.value_or(jsz.config.max_memory);
   const auto in_memory = storage_use(jsz, "memory");
   if (memory > 0)
     check_limit(found,

@@ -3,6 +3,7 @@
 
 #include "base/contains.h"
 #include "base/text.h"
+#include "config/config_editor.h"
 #include "config/key_paths.h"
 #include "nats/config_writer.h"
 #include "nats/protocol.h"
@@ -12,6 +13,7 @@
 #include <iterator>
 #include <map>
 #include <string_view>
+#include <utility>
 
 namespace config {
 
@@ -70,6 +72,7 @@ ConfigValue comparable(ConfigValue value, const std::string& key = {}) {
       map.set(name, std::move(inner));
     return map;
   }
+  if (is_bcrypt_hash(value.as_text())) return ConfigValue::text("bcrypt");
   if (value.is(ConfigValue::Kind::text) && base::contains(kListKeys, key))
     value = ConfigValue::list({value});
   for (auto& item : value.items())
@@ -95,10 +98,13 @@ NamedValues access_settings(const ServerConfig& config) {
   return settings;
 }
 
-NamedValues users_by_label(const ConfigValue& authorization) {
+// `block` is `authorization`, or `accounts`, whose fields have the users.
+NamedValues users_by_label(const ConfigValue& block) {
   NamedValues users;
-  for (const auto& user : value_at(authorization, "users").items())
+  for (const auto& user : value_at(block, "users").items())
     users["user '" + text_at(user, "user", text_at(user, "nkey")) + "'"] = user;
+  for (const auto& account : block.fields())
+    users.merge(users_by_label(account.value));
   return users;
 }
 
@@ -132,12 +138,11 @@ std::vector<std::string> describe_user(const std::string& name,
 std::vector<std::string> describe_setting(const std::string& key,
                                           const ConfigValue& a,
                                           const ConfigValue& b) {
-  std::vector<std::string> details;
-  if (key == "authorization") {
-    details = differences(users_by_label(a), users_by_label(b), describe_user);
-    if (value_at(a, "auth_callout") != value_at(b, "auth_callout"))
-      details.emplace_back("auth_callout differs");
-  }
+  auto details = differences(users_by_label(a), users_by_label(b), describe_user);
+  if (value_at(a, "auth_callout") != value_at(b, "auth_callout"))
+    details.emplace_back("auth_callout differs");
+  if (value_at(a, "token") != value_at(b, "token"))
+    details.emplace_back("the token of the clients differs");
   if (details.empty()) details.push_back(key + " differs");
   return details;
 }
@@ -152,6 +157,39 @@ bool is_generated_user(const std::string& user) {
 
 std::vector<std::string> access_differences(const ServerConfig& a, const ServerConfig& b) {
   return differences(access_settings(a), access_settings(b), describe_setting);
+}
+
+std::vector<std::string> protected_by_secrets(const ServerConfig& config) {
+  constexpr std::pair<const char*, const char*> kBlocks[] = {{"authorization", "client logins"},
+                                                             {"accounts", "client logins"},
+                                                             {"websocket", "WebSocket logins"},
+                                                             {"mqtt", "MQTT logins"},
+                                                             {"cluster", "routes"},
+                                                             {"gateway", "gateways"},
+                                                             {"leafnodes", "leaf nodes"},
+                                                             {"jetstream", "stored streams"}};
+  auto redacted = config;
+  ConfigEditor(redacted).remove_secrets();
+  std::vector<std::string> found;
+  for (const auto& [key, what] : kBlocks) {
+    const bool has_secret = value_at(config.tree(), key) != value_at(redacted.tree(), key);
+    if (has_secret && !base::contains(found, what)) found.emplace_back(what);
+  }
+  return found;
+}
+
+bool is_subject_to_logins(const nats::ConnInfo& client, const ServerConfig& config) {
+  if (!client.kind.empty() && client.kind != "Client") return false;
+  // An MQTT client may also use the WebSocket listener.
+  if (client.type == "websocket" || client.type == "mqtt") {
+    for (const auto& block : {client.type, std::string("websocket")}) {
+      for (const auto* key : {".authorization", ".no_auth_user", ".tls.verify_and_map"}) {
+        if (has_key(config.tree(), block + key)) return false;
+      }
+    }
+  }
+  return !client.authorized_user.empty() || !client.lang.empty() || !client.name.empty() ||
+         client.subscriptions > 0 || client.in_msgs > 0;
 }
 
 std::string account_of(const nats::ConnInfo& client) {

@@ -3,8 +3,10 @@
 
 #include "base/process.h"
 #include "config/read_config.h"
-#include "config/server_args.h"
 #include "platform/platform.h"
+
+#include <algorithm>
+#include <iterator>
 
 namespace config {
 
@@ -34,24 +36,19 @@ base::Result<platform::Facts> facts_of(const ServerOnHost& server) {
   return server.executor.facts();
 }
 
+bool may_use_environment(const std::string& config) {
+  return config.find('$') != std::string::npos || config.find("include") != std::string::npos;
+}
+
 // Returns the digest of the config file as computed by the running binary.
-base::Result<std::string> digest_of_file(const ServerOnHost& server) {
+base::Result<std::string> digest_of_file(const ServerOnHost& server, const std::string& text) {
   const auto facts = TRY(facts_of(server));
   auto binary = facts.running ? facts.running->binary : plan::fs::path();
   if (binary.empty()) binary = TRY(server.executor.program(facts.active_release));
-  const auto result = TRY(server.executor.run(test_command(server.node, binary)));
+  auto command = test_command(server.node, binary);
+  command.as_server = may_use_environment(text);
+  const auto result = TRY(server.executor.run(command));
   return result.ok() ? digest_in(result.output) : std::string();
-}
-
-// Returns whether the running server was started with another config file than the plan names.
-bool runs_other_file(const ServerOnHost& server) {
-  const auto& node = server.node;
-  if (platform::traits_of(node.executor).uses_images || node.config.empty()) return false;
-  const auto facts = facts_of(server);
-  if (!facts || !facts->running) return false;
-  const plan::fs::path file = find_config_argument(facts->running->command);
-  return !file.empty() &&
-         absolute_path(node, file).lexically_normal() != node.config.lexically_normal();
 }
 
 }  // namespace
@@ -78,27 +75,28 @@ std::optional<bool> has_same_digest(const ServerOnHost& server) {
   const auto loaded = server.varz.config_digest.value_or("");
   if (loaded.empty() || server.node.config.empty()) return std::nullopt;
   const auto text = server.executor.read_file(server.node.config);
-  if (!text || text->find('$') != std::string::npos || text->find("include") != std::string::npos)
+  if (!text) return std::nullopt;
+  if (platform::traits_of(server.node.executor).uses_images && may_use_environment(*text))
     return std::nullopt;
-  const auto on_disk = digest_of_file(server);
+  const auto on_disk = digest_of_file(server, *text);
   if (!on_disk || on_disk->empty()) return std::nullopt;
   return *on_disk == loaded;
 }
 
-std::optional<std::set<std::string>> find_edited_files(const ServerOnHost& server,
-                                                       const ServerConfig& config) {
-  const auto& files = config.files();
-  std::set<std::string> edited;
-  if (files.empty()) return edited;
-  if (const auto is_same = has_same_digest(server)) return *is_same ? edited : files;
-  if (server.varz.config_load_time == base::WallTime()) return std::nullopt;
-  if (runs_other_file(server)) return files;
-  for (const auto& file : files) {
+std::optional<PendingEdit> find_pending_edit(const ServerOnHost& server,
+                                             const ServerConfig& config) {
+  const auto is_same = has_same_digest(server);
+  if (is_same.value_or(false)) return std::nullopt;
+  PendingEdit edit{.is_certain = is_same.has_value()};
+  const auto loaded = server.varz.config_load_time;
+  std::ranges::copy_if(config.files(), std::back_inserter(edit.files), [&](const auto& file) {
+    if (loaded == base::WallTime()) return true;
     const auto time = server.executor.change_time(file);
-    if (!time) return std::nullopt;
-    if (*time > server.varz.config_load_time) edited.insert(file);
-  }
-  return edited;
+    return !time || *time > loaded;
+  });
+  if (edit.is_certain && edit.files.empty())
+    edit.files.assign(config.files().begin(), config.files().end());
+  return edit.files.empty() ? std::nullopt : std::optional(edit);
 }
 
 bool has_loaded_since(const cluster::NodeBaseline& before, const nats::Varz& varz) {

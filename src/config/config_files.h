@@ -8,8 +8,8 @@
 #include "platform/executor.h"
 
 #include <optional>
-#include <set>
 #include <string>
+#include <vector>
 
 // Finds out whether a binary accepts the config files on a host, and whether the running server
 // has loaded them.
@@ -34,14 +34,21 @@ struct ServerOnHost {
 };
 
 // Compares the digest that the server reports (2.11+) with the one that its binary prints with -t.
-// Returns nothing if one is unavailable, or if the config has variables or includes, which the
-// server may resolve differently.
+// Returns nothing if one is unavailable. That includes a config with variables or includes in a
+// container or a Pod, where -t does not run in the server's own environment.
 std::optional<bool> has_same_digest(const ServerOnHost& server);
 
-// Returns the files of the config that were changed or replaced after the server loaded it: by
-// digest, or else by their times. Returns nothing if that cannot be determined.
-std::optional<std::set<std::string>> find_edited_files(const ServerOnHost& server,
-                                                       const ServerConfig& config);
+// What the server's next start or reload may load for the first time.
+struct PendingEdit {
+  // Those that were written after the server loaded its config; all if their times do not tell.
+  std::vector<std::string> files = {};
+  // The digests differ. Otherwise the files may have been written again with the same content.
+  bool is_certain = false;
+};
+
+// Returns nothing if the server has loaded the config as it is on disk.
+std::optional<PendingEdit> find_pending_edit(const ServerOnHost& server,
+                                             const ServerConfig& config);
 
 // Returns whether the server has loaded its config, by a start or a reload, since the baseline was
 // taken. Compares only times of the server's own clock. Pure.

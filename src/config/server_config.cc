@@ -95,6 +95,8 @@ std::vector<const nats::ConfigField*> account_fields(const ConfigValue& tree) {
 void add_login(Logins& logins, const ConfigValue& user, const std::string& account) {
   const auto name = text_at(user, "user", text_at(user, "nkey"));
   if (!name.empty()) logins.accounts[name] = account;
+  const auto secret = text_at(user, name.empty() ? "token" : "password");
+  if (!secret.empty() && !is_bcrypt_hash(secret)) logins.passwords[name] = secret;
 }
 
 }  // namespace
@@ -102,6 +104,10 @@ void add_login(Logins& logins, const ConfigValue& user, const std::string& accou
 std::string block_of(Listener listener) {
   constexpr const char* kBlocks[] = {"", "cluster", "gateway", "leafnodes", "websocket", "mqtt"};
   return kBlocks[static_cast<int>(listener)];
+}
+
+bool is_bcrypt_hash(const std::string& secret) {
+  return secret.starts_with("$2") && secret.find('$', 2) == 3;
 }
 
 bool is_application_account(const std::string& account, const std::string& system_account) {

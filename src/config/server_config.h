@@ -70,6 +70,8 @@ struct JetStreamOptions {
 struct Logins {
   std::map<std::string, std::string> accounts = {};  // by user name or public key
   std::optional<std::string> anonymous = {};         // the account of clients without credentials
+  // By user name, and the token under the empty name. Lacks those that the config has as a hash.
+  std::map<std::string, std::string> passwords = {};
   bool token = false;
   bool needed = false;  // clients need credentials, or no_auth_user applies
 };
@@ -153,6 +155,9 @@ class ServerConfig {
 
   nats::ConfigValue tree_ = nats::ConfigValue::map();
 };
+
+// Returns whether a password or a token in a config is a hash: "$2a$11$…".
+bool is_bcrypt_hash(const std::string& secret);
 
 // Returns whether an account is neither the global account nor the system account.
 bool is_application_account(const std::string& account, const std::string& system_account);

@@ -188,14 +188,13 @@ Settings settings_of(const cluster::Sample& sample) {
   settings["ping_interval"] = base::format_duration(varz.ping_interval);
   settings["write_deadline"] = base::format_duration(varz.write_deadline);
   settings["jetstream"] = on_or_off(cluster::has_jetstream(sample));
-  // 2.9 reports the values of its first request, which may have been too early.
-  const auto& config = varz.jetstream["config"];
-  const auto store = config["store_dir"].text();
-  if (store.empty()) return settings;
-  settings["jetstream.store_dir"] = normalize_directory(store_of_server(store));
-  settings["jetstream.domain"] = cluster::domain_of(sample);
-  settings["jetstream.max_file_store"] = std::to_string(config["max_storage"].unsigned_integer());
-  settings["jetstream.max_memory_store"] = std::to_string(config["max_memory"].unsigned_integer());
+  // /varz keeps the JetStream settings of its first request, which may have come too early.
+  if (!sample.jetstream || sample.jetstream->jsz.config.store_dir.empty()) return settings;
+  const auto& config = sample.jetstream->jsz.config;
+  settings["jetstream.store_dir"] = normalize_directory(store_of_server(config.store_dir));
+  settings["jetstream.domain"] = config.domain;
+  settings["jetstream.max_file_store"] = std::to_string(config.max_storage);
+  settings["jetstream.max_memory_store"] = std::to_string(config.max_memory);
   return settings;
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "discover/discover.h"
 
+#include "base/first_few.h"
 #include "base/text.h"
 #include "config/server_args.h"
 #include "plan/image_reference.h"
@@ -71,7 +72,7 @@ class Discovery {
     choose_release();
     add_temp_node();
     read_policy();
-    add_note();
+    add_notes();
     return std::move(result_);
   }
 
@@ -107,11 +108,7 @@ class Discovery {
           "{}: natsctl reads the value from the arguments of the running server.", plan::kSecret);
     }
     if (server.is_reported_only) unmonitored_nodes_.push_back(node.name);
-    if (server.installation.command.empty()) {
-      result_.notes.emplace_back(fmt::format(
-          "{}: server process not found on this host; add its config file or arguments to the plan",
-          node.name));
-    }
+    if (server.installation.command.empty()) nodes_without_process_.push_back(node.name);
     result_.plan.nodes.push_back(std::move(node));
   }
 
@@ -256,17 +253,18 @@ class Discovery {
       const auto own = server->server_config->lame_duck();
       if (!longest || own.duration > longest->duration) longest = own;
     }
-    if (longest) {
-      result_.plan.policy.drain.duration = longest->duration;
-      result_.plan.policy.drain.grace = longest->grace;
-      return;
-    }
-    result_.notes.emplace_back(
-        "no config file could be read; if one sets lame_duck_duration or lame_duck_grace_period, "
-        "set the same values in policy.drain");
+    if (!longest) return;
+    result_.plan.policy.drain.duration = longest->duration;
+    result_.plan.policy.drain.grace = longest->grace;
   }
 
-  void add_note() {
+  void add_notes() {
+    if (!nodes_without_process_.empty()) {
+      result_.notes.push_back(fmt::format(
+          "{}: server process not found; run natsctl on its host as its user or as root, "
+          "or use --ssh HOST",
+          base::first_few(nodes_without_process_, 5)));
+    }
     if (!unmonitored_nodes_.empty()) {
       result_.notes.push_back(fmt::format(
           "{}: reported by other servers, but no monitoring port found; add `monitor: HOST:PORT` "
@@ -288,23 +286,13 @@ class Discovery {
             peer.ip));
       }
     }
-    // Servers report auth_required even if only the system account has users.
-    const auto& first = *servers_.front();
-    const bool has_anonymous_access =
-        first.server_config && first.server_config->has_no_auth_user();
-    const auto& client = result_.plan.nodes.front().client;
-    if (first.varz.auth_required && !has_anonymous_access &&
-        !(options_.accepts_login && options_.accepts_login(client))) {
-      result_.notes.emplace_back(
-          "the servers require authentication; add a login for natsctl to the plan: `auth: { user: "
-          "NAME, password_file: FILE }` or `auth: { creds: FILE }`");
-    }
   }
 
   const DiscoveryOptions& options_;
   std::vector<const DiscoveredServer*> servers_;
   std::vector<std::string> unmonitored_nodes_;  // nodes known only from other servers
-  bool has_processes_ = false;                  // some nodes are neither containers nor Pods
+  std::vector<std::string> nodes_without_process_;
+  bool has_processes_ = false;  // some nodes are neither containers nor Pods
   DiscoveredPlan result_;
 };
 

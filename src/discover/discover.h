@@ -44,9 +44,6 @@ struct DiscoveryOptions {
   // Returns whether a port of this host is free for the temporary node. Empty: every port that no
   // member uses counts as free.
   std::function<bool(int port)> is_free = {};
-  // Returns whether natsctl's clients can log in at an address. Empty: relies on the servers'
-  // auth_required.
-  std::function<bool(const plan::Address& client)> accepts_login = {};
 };
 
 struct DiscoveredPlan {

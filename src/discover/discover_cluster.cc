@@ -3,7 +3,6 @@
 
 #include "discover/server_discovery.h"
 #include "net/listeners.h"
-#include "net/nats_connection.h"
 
 #include <algorithm>
 #include <cerrno>
@@ -46,15 +45,6 @@ plan::Auth with_tls_from(plan::Auth auth, const plan::Auth& other) {
   return auth;
 }
 
-bool accepts_login(const plan::Address& client, const plan::Auth& auth) {
-  net::ConnectSettings settings;
-  settings.servers = {net::client_url(client)};
-  settings.name = "natsctl discover";
-  settings.auth = auth;
-  settings.reconnect = net::ConnectSettings::Reconnect::none;
-  return static_cast<bool>(net::NatsConnection::open(settings));
-}
-
 }  // namespace
 
 base::Result<DiscoveredPlan> discover_cluster(const Request& request) {
@@ -76,10 +66,7 @@ base::Result<DiscoveredPlan> discover_cluster(const Request& request) {
                           .version = request.version,
                           .binary = request.binary,
                           .image = request.image,
-                          .is_free = is_free_port,
-                          .accepts_login = [&](const plan::Address& client) {
-                            return accepts_login(client, request.auth);
-                          }});
+                          .is_free = is_free_port});
   const bool uses_system_account =
       std::ranges::any_of(request.urls, is_client_url) ||
       std::ranges::any_of(found.servers, [](const auto& server) { return !server.monitor; });

@@ -5,14 +5,13 @@
 #include "cluster/system_account.h"
 #include "cluster/system_monitoring_client.h"
 #include "cluster/take_sample.h"
-#include "config/read_config.h"
 #include "config/server_args.h"
 #include "discover/reported_servers.h"
 #include "discover/server_lookup.h"
+#include "nats/url.h"
 #include "net/http_client.h"
 #include "net/listeners.h"
 #include "net/port_check.h"
-#include "net/reachability.h"
 
 #include <algorithm>
 #include <iterator>
@@ -82,24 +81,28 @@ base::Result<plan::Address> monitor_address(std::string text) {
   return plan::parse_address(has_port ? text : fmt::format("{}:{}", text, kMonitorPort));
 }
 
-// Inspects the server's process if it listens on this host.
-base::Result<void> inspect_process(DiscoveredServer& discovered, const plan::Address& listens) {
-  discovered.installation = TRY(platform::inspect_local_server(listens));
-
-  return {};
-}
-
 base::Result<DiscoveredServer> inspect(const plan::Address& monitor, const base::Clock& clock) {
   const auto sample = sample_once(monitor, {}, clock);
   if (!sample.varz) {
     return base::Error(base::ErrorCode::io, sample.error);
   }
   DiscoveredServer discovered{.monitor = monitor, .varz = *sample.varz, .routez = sample.routez};
-  TRY(inspect_process(discovered, monitor));
+  discovered.installation = TRY(platform::inspect_local_server(monitor));
   return discovered;
 }
 
 // ---- servers that are reported by other servers
+
+// Returns the addresses on which a process listens, with `host` for all interfaces.
+std::vector<plan::Address> addresses_of(int pid, const std::string& host) {
+  const auto sockets = net::read_sockets(pid);
+  std::vector<plan::Address> addresses;
+  for (const auto& listener : net::all_listeners()) {
+    if (sockets.contains(listener.inode))
+      addresses.push_back({listener.is_wildcard() ? host : listener.host, listener.port});
+  }
+  return addresses;
+}
 
 // Finds the monitoring endpoint of the server that listens at `address`, on any kind of port: on
 // this host among the ports of its process, elsewhere at the monitoring port of the known servers.
@@ -108,13 +111,17 @@ std::optional<DiscoveredServer> find_monitoring(
     const std::vector<DiscoveredServer>& servers,
     const base::Clock& clock,
     const std::function<bool(const nats::Varz&)>& matches) {
+  const auto pid = net::is_own_host(address.host) ? net::listener_on(address) : std::nullopt;
+  if (const auto local = platform::inspect_local_server(address); pid && local) {
+    auto discovered = find_server_at(addresses_of(*pid, address.host), *local, {}, clock);
+    if (discovered && matches(discovered->varz)) {
+      discovered->installation = *local;
+      return discovered;
+    }
+  }
   std::set<int> ports = {kMonitorPort};
   for (const auto& server : servers)
     ports.insert(server.monitor.port);
-  if (const auto pid = address.is_loopback() ? net::listener_on(address) : std::nullopt) {
-    const auto own = net::read_listening_ports(*pid);
-    ports = {own.begin(), own.end()};
-  }
   for (const auto port : ports) {
     auto discovered = inspect(plan::Address{address.host, port}, clock);
     if (discovered && matches(discovered->varz)) return *std::move(discovered);
@@ -151,7 +158,7 @@ base::Result<void> add_others(std::vector<DiscoveredServer>& servers, const base
       auto discovered = find_monitoring(unlisted.client, servers, clock, matches);
       if (!discovered) {
         discovered = reported_server(unlisted, servers[first]);
-        TRY(inspect_process(*discovered, unlisted.client));
+        discovered->installation = TRY(platform::inspect_local_server(unlisted.client));
       }
       servers.push_back(*std::move(discovered));
     }
@@ -193,8 +200,11 @@ base::Result<std::vector<DiscoveredServer>> inspect_through_system_account(
   for (auto& server : result) {
     const auto& host = server.varz.host;
     const bool is_wildcard = host.empty() || host == "0.0.0.0" || host == "::";
-    const auto address = is_wildcard ? host_of(server, result) : "";
-    TRY(inspect_process(server, {is_wildcard ? address : host, server.varz.port}));
+    auto address = is_wildcard ? host_of(server, result) : "";
+    if (const auto url = nats::Url::parse(urls.front()); url && is_wildcard && result.size() == 1)
+      address = url->address().host;
+    server.installation =
+        TRY(platform::inspect_local_server({is_wildcard ? address : host, server.varz.port}));
     server.installation.address = address;
   }
   return result;
@@ -224,7 +234,7 @@ base::Result<FoundServers> inspect_candidates(const platform::Search& search,
                                               const base::Clock& clock) {
   FoundServers found;
   for (const auto& candidate : TRY(platform::find_candidates(search))) {
-    auto server = find_server_at(candidate.listens, candidate.installation.executor, system, clock);
+    auto server = find_server_at(candidate.listens, candidate.installation, system, clock);
     if (server) {
       server->installation = candidate.installation;
       found.servers.push_back(*std::move(server));
@@ -252,8 +262,7 @@ void inspect_remote_hosts(FoundServers& found,
   std::set<std::string> hosts;
   for (const auto& server : found.servers) {
     const bool is_known = !server.installation.command.empty() || !server.monitor;
-    if (!is_known && !net::OpenConnection(server.monitor).is_local())
-      hosts.insert(server.monitor.host);
+    if (!is_known && !net::is_own_host(server.monitor.host)) hosts.insert(server.monitor.host);
   }
   for (const auto& host : hosts) {
     search.hosts = {host};
@@ -275,21 +284,6 @@ void inspect_remote_hosts(FoundServers& found,
       if (same != on_host->servers.end()) server = *same;
     }
   }
-}
-
-// Reads the config file that the server's command line names.
-base::Result<void> read_config(DiscoveredServer& server) {
-  const auto& place = server.installation;
-  auto line = config::read_command_line(place.command, place.working_directory);
-  if (line.config.empty()) return {};
-  const plan::Node node{.name = server.varz.server_name,
-                        .client = client_address(server),
-                        .config = line.config,
-                        .args = std::move(line.args),
-                        .pid_file = line.pid_file,
-                        .executor = place.executor};
-  server.server_config = TRY(config::read_server_config(node));
-  return {};
 }
 
 }  // namespace
@@ -326,9 +320,13 @@ base::Result<FoundServers> find_running_servers(const std::vector<std::string>& 
                        "--compose) or a StatefulSet (--statefulset)");
   }
   for (auto& server : servers) {
-    if (const auto read = read_config(server); !read)
+    if (config::find_config_argument(server.installation.command).empty()) continue;
+    if (auto config = read_config(server.installation, client_address(server))) {
+      server.server_config = *std::move(config);
+    } else {
       found.notes.push_back(
-          fmt::format("{}: config not read: {}", server.varz.server_name, read.error().what));
+          fmt::format("{}: config not read: {}", server.varz.server_name, config.error().what));
+    }
   }
   return found;
 }

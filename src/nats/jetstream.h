@@ -168,6 +168,7 @@ struct JetStreamConfig {
   std::string domain = {};       // empty: the default domain
   std::uint64_t max_memory = 0;  // bytes
   std::uint64_t max_storage = 0;
+  std::string store_dir = {};
 };
 
 struct Jsz {

@@ -210,6 +210,13 @@ bool is_signed_by(const std::string& pem, const std::optional<std::string>& auth
   return std::all_of(std::next(verified.begin()), verified.end(), is_current);
 }
 
+std::multiset<std::string> subjects_in(const std::string& pem) {
+  std::multiset<std::string> subjects;
+  for (const auto& certificate : certificates_in(pem))
+    subjects.insert(std::to_string(X509_subject_name_hash(certificate.get())));
+  return subjects;
+}
+
 Result<ServedTls> served_tls(const plan::Address& listener,
                              Handshake handshake,
                              base::nanoseconds timeout) {
@@ -230,7 +237,10 @@ Result<ServedTls> served_tls(const plan::Address& listener,
   ERR_clear_error();
   if (!certificate) return Error(ErrorCode::io, listener.text() + ": no certificate received");
   const auto* authorities = SSL_get0_peer_CA_list(session.get());
-  return ServedTls{*certificate, authorities == nullptr ? 0 : sk_X509_NAME_num(authorities)};
+  ServedTls served{*certificate};
+  for (int i = 0; i < sk_X509_NAME_num(authorities); ++i)
+    served.authorities.insert(std::to_string(X509_NAME_hash(sk_X509_NAME_value(authorities, i))));
+  return served;
 }
 
 }  // namespace net

@@ -33,10 +33,14 @@ base::Result<Certificate> certificate_in(const std::string& pem);
 // validity period of the first certificate.
 bool is_signed_by(const std::string& pem, const std::optional<std::string>& authorities);
 
+// Returns the name of each certificate in a PEM text. Only for comparisons.
+std::multiset<std::string> subjects_in(const std::string& pem);
+
 // What a listener reveals in a TLS handshake.
 struct ServedTls {
   Certificate certificate;
-  int authorities = 0;  // that it trusts for the certificates of its peers; 0: it asks for none
+  // The names of those that it trusts for the certificates of its peers; empty: it asks for none.
+  std::multiset<std::string> authorities = {};
 };
 
 // Listeners for clients and leaf nodes send an INFO line before the handshake, unless they have

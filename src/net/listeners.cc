@@ -5,7 +5,9 @@
 #include "base/proc.h"
 #include "base/text.h"
 #include "net/listening_sockets.h"
+#include "net/reachability.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cstring>
 #include <iterator>
@@ -13,6 +15,7 @@
 
 #include <arpa/inet.h>
 #include <dirent.h>
+#include <ifaddrs.h>
 #include <unistd.h>
 
 namespace net {
@@ -59,14 +62,35 @@ std::optional<int> owner_of(std::uint64_t inode) {
   return std::nullopt;
 }
 
-bool is_address(const std::string& host) {
-  in6_addr address{};
-  return ::inet_pton(AF_INET, host.c_str(), &address) == 1 ||
-         ::inet_pton(AF_INET6, host.c_str(), &address) == 1;
+// Returns an empty text for an address that is neither IPv4 nor IPv6.
+std::string numeric_host(const sockaddr* address) {
+  char text[INET6_ADDRSTRLEN] = {};
+  if (address != nullptr && address->sa_family == AF_INET) {
+    const auto* ipv4 = reinterpret_cast<const sockaddr_in*>(address);
+    ::inet_ntop(AF_INET, &ipv4->sin_addr, text, sizeof text);
+  } else if (address != nullptr && address->sa_family == AF_INET6) {
+    const auto* ipv6 = reinterpret_cast<const sockaddr_in6*>(address);
+    ::inet_ntop(AF_INET6, &ipv6->sin6_addr, text, sizeof text);
+  }
+  return text;
 }
 
-bool is_loopback(const Listener& listener) {
-  return listener.host.starts_with("127.") || listener.host == "::1";
+std::set<std::string> numeric_hosts(const std::string& host) {
+  std::set<std::string> hosts;
+  const auto addresses = socket_addresses({host, 0});
+  for (const auto* at = addresses.get(); at != nullptr; at = at->ai_next)
+    hosts.insert(numeric_host(at->ai_addr));
+  return hosts;
+}
+
+std::set<std::string> interface_addresses() {
+  std::set<std::string> hosts;
+  ifaddrs* interfaces = nullptr;
+  if (::getifaddrs(&interfaces) != 0) return hosts;
+  for (const auto* at = interfaces; at != nullptr; at = at->ifa_next)
+    hosts.insert(numeric_host(at->ifa_addr));
+  ::freeifaddrs(interfaces);
+  return hosts;
 }
 
 }  // namespace
@@ -98,14 +122,21 @@ std::vector<Listener> all_listeners() {
   return result;
 }
 
+bool is_own_host(const std::string& host) {
+  if (host.empty()) return false;
+  return std::ranges::any_of(numeric_hosts(host), [](const std::string& address) {
+    return address.starts_with("127.") || address == "0.0.0.0" || address == "::" ||
+           interface_addresses().contains(address);
+  });
+}
+
 std::optional<int> listener_on(const plan::Address& address) {
-  const bool is_host_name = !is_address(address.host);
+  const auto hosts = numeric_hosts(address.host);
   std::optional<std::uint64_t> exact;
   std::optional<std::uint64_t> wildcard;
   for (const auto& listener : all_listeners()) {
     if (listener.port != address.port) continue;
-    if (is_host_name ? is_loopback(listener) : listener.host == address.host)
-      exact = listener.inode;
+    if (hosts.contains(listener.host)) exact = listener.inode;
     if (listener.is_wildcard()) wildcard = listener.inode;
   }
   if (!exact) exact = wildcard;

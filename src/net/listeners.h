@@ -29,8 +29,12 @@ std::vector<Listener> parse_listeners(const std::string& text);
 
 std::vector<Listener> all_listeners();
 
-// Returns the process that listens on a TCP address. Prefers a listener bound to the exact host
-// over one bound to all interfaces. A host name matches listeners on loopback or on all interfaces.
+// Returns whether an address or a name means this host: the loopback, 0.0.0.0, or the address of an
+// interface. Blocks while it resolves a name.
+bool is_own_host(const std::string& host);
+
+// Returns the process of this host that listens on a TCP address. Prefers a listener bound to the
+// address over one bound to all interfaces, which matches any host.
 std::optional<int> listener_on(const plan::Address& address);
 
 // Returns the inodes of the process's open sockets.

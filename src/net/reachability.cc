@@ -4,7 +4,6 @@
 #include "net/host_names.h"
 
 #include <algorithm>
-#include <array>
 #include <string>
 
 #include <poll.h>
@@ -49,27 +48,6 @@ OpenConnection::OpenConnection(const plan::Address& address) {
     auto attempt = connect_socket(*at, std::chrono::seconds(1));
     if (attempt.error == 0) socket_ = std::move(attempt.socket);
   }
-}
-
-// A connection to an address of this host has the same address on both sides.
-bool OpenConnection::is_local() const {
-  const auto host_of = [this](auto name) {
-    sockaddr_storage address{};
-    socklen_t size = sizeof address;
-    std::array<char, NI_MAXHOST> text{};
-    if (!socket_ || name(*socket_, reinterpret_cast<sockaddr*>(&address), &size) != 0)
-      return std::string();
-    ::getnameinfo(reinterpret_cast<sockaddr*>(&address),
-                  size,
-                  text.data(),
-                  text.size(),
-                  nullptr,
-                  0,
-                  NI_NUMERICHOST);
-    return std::string(text.data());
-  };
-  const auto own = host_of(&::getsockname);
-  return !own.empty() && own == host_of(&::getpeername);
 }
 
 bool is_reachable(const plan::Address& address) {

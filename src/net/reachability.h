@@ -34,9 +34,6 @@ class OpenConnection {
 
   bool is_connected() const { return *socket_ >= 0; }
 
-  // Returns whether the address belongs to this host.
-  bool is_local() const;
-
  private:
   base::Descriptor socket_;
 };

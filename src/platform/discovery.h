@@ -63,8 +63,8 @@ bool is_empty(const Search& search);
 // Returns what the search names. Fails if a part of it cannot be inspected.
 base::Result<std::vector<Candidate>> find_candidates(const Search& search);
 
-// Describes the server that listens on an address of this host. The result is empty if its process cannot
-// be found.
+// Describes the server that listens on an address. The result is empty if the address belongs to another
+// host, or if the process cannot be found.
 base::Result<Installation> inspect_local_server(const plan::Address& listens);
 
 // Returns the spec of a plain process on a host that is reached with the ssh options of the search.

@@ -138,7 +138,7 @@ class Executor {
 
   // Starts the active release and returns when the process exists, without checking its health.
   // Containers keep their arguments. Returns ErrorCode::refused if a server of this node is
-  // running.
+  // running, and ErrorCode::invalid if it would have no arguments.
   virtual base::Result<base::ProcessId> start(const StartSpec& spec) = 0;
 
   // Signals the server. Returns ErrorCode::not_found if `expected` is no longer running. After a

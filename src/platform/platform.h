@@ -31,6 +31,8 @@ struct Traits {
   bool has_read_only_directory = false;
   // A service manager, an engine or a command starts the server. That may create or mount directories.
   bool is_supervised = false;
+  // The server is started with the plan's `config` and `args`. Otherwise it keeps its own arguments.
+  bool takes_plan_arguments = false;
   // A systemd unit starts the server.
   bool has_unit = false;
   // The node takes its release from the member that it copies, because it has nothing to inspect yet.

@@ -2,6 +2,7 @@
 #include "rehearsal/rehearse.h"
 
 #include "base/files.h"
+#include "base/text.h"
 #include "cluster/snapshot_summary.h"
 #include "output/console.h"
 #include "output/reports.h"
@@ -14,6 +15,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -49,8 +51,10 @@ const findings::Kind kPartNotRehearsed(
     {.id = "part-not-rehearsed",
      .severity = findings::Severity::note,
      .why = "The rehearsal says nothing about this part.",
-     .explanation = "The sandbox leaves out what would reach beyond this host, such as hooks and "
-                    "leaf nodes that are not in the plan."});
+     .explanation = "Only natsctl's own clients use the sandbox, and they speak only the NATS "
+                    "protocol over TCP. The sandbox also leaves out what would reach beyond this "
+                    "host, such as hooks and leaf nodes that are not in the plan. `natsctl drill` "
+                    "tests whether your applications reconnect."});
 
 const findings::Kind kConfigNotRehearsed(
     {.id = "config-not-rehearsed",
@@ -61,12 +65,14 @@ const findings::Kind kConfigNotRehearsed(
 
 upgrade::NewRun make_run(const plan::Plan& after,
                          const playbook::Playbook& playbook,
-                         const playbook::Preview& preview) {
+                         const playbook::Preview& preview,
+                         findings::Findings omissions) {
   return {.steps = preview.steps,
           .forecast = preview.chosen,
           .playbook = playbook.name,
           .command = "rehearse",
-          .verified = fmt::format("every server of the sandbox runs {}", after.release.version)};
+          .verified = fmt::format("every server of the sandbox runs {}", after.release.version),
+          .findings = std::move(omissions)};
 }
 
 // What every sandbox of a rehearsal is made from.
@@ -93,7 +99,9 @@ int write_reports(const Options& options, const std::string& cluster, const Verd
     if (!written) output::print_error(written.error().what);
     return static_cast<bool>(written);
   };
-  const auto summary = output::markdown_summary(run.events, title, run.exit_code(), found);
+  auto listed = found;
+  findings::append(listed, findings::with_id(run::fold(run.events).findings, kPartNotRehearsed.id));
+  const auto summary = output::markdown_summary(run.events, title, run.exit_code(), listed);
   const bool done = write(options.junit, output::junit_report(run.events, title, found)) &&
                     write(options.summary, summary);
   return done ? run.exit_code() : run::kInternalError;
@@ -120,7 +128,7 @@ void compare_data(upgrade::Session& session, JetStreamLoad& load, Verdict& verdi
   verdict.findings.push_back(kind.at("JetStream", data ? data->sentence() : data.error().what));
 }
 
-void print_verdict(const Verdict& verdict) {
+void print_verdict(const Verdict& verdict, const std::vector<std::string>& omitted) {
   for (const auto& finding : verdict.findings)
     output::print_line(to_line(finding));
   auto result = output::make_run_result(verdict.run.events);
@@ -128,29 +136,36 @@ void print_verdict(const Verdict& verdict) {
   if (result.traffic)
     output::print(fmt::format("\ntraffic: {}\n", output::traffic_sentence(result.traffic)));
   output::print_line("rehearsal: " + output::describe_result(result.state));
+  output::print_line("not exercised: " + base::join(omitted, ", "));
 }
 
-playbook::Preview production_preview(const Model& model) {
+// Returns whether the upgrade of the real cluster has a step with this effect.
+bool has_effect(const Model& model, playbook::Effect effect) {
   const auto view = cluster::observe(model.plan, monitoring_of(model.cluster));
-  return playbook::make_preview(model.plan, model.playbook, view);
+  const auto steps = playbook::make_preview(model.plan, model.playbook, view).steps.list;
+  return std::ranges::any_of(steps, [&](const auto& step) { return step.type().effect == effect; });
 }
 
-// Adds what the sandbox cannot reproduce to the verdict (I22).
-void note_omissions(const Model& model, std::vector<std::string> parts, Verdict& verdict) {
-  const auto steps = production_preview(model).steps.list;
-  const auto has = [&](playbook::Effect effect) {
-    return std::any_of(
-        steps.begin(), steps.end(), [&](const auto& step) { return step.type().effect == effect; });
-  };
-  if (has(playbook::Effect::runs_command)) parts.emplace_back("hooks and run-command steps");
-  const auto& nodes = model.cluster.nodes;
-  if (std::any_of(nodes.begin(), nodes.end(), [](const auto& node) {
-        return node.config.has(config::Listener::leafnodes);
-      }))
-    parts.emplace_back("leaf nodes that are not in the plan");
-  for (const auto& part : parts)
-    verdict.findings.push_back(kPartNotRehearsed.at({}, "The sandbox leaves out " + part + "."));
-  if (!has(playbook::Effect::reloads_config)) return;
+// Returns the parts of the real cluster that the rehearsal does not exercise (I22).
+std::vector<std::string> omitted_parts(const Model& model, const Sandbox& sandbox) {
+  constexpr std::pair<config::Listener, const char*> kPeers[] = {
+      {config::Listener::mqtt, "MQTT clients with their sessions and retained messages"},
+      {config::Listener::websocket, "WebSocket clients"},
+      {config::Listener::leafnodes, "leaf nodes that are not in the plan"}};
+  std::vector<std::string> parts = {"your applications"};
+  for (const auto& peers : kPeers) {
+    const auto listens = [&](const auto& node) {
+      return node.config.address(peers.first).port != 0;
+    };
+    if (std::ranges::any_of(model.cluster.nodes, listens)) parts.emplace_back(peers.second);
+  }
+  parts.insert(parts.end(), sandbox.left_out.begin(), sandbox.left_out.end());
+  if (has_effect(model, playbook::Effect::runs_command))
+    parts.emplace_back("hooks and run-command steps");
+  return parts;
+}
+
+void report_untested_reload(Verdict& verdict) {
   verdict.findings.push_back(kConfigNotRehearsed.at(
       {}, "The sandbox started with the config that is on disk, so its change was not rehearsed."));
   if (verdict.run.reason == run::Reason::succeeded) verdict.run.reason = run::Reason::not_rehearsed;
@@ -186,15 +201,19 @@ int rehearse_in_sandbox(const upgrade::Settings& settings,
   run_options.deadline = options.deadline;
   run_options.html = options.html;
   run_options.keeps_run = false;
-  Verdict verdict{
-      .run = upgrade::execute_run(session, make_run(plan, model.playbook, preview), run_options)};
+  const auto omitted = omitted_parts(model, running.sandbox);
+  findings::Findings omissions;
+  for (const auto& part : omitted)
+    omissions.push_back(kPartNotRehearsed.at({}, "The rehearsal does not exercise " + part + "."));
+  const auto new_run = make_run(plan, model.playbook, preview, std::move(omissions));
+  Verdict verdict{.run = upgrade::execute_run(session, new_run, run_options)};
 
   // Otherwise the run says nothing about the data.
   if (running.load && verdict.run.reason != run::Reason::interrupted &&
       verdict.run.exit_code() != run::kRefused)
     compare_data(session, *running.load, verdict);
-  note_omissions(model, running.sandbox.left_out, verdict);
-  if (settings.output == output::Output::text) print_verdict(verdict);
+  if (has_effect(model, playbook::Effect::reloads_config)) report_untested_reload(verdict);
+  if (settings.output == output::Output::text) print_verdict(verdict, omitted);
   return write_reports(options, plan.cluster, verdict);
 }
 

@@ -32,7 +32,7 @@ TEST_SUITE("checks: configs") {
     CHECK(findings::with_id(found, "config-unreadable").size() == 1);
   }
 
-  TEST_CASE("members with different users are an error") {
+  TEST_CASE("members with different users are a risk") {
     CheckFixture before;
     CHECK(before.findings(checks::check_users).empty());
     add_to_config(before, "B", "authorization { user: u, password: p }\n");
@@ -48,13 +48,12 @@ TEST_SUITE("checks: configs") {
     CHECK(found.size() == 1);
   }
 
-  TEST_CASE("a config of unknown age is a risk only if it has logins") {
-    CheckFixture before;  // its servers do not report when they loaded their configs
+  TEST_CASE("a config of unknown age is a note") {
+    CheckFixture before;  // its hosts do not report the times of files
     add_to_config(before, "B", "authorization { token: t }\n");
     const auto found = before.findings(checks::check_edited_configs);
-    CHECK(support::finds(found, "config-age-unknown", "A"));
-    CHECK(support::finds(found, "config-edited", "B"));
-    CHECK(found.size() == 2);
+    CHECK(support::finds(found, "config-maybe-edited", "B"));
+    CHECK(support::problem_ids(found).empty());
   }
 
   TEST_CASE("a config is not accepted for a server whose clients cannot be listed") {

@@ -39,6 +39,7 @@ struct CheckFixture {
       node.config = dir.file(node.name + ".conf", config_of(node));
       auto executor = std::make_unique<support::FakeExecutor>(node.name, calls);
       executor->run_foreign({node.client.port, node.route.port, node.monitor.port});
+      executor->state.running->command = {"nats-server", "-c", node.config};
       executors[node.name] = std::move(executor);
     }
     executors["C"] = std::make_unique<support::FakeExecutor>("C", calls);

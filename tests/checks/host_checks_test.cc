@@ -64,6 +64,34 @@ TEST_SUITE("checks: hosts") {
     }
   }
 
+  TEST_CASE("a server must restart with the command line that it has") {
+    CheckFixture before;
+    const auto problems = [&] { return problem_ids(before.findings(checks::check_commands)); };
+    auto& node = before.plan.nodes[0];
+    auto& command = before.host("A").state.running->command;
+    CHECK(problems().empty());
+    SUBCASE("the plan has no command, whether or not the server runs") {
+      node.config.clear();
+      CHECK(problems() == Ids{"command-unknown"});
+      before.host("A").state.running.reset();
+      CHECK(problems() == Ids{"command-unknown"});
+      node.executor.start = "sv up nats";
+      CHECK(problems().empty());
+    }
+    SUBCASE("the plan lacks an argument") {
+      command = {"nats-server", "--auth", "t0ken", "--config=" + node.config.string()};
+      CHECK(problems() == Ids{"command-changes"});
+      CHECK(to_line(before.findings(checks::check_commands).at(0)).find("t0ken") ==
+            std::string::npos);
+      node.args = {"--auth", "t0ken"};
+      CHECK(problems().empty());
+    }
+    SUBCASE("the server has no config file") {
+      command = {"nats-server"};
+      CHECK(problems() == Ids{"command-changes"});
+    }
+  }
+
   TEST_CASE("natsctl's directory must be writable and have room for the releases") {
     CheckFixture before;
     CHECK(before.findings(checks::check_disk_space).empty());

@@ -35,9 +35,8 @@ struct NextStartFixture {
     jsz.storage = 60 * kMegabyte;
     jsz.account_details = {
         {.name = "$G", .stream_detail = {stream("LOGS", "file", 140 * kMegabyte)}}};
-    varz.jetstream = base::Json::object(
-        {{"config",
-          base::Json::object({{"max_storage", 150 * kMegabyte}, {"max_memory", kMegabyte}})}});
+    jsz.config.max_storage = 150 * kMegabyte;
+    jsz.config.max_memory = kMegabyte;
   }
 
   findings::Findings check() {

@@ -59,6 +59,35 @@ TEST_SUITE("config: authentication") {
                       "user 'c' is not expected"});
   }
 
+  TEST_CASE("a different secret is named by its user, and salted hashes are not compared") {
+    const auto with = [](const std::string& password) {
+      return "accounts { APP { users: [ {user: a, password: '" + password + "'} ] } }";
+    };
+    CHECK(between(with("x"), with("y")) == Differences{"user 'a' has a different password"});
+    CHECK(between(with("$2a$11$one"), with("$2a$11$two")).empty());
+  }
+
+  TEST_CASE("the secrets of a config are named by what they protect") {
+    const auto secured = [](const std::string& text) {
+      return config::protected_by_secrets(support::server_config(text));
+    };
+    CHECK(secured("jetstream { ek: k }, cluster { routes: [ 'nats://r:p@h:6222' ] }") ==
+          Differences{"routes", "stored streams"});
+    CHECK(secured("authorization { token: t }, cluster { routes: [ 'nats://h:6222' ] }") ==
+          Differences{"client logins"});
+  }
+
+  TEST_CASE("a health check and a client with a login of its listener need no user in the config") {
+    const auto config = support::server_config("websocket { port: 80, no_auth_user: web }");
+    const auto is_subject = [&](const nats::ConnInfo& client) {
+      return config::is_subject_to_logins(client, config);
+    };
+    CHECK(is_subject({.type = "nats", .lang = "go"}));
+    CHECK(is_subject({.type = "nats", .authorized_user = "app"}));
+    CHECK_FALSE(is_subject({.type = "nats"}));
+    CHECK_FALSE(is_subject({.type = "websocket", .authorized_user = "web"}));
+  }
+
   TEST_CASE("a rejected natsctl login is reported with a remedy") {
     const support::Authority authority;
     const support::ServerProcess server(

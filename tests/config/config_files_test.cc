@@ -52,6 +52,8 @@ TEST_SUITE("config: files on a host") {
     TestHost host;
     host.varz.config_digest = "sha256:0000000000000000";
     host.executor.files["/etc/a.conf"] = "port: $PORT\n";  // depends on the server's environment
+    CHECK(host.has_same_digest() == false);
+    host.node.executor.type = "docker";
     CHECK(host.has_same_digest() == std::nullopt);
     host.executor.files["/etc/a.conf"] = "port: 4222\n";
     host.executor.outcome.output = "nats-server: configuration file a.conf is valid\n";

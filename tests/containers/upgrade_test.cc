@@ -246,16 +246,16 @@ TEST_SUITE("rehearsal: containers") {
                               "/kill?signal=HUP");
         support::eventually(name + " has reloaded", [&] { return loaded() != before; });
       }
-      return cluster.natsctl.run({"check", cluster.plan()});
+      return cluster.natsctl.run({"--output", "json", "check", cluster.plan()});
     };
     cluster.remove_old_user();  // in place
     const auto reloaded = reload_and_check();
-    CHECK_MESSAGE(reloaded.exit_code == 0, reloaded.text);
+    CHECK_MESSAGE(!reloaded.has("config-maybe-edited"), reloaded.text);
     const auto file = cluster.natsctl.dir() / (ComposeCluster::kNames.front() + ".conf");
     std::filesystem::copy_file(file, file.string() + ".new");
     std::filesystem::rename(file.string() + ".new", file);
     const auto replaced = reload_and_check();
-    CHECK_MESSAGE(support::finds(replaced.text, "config-edited"), replaced.text);
+    CHECK_MESSAGE(replaced.has("config-maybe-edited"), replaced.text);
   }
 
   TEST_CASE("the old container is restored if the new one rejects its clients") {
@@ -263,12 +263,6 @@ TEST_SUITE("rehearsal: containers") {
     cluster.write_plan(cluster.archive_of(new_server()));
     const auto clients = old_clients();
     cluster.remove_old_user();
-    const auto refused = cluster.natsctl.run({"check", cluster.plan()});
-    CHECK_MESSAGE(refused.exit_code == 3, refused.text);
-    CHECK_MESSAGE(support::finds(refused.text, "config-edited"), refused.text);
-    auto plan = *base::read_file(cluster.plan());
-    plan.insert(plan.find(" drain: {"), " accept: [config-edited],");
-    REQUIRE(base::write_file(cluster.plan(), plan));
     const auto failed = cluster.natsctl.run({"upgrade", cluster.plan(), "--yes"});
     CHECK_MESSAGE(support::ended_with(failed, run::Reason::step_failed), failed.text);
     CHECK_MESSAGE(failed.has("new authentication failures of 3 clients"), failed.text);

@@ -53,24 +53,6 @@ TEST_SUITE("discover: discover") {
     CHECK(plan->temp_node->node.client.text() == "127.0.0.1:4323");  // 4322 is used by b
   }
 
-  TEST_CASE("the plan requests credentials if the servers require authentication") {
-    auto a = server("a", 0);
-    a.varz.auth_required = true;
-    const std::string asked = "the servers require authentication";
-    CHECK(discover::discover({a}, to()).notes.back().starts_with(asked));
-    a.server_config = support::server_config("no_auth_user: app");
-    for (const auto& note : discover::discover({a}, to()).notes)
-      CHECK_FALSE(note.starts_with(asked));
-    // Only the system account has users: servers report auth_required but accept every client.
-    a.server_config.reset();
-    auto discovery_options = to();
-    discovery_options.accepts_login = [](const plan::Address& client) {
-      return client.port == 4222;
-    };
-    for (const auto& note : discover::discover({a}, discovery_options).notes)
-      CHECK_FALSE(note.starts_with(asked));
-  }
-
   TEST_CASE("a server with local-only monitoring has its host's client address") {
     auto a = server("a", 0);
     a.installation.executor.type = "ssh";
@@ -177,9 +159,6 @@ TEST_SUITE("discover: discover") {
     a.routez.emplace().peers = {{.remote_id = "ID-b", .remote_name = "b", .ip = "10.0.0.2"}};
     const auto found = discover::discover({a, a}, to());
     CHECK(found.plan.nodes.size() == 1);
-    CHECK(found.notes.front() ==
-          "no config file could be read; if one sets lame_duck_duration or lame_duck_grace_period, "
-          "set the same values in policy.drain");
     CHECK(found.notes.back() ==
           "b at 10.0.0.2: reported by other servers, but not found; pass its monitoring URL, too");
   }

@@ -45,7 +45,6 @@ struct Accounts {
     options.jetstream = true;
     options.users = config = accounts();
     testbed = std::make_unique<Testbed>(options);
-    testbed->change_plan("policy: {", "policy: { accept: [config-edited],");
     testbed->up();
   }
 

@@ -245,8 +245,7 @@ TEST_CASE("a release that rejects existing clients is reverted: exit 5") {
     const std::string gone = ", { user: old, password: old }";
     testbed.file(node + ".conf", config.replace(config.find(gone), gone.size(), ""));
   }
-  testbed.change_plan("policy: {",
-                      "policy: { accept: [config-edited, 'config-change:authorization'],");
+  testbed.change_plan("policy: {", "policy: { accept: ['config-change:authorization'],");
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CAPTURE(result.text);
   CHECK(support::ended_with(result, run::Reason::step_failed));

@@ -119,13 +119,10 @@ TEST_SUITE("e2e: next start") {
     REQUIRE(billing);
 
     edit_user("password: right, permissions { publish { deny: '>' } }");
-    const support::Ids edited = {"config-edited:A", "config-edited:B"};
-    CHECK(refusals_of(testbed, {"check", testbed.plan()}) == edited);
+    const auto checked = testbed.natsctl({"--output", "json", "check", testbed.plan()});
+    CHECK_MESSAGE(checked.has("config-maybe-edited"), checked.text);
 
     edit_user("password: typo");
-    CHECK(refusals_of(testbed, {"check", testbed.plan()}) == edited);
-    CHECK(refusals_of(testbed, {"check", testbed.before(), "--playbook", "restart"}) == edited);
-    testbed.accept({"config-edited"});
     const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
     CAPTURE(result.text);
     CHECK(support::ended_with(result, run::Reason::step_failed));
@@ -195,7 +192,7 @@ TEST_SUITE("e2e: next start") {
     // Harmless changes are notes, and accepted changes do not stop the upgrade.
     change_config(testbed, "A", "server_name", "max_pending: 100000000\nserver_name");
     change_config(testbed, "B", "jetstream/B", "other/B");
-    testbed.accept({"config-edited", "config-change:jetstream.store_dir"});
+    testbed.accept({"config-change:jetstream.store_dir"});
     const auto accepted = testbed.natsctl({"check", testbed.plan()});
     CAPTURE(accepted.text);
     CHECK(accepted.exit_code == 0);

@@ -6,6 +6,7 @@
 #include "tests/e2e/testbed.h"
 #include "tests/project_paths.h"
 #include "tests/support/environment.h"
+#include "tests/support/ports.h"
 
 #include <doctest/doctest.h>
 #include <elf.h>
@@ -116,8 +117,22 @@ TEST_SUITE("e2e: rehearse") {
         {"rehearse", testbed.plan(), "--playbook", testbed.file("mine.yaml", text)});
     CAPTURE(result.text);
     CHECK(result.exit_code == 0);
-    CHECK(result.has("hooks and run-command steps. [part-not-rehearsed]"));
+    CHECK(result.has("not exercised: your applications, hooks and run-command steps"));
     CHECK_FALSE(std::filesystem::exists(testbed.path("touched")));
+  }
+
+  TEST_CASE("the JSON of a rehearsal names the listeners that it has not exercised") {
+    const Testbed testbed;
+    testbed.file("A.conf",
+                 testbed.config_of("A") + "websocket { no_tls: true, listen: 127.0.0.1:" +
+                     std::to_string(support::free_port()) + " }\n");
+    testbed.up();
+    const auto result = testbed.natsctl({"--output", "json", "rehearse", testbed.plan()});
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 0);
+    CHECK(result.has("part-not-rehearsed"));
+    CHECK(result.has("WebSocket clients"));
+    CHECK_FALSE(result.has("MQTT clients"));
   }
 
   TEST_CASE("a rehearsal does not claim to have tested a reload") {

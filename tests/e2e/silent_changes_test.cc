@@ -27,6 +27,8 @@ struct RunningPair {
   explicit RunningPair(const std::string& config, const std::string& release = "2.10")
       : testbed(options(config, release)) {}
 
+  explicit RunningPair(const e2e::TestbedOptions& options) : testbed(options) {}
+
   static e2e::TestbedOptions options(const std::string& config, const std::string& release) {
     e2e::TestbedOptions options;
     options.from = support::Release::real(release);
@@ -51,6 +53,16 @@ struct RunningPair {
   void passes() const {
     const auto result = check();
     CHECK_MESSAGE(result.exit_code == 0, result.text);
+  }
+
+  // For a server that reports no digest of its config. Returns the output.
+  e2e::CommandOutput notes_edit() const {
+    const auto result =
+        testbed.natsctl({"--output", "json", "check", "--playbook", "restart", testbed.before()});
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 0);
+    CHECK(result.has("config-maybe-edited"));
+    return result;
   }
 
   // Checks that there is a finding with this ID about each subject. Returns the output.
@@ -163,7 +175,7 @@ TEST_CASE("an upgrade does not remove authentication, a leaf node remote or the 
 }
 
 TEST_CASE("permissions and limits do not change unnoticed through a file with an older date") {
-  const RunningPair pair("no_auth_user: app\ninclude current/users.conf");
+  const RunningPair pair("no_auth_user: app\ninclude current/users.conf", "newest");
   const auto& testbed = pair.testbed;
   const auto accounts = [](const std::string& limits) {
     return "accounts { APP { users: [ { user: app } ], " + limits + " } }\n";
@@ -192,7 +204,7 @@ TEST_CASE("permissions and limits do not change unnoticed through a file with an
   SUBCASE("a plan that names another config than the server runs") {
     testbed.change_plan("A.conf", "other.conf");
     const auto result = testbed.natsctl({"check", testbed.plan()});
-    CHECK_MESSAGE(support::finds(result.text, "config-edited", "A"), result.text);
+    CHECK_MESSAGE(support::finds(result.text, "command-changes", "A"), result.text);
   }
 }
 
@@ -209,14 +221,28 @@ TEST_CASE("a password that is edited just after a reload is found") {
   support::eventually("its next tick", [&] {
     return std::chrono::system_clock::now() > time + std::chrono::milliseconds(20);
   });
-  pair.edit("password: old", "password: new");
-  pair.refuses("config-edited");
+  for (const auto* file : {"A.conf", "B.conf"})
+    pair.edit("password: old", "password: new", file);
+  CHECK(pair.notes_edit().has("A.conf"));
+}
+
+TEST_CASE("a changed password is refused if a login of the plan shows the present one") {
+  auto options = RunningPair::options(e2e::two_accounts(), "2.9");
+  options.plan = "system_auth: { user: sys, password_command: 'echo sesame' }\n";
+  const RunningPair pair(options);
+  pair.testbed.up();
+  pair.edit("sesame", "sesame");
+  pair.notes_edit();
+  for (const auto* file : {"A.conf", "B.conf"})
+    pair.edit("sesame", "typo", file);
+  CHECK(mentions(pair.refuses("config-change", {"authorization"}), "password of user sys"));
 }
 
 TEST_CASE("a reload does not change the login of an absent client unless the edit is accepted") {
   const RunningPair pair(
       "no_auth_user: app\naccounts { APP { users: [ { user: app }, { user: job, password: old } ] "
-      "} }");
+      "} }",
+      "newest");
   const auto& testbed = pair.testbed;
   testbed.up();
   const auto apply = [&](const std::string& accepted) {
@@ -240,11 +266,11 @@ TEST_CASE("an emptied include is an edit") {
   pair.testbed.file("tenants.conf", "JOBS { users: [ { user: job } ] }");
   pair.testbed.up();
   pair.testbed.file("tenants.conf", "");
-  CHECK(pair.refuses("config-edited").has("tenants.conf"));
+  CHECK(pair.notes_edit().has("tenants.conf"));
 }
 
 TEST_CASE("accepting an edit does not accept a harmful change that monitoring shows") {
-  const RunningPair pair("max_sub_tokens: 20\n");
+  const RunningPair pair("max_sub_tokens: 20\n", "newest");
   const auto& testbed = pair.testbed;
   testbed.up();
   const auto check = [&] {
@@ -261,11 +287,13 @@ TEST_CASE("accepting an edit does not accept a harmful change that monitoring sh
 }
 
 TEST_CASE("a config that is written again with the same content is no edit for 2.11 and later") {
-  const RunningPair pair("max_sub_tokens: 20\n", "newest");
+  const RunningPair pair("include limits.conf\n", "newest");
+  pair.testbed.file("limits.conf", "TOKENS: 20\nmax_sub_tokens: $TOKENS\n");
   pair.testbed.up();
-  pair.edit("20", "20");
+  pair.edit("include", "include");
+  pair.edit("20", "20", "limits.conf");
   pair.passes();
-  pair.edit("max_sub_tokens: 20", "max_sub_tokens: 10");
+  pair.edit("20", "10", "limits.conf");
   pair.refuses("config-edited");
 }
 
@@ -355,9 +383,6 @@ TEST_CASE("certificates of the other listeners are compared with those in use") 
   const e2e::Testbed testbed(options);
   testbed.file("A.conf", testbed.config_of("A") + block("leafnodes") + block("websocket"));
   testbed.up();
-  const auto check = [&] {
-    return testbed.natsctl({"check", "--playbook", "tls-rotate", testbed.before()});
-  };
   for (const std::string key : {"cluster", "leafnodes", "websocket"}) {
     authority.issue(key, "server", {}, "elsewhere");
     check_rotation_refused(testbed, "certificate-invalid", key + ".pem lacks DNS:localhost");
@@ -369,8 +394,6 @@ TEST_CASE("certificates of the other listeners are compared with those in use") 
   fs::copy_file(other.cert, own.cert, fs::copy_options::overwrite_existing);
   fs::copy_file(other.key, own.key, fs::copy_options::overwrite_existing);
   check_rotation_refused(testbed, "certificate-invalid", "leafnodes.pem is signed by another");
-  fs::copy_file(stranger.file(), authority.file(), fs::copy_options::overwrite_existing);
-  CHECK_FALSE(mentions(check(), "the certificates of the peers are unknown"));  // they need none
 }
 
 TEST_CASE("an authority can be added for clients, but not removed without acceptance") {
@@ -392,6 +415,8 @@ TEST_CASE("an authority can be added for clients, but not removed without accept
   const auto first = *base::read_file(authority.file());
   auto result = rotate_to(first + *base::read_file(second.file()));
   CHECK_MESSAGE(result.exit_code == 0, result.text);
+  REQUIRE(base::write_file(authority.file(), *base::read_file(authority.file())));
+  check_rotation_passes(testbed);  // the same authorities in a new file
   result = rotate_to(first);
   CHECK(result.exit_code == 3);
   CHECK_MESSAGE(support::problem_ids(result.text) == support::Ids{"certificate-change"},

@@ -179,7 +179,7 @@ TEST_CASE("a config edited during a pause is checked before its server stops: ex
   CHECK(testbed.starts("A", options.from.version) == 1);
   CHECK(testbed.version("A") == options.from.version);
   testbed.file("A.conf", config);  // which is still newer than the server
-  CHECK(testbed.natsctl({"resume", "--accept", "config-edited:A"}).exit_code == 0);
+  CHECK(testbed.natsctl({"resume"}).exit_code == 0);
   check_same_end(testbed, options);
 }
 

@@ -175,8 +175,8 @@ TEST_CASE("a cluster without JetStream can skip releases if the old release acce
   CHECK(support::finds(check(testbed, {}).text, "exit-code-of-sigterm"));
 
   add_to_config(testbed, "B", "feature_flags { js_ack_fc_v2: false }\n");
-  CHECK(check(testbed, {"config-blocks-rollback", "config-edited"}).has("feature_flags"));
-  testbed.accept({"config-blocks-rollback", "config-edited"});
+  CHECK(check(testbed, {"config-blocks-rollback"}).has("feature_flags"));
+  testbed.accept({"config-blocks-rollback"});
   check(testbed, {});
 }
 

@@ -6,6 +6,7 @@
 #include "platform/runbook.h"
 #include "tests/support/executor_contract.h"
 #include "tests/support/other_shell.h"
+#include "tests/support/own_network.h"
 #include "tests/support/ports.h"
 #include "tests/support/server_process.h"
 #include "tests/support/temp_dir.h"
@@ -156,6 +157,27 @@ TEST_SUITE("platform: process executor") {
     const auto kill = platform::make_runbook(node, {})->signal(platform::Signal::kill);
     REQUIRE(base::run_command({{"sh", "-c", kill}}));
     CHECK(own.wait_for_exit() == 128 + SIGKILL);
+  }
+
+  TEST_CASE("a server is never started without arguments") {
+    LocalHost host;
+    REQUIRE(host.executor->stage(support::to_stage(support::new_server())));
+    REQUIRE(host.executor->activate(support::new_server().version));
+    const auto started = host.executor->start({});
+    REQUIRE_FALSE(started);
+    CHECK(started.error().code == base::ErrorCode::invalid);
+  }
+
+  TEST_CASE("a server of this host is not taken for that of another host with the same port") {
+    support::in_own_network([] {
+      const support::ServerProcess server(
+          {.release = old_server(), .arguments = {"-a", "0.0.0.0"}});
+      plan::Node node{.client = {"192.0.2.9", server.port()}};
+      node.executor.dir = server.dir() / "state";
+      CHECK_FALSE(platform::make_executor(node)->facts()->running);
+      node.monitor = {"localhost", 8222};  // so the client address is an advertised one
+      CHECK(platform::make_executor(node)->facts()->running);
+    });
   }
 
   TEST_CASE("a pid file that is older than its process is ignored") {

@@ -187,7 +187,7 @@ TEST_SUITE("platform: hosts") {
     };
     CHECK(notes("UnitFileState", "disabled", "no-autostart"));
     CHECK(notes("NeedDaemonReload", "yes", "unit-settings"));
-    CHECK(notes("Restart", "always", "unit-settings"));
+    CHECK_FALSE(notes("Restart", "always", "unit-settings"));
     CHECK(notes("LimitNOFILE", "1024", "unit-file-limit"));
     CHECK(notes("DropInPaths", "/etc/systemd/system/x.d/99-mine.conf", "unit-settings"));
     CHECK_FALSE(notes("DropInPaths", "/etc/systemd/system/x.d/50-natsctl.conf", "unit-settings"));

@@ -87,7 +87,7 @@ Result<std::vector<Candidate>> find_remote_processes(const Search& search) {
 }
 
 Result<Installation> inspect_local_server(const plan::Address& listens) {
-  const auto pid = listens.is_loopback() ? net::listener_on(listens) : std::nullopt;
+  const auto pid = net::is_own_host(listens.host) ? net::listener_on(listens) : std::nullopt;
   if (!pid) return Installation();
   Installation installation{.command = base::read_command_line(*pid),
                             .binary = base::read_binary_path(*pid),

@@ -86,6 +86,13 @@ Result<HostResponse> run_host_script(net::Transport& transport,
   return response;
 }
 
+Result<std::vector<std::string>> next_arguments(const StartSpec& spec,
+                                                const ServerContext& predecessor) {
+  if (spec.args.empty())
+    return Error(ErrorCode::invalid, "the plan has neither `config` nor `args` for this server");
+  return plan::with_secrets(spec.args, predecessor.arguments);
+}
+
 HostExecutor::HostExecutor(const plan::Node& node, std::unique_ptr<net::Transport> transport)
     : node_(node),
       dir_(node.executor.dir),
@@ -208,8 +215,11 @@ Result<base::CommandResult> HostExecutor::run_with(ServerContext context,
   return base::CommandResult{.status = static_cast<int>(status), .output = output_text};
 }
 
-// Starts an idle process with the context of the running server, and reports what it could not get.
-Result<findings::Findings> HostExecutor::audit_context(ServerContext running_context) {
+Result<findings::Findings> HostExecutor::audit_server(const base::ProcessId& id) {
+  auto found = audit_supervisor(TRY(run_script({"supervisor", std::to_string(id.pid)})), node_);
+  if (!findings::with_id(found, kSupervised.id).empty()) return found;
+  // Starts an idle process with the context of the server, and reports what it could not get.
+  auto running_context = TRY(context_of(id));
   if (!node_.executor.start.empty()) running_context.remove_supervisor_attributes();
   constexpr auto kCheckAccessScript =
       "at=$1; until [ -e \"$at\" ]; do at=$(dirname \"$at\"); done; [ -x \"$at\" ] || echo "
@@ -218,14 +228,15 @@ Result<findings::Findings> HostExecutor::audit_context(ServerContext running_con
       running_context, {"sh", "-c", kCheckAccessScript, "sh", dir_.string()}, Output::inherited);
   const auto trial =
       TRY(run_script({"become", running_context.attribute("user")}, with_input(script)));
-  return audit_process(trial, node_, running_context);
+  findings::append(found, audit_process(trial, node_, running_context));
+  return found;
 }
 
 Result<findings::Findings> HostExecutor::audit(const ConfigSummary& /*config*/) {
   if (node_.executor.service.empty()) {
     const auto current = TRY(facts());
     if (!current.running) return findings::Findings();
-    return audit_context(TRY(context_of(current.running->id)));
+    return audit_server(current.running->id);
   }
   const auto response = TRY(run_script({"unit", node_.executor.service}));
   auto unit = SystemdUnit::read(node_.executor.service, response.values("property"));
@@ -282,7 +293,7 @@ Result<base::ProcessId> HostExecutor::start_once(const StartSpec& spec) {
   const auto& executor = node_.executor;
   Result<HostResponse> response = HostResponse();
   const auto recorded = needs_context() ? TRY(next_context()) : ServerContext();
-  const auto args = TRY(plan::with_secrets(spec.args, recorded.arguments));
+  const auto args = executor.start.empty() ? TRY(next_arguments(spec, recorded)) : spec.args;
   if (!executor.service.empty()) {
     response = run_script_once(server_search_arguments("start-unit"),
                                with_input(TRY(drop_in(dir_, args))));

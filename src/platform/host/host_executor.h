@@ -55,10 +55,10 @@ class HostExecutor final : public Executor {
   base::Result<std::optional<Lease>> read_lease() override;
   base::Result<void> release_lease(const std::string& owner) override;
 
-  // For servers without a service manager: the context of a process, the parts of it that the next
-  // server could not get, and the context of a server without a predecessor.
+  // For servers without a systemd unit: the context of a process, what prevents its restart, and
+  // the context of a server without a predecessor.
   base::Result<ServerContext> context_of(const base::ProcessId& id);
-  base::Result<findings::Findings> audit_context(ServerContext running_context);
+  base::Result<findings::Findings> audit_server(const base::ProcessId& id);
   base::Result<ServerContext> new_context();
   base::Result<base::CommandResult> run_with(ServerContext context, const base::Command& command);
 
@@ -93,6 +93,11 @@ class HostExecutor final : public Executor {
 };
 
 constexpr int kHoldSeconds = 3600;  // longer than any lame duck mode; see host_script.sh
+
+// Returns the arguments of a server's next start, with the secrets of its predecessor. Fails if there
+// are none: such a server would accept everybody on port 4222. Pure.
+base::Result<std::vector<std::string>> next_arguments(const StartSpec& spec,
+                                                      const ServerContext& predecessor);
 
 // Runs a command of the script on the host of `spec` with arguments and stdin.
 base::Result<HostResponse> run_host_script(net::Transport& transport,

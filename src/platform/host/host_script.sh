@@ -115,6 +115,61 @@ unit_of() { # PID -> the unit whose main process it is
   [ -z "$unit" ] || [ "$(main_pid "$unit")" != "$1" ] || echo "$unit"
 }
 
+session_of() { sed 's/.*) //' "/proc/$1/stat" | cut -d' ' -f4; } # PID
+
+has_one_child() { # PID; apart from those that log its output
+  cat /proc/[0-9]*/status 2>/dev/null | awk -v shell="$1" '
+    $1 == "Name:" { name = $2 }
+    $1 == "PPid:" && $2 == shell && name !~ /^(tee|logger|cat|ts)$/ { children++ }
+    END { exit children != 1 }'
+}
+
+# PID SCRIPT: true if the command line or the script of the shell starts a server in a loop
+runs_loop() {
+  case $2 in /*) script=$2 ;; *) script=/proc/$1/cwd/$2 ;; esac
+  { tr '\0' '\n' <"/proc/$1/cmdline"; [ ! -f "$script" ] || cat "$script"; } 2>/dev/null | awk '
+    !/^[ \t]*#/ { text = text " " $0 }
+    END {
+      count = split(text, loops, /[ \t;]done/)
+      for (i = 1; i < count; i++)
+        if (match(loops[i], /[ \t;(](while|until)[ \t]/) && substr(loops[i], RSTART) ~ /(nats-server|nats-broker|[.]conf)[" ;]/) exit 0
+      exit 1
+    }'
+}
+
+# PID: follows its parents as long as they are wrappers, such as scripts and sudo. Prints "process PID" and the unit for it and each
+# wrapper, "loop PID" for a shell that would start it again, and "supervisor NAME" if the next parent is one.
+find_supervisor() {
+  child=$1
+  waits=yes # the shells so far wait for nothing but the server
+  while :; do
+    echo "process $child"
+    found_unit "$child"
+    parent=$(awk '$1 == "PPid:" {print $2}' "/proc/$child/status")
+    words=$(tr '\n\0' ' \n' 2>/dev/null <"/proc/$parent/cmdline") || return 0
+    # Process 1 also adopts the orphans of other sessions, and does not supervise them.
+    [ "$parent" != 1 ] || [ "$(session_of "$child")" = "$(session_of 1)" ] || return 0
+    name=$(echo "$words" | sed 's/ .*//; s/.*\///; s/^-//; q')
+    operand=$(echo "$words" | sed '1d; /^-/d; q')
+    case $name in python*) name=${operand##*/} && name=${name#supervisor.} ;; esac
+    case $name in
+      supervisord | circusd | immortal | nomad | pebble | process-compose) echo "supervisor $name"; return ;;
+      runsv) echo "supervisor runit"; return ;;
+      s6-supervise) echo "supervisor s6"; return ;;
+      supervise) echo "supervisor daemontools"; return ;;
+      supervise-daemon) echo "supervisor OpenRC"; return ;;
+      PM2) echo "supervisor pm2"; return ;;
+      sh | ash | bash | dash | ksh | zsh)
+        [ -n "$operand" ] || return 0 # an interactive shell
+        has_one_child "$parent" || waits=
+        [ -n "$waits" ] && runs_loop "$parent" "$operand" && echo "loop $parent" ;;
+      su | sudo | runuser | timeout | tini | dumb-init) ;;
+      *) return 0 ;;
+    esac
+    child=$parent
+  done
+}
+
 # PID -> "output STREAM DEVICE:INODE FILE" for stdout (1) and stderr (2). Without DEVICE:INODE ("-") if it cannot be opened again: a
 # pipe, a terminal, a removed file.
 outputs() {
@@ -251,7 +306,7 @@ case $verb in
       limits=$limits,Limit$limit,Limit${limit}Soft
     done
     systemctl show -p "LoadState,ActiveState,SubState,UnitFileState,FragmentPath,DropInPaths,ExecStart,ExecStop,KillSignal,\
-TimeoutStopUSec,Restart,NeedDaemonReload,ProtectHome,User,Type,WorkingDirectory,DynamicUser,UMask,Nice,Environment$limits" -- "$1" |
+TimeoutStopUSec,NeedDaemonReload,ProtectHome,User,Type,WorkingDirectory,DynamicUser,UMask,Nice,Environment$limits" -- "$1" |
       sed 's/^/property /'
     user=$(property User "$1")
     echo "property UserId=$(id -u "$user" 2>/dev/null)"
@@ -456,6 +511,8 @@ TimeoutStopUSec,Restart,NeedDaemonReload,ProtectHome,User,Type,WorkingDirectory,
     rm -rf "$1/releases" "$1/current" "$1/previous" "$1/server" "$1/context" "$1/start.sh" "$1/server.log" || exit 1
     rmdir "$1" 2>/dev/null
     : ;;
+  supervisor) # PID
+    find_supervisor "$1" ;;
   unit-of) # PID
     found_unit "$1" ;;
   servers) # all NATS servers on this host

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/host/process_audit.h"
 
+#include "base/contains.h"
 #include "platform/audit.h"
 
 #include <algorithm>
+#include <array>
+#include <string_view>
 
 #include <fmt/core.h>
 
@@ -27,7 +30,36 @@ const findings::Kind kProcessChanges(
          "process that does nothing. For a systemd unit, it compares the running process with "
          "the unit."});
 
+const findings::Kind kSupervised(
+    {.id = "supervised",
+     .severity = findings::Severity::error,
+     .why = "The supervisor would lose the server, or start the old release again.",
+     .explanation =
+         "natsctl restarts a supervised server only through its supervisor. For systemd, name the "
+         "unit in executor.service. For any other, give the node's executor two commands. `hold` "
+         "keeps the supervisor from restarting the server, and must not stop it. `start` installs "
+         "the binary $NATSCTL_PROGRAM where the supervisor expects it, and starts the server.\n\n"
+         "For runit, `hold` is `sv once nats`, and `start` is `install $NATSCTL_PROGRAM "
+         "/usr/local/bin/nats-server && sv up nats`. s6 has `s6-svc -O` and `s6-svc -u` instead, "
+         "and daemontools has `svc -o` and `svc -u`.\n\n"
+         "For supervisord, `start` is `install $NATSCTL_PROGRAM /usr/local/bin/nats-server && "
+         "supervisorctl start nats`. It has no command for `hold`, so the program must have "
+         "autorestart=unexpected, which is the default. Change autorestart=true before the "
+         "upgrade."});
+
 namespace {
+
+const findings::Kind kRestartLoop(
+    {.id = "restart-loop",
+     .severity = findings::Severity::risk,
+     .why = "It would start the old release again as soon as the server exits.",
+     .explanation =
+         "The parent of the server is a shell whose script starts a server in a `while` "
+         "or `until` loop. The server keeps running if you end that shell, but nothing "
+         "restarts it after a crash then. Accept this if the loop does not restart it."});
+
+// They restart a server after every exit, also after lame duck mode.
+constexpr auto kAlwaysRestarting = std::to_array<std::string_view>({"runit", "s6", "daemontools"});
 
 const findings::Kind kProcessMayChange(
     {.id = "process-may-change",
@@ -78,10 +110,6 @@ void add_lost_attribute(AuditReport& report,
     report.add(kProcessChanges,
                fmt::format("The server has the limit {}, which natsctl cannot set.", value),
                fmt::format("Run `sudo prlimit --pid $$ --{}` in natsctl's shell.", value));
-  } else if (name == "unit") {
-    report.add(kExecutorMismatch,
-               fmt::format("The systemd unit {} runs the server.", value),
-               fmt::format("Add `service: {}` to executor.", value));
   } else if (name == "namespace") {
     report.add(
         kExecutorMismatch,
@@ -96,6 +124,39 @@ void add_lost_attribute(AuditReport& report,
 }
 
 }  // namespace
+
+findings::Findings audit_supervisor(const HostResponse& parents, const plan::Node& node) {
+  const auto report = [&](const std::string& what, const std::string& remedy) {
+    return findings::Findings{kSupervised.at(node.name, what, remedy)};
+  };
+  const auto supervisor = parents.value("supervisor");
+  const bool lacks_hold =
+      base::contains(kAlwaysRestarting, supervisor) && node.executor.hold.empty();
+  if (!node.executor.start.empty() && !lacks_hold) return {};
+  const auto set_commands =
+      fmt::format("Set executor.start{}, as `natsctl explain supervised` shows.",
+                  lacks_hold ? " and hold" : "");
+  if (!supervisor.empty())
+    return report(fmt::format("The server runs under {}.", supervisor), set_commands);
+  for (const auto& pid : parents.values("process")) {
+    const auto unit = read_unit(parents, pid);
+    if (unit.name.empty() || !unit.other_user.empty()) continue;
+    if (pid != parents.value("process")) {
+      return report(
+          fmt::format("The systemd unit {} runs the server through a wrapper.", unit.name),
+          set_commands);
+    }
+    return report(fmt::format("The systemd unit {} runs the server.", unit.name),
+                  fmt::format("Add `service: {}{}` to executor.",
+                              unit.name,
+                              unit.is_user_unit ? ", user_unit: true" : ""));
+  }
+  const auto shell = parents.value("loop");
+  if (shell.empty()) return {};
+  return {kRestartLoop.at(node.name,
+                          "A shell runs the server in a loop.",
+                          fmt::format("End the loop with `kill -9 {}` on its host.", shell))};
+}
 
 findings::Findings audit_process(const HostResponse& trial,
                                  const plan::Node& node,

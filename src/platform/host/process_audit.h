@@ -6,11 +6,17 @@
 #include "platform/host/host_response.h"
 #include "platform/server_context.h"
 
-// Checks that the next process of a server gets the settings of the running one (I10). Pure.
+// Checks that natsctl can restart a process: nothing else supervises it, and the next process gets the
+// settings of the running one (I10). Pure.
 namespace platform {
 
 extern const findings::Kind kDirectoryInaccessible;
 extern const findings::Kind kProcessChanges;
+extern const findings::Kind kSupervised;
+
+// Reports a supervisor, a systemd unit or a shell loop that runs the server, unless the node has the
+// commands to control it. `parents` is the response to the verb `supervisor` of host_script.sh.
+findings::Findings audit_supervisor(const HostResponse& parents, const plan::Node& node);
 
 // Reports the parts of `running` that a trial process could not get. `trial` is the output of a
 // script of server_context.h. If the node has a start command, all findings are notes, because the

@@ -7,7 +7,6 @@
 #include "base/reserve.h"
 #include "base/text.h"
 #include "net/listeners.h"
-#include "plan/secret_arguments.h"
 #include "platform/go_arch.h"
 #include "platform/host/host_response.h"
 
@@ -70,7 +69,10 @@ Result<std::optional<base::ProcessId>> ProcessExecutor::find_server() {
     if (pid && listens_on(static_cast<int>(*pid), node_.client.port))
       return base::identify(static_cast<int>(*pid));
   }
-  const auto pid = net::listener_on(node_.client);
+  // A server of this host may have the same port as the node's server on another host. The client
+  // address alone does not tell, because it may be an advertised one.
+  const bool is_here = net::is_own_host(node_.monitor.host) || net::is_own_host(node_.client.host);
+  const auto pid = is_here ? net::listener_on(node_.client) : std::nullopt;
   return pid ? base::identify(*pid) : std::optional<base::ProcessId>();
 }
 
@@ -126,7 +128,7 @@ Result<void> ProcessExecutor::record_context(const base::ProcessId& id) {
 Result<findings::Findings> ProcessExecutor::audit(const ConfigSummary& /*config*/) {
   const auto found = TRY(find_server());
   if (!found) return findings::Findings();
-  return host_.audit_context(TRY(host_.context_of(*found)));
+  return host_.audit_server(*found);
 }
 
 Result<void> ProcessExecutor::stage(const plan::Release& release) {
@@ -165,7 +167,7 @@ Result<base::ProcessId> ProcessExecutor::start(const StartSpec& spec) {
   std::vector<std::string> argv = {TRY(releases_.program(version)).string()};
   const auto script = dir_ / "start.sh";
   const auto context = TRY(next_context());
-  const auto args = TRY(plan::with_secrets(spec.args, context.arguments));
+  const auto args = TRY(next_arguments(spec, context));
   argv.insert(argv.end(), args.begin(), args.end());
   TRY(write_file(script, start_script(context, argv, Output::as_before), true));
   const int pid = TRY(base::start_detached({.argv = {"/bin/sh", script.string()},

@@ -35,9 +35,7 @@ const findings::Kind kUnitSettings(
      .explanation =
          "natsctl adds the drop-in 50-natsctl.conf to the unit, which sets ExecStart, and then "
          "runs daemon-reload. That also activates every other pending change of the unit. A "
-         "drop-in that sets ExecStart and sorts after natsctl's overrides it. With Restart=always, "
-         "systemd restarts a server that was drained. natsctl prevents this during its own "
-         "steps."});
+         "drop-in that sets ExecStart and sorts after natsctl's overrides it."});
 
 const findings::Kind kUnitFileLimit(
     {.id = "unit-file-limit",
@@ -141,8 +139,6 @@ void check_unit_stop(AuditReport& report, const SystemdUnit& unit) {
 }
 
 void check_limits(AuditReport& report, const SystemdUnit& unit) {
-  if (unit["Restart"] == "always")
-    report.add(kUnitSettings, "The unit has Restart=always.", "Prefer Restart=on-failure.");
   const auto files = base::parse_int(unit["LimitNOFILE"]);
   if (!files || *files >= kDefaultMaxConnections) return;
   // A user's unit cannot exceed the limit of its service manager.
@@ -165,7 +161,8 @@ void check_paths(AuditReport& report, const SystemdUnit& unit, const plan::fs::p
   }
   std::vector<std::string> other_drop_ins;
   for (const auto& file : base::split(unit["DropInPaths"], ' ')) {
-    if (!file.empty() && !contains(file, "natsctl")) other_drop_ins.push_back(file);
+    const bool is_later = plan::fs::path(file).filename() > "50-natsctl.conf";
+    if (is_later && !contains(file, "natsctl")) other_drop_ins.push_back(file);
   }
   if (!other_drop_ins.empty()) {
     report.add(kUnitSettings,
