@@ -7,6 +7,8 @@
 #include "base/units.h"
 #include "gates/conditions.h"
 
+#include <algorithm>
+
 #include <fmt/core.h>
 
 // The actions that do not change the cluster themselves: check, soak, verify, run-command.
@@ -86,18 +88,16 @@ std::vector<gates::ConditionResult> evaluate_final_conditions(Context& context) 
 // met.
 Result<void> wait_until_verified(Context& context) {
   base::Wait wait{.timeout = context.plan.policy.gates.timeout, .interval = kVerifyPollInterval};
-  std::vector<std::string> unmet;
-  const auto is_verified = [&] {
-    const auto results = evaluate_final_conditions(context);
-    unmet.clear();
-    for (const auto& result : results) {
-      if (result.status != gates::ConditionStatus::met) unmet.push_back(result.sentence());
-    }
-    wait.progress = "verify: " + base::join(unmet, "; ");
-    return gates::all_met(results);
+  std::vector<gates::ConditionResult> results;
+  const auto is_over = [&] {
+    results = evaluate_final_conditions(context);
+    wait.progress = "verify: " + gates::describe_unmet(results);
+    return gates::all_met(results) ||
+           std::ranges::any_of(results, &gates::ConditionResult::is_damage);
   };
-  if (!TRY(context.wait_until(wait, is_verified)))
-    return Error(ErrorCode::protocol, base::join(unmet, "; "));
+  TRY(context.wait_until(wait, is_over));
+  if (!gates::all_met(results))
+    return gates::with_risks(Error(ErrorCode::protocol, gates::describe_unmet(results)), results);
   return wait_for_reconnects(context);
 }
 

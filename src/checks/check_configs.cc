@@ -100,11 +100,10 @@ findings::Findings find_start_errors(const std::string& node, const config::Serv
 // there is none yet.
 plan::fs::path binary_to_test(const RunningNode& running) {
   const auto& release = running.input.plan.release_of(running.node);
-  if (platform::traits_of(running.node.executor).has_foreign_paths) {
-    const auto staged = running.executor.program(release.version);
-    return staged ? *staged : plan::fs::path();
-  }
-  if (!release.binary.empty()) return release.binary;
+  const bool has_foreign_paths = platform::traits_of(running.node.executor).has_foreign_paths;
+  if (!has_foreign_paths && !release.binary.empty()) return release.binary;
+  if (const auto staged = running.executor.program(release.version)) return *staged;
+  if (has_foreign_paths) return {};
   // A node needs no binary if it runs the release already.
   return running.host.running ? running.host.running->binary : plan::fs::path();
 }

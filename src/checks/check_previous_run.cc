@@ -50,8 +50,7 @@ findings::Findings check_previous_run(const Input& input) {
   if (!run.is_repeated) return found;
   // What the operator accepted for that run is no surprise now.
   auto plan = input.plan;
-  for (const auto& entry : run.accepted.entries)
-    plan.policy.accept.add(entry);
+  plan.policy.accept.add_all(run.accepted.entries);
   const auto rule = find_late_incompatibility(plan, input.steps, input.now, run.before);
   if (!rule.empty()) found.push_back(kUnverifiedStreams.at(run.id, rule));
   return found;

@@ -41,17 +41,17 @@ const std::vector<Check>& check_table() {
       {check_versions, snapshot, {before_run, before_rollback}},
 
       // Configs
-      {check_configs, snapshot, {before_run, before_node}},
+      {check_configs, snapshot, {before_run, before_node, before_rollback}},
       {check_users, snapshot, {before_run}},
-      {check_release_accepts_configs, live_cluster, {before_run, before_node}},
-      {check_edited_configs, live_cluster, {before_run, before_node}},
-      {check_config_changes, live_cluster, {before_run, before_node}},
-      {check_certificates, live_cluster, {before_run, before_node}},
+      {check_release_accepts_configs, live_cluster, {before_run, before_node, before_rollback}},
+      {check_edited_configs, live_cluster, {before_run, before_node, before_rollback}},
+      {check_config_changes, live_cluster, {before_run, before_node, before_rollback}},
+      {check_certificates, live_cluster, {before_run, before_node, before_rollback}},
       {check_directories, live_cluster, {before_run}},
       {check_resources, live_cluster, {before_run}},
 
       // Hosts
-      {check_host_access, live_cluster, {before_run, before_node}},
+      {check_host_access, live_cluster, {before_run, before_node, before_rollback}},
       {check_processes, live_cluster, {before_run}},
       {check_commands, live_cluster, {before_run}},
       {check_disk_space, snapshot, {before_run}},

@@ -47,6 +47,7 @@ void add_globals(CLI::App& app, Globals& globals) {
                                                {"warning", Level::warning},
                                                {"error", Level::error}};
   const std::string group = "Global options";
+  app.add_flag("-v,--verbose", globals.verbose, "Show all notes and all steps")->group(group);
   app.add_option(
          "--output", globals.output, "Output format: text, jsonl (one event per line) or json")
       ->transform(enum_value(outputs))
@@ -126,6 +127,20 @@ void add_auth_options(CLI::App& app, Globals& globals) {
 // Reads the password from the environment variable if a user but no password file is given.
 void set_password_source(plan::Auth& auth, const char* variable) {
   if (!auth.user.empty() && auth.password.file.empty()) auth.password.variable = variable;
+}
+
+// Returns the arguments with which a later command repeats this one. That adds its own --state-dir.
+std::vector<std::string> repeatable_arguments(int argc, char** argv) {
+  std::vector<std::string> arguments;
+  for (int i = 1; i < argc; ++i) {
+    const std::string_view word = argv[i];
+    if (word == "--state-dir") {
+      ++i;
+    } else if (!word.starts_with("--state-dir=")) {
+      arguments.emplace_back(word);
+    }
+  }
+  return arguments;
 }
 
 void complete_globals(Globals& globals) {
@@ -239,6 +254,7 @@ int run_command_line(int argc, char** argv) {
     return run::kUsageError;
   }
   complete_globals(globals);
+  globals.arguments = repeatable_arguments(argc, argv);
   const auto* command = app.get_subcommands().front();
   const bool is_valid = command->get_option_no_throw("--accept") == nullptr ||
                         read_acceptances(globals, accept_lists);

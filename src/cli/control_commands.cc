@@ -26,6 +26,10 @@ Command control_command(const std::string& name,
             auto options = add_run_argument(app);
             if (request != run::ControlRequest::pause)
               add_take_over_option(app, options->run_options);
+            if (request == run::ControlRequest::rollback) {
+              app.add_flag("-y,--yes", options->yes, "Skip the confirmation; this accepts no risk");
+              app.add_flag("--dry-run", options->dry_run, "Only check and show the rollback");
+            }
             return [options, request](const Globals& globals) {
               return upgrade::send_or_execute(globals, *options, request);
             };
@@ -59,8 +63,8 @@ Command pause_command() {
 
 Command abort_command() {
   return control_command("abort",
-                         "Abort a run before its next node and remove the temporary node; upgraded "
-                         "nodes stay upgraded",
+                         "Abort a run before its next node and remove the temporary node; healthy "
+                         "nodes keep their release",
                          run::ControlRequest::abort);
 }
 

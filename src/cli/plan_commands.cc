@@ -28,9 +28,8 @@ Command check_command() {
 }
 
 Command plan_command() {
-  return command_for_plan("plan",
-                          "Preview the steps of an upgrade, their duration and the findings",
-                          upgrade::show_plan);
+  return command_for_plan(
+      "plan", "Show what an upgrade would do; with -v, every step", upgrade::show_plan);
 }
 
 Command runbook_command() {

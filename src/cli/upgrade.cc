@@ -15,7 +15,7 @@ Command upgrade_command() {
     add_plan_options(app, options->files);
     app.add_flag("-y,--yes", options->yes, "Skip the confirmation; this accepts no risk");
     auto dry_run = std::make_shared<bool>(false);
-    app.add_flag("--dry-run", *dry_run, "Print the steps and the findings only, like natsctl plan");
+    app.add_flag("--dry-run", *dry_run, "Only show what would happen, like natsctl plan");
     app.add_option("--deadline",
                    options->run_options.deadline,
                    "Pause the run after this duration, for example 30m")

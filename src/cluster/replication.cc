@@ -220,6 +220,7 @@ plan::Replication total_of(const std::vector<ReplicationCandidate>& candidates) 
   plan::Replication total;
   for (const auto& candidate : candidates) {
     if (!candidate.obstacle.empty()) continue;
+    total.names.push_back(candidate.group.path());
     ++(candidate.group.consumer.empty() ? total.streams : total.consumers);
     (candidate.group.is_in_memory() ? total.memory : total.disk) += candidate.bytes_to_copy();
   }

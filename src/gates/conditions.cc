@@ -7,6 +7,8 @@
 
 namespace gates {
 
+constexpr std::size_t kMaxUnmet = 8;
+
 const std::vector<Condition>& conditions() {
   static const auto table = [] {
     std::vector<Condition> rows;
@@ -89,7 +91,23 @@ std::string describe_unmet(const std::vector<ConditionResult>& results) {
                                                  : prefix + first->actual + " (" +
                                                        first->condition + other_conditions + ")");
   }
+  if (sentences.size() > kMaxUnmet) {
+    const auto more = sentences.size() - kMaxUnmet;
+    sentences.resize(kMaxUnmet);
+    sentences.push_back("and " + std::to_string(more) + " more");
+  }
   return base::join(sentences, "; ");
+}
+
+base::Error with_risks(base::Error error, const std::vector<ConditionResult>& results) {
+  findings::Acceptances needed;
+  for (const auto& result : results) {
+    if (result.status == ConditionStatus::met) continue;
+    if (result.risks.empty()) return error;
+    needed.add_all(result.risks);
+  }
+  error.risks = std::move(needed.entries);
+  return error;
 }
 
 std::string hint_for(const ConditionResult& result) {

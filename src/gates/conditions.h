@@ -31,9 +31,12 @@ std::vector<ConditionResult> evaluate(const std::vector<std::string>& names,
 
 bool all_met(const std::vector<ConditionResult>& results);
 
-// Describes the conditions that are not met; empty if all are. Conditions with the same actual
+// Describes the first conditions that are not met; empty if all are. Conditions with the same actual
 // state of a node are merged: "B: no response: connection refused (full-mesh, healthz-ok)".
 std::string describe_unmet(const std::vector<ConditionResult>& results);
+
+// Adds the risks of the results to the error, unless accepting them would leave a condition unmet.
+base::Error with_risks(base::Error error, const std::vector<ConditionResult>& results);
 
 // Returns the hint for a condition that is not met; empty if there is none.
 std::string hint_for(const ConditionResult& result);

@@ -67,6 +67,13 @@ bool is_ignored_node(const GateContext& context, const std::string& node) {
          !fresh_sample(context, node);
 }
 
+bool evaluates_route(const GateContext& context, const std::string& one, const std::string& other) {
+  if (!context.step.type().starts_member()) return true;
+  const auto& started = context.step.node;
+  return (one == started || other == started) && !is_ignored_node(context, one) &&
+         !is_ignored_node(context, other);
+}
+
 std::vector<const plan::Node*> responsive_nodes(const GateContext& context) {
   auto nodes = expected_nodes(context);
   std::erase_if(nodes, [&](const auto* node) { return is_ignored_node(context, node->name); });

@@ -36,6 +36,10 @@ std::vector<const plan::Node*> cluster_nodes(const GateContext& context, const s
 // changed before it responds.
 bool is_ignored_node(const GateContext& context, const std::string& node);
 
+// Returns whether the gate evaluates the routes between two nodes. For the same reason, that of a
+// start-node step evaluates only those of the started node.
+bool evaluates_route(const GateContext& context, const std::string& one, const std::string& other);
+
 // Returns the expected nodes without the ignored ones.
 std::vector<const plan::Node*> responsive_nodes(const GateContext& context);
 

@@ -14,6 +14,11 @@ namespace {
 constexpr base::nanoseconds kPollInterval =
     std::chrono::milliseconds(250);  // the poller's short interval
 
+std::string with_hints(const std::string& text, const std::vector<ConditionResult>& results) {
+  const auto hints = collect_hints(results);
+  return hints.empty() ? text : text + "\n" + hints;
+}
+
 }  // namespace
 
 std::string GateResult::sentence(const playbook::Gate& gate) const {
@@ -24,12 +29,10 @@ std::string GateResult::sentence(const playbook::Gate& gate) const {
   if (unmet.empty())
     unmet = "its conditions were not stable for " + base::format_duration(gate.stable_for);
   if (end == End::canceled) return fmt::format("gate {} canceled: {}", gate.name, unmet);
-  const auto hints = collect_hints(results);
-  return fmt::format("gate {} timed out after {}: {}{}",
+  return fmt::format("gate {} timed out after {}: {}",
                      gate.name,
                      base::format_duration(gate.timeout),
-                     unmet,
-                     hints.empty() ? "" : " (" + hints + ")");
+                     with_hints(unmet, results));
 }
 
 base::Result<void> GateResult::status(const playbook::Gate& gate) const {
@@ -38,10 +41,7 @@ base::Result<void> GateResult::status(const playbook::Gate& gate) const {
   const auto code = end == End::timed_out ? ErrorCode::timeout
                     : end == End::failed  ? ErrorCode::io
                                           : ErrorCode::canceled;
-  base::Error error(code, sentence(gate));
-  for (const auto& result : results)
-    error.risks.insert(error.risks.end(), result.risks.begin(), result.risks.end());
-  return error;
+  return with_risks(base::Error(code, sentence(gate)), results);
 }
 
 // Returns since when the gate's conditions have been met according to the previous wait.
@@ -90,7 +90,7 @@ GateResult GateWaiter::wait(const GateRequest& request) {
 
     auto damage = result.results;
     std::erase_if(damage, [](const ConditionResult& one) { return !one.is_damage; });
-    result.failure = describe_unmet(damage);
+    result.failure = with_hints(describe_unmet(damage), damage);
     if (!damage.empty()) return true;
 
     result.end = is_met ? End::passed : End::timed_out;

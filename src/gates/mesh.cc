@@ -84,15 +84,17 @@ bool are_accepted(const GateContext& context, const std::vector<std::string>& as
 // A replica that is only behind recovers by itself; the server does not distinguish it from a
 // broken one.
 std::string unhealthy_asset_hint(const std::vector<std::string>& assets) {
-  if (assets.empty()) return {};
   std::vector<std::string> sentences;
-  std::vector<std::string> options;
   for (const auto& asset : assets) {
     if (auto repair = repair_of(asset); !repair.empty()) sentences.push_back(std::move(repair));
-    options.push_back(findings::option_accepting(cluster::kStreamUnhealthy, asset));
   }
-  sentences.push_back("If it stays broken, you can go on with " + base::join(options, " "));
   return base::join(sentences, " ");
+}
+
+// A started server cannot find a meta leader while too many others are down. That is not its fault.
+bool lacks_other_servers(const GateContext& context, const nats::Healthz& health) {
+  return health.error.find("meta leader") != std::string::npos &&
+         responsive_nodes(context).size() < expected_nodes(context).size();
 }
 
 enum class CatchUpPolicy { reject, accept };
@@ -114,9 +116,13 @@ void check_health(ConditionResults& results,
   const auto actual = "healthz " + health.status + ": " + health.error;
   const auto assets = find_unhealthy_assets(health);
   const bool is_accepted = are_accepted(context, assets);
-  if (is_accepted || (catch_up_policy == CatchUpPolicy::accept && is_catching_up(health)))
+  const bool may_wait = is_catching_up(health) || lacks_other_servers(context, health);
+  if (is_accepted || (catch_up_policy == CatchUpPolicy::accept && may_wait))
     return results.met(node.name, actual + (is_accepted ? ", which is accepted" : ""));
-  results.not_met(node.name, actual, "healthz ok", unhealthy_asset_hint(assets));
+  std::vector<std::string> risks;
+  for (const auto& asset : assets)
+    risks.push_back(findings::entry_for(cluster::kStreamUnhealthy.at(asset, {})));
+  results.not_accepted(node.name, actual, "healthz ok", risks, unhealthy_asset_hint(assets));
 }
 
 std::vector<ConditionResult> full_mesh(const GateContext& context) {
@@ -124,11 +130,12 @@ std::vector<ConditionResult> full_mesh(const GateContext& context) {
   const auto nodes = responsive_nodes(context);
   for (const auto* node : nodes) {
     auto mesh = cluster_nodes(context, node->name);
-    if (mesh.size() == 1) continue;
-    std::erase_if(mesh, [&](const auto* other) { return is_ignored_node(context, other->name); });
-    check_routes(results, context, *node, mesh);
+    std::erase_if(mesh, [&](const auto* other) {
+      return other == node || !evaluates_route(context, node->name, other->name);
+    });
+    if (!mesh.empty()) check_routes(results, context, *node, mesh);
   }
-  if (results.size() == 0) results.met("", "every cluster has a single server");
+  if (results.size() == 0) results.met("", "no route is expected");
   return results.take();
 }
 
@@ -172,11 +179,13 @@ std::vector<ConditionResult> other_nodes_healthy(const GateContext& context) {
   if (others.empty() && context.plan.has_unmonitored_servers()) {
     results.met("", "all other servers are excluded by the plan");
   } else if (others.empty()) {
-    results.add("",
-                context.plan.policy.accept.covers(cluster::kSingleServer.id, context.step.node),
-                "no other server",
-                "another server for its clients, or " +
-                    findings::option_accepting(cluster::kSingleServer, context.step.node));
+    const auto risk = cluster::kSingleServer.at(context.step.node, {});
+    if (findings::blocks(risk, context.plan.policy.accept)) {
+      results.not_accepted(
+          "", "no other server", "another server for its clients", {findings::entry_for(risk)});
+    } else {
+      results.met("", "no other server");
+    }
   }
   for (const auto* node : others) {
     check_health(results, context, *node);

@@ -61,7 +61,8 @@ std::vector<ConditionResult> route_pools_complete(const GateContext& context) {
     const auto before = results.size();
     for (const auto* peer : mesh) {
       const auto other = fresh_sample(context, peer->name);
-      if (other && peer != node) check_pool(results, *now.sample, peer->name, *other.sample->varz);
+      if (other && peer != node && evaluates_route(context, node->name, peer->name))
+        check_pool(results, *now.sample, peer->name, *other.sample->varz);
     }
     if (results.size() == before)
       results.met(node->name,
@@ -74,6 +75,7 @@ std::vector<ConditionResult> routes_stable(const GateContext& context) {
   ConditionResults results("routes-stable");
   const std::string expected = "no new route since the previous sample";
   for (const auto* node : responsive_nodes(context)) {
+    if (!evaluates_route(context, node->name, node->name)) continue;
     const auto now = fresh_sample(context, node->name);
     if (!now || !now.sample->routez) {
       results.unknown(node->name, now ? "no /routez: " + now.sample->error : now.missing, expected);

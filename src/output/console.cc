@@ -37,7 +37,7 @@ void print(const std::string& text) {
 }
 
 void print_error(const std::string& line) {
-  const auto text = "natsctl: " + output::for_terminal(line) + "\n";
+  const auto text = wrap("natsctl: " + output::for_terminal(line), width_of(STDERR_FILENO));
   std::fflush(stdout);  // keeps the order of stdout and stderr when both go to one file
   std::fwrite(text.data(), 1, text.size(), stderr);
 }
@@ -66,9 +66,7 @@ bool can_ask() {
 
 int ask_to_confirm(const std::string& question) {
   if (!can_ask()) {
-    print_error(
-        "cannot ask for confirmation: stdin is not a terminal; pass --yes, or --dry-run to "
-        "preview");
+    print_error("cannot ask for confirmation without a terminal; pass --yes or --dry-run");
     return run::kUsageError;
   }
   print(question + " [y/N] ");

@@ -11,6 +11,8 @@ namespace output {
 
 namespace {
 
+constexpr std::size_t kMaxNotes = 3;
+
 // Returns the text of an event; empty: it has none.
 struct EventText {
   const run::Event& event;
@@ -21,6 +23,7 @@ struct EventText {
   }
 
   std::string operator()(const run::RunStarted& started) const {
+    if (!terminal.verbose) return terminal.paint(Color::bold, "run " + event.run);
     return terminal.paint(Color::bold,
                           fmt::format("run {}: {} to {} with playbook {}, {}",
                                       event.run,
@@ -36,6 +39,21 @@ struct EventText {
 
   std::string operator()(const run::RisksAccepted& accepted) const {
     return "accepted: " + base::join(accepted.entries, ", ");
+  }
+
+  // Those of the checks before the run have no step, and were shown then.
+  std::string operator()(const run::FindingsRecorded& recorded) const {
+    if (event.step.empty()) return {};
+    std::vector<std::string> lines;
+    for (const auto& finding : recorded.findings) {
+      if (lines.size() == kMaxNotes && !terminal.verbose) {
+        lines.push_back(
+            fmt::format("The report has {} more.", recorded.findings.size() - kMaxNotes));
+        break;
+      }
+      lines.push_back("note: " + to_line(finding));
+    }
+    return base::join(lines, "\n");
   }
 
   std::string operator()(const run::RequestReceived&) const {

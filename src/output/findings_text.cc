@@ -21,7 +21,7 @@ using findings::Severity;
 
 constexpr int kFindingIndent = 6;
 constexpr std::size_t kMaxSubjects = 5;
-constexpr std::size_t kMaxVariants = 8;
+constexpr std::size_t kMaxVariants = 4;
 
 // In the order in which they are printed.
 enum class Standing { note, accepted, risk, error };
@@ -112,12 +112,29 @@ std::string findings_text(const findings::Findings& found,
                           const findings::Acceptances& accepted,
                           const Terminal& terminal) {
   std::string text;
+  std::vector<std::string> accepted_ids;
   for (const auto& block : merge_findings(found, accepted)) {
-    text += heading_of(block, terminal);
-    for (const auto& sentence : sentences_of(block))
-      text += wrap(sentence, terminal.width, kFindingIndent);
+    if (terminal.verbose || block.standing >= Standing::risk) {
+      text += heading_of(block, terminal);
+      for (const auto& sentence : sentences_of(block))
+        text += wrap(sentence, terminal.width, kFindingIndent);
+    } else if (block.standing == Standing::accepted) {
+      accepted_ids.push_back(block.variants.front().finding.id);
+    }
   }
-  return text;
+  if (accepted_ids.empty()) return text;
+  return wrap_after(terminal.paint(Color::dim, "accepted "),
+                    base::join(accepted_ids, ", "),
+                    terminal.width) +
+         text;
+}
+
+std::vector<std::string> ids_with(Severity severity, const findings::Findings& found) {
+  std::vector<std::string> ids;
+  for (const auto& finding : found) {
+    if (finding.severity == severity && !base::contains(ids, finding.id)) ids.push_back(finding.id);
+  }
+  return ids;
 }
 
 base::Json findings_json(const findings::Findings& found, const findings::Acceptances& accepted) {

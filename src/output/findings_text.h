@@ -6,6 +6,7 @@
 #include "output/terminal.h"
 
 #include <string>
+#include <vector>
 
 // Findings for people and for programs. Pure.
 namespace output {
@@ -17,9 +18,14 @@ namespace output {
 //         It has one replica.
 //         Publishers and consumers fail while its server restarts.
 //         Give it three replicas.
+//
+// Unless the terminal is verbose, notes are left out and accepted risks share one line.
 std::string findings_text(const findings::Findings& found,
                           const findings::Acceptances& accepted,
                           const Terminal& terminal);
+
+// Returns the IDs of the findings with this severity, each once.
+std::vector<std::string> ids_with(findings::Severity severity, const findings::Findings& found);
 
 // Returns a list in which findings that differ only in their subject are one element:
 //

@@ -4,6 +4,7 @@
 #include "output/html_page.h"
 #include "output/reports.h"
 #include "run/exit_code.h"
+#include "run/ways_out.h"
 
 #include <algorithm>
 
@@ -41,10 +42,11 @@ std::string html_head(const RunResult& result) {
   add_row("JetStream", jetstream_summary(result));
   for (const auto& skipped : state.steps.skipped)
     add_row("skipped", fmt::format("{}: {}", skipped.node, skipped.reason));
-  if (state.temp_node_present)
-    add_row("still running", "the temporary node; natsctl remove-temp-node removes it");
-  if (state.phase != run::Phase::finished)
-    add_row("resume with", fmt::format("natsctl resume {}", state.run));
+  if (!state.succeeded()) add_row("servers", run::describe_servers(state));
+  if (state.temp_node_present) add_row("still running", "the temporary node");
+  add_row("left to do", base::join(state.left, " "));
+  for (const auto& way : run::ways_out(state))
+    add_row(way.purpose, way.command);
   return text + "</dl>\n";
 }
 
@@ -113,7 +115,7 @@ std::string steps_table(const RunResult& result) {
 std::string events_list(const std::vector<run::Event>& events) {
   std::string text = "<details><summary>Events</summary>\n<div class=\"wide\"><table>\n";
   for (const auto& event : events) {
-    const auto line = format_event(event, Terminal{});
+    const auto line = format_event(event, {.verbose = true});
     if (line) text += fmt::format("<tr><td><code>{}</code></td></tr>\n", escaped(*line));
   }
   return text + "</table></div></details>\n";

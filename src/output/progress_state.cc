@@ -42,7 +42,7 @@ std::string head_line(const ProgressState& progress, const Terminal& terminal) {
   return fmt::format(
       "{}  {}",
       terminal.paint(Color::bold, fmt::format("{} to {}", state.cluster, state.release)),
-      terminal.paint(Color::dim, fmt::format("{}, run {}", state.playbook, state.run)));
+      terminal.paint(Color::dim, "run " + state.run));
 }
 
 std::string time_line(const ProgressState& progress, base::WallTime now, const Terminal& terminal) {
@@ -145,8 +145,13 @@ void ProgressState::apply(const run::Event& event) {
     conditions = waiting->conditions;
   } else if (event.is<run::StepStarted>()) {
     step_started = event.time;
+    is_step_skipped = false;
     conditions.clear();
     wait_text.clear();
+  } else if (event.is<run::StepSkipped>()) {
+    is_step_skipped = true;
+  } else if (event.is<run::StepFinished>()) {
+    time_by_node[event.node] += event.time - step_started;
   }
 }
 

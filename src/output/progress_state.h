@@ -21,6 +21,8 @@ struct ProgressState {
   std::vector<run::GateCondition> conditions;         // of the current gate
   std::string wait_text;                              // text for the user
   base::WallTime step_started;
+  bool is_step_skipped = false;                           // its effect was already present
+  std::map<std::string, base::nanoseconds> time_by_node;  // of its finished steps
 
   void apply(const run::Event& event);
 };

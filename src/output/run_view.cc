@@ -3,13 +3,19 @@
 
 #include "output/console.h"
 #include "output/event_format.h"
+#include "output/run_summary.h"
 #include "run/control_request.h"
+#include "run/ways_out.h"
+
+#include <algorithm>
 
 namespace output {
 
 namespace {
 
 constexpr base::milliseconds kFollowInterval{100};
+constexpr std::chrono::seconds kMaxSilence{
+    10};  // of a waiting step, in a log without the live view
 
 std::string describe_way_to_safe_point(const run::RunState& state) {
   if (state.request) return "Finishing the " + std::string(name_of(*state.request)) + ".";
@@ -35,10 +41,45 @@ void RunView::show(const run::Event& event) {
       if (event.ending() != nullptr) printer_.print(events_to_json(events_).dump_pretty());
       break;
     case Output::text:
-      if (printer_.terminal().smart && event.is<run::StepWaiting>()) break;  // the block shows it
-      if (const auto line = format_event(event, printer_.terminal())) printer_.print(*line);
+      print_text(event);
       break;
   }
+}
+
+bool RunView::deserves_line(const run::Event& event) const {
+  const auto& terminal = printer_.terminal();
+  if (event.is<run::StepWaiting>()) {
+    if (terminal.smart) return false;  // the block shows it
+    return terminal.verbose ||
+           event.time - std::max(last_line_, progress_.step_started) >= kMaxSilence;
+  }
+  if (terminal.verbose) return true;
+  if (event.is<run::StepFinished>()) {
+    const auto* step = progress_.state.find(event.step);
+    const bool has_changed =
+        step != nullptr && step->type().changes() && !progress_.is_step_skipped;
+    return has_changed || !event.text.empty();
+  }
+  // The screen before the run has shown its findings and acceptances.
+  return !event.is<run::StepStarted>() && !event.is<run::StepSkipped>() &&
+         !event.is<run::RisksAccepted>() && !event.is<run::OrderChanged>();
+}
+
+void RunView::print_text(const run::Event& event) {
+  const auto& terminal = printer_.terminal();
+  std::string text;
+  if (const auto* ending = event.ending()) {
+    text = "\n" + summary_text(progress_, *ending, terminal);
+  } else if (const auto line =
+                 deserves_line(event) ? format_event(event, terminal) : std::nullopt) {
+    last_line_ = event.time;
+    // The summary has the whole cause of a failure.
+    const bool is_repeated = event.is<run::StepFailed>() && !terminal.verbose;
+    const auto time = line->substr(0, line->find("  ") + 2);
+    text = is_repeated ? clip(line->substr(0, line->find('\n')), terminal.width) + "\n"
+                       : wrap_after(time, line->substr(time.size()), terminal.width);
+  }
+  if (!text.empty()) printer_.print(text.substr(0, text.size() - 1));
 }
 
 base::Result<void> RunView::follow(run::JournalReader& reader,
@@ -73,6 +114,11 @@ base::Json events_to_json(const std::vector<run::Event>& events) {
   document.set("reason", state.reason ? base::Json(id_of(*state.reason)) : base::Json());
   document.set("exit_code", state.reason ? base::Json(exit_code_of(*state.reason)) : base::Json());
   document.set("text", state.message);
+  document.set("left", base::Json(state.left));
+  auto commands = base::Json::array();
+  for (const auto& way : run::ways_out(state))
+    commands.push(base::Json::object({{"purpose", way.purpose}, {"command", way.command}}));
+  document.set("next", std::move(commands));
   auto found = base::Json::array();
   for (const auto& finding : state.findings)
     found.push(to_json(finding));

@@ -18,7 +18,8 @@ namespace output {
 // Prints a run as it proceeds. It knows only the events, so a new run, a resumed run and the run of
 // another process look the same.
 //
-//   text   one line for each event; on a terminal also a block with the progress, below the lines
+//   text   one line for each step that did something, and a summary at the end; one line for each
+//          event if verbose; on a terminal also a block with the progress, below the lines
 //   jsonl  each event as one line of JSON
 //   json   one document when the run stops
 //
@@ -47,15 +48,19 @@ class RunView {
                             const std::function<bool()>& is_active);
 
  private:
+  bool deserves_line(const run::Event& event) const;
+  void print_text(const run::Event& event);
+
   Output format_;
   LinePrinter printer_;
   ProgressState progress_;
+  base::WallTime last_line_;  // time of the event that was printed last
   const base::Interrupt* interrupt_ = nullptr;
   std::vector<run::Event> events_;  // only for the format json
 };
 
-// Returns a run as one JSON document: {"run", "reason", "exit_code", "text", "findings", "events"}.
-// It omits the samples of the cluster.
+// Returns a run as one JSON document: {"run", "reason", "exit_code", "text", "left", "next",
+// "findings", "events"}. `next` has the commands that lead on. It omits the samples of the cluster.
 base::Json events_to_json(const std::vector<run::Event>& events);
 
 }  // namespace output

@@ -68,11 +68,18 @@ Terminal Terminal::of_stdout(UseColor use) {
   result.smart = terminal && !is_dumb();
   result.color = use == UseColor::always || (use == UseColor::automatic && result.smart &&
                                              base::environment_variable("NO_COLOR").empty());
-  if (!terminal) result.width = std::numeric_limits<int>::max();  // a pipe gets whole lines
-  winsize size{};
-  if (terminal && ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0)
-    result.width = size.ws_col;
+  result.width = width_of(STDOUT_FILENO);
   return result;
+}
+
+int width_of(int descriptor) {
+  constexpr int kMinWidth = 40;
+  winsize size{};
+  if (::ioctl(descriptor, TIOCGWINSZ, &size) == 0)
+    return size.ws_col > 0 ? size.ws_col : Terminal().width;
+  const auto given = base::parse_int(base::environment_variable("COLUMNS"));
+  const bool is_usable = given && *given >= kMinWidth && std::in_range<int>(*given);
+  return is_usable ? static_cast<int>(*given) : std::numeric_limits<int>::max();
 }
 
 std::string Terminal::paint(Color text_color, std::string_view text) const {
@@ -146,6 +153,12 @@ std::string wrap(std::string_view text, int width, int indent) {
     wrapped += (paragraph.empty() ? "" : line) + "\n";
   }
   return wrapped;
+}
+
+std::string wrap_after(std::string_view label, std::string_view text, int width) {
+  const auto indent = columns(label);
+  auto wrapped = wrap(text, width, static_cast<int>(indent));
+  return wrapped.replace(0, wrapped.starts_with('\n') ? 0 : indent, label);
 }
 
 }  // namespace output

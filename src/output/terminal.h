@@ -15,9 +15,11 @@ struct Terminal {
   bool smart = false;  // lines can be overwritten
   bool color = false;
   int width = 80;
+  bool verbose = false;  // the operator wants all notes and all steps
 
   // Detects the capabilities of standard output. Respects NO_COLOR and TERM=dumb
   // (https://no-color.org); automatic enables color on terminals only.
+  // A pipe gets whole lines, unless $COLUMNS gives a width.
   static Terminal of_stdout(UseColor use);
 
   std::string paint(Color text_color, std::string_view text) const;
@@ -36,5 +38,11 @@ std::string clip(std::string_view text, int width);
 // Breaks each line of the text between words, so that it fits the width with `indent` spaces before
 // it. A word that is too long, such as a path, stays whole. Every line ends with a newline.
 std::string wrap(std::string_view text, int width, int indent = 0);
+
+// As wrap(), with `label` before the first line, and the others aligned below it.
+std::string wrap_after(std::string_view label, std::string_view text, int width);
+
+// Returns the width for text on this file descriptor, as Terminal::of_stdout() determines it.
+int width_of(int descriptor);
 
 }  // namespace output

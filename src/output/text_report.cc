@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text.h"
 #include "output/reports.h"
+#include "output/run_summary.h"
 #include "output/table.h"
+#include "run/ways_out.h"
 
 #include <fmt/format.h>
 
@@ -39,15 +41,12 @@ std::string head(const RunResult& result) {
 std::string tail(const RunResult& result) {
   const auto& state = result.state;
   std::string text;
-  if (state.temp_node_present && state.reason) {
-    text +=
-        "\nThe temporary node is still running. Resume the run, or remove it with: natsctl "
-        "remove-temp-node PLAN\n";
-  }
-  if (state.phase != run::Phase::finished) {
-    text += fmt::format("\nResume the run with: natsctl resume {}\n", state.run);
-  }
-  return text;
+  if (!state.succeeded()) text += run::describe_servers(state) + "\n";
+  if (state.temp_node_present && state.reason) text += "The temporary node is still running.\n";
+  for (const auto& sentence : state.left)
+    text += sentence + "\n";
+  text += ways_out_text(state, {});
+  return text.empty() ? text : "\n" + text;
 }
 
 }  // namespace

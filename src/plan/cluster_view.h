@@ -35,6 +35,7 @@ struct Replication {
   std::size_t consumers = 0;  // with a replica count of their own
   std::uint64_t disk = 0;     // bytes, total of all servers
   std::uint64_t memory = 0;
+  std::vector<std::string> names = {};  // of these streams and consumers
 
   bool empty() const { return streams + consumers == 0; }
 

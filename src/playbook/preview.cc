@@ -20,12 +20,7 @@ bool has_temp_steps(const Playbook& playbook) {
 // Returns why the last member is last; empty: no specific reason. The meta leader is last because
 // upgrading it earlier would cause additional leader changes.
 std::string explain_last_node(const Steps& steps, const plan::ClusterView& view) {
-  std::vector<std::string> node_order;
-  for (const auto& step : steps.list) {
-    if (steps.recovery.contains(step.node) &&
-        (node_order.empty() || node_order.back() != step.node))
-      node_order.push_back(step.node);
-  }
+  const auto node_order = members_of(steps);
   if (node_order.size() < 2) return {};
   const auto at = view.nodes.find(node_order.back());
   if (at == view.nodes.end() || !at->second.meta_leader) return {};

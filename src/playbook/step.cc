@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "playbook/step.h"
 
+#include "base/contains.h"
+
 #include <fmt/format.h>
 
 namespace playbook {
@@ -59,6 +61,15 @@ base::Result<std::vector<Step>> list_from_json(const base::Json& json) {
 }
 
 }  // namespace
+
+std::vector<std::string> members_of(const Steps& steps) {
+  std::vector<std::string> nodes;
+  for (const auto& step : steps.list) {
+    const bool is_of_member = !step.node.empty() && !step.type().concerns_temp_node();
+    if (is_of_member && !base::contains(nodes, step.node)) nodes.push_back(step.node);
+  }
+  return nodes;
+}
 
 std::string to_line(const Step& step) {
   auto line = fmt::format("{:<26} {}", step.id, step.action);

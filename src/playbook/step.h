@@ -60,6 +60,9 @@ struct Steps {
   bool operator==(const Steps&) const = default;
 };
 
+// Returns the members that have steps, in the order of these steps.
+std::vector<std::string> members_of(const Steps& steps);
+
 std::string to_line(const Step& step);  // "A/start-node      start-node A  until node-healthy"
 base::Json to_json(const Steps& steps);
 base::Result<Steps> steps_from_json(const base::Json& json);

@@ -195,7 +195,7 @@ int rehearse_in_sandbox(const upgrade::Settings& settings,
   in_sandbox.state_dir = running.directory->path() / "natsctl";
   upgrade::Session session(in_sandbox, plan);
   const auto preview = playbook::make_preview(session.plan, model.playbook, session.view());
-  if (settings.output == output::Output::text)
+  if (settings.output == output::Output::text && settings.verbose)
     output::print(playbook::to_text(session.plan, preview));
   upgrade::RunOptions run_options;
   run_options.deadline = options.deadline;

@@ -2,6 +2,7 @@
 #include "run/control_request.h"
 
 #include "run/rollback_steps.h"
+#include "run/ways_out.h"
 
 #include <array>
 #include <utility>
@@ -19,19 +20,17 @@ constexpr std::array kRequestNames = {
 
 std::optional<std::string> reject_pause(const RunState& state, bool is_active) {
   if (is_active) return std::nullopt;
+  const auto resume = command_line(state.state_dir, {"resume", state.run});
   if (state.phase == Phase::running) {
     return fmt::format(
-        "run {} is not active: natsctl was killed; resume it with: natsctl resume {}",
-        state.run,
-        state.run);
+        "run {} is not active: natsctl was killed; resume it with: {}", state.run, resume);
   }
-  return fmt::format("run {} is already paused: {}; resume it with: natsctl resume {}",
-                     state.run,
-                     state.message,
-                     state.run);
+  return fmt::format(
+      "run {} is already paused: {}; resume it with: {}", state.run, state.message, resume);
 }
 
 std::optional<std::string> reject_rollback(const RunState& state, bool is_active) {
+  if (keeps_release(state.steps)) return "cannot roll back: this run changed no release";
   if (is_active || !nodes_to_roll_back(state).empty()) return std::nullopt;
   return fmt::format(
       "run {} has no upgraded nodes to roll back; to roll back an earlier run, pass its ID from "

@@ -23,6 +23,8 @@ void map_fields(Data&, auto&&) requires std::is_empty_v<Data> {}
 void map_fields(RunStarted& data, auto&& field) {
   field("natsctl", data.natsctl);
   field("command", data.command);
+  field("arguments", data.arguments);
+  field("state_dir", data.state_dir);
   field("host", data.host);
   field("cluster", data.cluster);
   field("release", data.release);
@@ -116,6 +118,7 @@ void map_fields(Ending& data, auto&& field) {
   field("jetstream", data.jetstream);
   field("applications", data.applications);
   field("risks", data.risks);
+  field("left", data.left);
 }
 
 void map_fields(RunPaused& data, auto&& field) {

@@ -31,6 +31,9 @@ struct RunStarted {
   static constexpr std::string_view kName = "run_started";
   std::string natsctl = {};  // its version
   std::string command = {};  // "upgrade"
+  // Of natsctl, without --state-dir. They repeat the command. No option takes a secret.
+  std::vector<std::string> arguments = {};
+  std::string state_dir = {};  // empty: the default one
   std::string host = {};
   std::string cluster = {};
   std::string release = {};
@@ -39,7 +42,7 @@ struct RunStarted {
   std::string plan_sha256 = {};
   std::vector<std::string> servers = {};  // the members, in the order of the plan
   std::string temp_node = {};
-  std::string verified = {};  // the result if all steps succeed: "every node runs 2.10.28"
+  std::string verified = {};  // the result if all steps succeed: "prod runs 2.10.28 (was 2.10.27)"
   std::map<std::string, base::milliseconds> forecast = {};  // by step
   playbook::Steps steps = {};
 };
@@ -150,6 +153,7 @@ struct Ending {
   cluster::Baseline jetstream = {};  // has only cluster::kWholeCluster; empty without JetStream
   ApplicationCount applications = {};
   std::vector<std::string> risks = {};  // accepting these entries lets the run continue
+  std::vector<std::string> left = {};   // what the run leaves to the operator, one sentence each
 };
 
 // `natsctl resume` continues the run.

@@ -116,18 +116,16 @@ base::Result<void> Execution::record_baseline(const cluster::Snapshot& snapshot,
   return recorder.record({.data = BaselineRecorded{std::move(baseline)}});
 }
 
-std::string Execution::remove_temp_node_files() {
-  std::string errors;
-  if (state().temp_node_present) return errors;
-  for (const auto& step : state().steps.list) {
-    if (!step.type().concerns_temp_node()) continue;
-    const auto at = context.executors.find(step.node);
-    if (at == context.executors.end()) continue;
-    if (const auto removed = at->second->forget(); !removed)
-      errors += fmt::format("; cannot remove the files of {}: {}", step.node, removed.error().what);
-    break;
-  }
-  return errors;
+base::Result<void> Execution::remove_temp_node_files() {
+  const auto& list = state().steps.list;
+  const auto step = std::ranges::find_if(list, [&](const playbook::Step& one) {
+    return one.type().concerns_temp_node() && state().ever_touched.contains(one.id);
+  });
+  if (state().temp_node_present || step == list.end() || !context.executors.contains(step->node))
+    return {};
+  auto removed = context.executors.at(step->node)->forget();
+  if (!removed) return std::move(removed).error().in("The files of " + step->node + " remain");
+  return {};
 }
 
 }  // namespace run

@@ -16,9 +16,10 @@ namespace run {
 // How a run ends or pauses; also the content of its last event.
 struct Outcome {
   Reason reason = Reason::succeeded;
-  std::string text;         // message for the user
-  bool is_final = false;    // false: the run can be resumed
-  bool is_recorded = true;  // false if a finished run keeps its result
+  std::string text;                     // message for the user
+  bool is_final = false;                // false: the run can be resumed
+  bool is_recorded = true;              // false if a finished run keeps its result
+  std::vector<std::string> risks = {};  // see Ending
 
   static Outcome paused(Reason why, std::string message) {
     return {why, std::move(message), false};
@@ -26,6 +27,11 @@ struct Outcome {
 
   static Outcome finished(Reason why, std::string message) {
     return {why, std::move(message), true};
+  }
+
+  Outcome unless_accepted(std::vector<std::string> entries) && {
+    risks = std::move(entries);
+    return std::move(*this);
   }
 };
 
@@ -63,9 +69,8 @@ struct Execution {
                                      const std::vector<std::string>& nodes,
                                      const std::string& version = {});
 
-  // Removes the files of a removed temporary node. Returns what could not be removed, as a suffix
-  // for the outcome's text; empty: nothing.
-  std::string remove_temp_node_files();
+  // Removes the files of the temporary node, unless it is present or not of this run.
+  base::Result<void> remove_temp_node_files();
 
   RunnerContext& context;
   const RunnerOptions options;

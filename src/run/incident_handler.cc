@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/incident_handler.h"
 
-#include "checks/check_table.h"
 #include "cluster/snapshot_summary.h"
 #include "playbook/playbook.h"
 #include "run/control_request.h"
 #include "run/drift.h"
 #include "run/recreated_nodes.h"
+#include "run/rollback_checks.h"
 #include "run/rollback_steps.h"
 
 #include <algorithm>
-#include <map>
 
 #include <fmt/format.h>
 
@@ -23,10 +22,12 @@ using playbook::Step;
 
 namespace {
 
-Outcome recovery_failed(const std::string& node, const std::string& cause) {
+Outcome not_rolled_back(const std::string& node, const std::string& cause, const StepOutcome& why) {
   return Outcome::paused(
-      Reason::recovery_failed,
-      fmt::format("{}; recovery of {} failed; manual intervention required", cause, node));
+             Reason::step_failed,
+             fmt::format(
+                 "{}\n{} was not rolled back and keeps running: {}", cause, node, why.error))
+      .unless_accepted(why.risks);
 }
 
 }  // namespace
@@ -37,44 +38,43 @@ Result<Outcome> IncidentHandler::handle_failure(const Step& step, const StepOutc
                             .node = step.node,
                             .text = failure.error,
                             .data = StepFailed{failure.changed_nothing}}));
+  const auto& state = run_.state();
   const auto& type = step.type();
-  if (type.needs_leases() && !type.changes() && !changed_the_cluster(run_.state())) {
-    return Outcome::finished(Reason::step_failed, failure.error + "; no server was changed");
-  }
+  if (type.needs_leases() && !type.changes() && !changed_the_cluster(state))
+    return Outcome::finished(Reason::step_failed, failure.error).unless_accepted(failure.risks);
   const bool must_recover = !type.removes_temp_node() && !step.node.empty() &&
-                            run_.state().has_started(step.node) &&
-                            !is_final_check(run_.state(), step);
-  if (must_recover && !TRY(recovery_.recover(step.node, failure.error)).succeeded()) {
-    const auto reason = recovery_.blocker(step.node);
-    return Outcome::paused(
-        Reason::recovery_failed,
-        fmt::format("{} failed and {}; manual intervention required",
-                    step.id,
-                    reason.empty() ? "the node could not be recovered"
-                                   : fmt::format("{} was not recovered ({})", step.node, reason)));
-  }
-  const bool ends_here = type.adds_temp_node() && !changed_the_cluster(run_.state());
-  return pause_or_roll_back(failure.error + (ends_here ? run_.remove_temp_node_files() : ""));
+                            state.has_started(step.node) && !state.is_changed(step.node);
+  if (must_recover && !TRY(recovery_.recover(step.node, failure.error)).succeeded())
+    return recovery_failed(step.node, fmt::format("{} failed: {}", step.id, failure.error));
+  return pause_or_roll_back(failure);
 }
 
-Result<Outcome> IncidentHandler::pause_or_roll_back(const std::string& cause) {
+Outcome IncidentHandler::recovery_failed(const std::string& node, const std::string& cause) const {
+  const auto blocker = recovery_.blocker(node);
+  return Outcome::paused(Reason::recovery_failed,
+                         fmt::format("{}\n{} was not recovered{}. It needs manual intervention.",
+                                     cause,
+                                     node,
+                                     blocker.empty() ? "" : ": " + blocker));
+}
+
+Result<Outcome> IncidentHandler::pause_or_roll_back(const StepOutcome& failure) {
   const auto& state = run_.state();
+  const auto& cause = failure.error;
   if (!changed_the_cluster(state) && !state.has_recovered_node) {
     // The server may be down because another run is changing it; then the result must not suggest
     // to start it.
     const auto other = run_.leases.held() ? std::string()
                                           : run_.leases.other_owner(run_.options.lease_owner_state);
-    return Outcome::finished(other.empty() ? Reason::not_ready : Reason::locked,
-                             fmt::format("{}; nothing was changed", other.empty() ? cause : other));
+    if (!other.empty()) return Outcome::finished(Reason::locked, other);
+    return Outcome::finished(Reason::not_ready, cause).unless_accepted(failure.risks);
   }
   if (run_.context.plan.policy.on_failure != plan::OnFailure::rollback ||
       keeps_release(state.steps)) {
-    return Outcome::paused(Reason::step_failed, cause);
+    return Outcome::paused(Reason::step_failed, cause).unless_accepted(failure.risks);
   }
   if (auto early = TRY(roll_back_nodes(cause))) return *std::move(early);
-  return Outcome::finished(
-      Reason::failed_and_rolled_back,
-      cause + "; all nodes run their previous release" + run_.remove_temp_node_files());
+  return Outcome::finished(Reason::failed_and_rolled_back, cause).unless_accepted(failure.risks);
 }
 
 Outcome IncidentHandler::lease_outcome(const Error& error) const {
@@ -107,21 +107,22 @@ Result<Outcome> IncidentHandler::handle_request(const RequestReceived& received)
   // Nodes that were recreated with the new release must be rolled back, too.
   for (const auto& node : find_recreated_nodes(run_, poller.poll_now()))
     TRY(skip_to_start(run_, node));
+  // An abort changes no node whose turn has not come, so it is the way out of drift, too.
   auto requested = run_.state();
   requested.request = request;
-  if (const auto drift = find_drift(run_.context.plan, requested, poller.poll_now())) {
+  const auto drift = find_drift(run_.context.plan, requested, poller.poll_now());
+  if (drift && request == ControlRequest::rollback) {
     TRY(recovery_.restart_stopped_server(*drift));
     return reject(Reason::drift, *drift);
   }
   if (auto leased = recovery_.take_leases(); !leased)
     return reject(run_.missing_lease_reason(), leased.error().what);
   if (request == ControlRequest::rollback) {
-    if (keeps_release(run_.state().steps))
-      return reject(Reason::usage_error, "cannot roll back: this run changed no release");
-    if (const auto missing = missing_previous_release(); !missing.empty())
-      return reject(Reason::cannot_roll_back, "cannot roll back: " + missing);
-    if (const auto checked = check_rollback(); !checked)
-      return reject(Reason::findings, checked.error().what);
+    const auto found = check_rollback(run_.context.plan, run_.state(), live_cluster());
+    if (const auto checked = findings::refusal(found, run_.context.plan.policy.accept); !checked) {
+      return reject(Reason::findings, "the rollback was refused:\n" + checked.error().what)
+          .unless_accepted(checked.error().risks);
+    }
   }
   TRY(run_.recorder.record({.text = name_of(request) + " requested", .data = received}));
   TRY(run_.record_acceptances());
@@ -142,19 +143,50 @@ Result<Outcome> IncidentHandler::execute_request(ControlRequest request) {
   if (auto early = TRY(roll_back_nodes("rollback requested"))) return *std::move(early);
   return Outcome::finished(
       run_.state().request_is_from_elsewhere ? Reason::rolled_back_elsewhere : Reason::rolled_back,
-      fmt::format("rolled back; {}", describe_versions() + run_.remove_temp_node_files()));
+      "the run was rolled back");
 }
 
 Result<Outcome> IncidentHandler::abort() {
-  const std::string cause = "run aborted";
+  const std::string cause = "the run was aborted";
   const auto& state = run_.state();
-  if (const auto node = state.node_in_progress(); !node.empty()) {
-    if (!TRY(recovery_.recover(node, cause)).succeeded()) return recovery_failed(node, cause);
+  if (const auto node = state.recovering.value_or(state.node_in_progress());
+      run_.context.plan.is_member(node)) {
+    const auto kept = TRY(keep_on_new_release(node));
+    if (kept.canceled()) return interrupt();
+    if (!kept.succeeded() && !TRY(recovery_.recover(node, cause)).succeeded())
+      return recovery_failed(node, cause);
   }
   if (auto early = TRY(clean_up(cause))) return *std::move(early);
   return Outcome::finished(
-      state.request_is_from_elsewhere ? Reason::aborted_elsewhere : Reason::aborted,
-      fmt::format("aborted; {}", describe_versions() + run_.remove_temp_node_files()));
+      state.request_is_from_elsewhere ? Reason::aborted_elsewhere : Reason::aborted, cause);
+}
+
+// Succeeds if the node's server runs the new release and has passed the gate of its start, which
+// this completes if necessary. Fails if the run has not started that release, or is reverting it.
+Result<StepOutcome> IncidentHandler::keep_on_new_release(const std::string& node) {
+  const auto& state = run_.state();
+  const StepOutcome not_kept{.end = StepOutcome::End::failed};
+  if (state.recovering == node) return not_kept;
+  const auto found = std::ranges::find_if(state.steps.list, [&](const Step& step) {
+    return step.node == node && step.type().starts_member() && state.touched.contains(step.id);
+  });
+  if (found == state.steps.list.end()) return state.is_changed(node) ? StepOutcome() : not_kept;
+  const auto start = *found;
+  const auto& stop = run_.options.immediate;
+  // A host that cannot be reached is no reason to touch its server.
+  const auto status = run_.steps.probe(start, stop);
+  const bool is_down = status && *status == actions::ActionStatus::no;
+  if (state.is_changed(node)) {
+    if (!is_down) return StepOutcome();
+  } else if (recovery_.is_recovered(node) || (is_down && recovery_.blocker(node).empty())) {
+    return not_kept;
+  }
+  const auto outcome = run_.steps.execute(start, stop);
+  if (!outcome.succeeded() && !outcome.canceled()) {
+    TRY(run_.recorder.record(
+        {.step = start.id, .node = node, .text = outcome.error, .data = StepFailed{}}));
+  }
+  return outcome;
 }
 
 // Restores the replica counts, and then removes the temporary node, which may give the access for
@@ -189,8 +221,8 @@ Result<EarlyOutcome> IncidentHandler::add_replicas_again(const std::string& caus
       Reason::step_failed, fmt::format("{}; {} failed: {}", cause, add->id, outcome.error)));
 }
 
-bool IncidentHandler::is_upgraded(const std::string& node) const {
-  return run_.context.plan.is_member(node) && run_.state().all_done(node);
+checks::LiveCluster IncidentHandler::live_cluster() const {
+  return {run_.context.executors, run_.context.poller};
 }
 
 // A node that is partly changed or down comes first, and the JetStream meta leader last (I9).
@@ -198,8 +230,9 @@ std::string IncidentHandler::next_to_roll_back(const std::vector<std::string>& n
   auto view = cluster::observe(run_.context.plan, run_.context.poller.poll_now());
   const auto rank = [&](const std::string& node) {
     const auto& seen = view.nodes[node];
-    return std::tuple(
-        is_upgraded(node) && run_.state().recovering != node, seen.reachable, seen.meta_leader);
+    return std::tuple(run_.state().is_changed(node) && run_.state().recovering != node,
+                      seen.reachable,
+                      seen.meta_leader);
   };
   return *std::min_element(nodes.begin(), nodes.end(), [&](const auto& one, const auto& other) {
     return rank(one) < rank(other);
@@ -214,7 +247,7 @@ Result<EarlyOutcome> IncidentHandler::roll_back_nodes(const std::string& cause) 
   auto nodes = nodes_to_roll_back(state);
   std::erase_if(nodes, [&](const auto& node) { return !run_.context.plan.is_member(node); });
   if (std::any_of(
-          nodes.begin(), nodes.end(), [&](const auto& node) { return is_upgraded(node); })) {
+          nodes.begin(), nodes.end(), [&](const auto& node) { return state.is_changed(node); })) {
     if (auto early = TRY(restore_temp_node(true))) return early;
     if (auto early = TRY(add_replicas_again(cause))) return early;
   }
@@ -227,40 +260,35 @@ Result<EarlyOutcome> IncidentHandler::roll_back_nodes(const std::string& cause) 
     const auto steps = rollback_steps(state, node);
     // A retry, after a kill or a failure, uses the baseline of the first attempt.
     const bool is_first_attempt = state.recovering != node && !recovery_.is_recovered(node);
-    if (is_first_attempt && is_upgraded(node)) {
+    if (is_first_attempt && state.is_changed(node)) {
       if (auto early = TRY(prepare_rollback(steps.front(), cause))) return early;
     }
     const auto outcome = TRY(recovery_.recover(node, steps, cause));
     if (outcome.succeeded()) continue;
-    if (outcome.changed_nothing) {
-      return EarlyOutcome(Outcome::paused(
-          Reason::step_failed,
-          fmt::format("{}; {} was not rolled back and keeps running", cause, node)));
-    }
-    return EarlyOutcome(recovery_failed(node, cause));
+    if (outcome.canceled()) return EarlyOutcome(TRY(interrupt()));
+    return EarlyOutcome(outcome.changed_nothing ? not_rolled_back(node, cause, outcome)
+                                                : recovery_failed(node, cause));
   }
   return clean_up(cause);
 }
 
-// Waits until the other nodes are healthy (I1). Then records the baseline for the gates of the
-// rollback: the current process must be replaced, and the version must be the previous one again.
+// Waits until the other nodes are healthy (I1), and checks the node's next start (I5). Then records
+// the baseline for the gates of the rollback: the current process must be replaced, and the version
+// must be the previous one again.
 Result<EarlyOutcome> IncidentHandler::prepare_rollback(const Step& first,
                                                        const std::string& cause) {
-  const auto others = run_.steps.wait_for_other_nodes(
-      first, run_.context.plan.policy.gates.stable_for, run_.options.immediate);
-  if (!others && others.error().code == ErrorCode::canceled) return EarlyOutcome(TRY(interrupt()));
-  if (!others) {
-    return EarlyOutcome(Outcome::paused(
-        Reason::step_failed,
-        fmt::format("{}; {} was not rolled back because another node is unhealthy: {}",
-                    cause,
-                    first.node,
-                    others.error().what)));
+  const auto& plan = run_.context.plan;
+  auto ready =
+      run_.steps.wait_for_other_nodes(first, plan.policy.gates.stable_for, run_.options.immediate);
+  if (ready) {
+    ready = findings::refusal(check_node_rollback(plan, run_.state(), first.node, live_cluster()),
+                              plan.policy.accept);
   }
-  const auto before = run_.state().before.find(first.node);
-  TRY(run_.record_baseline(run_.context.poller.poll_now(),
-                           {first.node},
-                           before == run_.state().before.end() ? "" : before->second.version));
+  if (!ready && ready.error().code == ErrorCode::canceled) return EarlyOutcome(TRY(interrupt()));
+  if (!ready)
+    return EarlyOutcome(not_rolled_back(first.node, cause, StepOutcome::of(ready.error())));
+  TRY(run_.record_baseline(
+      run_.context.poller.poll_now(), {first.node}, run_.state().version_before(first.node)));
   TRY(run_.recorder.reserve());
   return EarlyOutcome();
 }
@@ -277,67 +305,6 @@ Result<EarlyOutcome> IncidentHandler::pause_if_requested() {
   if (request == ControlRequest::abort)
     return EarlyOutcome(TRY(handle_request({.request = *request, .from_elsewhere = true})));
   return EarlyOutcome();
-}
-
-// Checks before the first node whether the rollback can be completed. Returns the first obstacle;
-// empty: none.
-std::string IncidentHandler::missing_previous_release() const {
-  const auto& state = run_.state();
-  for (const auto& node : nodes_to_roll_back(state)) {
-    const auto before = state.before.find(node);
-    if (!run_.context.plan.is_member(node) || before == state.before.end() ||
-        before->second.version.empty())
-      continue;
-    const auto binary = run_.context.executors.at(node)->program(before->second.version);
-    if (!binary) return fmt::format("{}: {}", node, binary.error().what);
-    if (const auto reason = recovery_.blocker(node); !reason.empty())
-      return fmt::format("{}: {}", node, reason);
-  }
-  return {};
-}
-
-// A rollback restarts the upgraded nodes like any other run, with their previous release as its
-// target. A node that is partly changed is recovered in any case.
-Result<void> IncidentHandler::check_rollback() const {
-  const auto& state = run_.state();
-  auto& context = run_.context;
-  std::map<std::string, std::vector<std::string>> nodes_by_release;
-  for (const auto& node : nodes_to_roll_back(state)) {
-    const auto before = state.before.find(node);
-    if (is_upgraded(node) && before != state.before.end() && !before->second.version.empty())
-      nodes_by_release[before->second.version].push_back(node);
-  }
-  findings::Findings found;
-  for (const auto& [version, nodes] : nodes_by_release) {
-    auto plan = context.plan;
-    plan.release.version = version;
-    findings::append(found,
-                     checks::check_nodes(checks::Occasion::before_rollback,
-                                         plan,
-                                         state.steps,
-                                         nodes,
-                                         state.before,
-                                         {context.executors, context.poller}));
-  }
-  return findings::refusal(found, context.plan.policy.accept);
-}
-
-// Returns "A runs 2.10.28, B runs 2.10.27", according to the journal.
-std::string IncidentHandler::describe_versions() const {
-  const auto& state = run_.state();
-  std::string text;
-  for (const auto& node : run_.context.plan.nodes) {
-    const auto before = state.before.find(node.name);
-    const bool is_done = state.has_started(node.name) && state.all_done(node.name);
-    const auto previous = before == state.before.end() ? std::string() : before->second.version;
-    text += fmt::format("{}{} runs {}",
-                        text.empty() ? "" : ", ",
-                        node.name,
-                        is_done             ? run_.context.plan.release.version
-                        : !previous.empty() ? previous
-                                            : "its previous release");
-  }
-  return text;
 }
 
 Result<EarlyOutcome> IncidentHandler::stop_on_drift() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "checks/check_table.h"
 #include "run/recovery.h"
 
 #include <string>
@@ -21,7 +22,7 @@ class IncidentHandler {
   base::Result<Outcome> handle_failure(const playbook::Step& step, const StepOutcome& failure);
 
   // Pauses the run, or rolls back all nodes if the plan says so (policy.on_failure).
-  base::Result<Outcome> pause_or_roll_back(const std::string& cause);
+  base::Result<Outcome> pause_or_roll_back(const StepOutcome& failure);
 
   // Ends the run because leases are missing.
   Outcome lease_outcome(const base::Error& error) const;
@@ -32,7 +33,8 @@ class IncidentHandler {
   // Aborts or rolls back the run, after checking that this is possible.
   base::Result<Outcome> handle_request(const RequestReceived& received);
 
-  // Aborts: recovers the node in progress and removes the temporary node. Upgraded nodes stay.
+  // Aborts: keeps every node that is healthy on the new release, recovers the node in progress
+  // otherwise, and removes the temporary node.
   // Rolls back: recovers every changed node.
   base::Result<Outcome> execute_request(ControlRequest request);
 
@@ -48,6 +50,8 @@ class IncidentHandler {
 
  private:
   base::Result<Outcome> abort();
+  base::Result<StepOutcome> keep_on_new_release(const std::string& node);
+  Outcome recovery_failed(const std::string& node, const std::string& cause) const;
   base::Result<EarlyOutcome> clean_up(const std::string& cause);
   base::Result<EarlyOutcome> add_replicas_again(const std::string& cause);
   base::Result<EarlyOutcome> roll_back_nodes(const std::string& cause);
@@ -55,11 +59,8 @@ class IncidentHandler {
                                               const std::string& cause);
   base::Result<EarlyOutcome> pause_if_requested();
   Outcome reject(Reason reason, std::string cause);
-  std::string missing_previous_release() const;
-  base::Result<void> check_rollback() const;
-  std::string describe_versions() const;
   std::string next_to_roll_back(const std::vector<std::string>& nodes) const;
-  bool is_upgraded(const std::string& node) const;
+  checks::LiveCluster live_cluster() const;
 
   Execution& run_;
   Recovery& recovery_;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/recovery.h"
 
-#include "checks/rollback_blocker.h"
+#include "run/rollback_checks.h"
 #include "run/rollback_steps.h"
 
 #include <algorithm>
@@ -12,8 +12,6 @@ namespace run {
 
 using base::Result;
 using playbook::Step;
-
-constexpr int kLastLogLines = 200;  // more than a server logs at startup
 
 Result<StepOutcome> Recovery::recover(const std::string& node, const std::string& cause) {
   return recover(node, rollback_steps(run_.state(), node), cause);
@@ -43,7 +41,9 @@ Result<StepOutcome> Recovery::recover(const std::string& node,
     if (outcome.succeeded()) continue;
     const auto restart = outcome.canceled() ? "" : start_installed_release(node, steps);
     outcome.error = fmt::format("{}: {}{}", next->id, outcome.error, restart);
-    outcome.changed_nothing = outcome.changed_nothing && restart.empty();
+    const bool has_only_waited = std::none_of(
+        necessary.begin(), std::next(next), [](const Step& step) { return step.type().changes(); });
+    outcome.changed_nothing = (outcome.changed_nothing || has_only_waited) && restart.empty();
   }
   const RecoveryFinished finished{.recovered = outcome.succeeded(),
                                   .member = run_.context.plan.is_member(node)};
@@ -95,24 +95,8 @@ bool Recovery::is_recovered(const std::string& node) const {
 }
 
 std::string Recovery::blocker(const std::string& node) const {
-  const auto& state = run_.state();
-  const auto before = state.before.find(node);
-  const auto& list = state.steps.list;
-  const bool was_started = std::any_of(list.begin(), list.end(), [&](const Step& step) {
-    return step.node == node && step.type().starts_member() && state.touched.contains(step.id);
-  });
-  if (!was_started || !run_.context.plan.is_member(node) || before == state.before.end()) return {};
-  auto& context = run_.context;
-  const auto reason =
-      checks::rollback_blocker(context.plan, context.poller.poll_now(), node, before->second);
-  if (reason.empty()) return {};
-  auto& executor = *context.executors.at(node);
-  const auto facts = executor.facts();
-  const bool has_exited = facts && !facts->running;
-  const bool wrote_nothing =
-      has_exited && checks::exited_before_opening_store(executor.last_output(kLastLogLines),
-                                                        before->second.server_pid);
-  return wrote_nothing ? std::string() : reason;
+  const auto& context = run_.context;
+  return recovery_blocker(context.plan, run_.state(), node, {context.executors, context.poller});
 }
 
 bool Recovery::has_stopped(const std::string& node) const {

@@ -16,7 +16,9 @@ Result<EarlyOutcome> Resumption::prepare() {
   const bool was_failing = was_killed && state.failed;
   TRY(run_.recorder.record({.data = RunResumed{}}));
   TRY(run_.record_acceptances());
-  if (auto early = TRY(incidents_.stop_on_drift())) return early;
+  if (state.request != ControlRequest::abort) {
+    if (auto early = TRY(incidents_.stop_on_drift())) return early;
+  }
   if (state.request) return EarlyOutcome(TRY(incidents_.execute_request(*state.request)));
   if (state.recovering || was_failing) return EarlyOutcome(TRY(complete_recovery()));
   if (auto early = TRY(restart_node_upgrade())) return early;
@@ -31,11 +33,11 @@ Result<Outcome> Resumption::complete_recovery() {
   const auto cause = state.message;
   const auto* step = state.failed ? state.find(*state.failed) : nullptr;
   const auto node = state.recovering.value_or(step != nullptr ? step->node : "");
-  const bool keeps_release = !state.recovering && step != nullptr && is_final_check(state, *step);
+  const bool keeps_release = !state.recovering && state.is_changed(node);
   if (!node.empty() && !keeps_release && state.has_started(node) &&
       !TRY(recovery_.recover(node, cause)).succeeded())
     return Outcome::paused(Reason::recovery_failed, cause);
-  return incidents_.pause_or_roll_back(cause);
+  return incidents_.pause_or_roll_back({.error = cause});
 }
 
 // Restarts the upgrade of the node in progress with its drain if its server was stopped but runs

@@ -36,7 +36,7 @@ std::vector<playbook::Step> recovery_steps(const playbook::Steps& steps, const s
 std::vector<playbook::Step> rollback_steps(const RunState& state, const std::string& node) {
   auto recovery = recovery_steps(state.steps, node);
   const auto at = state.steps.recovery.find(node);
-  if (at == state.steps.recovery.end() || at->second.empty() || !state.all_done(node))
+  if (at == state.steps.recovery.end() || at->second.empty() || !state.is_changed(node))
     return recovery;
   std::vector<playbook::Step> result;
   for (const auto& step : state.steps.list) {
@@ -75,18 +75,6 @@ bool was_stopped(const RunState& state, const std::string& node) {
         return step.node == node && step.type().stops_server() && state.touched.contains(step.id) &&
                state.done.contains(step.id);
       });
-}
-
-bool is_final_check(const RunState& state, const playbook::Step& step) {
-  const auto& list = state.steps.list;
-  // Hooks that follow the server's start are no reason to stop it again.
-  const bool was_started = state.has_started(step.node, Effect::starts_server);
-  return !step.type().changes() &&
-         std::all_of(list.begin(), list.end(), [&](const playbook::Step& other) {
-           return other.node != step.node || !other.type().changes() ||
-                  state.done.contains(other.id) ||
-                  (was_started && other.type().effect == Effect::runs_command);
-         });
 }
 
 bool changed_the_cluster(const RunState& state) {

@@ -30,11 +30,6 @@ std::vector<std::string> nodes_to_roll_back(const RunState& state);
 // Returns whether completed steps of the node have stopped its server.
 bool was_stopped(const RunState& state, const std::string& node);
 
-// Returns whether the step changes nothing and follows all changes of its node. The node then
-// already serves clients with the new release; a recovery would restart it again, which makes
-// matters worse while JetStream catches up.
-bool is_final_check(const RunState& state, const playbook::Step& step);
-
 // Returns whether any change of the run remains in the cluster or on a node.
 bool changed_the_cluster(const RunState& state);
 

@@ -24,6 +24,8 @@ struct Transition {
     state.verified = started.verified;
     state.command = started.command;
     state.plan_file = started.plan_file;
+    state.arguments = started.arguments;
+    state.state_dir = started.state_dir;
     state.steps = started.steps;
     state.started = event.time;
   }
@@ -32,10 +34,7 @@ struct Transition {
     findings::append(state.findings, recorded.findings);
   }
 
-  void operator()(const RisksAccepted& accepted) const {
-    for (const auto& entry : accepted.entries)
-      state.accepted.add(entry);
-  }
+  void operator()(const RisksAccepted& accepted) const { state.accepted.add_all(accepted.entries); }
 
   void operator()(const BaselineRecorded& recorded) const {
     for (const auto& [node, before] : recorded.baseline)
@@ -54,7 +53,10 @@ struct Transition {
 
   void operator()(const StepStarted& started) const {
     state.current = event.step;
-    if (started.changes) state.touched.insert(event.step);
+    if (started.changes) {
+      state.touched.insert(event.step);
+      state.ever_touched.insert(event.step);
+    }
     const auto* step = state.find(event.step);
     if (step != nullptr && step->type().adds_temp_node()) state.temp_node_present = true;
   }
@@ -139,6 +141,8 @@ struct Transition {
     state.phase = phase;
     state.reason = ending.reason;
     state.message = event.text;
+    state.open_risks = ending.risks;
+    state.left = ending.left;
     state.newly_lost_messages = 0;  // the final ledger includes them
     const bool counts =
         exit_code_of(ending.reason) == kPaused || ending.reason == Reason::messages_lost;
@@ -191,6 +195,24 @@ bool RunState::all_done(const std::string& node) const {
   return std::all_of(steps.list.begin(), steps.list.end(), [&](const Step& step) {
     return step.node != node || done.contains(step.id);
   });
+}
+
+bool RunState::is_changed(const std::string& node) const {
+  bool has_changed = false;
+  for (const auto& step : steps.list) {
+    const auto& type = step.type();
+    if (step.node != node || !type.changes() || type.concerns_temp_node() ||
+        type.effect == playbook::Effect::runs_command)
+      continue;
+    if (!done.contains(step.id)) return false;
+    has_changed = true;
+  }
+  return has_changed;
+}
+
+std::string RunState::version_before(const std::string& node) const {
+  const auto at = before.find(node);
+  return at == before.end() ? std::string() : at->second.version;
 }
 
 std::string RunState::node_in_progress() const {

@@ -27,18 +27,23 @@ struct RunState {
   std::string verified;   // result text when all steps are done: "every member runs 2.10.28"
   std::string command;    // "upgrade"
   std::string plan_file;  // path as specified; the text is stored next to the journal
+  std::vector<std::string> arguments;  // see RunStarted
+  std::string state_dir;
   playbook::Steps steps;
   cluster::Baseline before;
   Phase phase = Phase::running;
   std::optional<Reason> reason;  // why natsctl last stopped; nothing: it is running, or was killed
   std::string message;           // of that stop, or of a later failure
-  findings::Findings findings;   // of the checks before the run
+  std::vector<std::string> open_risks;  // of that stop; see Ending
+  std::vector<std::string> left;
+  findings::Findings findings;  // of the checks before the run, and of its steps
   findings::Acceptances accepted;
 
   std::set<std::string> done;          // step IDs, of the list and of the current recovery
   std::optional<std::string> current;  // started, neither finished nor failed
   std::optional<std::string> failed;   // the last failed step, unless it has succeeded since
   std::set<std::string> touched;  // changing steps with an intent, done or not, except those undone
+  std::set<std::string> ever_touched;      // those undone, too
   std::optional<std::string> recovering;   // the node being recovered
   bool has_recovered_node = false;         // since the run was started or resumed
   std::optional<ControlRequest> request;   // pending abort or rollback
@@ -67,6 +72,10 @@ struct RunState {
   bool has_started(const std::string& node, playbook::Effect effect) const;  // one with this effect
   bool has_started_to_stop(const std::string& node) const;
   bool all_done(const std::string& node) const;
+  // Returns whether the member has passed all its changes. Only checks and hooks may remain. From
+  // then on, nothing but a rollback stops its server again (I23).
+  bool is_changed(const std::string& node) const;
+  std::string version_before(const std::string& node) const;  // empty: unknown
 };
 
 RunState fold(const std::vector<Event>& events);

@@ -13,6 +13,7 @@
 #include "playbook/playbook.h"
 #include "playbook/reorder_nodes.h"
 #include "run/recreated_nodes.h"
+#include "run/ways_out.h"
 
 #include <algorithm>
 
@@ -236,18 +237,34 @@ std::optional<std::string> Runner::find_lost_messages() const {
       base::count_of(static_cast<std::size_t>(state().lost_messages), "confirmed message"));
 }
 
-// Returns a suffix for the result if the playbook has not removed the temporary node (I16).
-std::string Runner::describe_running_temp_node() const {
+// Removes what a finished run no longer needs. Returns what remains for the operator (I16).
+std::vector<std::string> Runner::tidy_up(const Outcome& outcome) {
+  std::vector<std::string> left;
+  if (!outcome.is_final) {
+    if (!state().scaled.empty())
+      left.emplace_back("Streams keep their additional replicas until the run ends.");
+    return left;
+  }
+  if (!state().scaled.empty()) {
+    left.push_back(
+        "Streams or consumers still have additional replicas. When all servers are healthy and run "
+        "the same release, remove them with: " +
+        actions::restore_commands(state().scaled));
+  }
+  if (const auto removed = run_.remove_temp_node_files(); !removed)
+    left.push_back(removed.error().what);
   const auto& temp = run_.context.plan.temp_node;
-  if (!temp || state().command != kUpgrade) return {};
-  const auto now = run_.context.poller.poll_now();
+  if (!temp || state().command != kUpgrade || exit_code_of(outcome.reason) == kRefused) return left;
+  const auto now = run_.context.poller.poll_now(temp->node.name);
   const auto* sample = now.find(temp->node.name);
-  if (sample == nullptr || !sample->varz || sample->varz->server_name != temp->node.name) return {};
-  return fmt::format(
-      "; the temporary node {} still runs {}; remove it with: natsctl remove-temp-node {}",
-      temp->node.name,
-      sample->varz->version,
-      state().plan_file);
+  if (sample != nullptr && sample->varz && sample->varz->server_name == temp->node.name) {
+    left.push_back(
+        fmt::format("The temporary node {} still runs {}. Remove it with: {}",
+                    temp->node.name,
+                    sample->varz->version,
+                    command_line(state().state_dir, {"remove-temp-node", state().plan_file})));
+  }
+  return left;
 }
 
 // The outcome after the last step.
@@ -257,9 +274,9 @@ Result<Outcome> Runner::final_outcome() {
   if (const auto loss = find_lost_messages())
     return Outcome::finished(Reason::messages_lost, *loss);
   if (state().failed_drills > 0) {
-    return Outcome::finished(Reason::drill_failed,
-                             base::count_of(state().failed_drills, "application") +
-                                 " did not pass the drill" + run_.remove_temp_node_files());
+    return Outcome::finished(
+        Reason::drill_failed,
+        base::count_of(state().failed_drills, "application") + " did not pass the drill");
   }
   if (options.find_outdated_servers && state().command == kUpgrade) {
     if (auto servers = options.find_outdated_servers(); !servers.empty())
@@ -269,31 +286,20 @@ Result<Outcome> Runner::final_outcome() {
     if (!rule.empty()) {
       return Outcome::finished(
           Reason::streams_unverified,
-          fmt::format("{}, but a known incompatibility began to apply during the run: "
-                      "{}{}",
+          fmt::format("{}, but a known incompatibility began to apply during the run: {}",
                       state().verified,
-                      rule,
-                      run_.remove_temp_node_files()));
+                      rule));
     }
   }
   const auto missing = actions::describe_missing_clients(
       run_.context.plan, run_.context.poller, run_.recorder.directory());
-  const auto result =
-      state().verified + (missing.empty() ? "" : ", but " + missing) + describe_running_temp_node();
-  return Outcome::finished(missing.empty() ? Reason::succeeded : Reason::clients_missing,
-                           result + run_.remove_temp_node_files());
+  const auto result = state().verified + (missing.empty() ? "" : ", but " + missing);
+  return Outcome::finished(missing.empty() ? Reason::succeeded : Reason::clients_missing, result);
 }
 
 // Records the outcome, with the traffic ledger and the final state of JetStream.
 Result<Outcome> Runner::end(Outcome outcome) {
-  if (!state().scaled.empty()) {
-    outcome.text += fmt::format(
-        "; streams or consumers still have additional replicas{}; to remove them manually, when "
-        "all servers are healthy and run the same release: {}",
-        outcome.is_final ? "" : " until the run ends",
-        actions::restore_commands(state().scaled));
-  }
-  Ending ending{.reason = outcome.reason};
+  Ending ending{.reason = outcome.reason, .risks = outcome.risks, .left = tidy_up(outcome)};
   if (run_.options.traffic) ending.traffic = run_.options.traffic();
   const auto before = state().before.find(cluster::kWholeCluster);
   if (before != state().before.end() && before->second.jetstream) {

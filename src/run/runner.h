@@ -20,9 +20,8 @@ namespace run {
 //     pauses, or rolls back all nodes if the plan says so (policy.on_failure).
 //   - No server stays stopped: a run that ends early starts it first, and so does a failed
 //     recovery.
-//   - If a read-only step fails after all changes of its node are done, the node stays as it is.
-//   - Files on the temporary node's host are removed after a verified run and kept after a failure,
-//     for analysis.
+//   - If a check or a hook fails after all changes of its node are done, the node stays as it is.
+//   - The files of the temporary node are removed when the run has finished.
 //   - The run pauses only between nodes, when the cluster is healthy. An immediate stop takes
 //     effect at once.
 //   - After kill -9 at any point, resume() with the same journal leads to the same result.
@@ -61,7 +60,7 @@ class Runner {
   base::Result<EarlyOutcome> repeat_verification();
   base::Result<void> record_lost_messages();
   std::optional<std::string> find_lost_messages() const;
-  std::string describe_running_temp_node() const;
+  std::vector<std::string> tidy_up(const Outcome& outcome);
   base::Result<Outcome> final_outcome();
   base::Result<Outcome> end(Outcome outcome);
 

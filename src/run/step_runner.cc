@@ -217,13 +217,8 @@ Result<void> StepRunner::wait_for_other_nodes(const playbook::Step& step,
 Result<void> StepRunner::wait_until_dispensable(const playbook::Step& step,
                                                 const std::stop_token& stop) {
   const auto& state = recorder_.state();
-  const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
-  // After a failed hook, the server itself still serves; so does a new one whose run is aborted.
-  const bool serves = failed != nullptr
-                          ? failed->type().effect == playbook::Effect::runs_command
-                          : state.request && context_.plan.is_member(step.node) &&
-                                state.has_started(step.node, playbook::Effect::starts_server);
-  if (state.find(step.id) == nullptr && !state.all_done(step.node) && !serves) return {};
+  const bool is_recovery = state.find(step.id) == nullptr;
+  if (is_recovery && !state.is_changed(step.node) && !state.all_done(step.node)) return {};
   auto check = step;
   check.gate = {.name = kOtherNodesHealthy,
                 .conditions = {kOtherNodesHealthy},

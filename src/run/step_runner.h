@@ -21,7 +21,8 @@ struct StepOutcome {
 
   End end = End::succeeded;
   std::string error = {};
-  bool changed_nothing = false;  // it stopped before its effect, so there is nothing to undo
+  bool changed_nothing = false;         // it stopped before its effect, so there is nothing to undo
+  std::vector<std::string> risks = {};  // see base::Error
 
   bool succeeded() const { return end == End::succeeded; }
 
@@ -29,7 +30,9 @@ struct StepOutcome {
 
   // Returns the outcome of a step that this error has ended.
   static StepOutcome of(const base::Error& error) {
-    return {error.code == base::ErrorCode::canceled ? End::canceled : End::failed, error.what};
+    return {.end = error.code == base::ErrorCode::canceled ? End::canceled : End::failed,
+            .error = error.what,
+            .risks = error.risks};
   }
 };
 

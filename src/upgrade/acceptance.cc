@@ -99,8 +99,7 @@ bool add_acceptances_of_file(plan::Plan& plan, const run::RunState& run) {
                     run.plan_file));
   }
   if (!edited) return true;
-  for (const auto& entry : edited->policy.accept.entries)
-    plan.policy.accept.add(entry);
+  plan.policy.accept.add_all(edited->policy.accept.entries);
   return has_known_ids(edited->policy.accept, run.plan_file + ": policy.accept");
 }
 

@@ -2,12 +2,18 @@
 #include "upgrade/control.h"
 
 #include "output/console.h"
+#include "output/overview.h"
 #include "plan/plan_reader.h"
 #include "run/control_request.h"
 #include "run/journal.h"
+#include "run/rollback_checks.h"
 #include "run/run_state.h"
+#include "run/ways_out.h"
 #include "upgrade/acceptance.h"
 #include "upgrade/execute_run.h"
+#include "upgrade/review.h"
+
+#include <optional>
 
 #include <fmt/format.h>
 
@@ -16,13 +22,17 @@ namespace upgrade {
 namespace {
 
 // Sends a control request to the natsctl process that executes the run.
-int send_request(const run::RunStore& store, const std::string& run, run::ControlRequest request) {
+int send_request(const run::RunStore& store,
+                 const run::RunState& state,
+                 run::ControlRequest request) {
+  const auto& run = state.run;
   if (auto sent = store.send_request(run, request); !sent)
     return output::fail(sent.error(), run::kInternalError);
   switch (request) {
     case run::ControlRequest::pause:
-      output::print_line(fmt::format(
-          "run {} will pause before the next node; resume it with: natsctl resume {}", run, run));
+      output::print_line(fmt::format("run {} will pause before the next node; resume it with: {}",
+                                     run,
+                                     run::command_line(state.state_dir, {"resume", run})));
       break;
     case run::ControlRequest::abort:
       output::print_line(fmt::format("run {} will abort before the next node", run));
@@ -33,6 +43,33 @@ int send_request(const run::RunStore& store, const std::string& run, run::Contro
       break;
   }
   return run::kSuccess;
+}
+
+// Checks a rollback, shows it, and asks. Returns the exit code if it is not to be executed. A live
+// run checks it by itself, when the node in progress serves again.
+std::optional<int> review_rollback(Session& session,
+                                   const run::RunState& state,
+                                   const ControlOptions& options,
+                                   bool is_live) {
+  const auto& settings = session.settings;
+  const bool is_text = settings.output == output::Output::text;
+  findings::Findings found;
+  if (!is_live || options.dry_run) {
+    session.poller->poll_now();
+    found = run::check_rollback(session.plan, state, {session.executors, *session.poller});
+    if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
+  }
+  const auto overview = output::overview_of_rollback(state, settings.terminal());
+  if (options.dry_run) {
+    if (is_text) output::print(overview + "\n");
+    return print_verdict(settings, found, session.plan.policy.accept);
+  }
+  const int exit_code = confirm(session,
+                                {.overview = overview,
+                                 .findings = found,
+                                 .action = "Roll back",
+                                 .is_confirmed = options.yes});
+  return exit_code == run::kSuccess ? std::nullopt : std::optional(exit_code);
 }
 
 }  // namespace
@@ -82,10 +119,17 @@ int send_or_execute(const Settings& settings,
   auto rejection = run::rejection_reason(request, state, is_running);
   if (events->empty()) rejection = fmt::format("run {} stopped before its first step", *run);
   if (rejection) return output::fail(settings.output, run::Reason::usage_error, *rejection);
-  if (is_running) return send_request(store, *run, request);
+  const bool is_rollback = request == run::ControlRequest::rollback;
+  if (is_running && !is_rollback) return send_request(store, state, request);
   auto plan = load_plan_of_run(store, state);
   if (!plan || !add_acceptances_of_file(*plan, state)) return run::kUsageError;
   Session session(settings, *std::move(plan));
+  if (is_rollback) {
+    if (const auto exit_code = review_rollback(session, state, options, is_running))
+      return *exit_code;
+  }
+  // The run may have stopped while the operator was reading.
+  if (is_running && store.holder()) return send_request(store, state, request);
   session.complete_releases();  // needed only if the temporary node was removed
   return handle_idle_run(session, *run, request, options.run_options).exit_code();
 }

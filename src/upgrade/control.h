@@ -12,13 +12,15 @@ namespace upgrade {
 struct ControlOptions {
   std::string run;
   RunOptions run_options;
+  bool yes = false;      // of a rollback: do not ask
+  bool dry_run = false;  // of a rollback: only check it
 };
 
 // Continues a run that was paused, halted, interrupted or killed.
 int resume_run(const Settings& settings, const ControlOptions& options);
 
 // Sends the request to the natsctl process that executes the run. If there is none, this process
-// executes the request.
+// executes the request. A rollback is checked and confirmed first.
 int send_or_execute(const Settings& settings,
                     const ControlOptions& options,
                     run::ControlRequest request);

@@ -5,6 +5,7 @@
 #include "actions/common/reconnects.h"
 #include "base/build_info.h"
 #include "base/digest.h"
+#include "base/environment.h"
 #include "base/host_name.h"
 #include "base/log.h"
 #include "base/proc.h"
@@ -15,6 +16,7 @@
 #include "gates/gate_waiter.h"
 #include "output/console.h"
 #include "output/reports.h"
+#include "output/run_summary.h"
 #include "output/run_view.h"
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
@@ -40,11 +42,14 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-run::RunStarted first_event(const plan::Plan& plan,
+run::RunStarted first_event(const Session& session,
                             const NewRun& new_run,
                             const std::string& plan_text) {
+  const auto& plan = session.plan;
   run::RunStarted started{.natsctl = std::string(base::kNatsctlVersion),
                           .command = new_run.command,
+                          .arguments = session.settings.arguments,
+                          .state_dir = session.settings.state_dir_option(),
                           .host = base::host_name(),
                           .cluster = plan.cluster.empty() ? "cluster" : plan.cluster,
                           .release = plan.release.version,
@@ -139,25 +144,21 @@ run::RunnerOptions runner_options(Session& session,
   return result;
 }
 
-void print_next_steps(const Session& session, const ActiveRun& active_run, run::Phase phase) {
-  if (session.settings.output != output::Output::text) return;
-  if (phase != run::Phase::finished)
-    output::print_line(fmt::format("resume the run with: natsctl resume {}", active_run.run));
-  output::print_line(
-      fmt::format("report: {}", active_run.store.report_of(active_run.run).string()));
+// Returns the path as a shell user would type it.
+std::string abbreviated(const run::fs::path& file) {
+  const auto home = base::environment_variable("HOME") + "/";
+  const auto path = file.string();
+  return home.size() > 2 && path.starts_with(home) ? "~/" + path.substr(home.size()) : path;
 }
 
 // Reports a server that is down after the run stopped.
-void report_stopped_server(Session& session,
-                           const ActiveRun& active_run,
-                           const run::RunState& state) {
-  const auto at = session.executors.find(state.node_in_progress());
-  if (at == session.executors.end()) return;
+void report_stopped_server(Session& session, const run::RunState& state) {
+  const auto at = session.executors.find(state.recovering.value_or(state.node_in_progress()));
+  if (at == session.executors.end() || state.phase == run::Phase::finished) return;
   const base::CleanupScope cleanup;
   const auto facts = at->second->facts();
   if (facts && !facts->running)
-    output::print_error(
-        fmt::format("{} is down; restart it with: natsctl resume {}", at->first, active_run.run));
+    output::print_error(at->first + " is down until you resume or abort the run");
 }
 
 run::Reason report_outcome(Session& session,
@@ -165,21 +166,20 @@ run::Reason report_outcome(Session& session,
                            const run::RunState& state,
                            const Result<run::Outcome>& outcome,
                            const RunOptions& options) {
-  if (!outcome) {
-    // The journal could not be written, so the run stopped.
-    const auto reason = state.node_in_progress().empty() ? run::Reason::internal_error
+  const auto& settings = session.settings;
+  // Without an outcome, the journal could not be written.
+  const auto reason = outcome                            ? outcome->reason
+                      : state.node_in_progress().empty() ? run::Reason::internal_error
                                                          : run::Reason::journal_failed;
-    output::fail(session.settings.output, reason, outcome.error().what);
-    output::print_error(fmt::format("resume the run with: natsctl resume {}", active_run.run));
-    report_stopped_server(session, active_run, state);
-    return reason;
+  if (!outcome || !outcome->is_recorded)
+    output::fail(settings.output, reason, outcome ? outcome->text : outcome.error().what);
+  if (!options.keeps_run) return reason;
+  report_stopped_server(session, state);
+  if (settings.output == output::Output::text) {
+    output::print(output::next_steps_text(
+        state, abbreviated(active_run.store.report_of(active_run.run)), settings.terminal()));
   }
-  if (!outcome->is_recorded) output::fail(session.settings.output, outcome->reason, outcome->text);
-  if (options.keeps_run) {
-    print_next_steps(session, active_run, state.phase);
-    report_stopped_server(session, active_run, state);
-  }
-  return outcome->reason;
+  return reason;
 }
 
 void write_report(const ActiveRun& active_run,
@@ -364,8 +364,7 @@ std::optional<plan::Plan> load_plan_of_run(const run::RunStore& store, const run
   for (const auto& problem : problems)
     output::print_error(problem.text());
   if (!plan) return std::nullopt;
-  for (const auto& entry : state.accepted.entries)
-    plan->policy.accept.add(entry);
+  plan->policy.accept.add_all(state.accepted.entries);
   return plan;
 }
 
@@ -400,7 +399,7 @@ RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions
     return fail_to_start(session.settings, run::Reason::internal_error, journal.error().what);
   }
   const Start start = [&](run::Runner& runner) {
-    return runner.begin(first_event(session.plan, new_run, text), new_run.findings);
+    return runner.begin(first_event(session, new_run, text), new_run.findings);
   };
   auto result = run_steps(session, *active_run, *journal, {new_run.steps, start}, options);
   if (journal->events().empty()) {

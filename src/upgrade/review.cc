@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "upgrade/review.h"
 
-#include "base/contains.h"
-#include "base/shell.h"
 #include "base/text.h"
 #include "checks/check_table.h"
 #include "cluster/snapshot_summary.h"
 #include "output/findings_text.h"
+#include "output/overview.h"
 #include "playbook/render.h"
+#include "run/ways_out.h"
 #include "upgrade/previous_run.h"
 
-#include <algorithm>
+#include <functional>
 
 #include <fmt/format.h>
 
@@ -18,19 +18,13 @@ namespace upgrade {
 
 namespace {
 
+using output::ids_with;
+
 // Time between two samples. A message that a replica lacks only in the first one is still being
 // replicated; one that it lacks in both is reported.
 constexpr base::nanoseconds kTimeBetweenSamples = std::chrono::milliseconds(300);
 
 constexpr std::size_t kMaxNamedSubjects = 3;
-
-std::vector<std::string> ids_with(findings::Severity severity, const findings::Findings& found) {
-  std::vector<std::string> ids;
-  for (const auto& finding : found) {
-    if (finding.severity == severity && !base::contains(ids, finding.id)) ids.push_back(finding.id);
-  }
-  return ids;
-}
 
 // Returns the value of --accept for these risks. It names their subjects unless there are many.
 std::string value_that_accepts(const findings::Findings& risks,
@@ -41,24 +35,59 @@ std::string value_that_accepts(const findings::Findings& risks,
     for (const auto& risk : with_id)
       needed.add(with_id.size() > kMaxNamedSubjects ? id : findings::entry_for(risk));
   }
-  return base::shell_word(base::join(needed.entries, ","));
+  return base::join(needed.entries, ",");
 }
 
-// Says what has to happen before the upgrade.
-std::string verdict_on(const findings::Findings& blocking, const output::Terminal& terminal) {
+// Returns the findings, and one line about what they leave out.
+std::string findings_screen(const Settings& settings,
+                            const findings::Findings& found,
+                            const findings::Acceptances& accepted) {
+  const auto terminal = settings.terminal();
+  auto text = output::findings_text(found, accepted, terminal);
+  if (!text.empty()) text += "\n";
+  std::vector<std::string> sentences;
+  const auto notes = ids_with(findings::Severity::note, found).size();
+  if (notes > 0 && !settings.verbose) {
+    sentences.push_back(fmt::format(
+        "{} (-v shows {}).", base::count_of(notes, "note"), notes == 1 ? "it" : "them"));
+  }
+  if (!text.empty()) sentences.emplace_back("Details: natsctl explain ID");
+  if (sentences.empty()) return text;
+  return text + terminal.paint(output::Color::dim, base::join(sentences, " ")) + "\n";
+}
+
+// Says what has to happen before the command can go on.
+std::string verdict_on(const findings::Findings& blocking, const Settings& settings) {
+  const auto terminal = settings.terminal();
   if (blocking.empty()) return terminal.paint(output::Color::green, "preflight passed") + "\n";
   const auto errors = ids_with(findings::Severity::error, blocking);
   const auto risks = ids_with(findings::Severity::risk, blocking);
-  std::string text = "\n";
-  if (!errors.empty())
-    text += fmt::format("Resolve {} before the upgrade.\n", base::count_of(errors.size(), "error"));
-  if (!risks.empty()) {
-    text += fmt::format("Avoid {}, or accept {} with:\n  --accept {}\n",
-                        base::count_of(risks.size(), "risk"),
-                        risks.size() == 1 ? "it" : "them",
-                        value_that_accepts(blocking, risks));
+  if (!errors.empty()) {
+    return terminal.paint(output::Color::red,
+                          fmt::format("Resolve {}, and run this command again.",
+                                      base::count_of(errors.size(), "error"))) +
+           "\n";
   }
-  return text + "Details: natsctl explain " + (errors.empty() ? risks : errors).front() + "\n";
+  auto arguments = settings.arguments;
+  arguments.insert(arguments.end(), {"--accept", value_that_accepts(blocking, risks)});
+  return fmt::format("Avoid {}, or accept {} with:\n  {}\n",
+                     base::count_of(risks.size(), "risk"),
+                     risks.size() == 1 ? "it" : "them",
+                     run::command_line(settings.state_dir_option(), arguments));
+}
+
+// Reviews the cluster of a plan, prints the overview if the output is text, and calls `finish`.
+int with_review(const Settings& settings,
+                const PlanFiles& files,
+                const std::function<int(const Session&, const Review&)>& finish) {
+  const auto session = Session::open(settings, files.plan);
+  const auto playbook = session ? load_playbook(session->plan, files.playbook) : std::nullopt;
+  if (!playbook) return run::kUsageError;
+  const auto review = review_cluster(*session, *playbook);
+  if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
+  if (settings.output == output::Output::text)
+    output::print(overview_text(*session, review) + "\n");
+  return finish(*session, review);
 }
 
 }  // namespace
@@ -68,7 +97,8 @@ Review review_cluster(Session& session, const playbook::Playbook& playbook) {
   poller.poll_now();
   session.clock->wait(kTimeBetweenSamples, session.settings.graceful());
   const auto now = poller.poll_now();
-  Review review{.preview = playbook::make_preview(
+  Review review{.now = now,
+                .preview = playbook::make_preview(
                     session.plan, playbook, cluster::observe(session.plan, now)),
                 .findings = {},
                 .previous_run = find_previous_run(session.settings.store(), session.plan)};
@@ -82,50 +112,72 @@ Review review_cluster(Session& session, const playbook::Playbook& playbook) {
   return review;
 }
 
+std::string overview_text(const Session& session, const Review& review) {
+  const auto& settings = session.settings;
+  return (settings.verbose ? playbook::to_text(session.plan, review.preview) + "\n" : "") +
+         output::overview_of_run(session.plan, review.preview, review.now, settings.terminal());
+}
+
 int print_verdict(const Settings& settings,
                   const findings::Findings& found,
                   const findings::Acceptances& accepted) {
   const auto blocking = findings::blocking(found, accepted);
   const auto reason = blocking.empty() ? run::Reason::succeeded : run::Reason::findings;
-  const int exit_code = exit_code_of(reason);
   if (settings.output == output::Output::text) {
-    const auto terminal = settings.terminal();
-    output::print(output::findings_text(found, accepted, terminal) +
-                  verdict_on(blocking, terminal));
+    output::print(findings_screen(settings, found, accepted) + verdict_on(blocking, settings));
   } else {
     const auto json = base::Json::object({{"reason", id_of(reason)},
-                                          {"exit_code", exit_code},
+                                          {"exit_code", exit_code_of(reason)},
                                           {"findings", output::findings_json(found, accepted)}});
     output::print_line(settings.output == output::Output::json ? json.dump_pretty() : json.dump());
   }
-  return exit_code;
+  return exit_code_of(reason);
+}
+
+int confirm(Session& session, const Confirmation& confirmation) {
+  const auto& settings = session.settings;
+  const auto& found = confirmation.findings;
+  auto& accepted = session.plan.policy.accept;
+  const auto open = findings::blocking(found, accepted);
+  const bool is_text = settings.output == output::Output::text;
+  if (is_text) output::print(confirmation.overview + "\n");
+  // JSON output shows no risks before the prompt, so a confirmation cannot accept them.
+  const bool can_accept = is_text && !confirmation.is_confirmed && output::can_ask();
+  if (!ids_with(findings::Severity::error, open).empty() || (!open.empty() && !can_accept))
+    return print_verdict(settings, found, accepted);
+  if (is_text) output::print(findings_screen(settings, found, accepted));
+  if (confirmation.is_confirmed) return run::kSuccess;
+  const auto risks = ids_with(findings::Severity::risk, open).size();
+  const auto acceptance = risks == 0 ? "" : " and accept " + base::count_of(risks, "risk");
+  if (const int exit_code = output::ask_to_confirm(confirmation.action + acceptance + "?"))
+    return exit_code;
+  for (const auto& risk : open)
+    accepted.add(findings::entry_for(risk));
+  return run::kSuccess;
 }
 
 int check_plan(const Settings& settings, const PlanFiles& files) {
-  const auto session = Session::open(settings, files.plan);
-  const auto playbook = session ? load_playbook(session->plan, files.playbook) : std::nullopt;
-  if (!playbook) return run::kUsageError;
-  const auto review = review_cluster(*session, *playbook);
-  if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
-  return print_verdict(settings, review.findings, session->plan.policy.accept);
+  return with_review(settings, files, [&](const Session& session, const Review& review) {
+    return print_verdict(settings, review.findings, session.plan.policy.accept);
+  });
 }
 
 int show_plan(const Settings& settings, const PlanFiles& files) {
-  const auto session = Session::open(settings, files.plan);
-  const auto playbook = session ? load_playbook(session->plan, files.playbook) : std::nullopt;
-  if (!playbook) return run::kUsageError;
-  const auto review = review_cluster(*session, *playbook);
-  if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
-  const auto& plan = session->plan;
-  if (settings.output == output::Output::text) {
-    output::print(playbook::to_text(plan, review.preview) + "\n");
-    print_verdict(settings, review.findings, plan.policy.accept);
-  } else {
-    auto json = playbook::to_json(plan, review.preview);
-    json.set("findings", output::findings_json(review.findings, plan.policy.accept));
-    output::print_line(json.dump_pretty());
-  }
-  return run::kSuccess;
+  return with_review(settings, files, [&](const Session& session, const Review& review) {
+    const auto& plan = session.plan;
+    if (settings.output == output::Output::text) {
+      if (!settings.verbose) {
+        output::print_line(fmt::format("{} (-v shows them)",
+                                       base::count_of(review.preview.steps.list.size(), "step")));
+      }
+      print_verdict(settings, review.findings, plan.policy.accept);
+    } else {
+      auto json = playbook::to_json(plan, review.preview);
+      json.set("findings", output::findings_json(review.findings, plan.policy.accept));
+      output::print_line(json.dump_pretty());
+    }
+    return run::kSuccess;
+  });
 }
 
 }  // namespace upgrade

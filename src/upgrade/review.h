@@ -14,6 +14,7 @@
 namespace upgrade {
 
 struct Review {
+  cluster::Snapshot now;
   playbook::Preview preview;
   findings::Findings findings;
   std::optional<run::RunState> previous_run;  // the last upgrade that changed these servers
@@ -29,6 +30,21 @@ int print_verdict(const Settings& settings,
                   const findings::Findings& found,
                   const findings::Acceptances& accepted);
 
+// Returns the first lines of the screen. If verbose, the steps precede them.
+std::string overview_text(const Session& session, const Review& review);
+
+// Prints `overview` and the findings, and asks the operator unless `is_confirmed`. `action` begins
+// the question: "Upgrade". A yes adds the risks that were shown to the session's plan. Returns 0 to
+// go on, otherwise the exit code.
+struct Confirmation {
+  std::string overview;
+  findings::Findings findings;
+  std::string action;
+  bool is_confirmed = false;  // as by --yes, which accepts no risk
+};
+
+int confirm(Session& session, const Confirmation& confirmation);
+
 // The files that a command is given.
 struct PlanFiles {
   std::string plan;
@@ -38,8 +54,8 @@ struct PlanFiles {
 // `natsctl check`. Returns the exit code.
 int check_plan(const Settings& settings, const PlanFiles& files);
 
-// `natsctl plan`: prints the steps, and then the findings. Returns the exit code, which does not
-// depend on the findings.
+// `natsctl plan`: as `check`, and with the steps in JSON output. Returns the exit code, which does
+// not depend on the findings.
 int show_plan(const Settings& settings, const PlanFiles& files);
 
 }  // namespace upgrade

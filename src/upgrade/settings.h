@@ -10,6 +10,7 @@
 
 #include <stop_token>
 #include <string>
+#include <vector>
 
 namespace upgrade {
 
@@ -17,15 +18,26 @@ namespace upgrade {
 struct Settings {
   output::Output output = output::Output::text;
   output::UseColor color = output::UseColor::automatic;
-  run::fs::path state_dir;       // never empty
-  plan::Auth auth;               // from the command line; overrides the plan
-  plan::Auth system;             // same, for the system account
-  findings::Acceptances accept;  // from --accept and NATSCTL_ACCEPT
+  bool verbose = false;
+  std::vector<std::string> arguments;  // of this command, without --state-dir
+  run::fs::path state_dir;             // never empty
+  plan::Auth auth;                     // from the command line; overrides the plan
+  plan::Auth system;                   // same, for the system account
+  findings::Acceptances accept;        // from --accept and NATSCTL_ACCEPT
   const base::Interrupt* interrupt = nullptr;
 
   run::RunStore store() const { return run::RunStore(state_dir); }
 
-  output::Terminal terminal() const { return output::Terminal::of_stdout(color); }
+  output::Terminal terminal() const {
+    auto result = output::Terminal::of_stdout(color);
+    result.verbose = verbose;
+    return result;
+  }
+
+  // Returns the value that a later command needs for --state-dir; empty: none.
+  std::string state_dir_option() const {
+    return state_dir == run::RunStore::default_directory() ? "" : state_dir.string();
+  }
 
   std::stop_token graceful() const { return interrupt->graceful(); }
 };

@@ -2,12 +2,11 @@
 #include "upgrade/upgrade.h"
 
 #include "base/text.h"
-#include "output/findings_text.h"
-#include "playbook/render.h"
+#include "output/overview.h"
+#include "run/ways_out.h"
 #include "upgrade/previous_run.h"
 
 #include <algorithm>
-#include <set>
 
 #include <fmt/format.h>
 
@@ -22,41 +21,23 @@ bool changes_anything(const playbook::Steps& steps) {
   return std::ranges::any_of(steps.list, [](const auto& step) { return step.type().changes(); });
 }
 
-std::string question_about(const findings::Findings& risks) {
-  std::set<std::string> ids;
-  for (const auto& risk : risks)
-    ids.insert(risk.id);
-  if (ids.empty()) return "Execute these steps?";
-  return fmt::format("Execute these steps and accept {}?", base::count_of(ids.size(), "risk"));
-}
-
-// Shows the review, and lets the operator decide on the risks that are not accepted yet. Returns 0
-// to go on, otherwise the exit code.
-int confirm(Session& session, const Review& review, bool yes) {
-  const auto& settings = session.settings;
-  auto& accepted = session.plan.policy.accept;
-  const auto open = findings::blocking(review.findings, accepted);
-  const bool is_text = settings.output == output::Output::text;
-  const bool has_error =
-      std::ranges::find(open, findings::Severity::error, &findings::Finding::severity) !=
-      open.end();
-  // JSON output shows no risks before the prompt, so a confirmation cannot accept them.
-  const bool can_accept = is_text && !yes && output::can_ask();
-  if (has_error || (!open.empty() && !can_accept))
-    return print_verdict(settings, review.findings, accepted);
-  if (is_text) {
-    output::print(playbook::to_text(session.plan, review.preview) + "\n" +
-                  output::findings_text(review.findings, accepted, settings.terminal()));
+std::string action_of(const playbook::Playbook& playbook, const playbook::Steps& steps) {
+  switch (playbook::release_change_of(steps)) {
+    case playbook::ReleaseChange::none:
+      return "Run the playbook " + playbook.name;
+    case playbook::ReleaseChange::downgrade:
+      return "Downgrade";
+    case playbook::ReleaseChange::any:
+      break;
   }
-  if (yes || (open.empty() && !changes_anything(review.preview.steps))) return run::kSuccess;
-  if (const int exit_code = output::ask_to_confirm(question_about(open))) return exit_code;
-  for (const auto& risk : open)
-    accepted.add(findings::entry_for(risk));
-  return run::kSuccess;
+  return "Upgrade";
 }
 
-std::string success_message(const plan::Plan& plan) {
-  auto text = "every node runs " + plan.release.version;
+std::string success_message(const plan::Plan& plan, const cluster::Snapshot& before) {
+  auto text = fmt::format(
+      "{} runs {}", plan.cluster.empty() ? "the cluster" : plan.cluster, plan.release.version);
+  if (const auto other = output::other_releases(plan, before); !other.empty())
+    text += " (was " + other + ")";
   if (plan.excluded_servers.empty()) return text;
   return fmt::format("{}; excluded by the plan: {}", text, base::join(plan.excluded_servers, ", "));
 }
@@ -97,7 +78,10 @@ int upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
     return output::fail(
         settings.output,
         run::Reason::locked,
-        fmt::format("{}: held by {}", (settings.state_dir / "lock").string(), holder->description));
+        fmt::format("{}: held by {}; watch it with: {}",
+                    (settings.state_dir / "lock").string(),
+                    holder->description,
+                    run::command_line(settings.state_dir_option(), {"journal", "--follow"})));
   }
   const auto review = review_cluster(*session, *playbook);
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
@@ -110,13 +94,21 @@ int upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
                           other + "; if that natsctl no longer runs, pass --take-over");
   }
   const auto reviewed_at = session->clock->now();
-  if (const int exit_code = confirm(*session, review, options.yes)) return exit_code;
+  const bool needs_answer =
+      changes_anything(review.preview.steps) ||
+      !findings::blocking(review.findings, session->plan.policy.accept).empty();
+  if (const int exit_code = confirm(*session,
+                                    {.overview = overview_text(*session, review),
+                                     .findings = review.findings,
+                                     .action = action_of(*playbook, review.preview.steps),
+                                     .is_confirmed = options.yes || !needs_answer}))
+    return exit_code;
   run_options.is_checked = session->clock->now() - reviewed_at < kMaxAgeOfReview;
   const NewRun new_run{.steps = review.preview.steps,
                        .forecast = review.preview.chosen,
                        .playbook = playbook->name,
                        .command = "upgrade",
-                       .verified = success_message(session->plan),
+                       .verified = success_message(session->plan, review.now),
                        .findings = review.findings};
   if (review.previous_run)
     return execute_after(*review.previous_run, *session, new_run, run_options);

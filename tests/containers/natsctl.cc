@@ -17,7 +17,7 @@ Natsctl::~Natsctl() {
 
 void Natsctl::start(const std::vector<std::string>& words) {
   std::vector<std::string> argv = {
-      support::in_build("natsctl"), "--state-dir", (dir_ / "state").string()};
+      support::in_build("natsctl"), "--verbose", "--state-dir", (dir_ / "state").string()};
   argv.insert(argv.end(), words.begin(), words.end());
   const auto log = dir_ / "natsctl.log";
   std::filesystem::remove(log);

@@ -174,7 +174,7 @@ TEST_SUITE("rehearsal: small deployments in containers") {
       cluster.hosts.on("h1", "systemctl restart " + name);
       CHECK(cluster.image_now(name).find(image_of(new_server())) != std::string::npos);
     }
-    const auto back = cluster.natsctl.run({"rollback"});
+    const auto back = cluster.natsctl.run({"rollback", "--yes"});
     CHECK_MESSAGE(support::ended_with(back, run::Reason::rolled_back), back.text);
     for (const std::string name : {"a", "b"})
       CHECK(cluster.image_now(name).find(image_of(old_server())) != std::string::npos);

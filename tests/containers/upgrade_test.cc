@@ -98,7 +98,7 @@ void upgrade_and_be_killed(const std::string& type) {
   CHECK(cluster.engine().get("/containers/json?all=1").items().size() ==
         2 * ComposeCluster::kNames.size());
   // A rollback restores the original containers.
-  const auto back = cluster.natsctl.run({"rollback"});
+  const auto back = cluster.natsctl.run({"rollback", "--yes"});
   CHECK_MESSAGE(support::ended_with(back, run::Reason::rolled_back), back.text);
   CHECK(cluster.compose() == ComposeCluster::compose_with(old_server()));
   for (const auto& name : ComposeCluster::kNames) {

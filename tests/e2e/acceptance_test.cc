@@ -64,7 +64,7 @@ TEST_SUITE("e2e: accepting risks") {
     REQUIRE(support::problem_ids(checked.text) == support::Ids{"single-server"});
     REQUIRE(all_ids(checked.text).size() > 1);  // there are notes, too
 
-    auto declined = testbed.natsctl_on_terminal({"upgrade", testbed.plan()});
+    auto declined = testbed.natsctl_on_terminal({"upgrade", "-v", testbed.plan()});
     declined.expect("accept 1 risk? [y/N]");
     CHECK(all_ids(declined.output()) == all_ids(checked.text));
     declined.type("\n");
@@ -191,14 +191,14 @@ TEST_SUITE("e2e: accepting risks") {
     auto for_the_new_release = testbed.config_of("B");
     for_the_new_release.insert(for_the_new_release.find("routes:"), "pool_size: 3, ");
     testbed.file("B.conf", for_the_new_release);
-    const auto refused = testbed.natsctl({"rollback"});
+    const auto refused = testbed.natsctl({"rollback", "--yes"});
     CAPTURE(refused.text);
     CHECK(refused.exit_code == 3);
     CHECK(support::finds(refused.text, "config-too-new"));
     CHECK(testbed.server_ids() == ids);
 
     testbed.file("B.conf", testbed.config_of("B"));
-    const auto rolled_back = testbed.natsctl({"rollback"});
+    const auto rolled_back = testbed.natsctl({"rollback", "--yes"});
     CHECK_MESSAGE(rolled_back.exit_code == 0, rolled_back.text);
     CHECK(testbed.version("B") == options.from.version);
   }

@@ -182,8 +182,9 @@ class Cluster {
   }
 
   base::CommandResult natsctl(const std::vector<std::string>& words) const {
-    base::Command command{.argv = {support::in_build("natsctl"), "--state-dir", dir_ / "natsctl"},
-                          .timeout = std::chrono::minutes(1)};
+    base::Command command{
+        .argv = {support::in_build("natsctl"), "--verbose", "--state-dir", dir_ / "natsctl"},
+        .timeout = std::chrono::minutes(1)};
     command.argv.insert(command.argv.end(), words.begin(), words.end());
     const auto outcome = base::run_command(command);
     return outcome ? *outcome : base::CommandResult{.status = -1, .output = outcome.error().what};

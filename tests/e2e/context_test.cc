@@ -96,7 +96,7 @@ TEST_CASE("a restarted server keeps its process context, also after kill -9 and 
   CAPTURE(resumed.text);
   CHECK(resumed.exit_code == 0);
   as_before(options.to.version);
-  const auto back = testbed.natsctl({"rollback"});
+  const auto back = testbed.natsctl({"rollback", "--yes"});
   CAPTURE(back.text);
   CHECK(support::ended_with(back, run::Reason::rolled_back));
   as_before(options.from.version);

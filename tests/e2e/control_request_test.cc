@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/files.h"
 #include "tests/e2e/testbed.h"
 #include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 
 #include <algorithm>
 #include <csignal>
@@ -81,14 +83,14 @@ TEST_CASE("pause exits with 4 between two nodes, abort with 0 after removing the
   const auto aborted = testbed.natsctl({"abort"});
   CAPTURE(aborted.text);
   CHECK(support::ended_with(aborted, run::Reason::aborted));
-  CHECK(aborted.has("runs " + setup.to.version));
+  CHECK(aborted.has("is on " + setup.to.version));
   CHECK(upgraded(testbed, setup) == 1);
   CHECK_FALSE(testbed.answers("C"));
   CHECK_FALSE(std::filesystem::exists(testbed.path("state/C")));
   for (const auto* options : {"pause", "abort", "resume"}) {
     const auto late = testbed.natsctl({options});
     CHECK(late.exit_code == 2);
-    CHECK(late.has("has already finished: aborted"));
+    CHECK(late.has("has already finished: the run was aborted"));
   }
   // A new run can upgrade the remaining members.
   CHECK(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 0);
@@ -100,7 +102,7 @@ TEST_CASE("a live run handles abort and rollback requests") {
   Testbed testbed(setup);
   testbed.up();
   auto running = upgrade_until_one_is_done(testbed, setup);
-  CHECK(testbed.natsctl({"rollback"}).exit_code == 0);
+  CHECK(testbed.natsctl({"rollback", "--yes"}).exit_code == 0);
   const auto back = running->wait();
   CAPTURE(back.text);
   CHECK(support::ended_with(back, run::Reason::rolled_back_elsewhere));
@@ -124,7 +126,7 @@ TEST_CASE("real servers are rolled back one at a time under traffic after a succ
   testbed.up();
   const auto there = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   REQUIRE_MESSAGE(there.exit_code == 0, there.text);
-  const auto result = testbed.natsctl({"rollback"});
+  const auto result = testbed.natsctl({"rollback", "--yes"});
   CAPTURE(result.text);
   CHECK(support::ended_with(result, run::Reason::rolled_back));
   check_as_before(testbed, setup);
@@ -134,7 +136,7 @@ TEST_CASE("real servers are rolled back one at a time under traffic after a succ
   CHECK(testbed.natsctl({"report", "--html", page, "--junit", junit}).exit_code == 0);
   CHECK(std::filesystem::exists(page));
   CHECK(std::filesystem::exists(junit));
-  const auto again = testbed.natsctl({"rollback"});
+  const auto again = testbed.natsctl({"rollback", "--yes"});
   CHECK(again.exit_code == 2);
   CHECK(again.has("no upgraded nodes to roll back"));
 }
@@ -146,11 +148,55 @@ TEST_CASE("a rollback without the previous release is rejected and changes nothi
   REQUIRE(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 0);
   const auto ids = testbed.server_ids();
   std::filesystem::remove_all(testbed.path("state/A/releases/" + setup.from.version));
-  const auto result = testbed.natsctl({"rollback"});
+  const auto result = testbed.natsctl({"rollback", "--yes"});
   CAPTURE(result.text);
-  CHECK(support::ended_with(result, run::Reason::cannot_roll_back));
-  CHECK(result.has("A: "));
+  CHECK(result.exit_code == run::kRefused);
+  CHECK(support::finds(result.text, "rollback-impossible", "A"));
   CHECK(result.has(setup.from.version));
+  CHECK(testbed.server_ids() == ids);
+}
+
+TEST_CASE("a rollback shows what it will do and asks, and a dry run changes nothing") {
+  const TestbedOptions setup;
+  Testbed testbed(setup);
+  testbed.up();
+  REQUIRE(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 0);
+  const auto ids = testbed.server_ids();
+  const auto lines = testbed.journal_lines();
+  const auto change = setup.to.version + " → " + setup.from.version;
+  const auto dry_run = testbed.natsctl({"rollback", "--dry-run"});
+  CHECK(dry_run.exit_code == 0);
+  CHECK_MESSAGE(dry_run.has(change), dry_run.text);
+  CHECK(testbed.natsctl({"rollback"}).exit_code == run::kUsageError);  // nobody can be asked
+  auto declined = testbed.natsctl_on_terminal({"rollback"});
+  declined.expect("Roll back? [y/N]");
+  CHECK(declined.output().find(change) != std::string::npos);
+  declined.type("\n");
+  CHECK(declined.wait() == run::kRefused);
+  CHECK(testbed.server_ids() == ids);
+  CHECK(testbed.journal_lines() == lines);
+
+  auto confirmed = testbed.natsctl_on_terminal({"rollback"});
+  confirmed.expect("[y/N]");
+  confirmed.type("y\n");
+  CHECK_MESSAGE(confirmed.wait() == 0, confirmed.output());
+  check_as_before(testbed, setup);
+}
+
+TEST_CASE("a rollback stops no server whose config only the previous binary can judge") {
+  const TestbedOptions setup;
+  Testbed testbed(setup);
+  testbed.up();
+  REQUIRE(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 0);
+  const auto ids = testbed.server_ids();
+  const auto kept = testbed.path("state/A/releases/" + setup.from.version) / "nats-broker";
+  std::filesystem::remove(kept);
+  REQUIRE(base::write_file(kept, "#!/bin/sh\necho 'unknown field \"novelty\"'; exit 1\n"));
+  std::filesystem::permissions(kept, std::filesystem::perms::owner_all);
+  const auto result = testbed.natsctl({"rollback", "--yes"});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == run::kRefused);
+  CHECK(support::finds(result.text, "config-rejected", "A"));
   CHECK(testbed.server_ids() == ids);
 }
 

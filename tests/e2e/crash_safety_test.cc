@@ -119,7 +119,7 @@ TEST_CASE("killed at every event of a pause, an interrupt, a resume and a rollba
   CAPTURE(done.text);
   REQUIRE(done.exit_code == 0);
   const auto back = killed_at_each(testbed,
-                                   {"rollback"},
+                                   {"rollback", "--yes"},
                                    {"before request_received",
                                     "after request_received",
                                     "after step_started C/add-temp-node",

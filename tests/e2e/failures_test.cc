@@ -82,7 +82,7 @@ TEST_CASE("a temporary node that does not join is removed without other changes:
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CAPTURE(result.text);
   CHECK(result.exit_code == 3);
-  CHECK(testbed.is_reported(result, "nothing was changed"));
+  CHECK(testbed.is_reported(result, "No server was restarted"));
   CHECK(testbed.is_reported(result, "temp-node-joined"));
   check_untouched(testbed, ids);
   // Its remains do not prevent a temporary node with the right binary.
@@ -285,7 +285,7 @@ TEST_CASE("missing disk space for the release is detected before any change: exi
   CAPTURE(result.text);
   CHECK(result.exit_code == 3);
   CHECK(testbed.is_reported(result, "No space left on device"));
-  CHECK(testbed.is_reported(result, "nothing was changed"));
+  CHECK(testbed.is_reported(result, "No server was restarted"));
   check_untouched(testbed, ids);
 }
 

@@ -7,6 +7,7 @@
 #include "tests/project_paths.h"
 #include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 
 #include <algorithm>
 #include <csignal>
@@ -178,9 +179,9 @@ TEST_SUITE("e2e: failures") {
       upgraded += testbed.version(node) == options.to.version ? 1 : 0;
     }
     CHECK(upgraded == 1);
-    const auto back = testbed.natsctl({"rollback"});
-    CHECK(support::ended_with(back, run::Reason::cannot_roll_back));
-    CHECK(back.has("cannot roll back"));
+    const auto back = testbed.natsctl({"rollback", "--yes"});
+    CHECK(back.exit_code == run::kRefused);
+    CHECK(support::finds(back.text, "rollback-impossible"));
     CHECK(client.state("ORDERS")["messages"].integer() == 20);
   }
 }

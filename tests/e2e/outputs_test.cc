@@ -64,7 +64,7 @@ void check_live_view(const std::string& screen, const e2e::TestbedOptions& optio
                            std::string("ROLLOUT"),
                            std::string("upgrading"),
                            "B     " + options.from.version,
-                           std::string("finished: every node runs")})
+                           "(was " + options.from.version + ")"})
     CHECK_MESSAGE(screen.find(part) != std::string::npos, part);
 }
 
@@ -85,8 +85,8 @@ TEST_CASE("a resumed run has the live view, and so has another terminal that fol
   other.expect("ROLLOUT");
   own.signal(SIGCONT);
   const auto have_finished = [&] {
-    const bool is_shown = own.output().find("finished:") != std::string::npos;
-    return other.output().find("finished:") != std::string::npos && is_shown;
+    const bool is_shown = own.output().find("(was ") != std::string::npos;
+    return other.output().find("(was ") != std::string::npos && is_shown;
   };
   support::eventually("both show the end", have_finished, std::chrono::minutes(2));
   CHECK(own.wait() == 0);

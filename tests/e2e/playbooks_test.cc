@@ -61,7 +61,7 @@ TEST_CASE("restart: every member is another process of the same release, and not
     CHECK(id != before.at(node));
     CHECK(testbed.version(node) == options.from.version);
   }
-  const auto back = testbed.natsctl({"rollback"});
+  const auto back = testbed.natsctl({"rollback", "--yes"});
   CHECK(back.exit_code == 2);
   CHECK(back.has("this run changed no release"));
 }
@@ -142,7 +142,7 @@ TEST_CASE("the result names a temporary node that the playbook does not remove")
   const auto result = play(testbed, "rolling", testbed.plan());
   CAPTURE(result.text);
   CHECK(result.exit_code == 0);
-  CHECK(testbed.is_reported(result, "the temporary node C still runs"));
+  CHECK(testbed.is_reported(result, "The temporary node C still runs"));
 }
 
 TEST_CASE("canary: the other nodes are upgraded only after a successful soak") {

@@ -70,7 +70,7 @@ TEST_CASE("a repeated upgrade does not replace a run that has yet to verify a no
   CHECK(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 0);
 }
 
-TEST_CASE("a run that ends while a server is down says so in its last line") {
+TEST_CASE("a run that ends while a server is down says so before the commands that lead on") {
   Testbed testbed(e2e::quick());
   testbed.up();
   testbed.kill_at("after step_finished A/stop-node");
@@ -82,8 +82,10 @@ TEST_CASE("a run that ends while a server is down says so in its last line") {
   testbed.file("A.conf", config);
   CAPTURE(result.text);
   CHECK(support::ended_with(result, run::Reason::recovery_failed));
-  CHECK(result.text.ends_with(fmt::format("A is down; restart it with: natsctl resume {}\n",
-                                          testbed.newest_run().filename().string())));
+  const auto resume =
+      result.text.find("natsctl resume " + testbed.newest_run().filename().string());
+  CHECK(resume != std::string::npos);
+  CHECK(result.text.find("A is down") < resume);
 }
 
 TEST_CASE("a full journal disk completes the node in progress and starts no other") {

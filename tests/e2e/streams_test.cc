@@ -335,7 +335,7 @@ TEST_SUITE("e2e: streams, slow" * doctest::skip()) {
     shop.set_policy("verify_content: [MEMORY]");
     shop.check_online({"FILE", "MEMORY"}, [&] {
       shop.expect(0, shop.upgrade());
-      shop.kill("after step_finished recover/B/stop-node", {"rollback"});
+      shop.kill("after step_finished recover/B/stop-node", {"rollback", "--yes"});
       shop.expect(run::Reason::rolled_back, {"resume"});
     });
   }
@@ -359,7 +359,7 @@ TEST_SUITE("e2e: streams, slow" * doctest::skip()) {
     const auto result = shop.expect(run::Reason::aborted, {"abort"});
     CHECK(shop.testbed.is_reported(result, "`nats stream edit FILE --replicas 1` in account SHOP"));
     CHECK(shop.replicas("FILE") == 3);
-    shop.expect(run::Reason::rolled_back, {"rollback"});
+    shop.expect(run::Reason::rolled_back, {"rollback", "--yes"});
     CHECK(shop.replicas("FILE") == 1);
   }
 }

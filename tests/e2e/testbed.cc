@@ -221,7 +221,7 @@ std::unique_ptr<NatsctlProcess> Testbed::start_natsctl(const std::vector<std::st
                                                        int output) const {
   static int number = 0;
   const auto log = dir_ / fmt::format("natsctl-{}.log", ++number);
-  std::vector<std::string> command = {support::in_build("natsctl")};
+  std::vector<std::string> command = {support::in_build("natsctl"), "--verbose"};
   if (std::find(words.begin(), words.end(), "--state-dir") == words.end()) {
     command.insert(command.end(), {"--state-dir", dir_ / "natsctl-state"});
   }

@@ -88,6 +88,8 @@ class Testbed {
   Testbed(const Testbed&) = delete;
   Testbed& operator=(const Testbed&) = delete;
 
+  // These two add --verbose, so that a failed test shows all. On a terminal, natsctl is as quiet as
+  // an operator sees it.
   CommandOutput natsctl(const std::vector<std::string>& words) const;
   // `output`: a descriptor for its stdout; by default that is part of CommandOutput::text.
   std::unique_ptr<NatsctlProcess> start_natsctl(const std::vector<std::string>& words,

@@ -100,7 +100,9 @@ class Cluster {
     // Runs with only the permissions of examples/statefulset/rbac.yml.
     std::vector<std::string> all = {"env", "KUBECONFIG=" + lab.user()};
     all.insert(all.end(), variables.begin(), variables.end());
-    all.insert(all.end(), {support::in_build("natsctl"), "--state-dir", (dir_ / "state").string()});
+    all.insert(
+        all.end(),
+        {support::in_build("natsctl"), "--verbose", "--state-dir", (dir_ / "state").string()});
     all.insert(all.end(), words.begin(), words.end());
     return all;
   }
@@ -250,8 +252,9 @@ TEST_SUITE("rehearsal: kubernetes") {
     cluster.check_nothing_changed();
     upgrade_killed_at(cluster, random_kill_point(steps_of_members()));
     // 2.9 cannot read a store of 2.10, so the rollback is rejected and changes nothing.
-    const auto back = cluster.natsctl({"rollback"});
-    CHECK_MESSAGE(support::ended_with(back, run::Reason::cannot_roll_back), back.text);
+    const auto back = cluster.natsctl({"rollback", "--yes"});
+    CHECK(back.exit_code == run::kRefused);
+    CHECK_MESSAGE(support::finds(back.text, "rollback-impossible"), back.text);
     CHECK(back.text.find("2.9.10 cannot read the store that 2.10.27 writes") != std::string::npos);
     cluster.check_strategy();
     CHECK(cluster.ready() == 3);
@@ -263,7 +266,7 @@ TEST_SUITE("rehearsal: kubernetes") {
     const auto there = cluster.natsctl({"upgrade", cluster.plan(), "--yes"});
     CHECK_MESSAGE(there.exit_code == 0, there.text);
     // The template first, then each Pod.
-    const auto back = cluster.natsctl({"rollback"});
+    const auto back = cluster.natsctl({"rollback", "--yes"});
     CHECK_MESSAGE(support::ended_with(back, run::Reason::rolled_back), back.text);
     cluster.check_all_old();
   }

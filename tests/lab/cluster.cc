@@ -80,7 +80,7 @@ CommandOutput Cluster::run(const std::vector<std::string>& argv) const {
 
 pid_t Cluster::start_natsctl(const std::vector<std::string>& words) const {
   std::vector<std::string> argv = {
-      support::in_build("natsctl"), "--state-dir", (dir_ / "state").string()};
+      support::in_build("natsctl"), "--verbose", "--state-dir", (dir_ / "state").string()};
   argv.insert(argv.end(), words.begin(), words.end());
   return start(argv);
 }

@@ -55,8 +55,9 @@ class SmallHosts {
   }
 
   base::CommandResult natsctl(std::vector<std::string> words) const {
-    words.insert(words.begin(),
-                 {support::in_build("natsctl"), "--state-dir", (dir / "state").string()});
+    words.insert(
+        words.begin(),
+        {support::in_build("natsctl"), "--verbose", "--state-dir", (dir / "state").string()});
     auto outcome = base::run_command({.argv = words,
                                       .timeout = std::chrono::minutes(5),
                                       .environment = {{"NATS_SYSTEM_PASSWORD", "secret"}}});

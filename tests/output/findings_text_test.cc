@@ -34,12 +34,22 @@ TEST_SUITE("output: findings") {
   }
 
   TEST_CASE("an accepted subject is listed apart, and errors come last") {
-    const auto text = output::findings_text(
-        {disk_full("n1"), offline("APP/A"), offline("APP/B")}, {{"stream-offline:B"}}, {});
+    const auto text = output::findings_text({disk_full("n1"), offline("APP/A"), offline("APP/B")},
+                                            {{"stream-offline:B"}},
+                                            {.verbose = true});
     const auto accepted = text.find("accepted stream-offline  APP/B\n");
     const auto risk = text.find("risk  stream-offline  APP/A\n");
     CHECK(accepted < risk);
     CHECK(risk < text.find("error disk-full"));
+  }
+
+  TEST_CASE("by default notes are left out, and accepted risks share a line") {
+    const findings::Finding note = {"fine", findings::Severity::note, "n1", "It is fine."};
+    CHECK(output::findings_text({note, offline("APP/A"), offline("APP/B")},
+                                {{"stream-offline"}},
+                                {}) == "accepted stream-offline\n");
+    CHECK(output::findings_text({note}, {}, {.verbose = true}) ==
+          "note  fine  n1\n      It is fine.\n");
   }
 
   TEST_CASE("a thousand findings with long texts and names fit one screen") {

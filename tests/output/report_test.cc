@@ -177,7 +177,7 @@ TEST_CASE("a narrow terminal clips every line of the progress view") {
 
 TEST_CASE("an event is formatted as one line of text") {
   const auto events = upgraded();
-  CHECK(has(*output::format_event(events.front(), {}), "demo to 2.0"));
+  CHECK(has(*output::format_event(events.front(), {.verbose = true}), "demo to 2.0"));
   CHECK(output::format_event(events.back(), {})->starts_with("00:0"));
   CHECK(has(*output::format_event(events.back(), {}), "every member runs 2.0"));
 }

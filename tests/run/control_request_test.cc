@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/control_request.h"
 
+#include "base/contains.h"
 #include "tests/run/runner_fixture.h"
 
 #include <algorithm>
+#include <map>
 
 #include <doctest/doctest.h>
 
@@ -123,18 +125,38 @@ TEST_CASE("an abort of a killed run recovers the node in progress") {
   check_as_before(fixture);
 }
 
-TEST_CASE("an abort does not stop a restarted server that the quorum needs") {
+TEST_CASE("an abort keeps a node that is healthy on the new release, and only such a node") {
   RunnerFixture fixture;
   fixture.when_waiting = [](const std::string& step) {
     if (step == "A/start-node") throw Killed();
   };
   CHECK_THROWS_AS(static_cast<void>(fixture.upgrade()), Killed);
-  fixture.unmet_condition = "raft-quorum-without-node";
-  CHECK(fixture.handle_request(ControlRequest::abort).reason == Reason::recovery_failed);
-  CHECK(fixture.servers["A"].running);
-  CHECK(fixture.servers["A"].version == "2.0");
-  fixture.unmet_condition.clear();
+  fixture.when_waiting = [](const std::string&) {};
+  SUBCASE("it passes its gate") {
+    CHECK(fixture.handle_request(ControlRequest::abort).reason == Reason::aborted);
+    CHECK(fixture.servers["A"].running);
+    CHECK(fixture.servers["A"].starts == std::map<std::string, int>{{"2.0", 1}});
+    CHECK(fixture.servers["B"].starts.empty());
+    CHECK_FALSE(fixture.servers["C"].running);
+  }
+  SUBCASE("it does not") {
+    fixture.unhealthy_release = "2.0";
+    CHECK(fixture.handle_request(ControlRequest::abort).reason == Reason::aborted);
+    check_as_before(fixture);
+  }
+}
+
+TEST_CASE("a node whose later check has failed stays in an abort, and is drained in a rollback") {
+  RunnerFixture fixture;
+  auto& list = fixture.steps.list;
+  list.insert(std::ranges::find(list, "B/wait", &playbook::Step::id),
+              {.id = "A/wait-2", .action = "wait", .node = "A"});
+  fixture.failing_steps = {"A/wait-2"};
+  REQUIRE(fixture.upgrade().reason == Reason::step_failed);
   CHECK(fixture.handle_request(ControlRequest::abort).reason == Reason::aborted);
+  CHECK(fixture.servers["A"].starts == std::map<std::string, int>{{"2.0", 1}});
+  CHECK(fixture.handle_request(ControlRequest::rollback).reason == Reason::rolled_back);
+  CHECK(base::contains(fixture.started_steps(), "recover/A/lame-duck"));
   check_as_before(fixture);
 }
 

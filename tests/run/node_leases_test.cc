@@ -42,7 +42,7 @@ TEST_CASE("a cluster that another run is changing is reported as locked, not as 
                                 .expires = fixture.clock.wall() + std::chrono::minutes(5)};
   const auto outcome = fixture.upgrade();
   CHECK(outcome.reason == Reason::locked);
-  CHECK(outcome.text == "run another on there is changing these servers; nothing was changed");
+  CHECK(outcome.text == "run another on there is changing these servers");
 
   RunnerFixture later;
   later.failing_steps = fixture.failing_steps;

@@ -147,6 +147,12 @@ base::Result<void> RunnerFixture::wait(const gates::GateRequest& request) {
   const bool unhealthy = gate == "node-healthy" && servers[step.node].version == unhealthy_release;
   const auto& conditions = step.gate->conditions;
   const bool is_unmet = std::count(conditions.begin(), conditions.end(), unmet_condition) > 0;
+  if (const auto risk = risky_gates.find(place);
+      risk != risky_gates.end() && !plan.policy.accept.covers(risk->second)) {
+    base::Error error(base::ErrorCode::timeout, gate + " stayed shut");
+    error.risks = {risk->second};
+    return error;
+  }
   if (!unhealthy && !is_unmet && !failing_gates.contains(place)) return {};
   return base::Error(base::ErrorCode::timeout, gate + " stayed shut");
 }
@@ -168,10 +174,12 @@ void RunnerFixture::kill_if_due() {
 }
 
 run::Outcome RunnerFixture::upgrade() {
+  std::filesystem::remove(journal_);  // of an earlier run
   auto journal = *run::Journal::create(journal_, "20260101-demo", journal_clock_);
   auto context = view();
   run::Runner runner(context, options, journal);
   return *runner.begin({.command = "upgrade",
+                        .arguments = {"upgrade", "plan.yaml"},
                         .cluster = plan.cluster,
                         .release = plan.release.version,
                         .servers = {"A", "B"},

@@ -131,7 +131,8 @@ class RunnerFixture {
   std::set<std::string> failing_steps;  // steps whose action fails
   // Steps whose gate never passes; "A/lame-duck/safe-to-stop": the check directly before A stops.
   std::set<std::string> failing_gates;
-  std::string unmet_condition;  // gates with this condition never pass
+  std::map<std::string, std::string> risky_gates;  // they pass only if this risk is accepted
+  std::string unmet_condition;                     // gates with this condition never pass
   // Node states at the gate of a step, two samples per second.
   std::map<std::string, std::vector<std::string>> seen;
   std::string unhealthy_release;  // members with this release never become healthy

@@ -304,8 +304,7 @@ TEST_CASE("no serving node is rolled back while another one is unhealthy") {
   fixture.failing_gates = {"B/start-node", "recover/A/wait/other-nodes-healthy"};
   const auto outcome = fixture.upgrade();
   CHECK(outcome.reason == Reason::step_failed);
-  CHECK(outcome.text.find("A was not rolled back because another node is unhealthy") !=
-        std::string::npos);
+  CHECK(outcome.text.find("A was not rolled back and keeps running") != std::string::npos);
   CHECK(fixture.servers["A"].version == "2.0");
   CHECK(fixture.servers["A"].starts["1.0"] == 0);
   CHECK(fixture.servers["B"].version == "1.0");
@@ -503,23 +502,20 @@ TEST_CASE("a server that is not safe to stop after a hook is not restarted by it
   CHECK(fixture.resume().reason == Reason::succeeded);
 }
 
-TEST_CASE("a hook after the start does not cause the stop of a server that the cluster needs") {
+TEST_CASE("a check or a hook that fails after the start does not stop the healthy server") {
   RunnerFixture fixture;
   auto& list = fixture.steps.list;
   list.insert(
       std::find_if(list.begin(), list.end(), [](const auto& step) { return step.node == "B"; }),
       {{.id = "A/wait-2", .action = "wait", .node = "A", .args = {}, .gate = {}},
        {.id = "A/after-1", .action = "run-command", .node = "A", .args = {}, .gate = {}}});
-  fixture.when_waiting = [&](const std::string& step) {
-    if (step == "A/start-node") fixture.unmet_condition = "raft-quorum-without-node";
-  };
   SUBCASE("a check before the hook fails") {
     fixture.failing_steps = {"A/wait-2"};
     CHECK(fixture.upgrade().reason == Reason::step_failed);
   }
   SUBCASE("the hook fails") {
     fixture.failing_steps = {"A/after-1"};
-    CHECK(fixture.upgrade().reason == Reason::recovery_failed);
+    CHECK(fixture.upgrade().reason == Reason::step_failed);
   }
   CHECK(fixture.servers["A"].running);
   CHECK(fixture.servers["A"].version == "2.0");

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "output/overview.h"
+
+#include "base/contains.h"
+#include "base/first_few.h"
+#include "base/text.h"
+#include "cluster/raft_groups.h"
+#include "cluster/snapshot_summary.h"
+#include "platform/platform.h"
+#include "playbook/table.h"
+#include "run/rollback_steps.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace output {
+
+namespace {
+
+using Texts = std::vector<std::string>;
+
+constexpr std::size_t kMaxOrderedNodes = 9;
+constexpr std::size_t kMaxListed = 3;
+
+void add_once(Texts& texts, const std::string& text) {
+  if (!text.empty() && !base::contains(texts, text)) texts.push_back(text);
+}
+
+std::string row(std::string_view label, const std::string& text, const Terminal& terminal) {
+  if (text.empty()) return {};
+  return wrap_after(
+      "  " + terminal.paint(Color::dim, fmt::format("{:<9}", label)), text, terminal.width);
+}
+
+std::string first_line(const std::string& cluster,
+                       const std::string& change,
+                       const Texts& facts,
+                       const Terminal& terminal) {
+  const auto name = terminal.paint(Color::bold, cluster.empty() ? "cluster" : cluster);
+  return wrap(fmt::format("{}  {}   {}", name, change, base::join(facts, ", ")), terminal.width);
+}
+
+Texts size_of_cluster(const plan::Plan& plan,
+                      const plan::ClusterView& view,
+                      const cluster::Snapshot& now) {
+  std::size_t clients = 0;
+  for (const auto& node : plan.nodes)
+    clients += static_cast<std::size_t>(view.nodes.at(node.name).clients);
+  Texts facts = {base::count_of(plan.nodes.size(), "server"), base::count_of(clients, "client")};
+  const auto streams = std::ranges::count_if(
+      cluster::raft_groups(now), [](const auto& entry) { return entry.second.consumer.empty(); });
+  if (streams > 0) facts.push_back(base::count_of(static_cast<std::size_t>(streams), "stream"));
+  return facts;
+}
+
+std::string order_of(const Texts& nodes, const plan::ClusterView& view) {
+  Texts names;
+  for (const auto& node : nodes)
+    names.push_back(view.nodes.at(node).meta_leader ? node + " (meta leader)" : node);
+  return base::first_few(names, kMaxOrderedNodes);
+}
+
+std::string temporary_changes(const plan::Plan& plan, const playbook::Preview& preview) {
+  Texts changes;
+  const auto& steps = preview.steps.list;
+  if (std::ranges::any_of(steps, [](const auto& step) { return step.type().adds_temp_node(); })) {
+    const auto& host = plan.temp_node->node.executor.host;
+    changes.push_back("a temporary server joins" + (host.empty() ? "" : " on " + host));
+  }
+  if (const auto& names = preview.chosen.replication.names; !names.empty()) {
+    changes.push_back(fmt::format(
+        "{} {} three replicas", base::first_few(names, 2), names.size() == 1 ? "gets" : "get"));
+  }
+  return base::join(changes, "; ");
+}
+
+std::string changes_on_hosts(const plan::Plan& plan, const playbook::Steps& steps) {
+  Texts changes;
+  for (const auto& step : steps.list) {
+    if (step.type().effect == playbook::Effect::selects_release)
+      add_once(changes, platform::traits_of(plan.find(step.node)->executor).release_change);
+  }
+  changes.resize(std::min(changes.size(), kMaxListed));
+  return base::join(changes, "; ");
+}
+
+}  // namespace
+
+std::string other_releases(const plan::Plan& plan, const cluster::Snapshot& now) {
+  Texts releases;
+  for (const auto& node : plan.nodes) {
+    const auto* sample = now.find(node.name);
+    if (sample != nullptr && sample->varz && sample->varz->version != plan.release.version)
+      add_once(releases, sample->varz->version);
+  }
+  return base::first_few(releases, kMaxListed);
+}
+
+std::string overview_of_run(const plan::Plan& plan,
+                            const playbook::Preview& preview,
+                            const cluster::Snapshot& now,
+                            const Terminal& terminal) {
+  const auto view = cluster::observe(plan, now);
+  const auto nodes = playbook::members_of(preview.steps);
+  auto facts = size_of_cluster(plan, view, now);
+  facts.push_back("about " + playbook::about(preview.chosen.total));
+  const auto from = other_releases(plan, now);
+  Texts skipped;
+  for (const auto& node : preview.steps.skipped)
+    skipped.push_back(node.reason);
+  return first_line(plan.cluster,
+                    (from.empty() ? "" : from + " → ") + plan.release.version,
+                    facts,
+                    terminal) +
+         row("order", order_of(nodes, view), terminal) +
+         row("skipped", base::first_few(skipped, kMaxListed), terminal) +
+         row("during", temporary_changes(plan, preview), terminal) +
+         row("hosts", changes_on_hosts(plan, preview.steps), terminal);
+}
+
+std::string overview_of_rollback(const run::RunState& state, const Terminal& terminal) {
+  auto nodes = run::nodes_to_roll_back(state);
+  const auto members = playbook::members_of(state.steps);
+  std::erase_if(nodes, [&](const auto& node) { return !base::contains(members, node); });
+  Texts previous;
+  for (const auto& node : nodes)
+    add_once(previous, state.version_before(node));
+  const auto to = previous.empty() ? "the previous release" : base::first_few(previous, kMaxListed);
+  return first_line(state.cluster,
+                    state.release + " → " + to,
+                    {"rollback of " + base::count_of(nodes.size(), "server")},
+                    terminal) +
+         row("servers", base::first_few(nodes, kMaxOrderedNodes), terminal) +
+         row("run", state.run, terminal);
+}
+
+}  // namespace output

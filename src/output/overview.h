@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "cluster/sample.h"
+#include "output/terminal.h"
+#include "plan/plan.h"
+#include "playbook/preview.h"
+#include "run/run_state.h"
+
+#include <string>
+
+// The first lines of the screen before a confirmation. They say what is about to happen. Pure.
+//
+//   prod  2.9.10 → 2.10.27   3 servers, 6 clients, 3 streams, about 1m15s
+//     order    nats3, nats2, nats1 (meta leader)
+//     during   a temporary server joins on h1; APP/LOGS gets three replicas
+//     hosts    a drop-in makes nats.service start the new binary
+namespace output {
+
+std::string overview_of_run(const plan::Plan& plan,
+                            const playbook::Preview& preview,
+                            const cluster::Snapshot& now,
+                            const Terminal& terminal);
+
+std::string overview_of_rollback(const run::RunState& state, const Terminal& terminal);
+
+// Returns the releases that the plan's servers run, other than that of the plan: "2.9.10".
+std::string other_releases(const plan::Plan& plan, const cluster::Snapshot& now);
+
+}  // namespace output

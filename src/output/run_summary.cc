@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "output/run_summary.h"
+
+#include "base/text.h"
+#include "cluster/raft_groups.h"
+#include "cluster/restart_risks.h"
+#include "output/console.h"
+#include "output/event_format.h"
+#include "playbook/playbook.h"
+#include "run/ways_out.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace output {
+
+namespace {
+
+constexpr std::size_t kMaxTimedNodes = 10;
+constexpr std::size_t kMaxLinesOfCause = 10;
+
+std::string rounded(base::nanoseconds duration) {
+  return base::format_duration(std::chrono::round<std::chrono::seconds>(duration));
+}
+
+// Returns "✓ nats3 24s   ✗ nats2" for the nodes whose turn has come.
+std::string node_marks(const ProgressState& progress, const Terminal& terminal) {
+  const auto& state = progress.state;
+  const auto nodes = playbook::members_of(state.steps);
+  if (nodes.size() > kMaxTimedNodes) return {};
+  std::string text;
+  std::string line;
+  for (const auto& node : nodes) {
+    const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
+    const bool has_failed = failed != nullptr && failed->node == node;
+    if (!has_failed && !(state.all_done(node) && progress.time_by_node.contains(node))) continue;
+    const auto mark = has_failed ? terminal.paint(Color::red, "✗") + " " + node
+                                 : fmt::format("{} {} {}",
+                                               terminal.paint(Color::green, "✓"),
+                                               node,
+                                               rounded(progress.time_by_node.at(node)));
+    if (!line.empty() && std::cmp_greater(columns(line) + 3 + columns(mark), terminal.width))
+      text += std::exchange(line, "") + "\n";
+    line += (line.empty() ? "" : "   ") + mark;
+  }
+  return line.empty() ? text : text + line + "\n";
+}
+
+bool is_damage_accepted(const run::RunState& state, const std::string& stream) {
+  const std::array risks = {&cluster::kStreamLost,
+                            &cluster::kStoreLost,
+                            &cluster::kStreamUnhealthy,
+                            &cluster::kStreamDamaged};
+  return std::ranges::any_of(
+      risks, [&](const auto* risk) { return state.accepted.covers(risk->id, stream); });
+}
+
+// The gates have compared every stream, except for the damage that the operator has accepted.
+std::string verified_streams(const run::RunState& state, const run::Ending& ending) {
+  const auto cluster = ending.jetstream.find(cluster::kWholeCluster);
+  if (cluster == ending.jetstream.end() || !cluster->second.jetstream) return {};
+  const auto& streams = cluster->second.jetstream->streams;
+  if (streams.empty()) return {};
+  const auto complete =
+      static_cast<std::size_t>(std::ranges::count_if(streams, [&](const auto& stream) {
+        return !is_damage_accepted(state, cluster::path_of(stream.first));
+      }));
+  const auto all = base::count_of(streams.size(), "stream");
+  if (complete < streams.size()) return fmt::format("{} of {} verified", complete, all);
+  return all + (complete == 1 ? " is complete" : " are complete");
+}
+
+std::string what_was_verified(const run::RunState& state, const run::Ending& ending) {
+  std::vector<std::string> parts;
+  if (const auto& [expected, back] = ending.applications; expected > 0) {
+    parts.push_back(fmt::format("{} of {} {} back",
+                                back,
+                                base::count_of(static_cast<std::size_t>(expected), "application"),
+                                back == 1 ? "is" : "are"));
+  }
+  const bool has_verified = std::ranges::any_of(
+      state.steps.list, [](const auto& step) { return step.action == playbook::kVerify; });
+  if (auto streams = verified_streams(state, ending); has_verified && !streams.empty())
+    parts.push_back(std::move(streams));
+  return base::join(parts, "; ");
+}
+
+std::string cause_of_stop(const run::RunState& state,
+                          run::Reason reason,
+                          const Terminal& terminal) {
+  const auto* word = state.phase == run::Phase::finished ? "finished:" : "paused:";
+  const auto text =
+      with_reason(terminal.paint(color_of(reason), word) + " " + state.message, reason);
+  auto lines = base::split(base::trim(wrap(text, terminal.width)), '\n');
+  if (lines.size() > kMaxLinesOfCause && !terminal.verbose) {
+    const auto more = lines.size() - kMaxLinesOfCause + 1;
+    lines.resize(kMaxLinesOfCause - 1);
+    lines.push_back(with_reason(fmt::format("… the report has {} more lines", more), reason));
+  }
+  return base::join(lines, "\n") + "\n";
+}
+
+}  // namespace
+
+std::string summary_text(const ProgressState& progress,
+                         const run::Ending& ending,
+                         const Terminal& terminal) {
+  const auto& state = progress.state;
+  auto text = node_marks(progress, terminal);
+  const auto add = [&](const std::string& line) {
+    if (!line.empty()) text += wrap(line, terminal.width);
+  };
+  if (state.succeeded()) {
+    add(terminal.paint(Color::green, state.message) + ", " + rounded(state.ended - state.started));
+    add(what_was_verified(state, ending));
+  } else {
+    text += cause_of_stop(state, ending.reason, terminal);
+    if (!playbook::members_of(state.steps).empty()) add(run::describe_servers(state));
+  }
+  for (const auto& sentence : state.left)
+    add(sentence);
+  return text;
+}
+
+std::string ways_out_text(const run::RunState& state, const Terminal& terminal) {
+  const auto ways = run::ways_out(state);
+  std::size_t width = 0;
+  std::size_t longest = 0;
+  for (const auto& way : ways) {
+    width = std::max(width, way.purpose.size() + 2);
+    longest = std::max(longest, columns(way.command));
+  }
+  // A command is never broken, so that it can be copied.
+  const bool fits = std::cmp_less_equal(width + longest, terminal.width);
+  std::string text;
+  for (const auto& way : ways) {
+    const auto purpose = way.purpose + ":";
+    text += (fits ? fmt::format("{:<{}}", purpose, width) : purpose + "\n  ") +
+            terminal.paint(Color::bold, way.command) + "\n";
+  }
+  return text;
+}
+
+std::string next_steps_text(const run::RunState& state,
+                            const std::string& report,
+                            const Terminal& terminal) {
+  return terminal.paint(Color::dim, "report") + "  " + report + "\n" +
+         ways_out_text(state, terminal);
+}
+
+}  // namespace output

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "run/ways_out.h"
+
+#include "base/first_few.h"
+#include "base/shell.h"
+#include "base/text.h"
+#include "run/rollback_steps.h"
+
+#include <algorithm>
+#include <map>
+
+#include <fmt/format.h>
+
+namespace run {
+
+namespace {
+
+using Arguments = std::vector<std::string>;
+
+constexpr std::size_t kMaxNamedServers = 4;
+
+Arguments with(Arguments arguments, const Arguments& more) {
+  arguments.insert(arguments.end(), more.begin(), more.end());
+  return arguments;
+}
+
+bool can_roll_back(const RunState& state) {
+  const auto nodes = playbook::members_of(state.steps);
+  return state.command == "upgrade" && !keeps_release(state.steps) &&
+         state.request != ControlRequest::rollback && state.reason != Reason::drift &&
+         state.reason != Reason::findings && state.reason != Reason::superseded &&
+         findings::with_id(state.findings, "no-rollback").empty() &&
+         std::ranges::any_of(nodes, [&](const auto& node) { return state.is_changed(node); });
+}
+
+// A finished run cannot be resumed, but its command can be repeated.
+bool is_worth_repeating(const RunState& state) {
+  return !state.remaining_steps().empty() && state.reason != Reason::rolled_back &&
+         state.reason != Reason::superseded;
+}
+
+std::string purpose_of_going_on(const RunState& state) {
+  const int exit_code = state.reason ? exit_code_of(*state.reason) : kPaused;
+  const bool needs_repair =
+      exit_code != kPaused && exit_code != kSuccess && state.reason != Reason::aborted_elsewhere &&
+      state.reason != Reason::rolled_back_elsewhere && state.reason != Reason::findings;
+  if (state.phase == Phase::finished)
+    return needs_repair ? "To try again after a repair" : "To start again";
+  if (needs_repair) return "To continue after a repair";
+  return state.request == ControlRequest::rollback ? "To continue the rollback" : "To continue";
+}
+
+bool has_ever(const RunState& state, bool (*is_meant)(const playbook::ActionType&)) {
+  return std::ranges::any_of(state.steps.list, [&](const playbook::Step& step) {
+    return is_meant(step.type()) && state.ever_touched.contains(step.id);
+  });
+}
+
+std::string describe_unchanged_servers(const RunState& state) {
+  const auto stages = [](const playbook::ActionType& type) {
+    return type.effect == playbook::Effect::stages_release;
+  };
+  if (!has_ever(state, stages)) return "No server was restarted.";
+  return "No server was restarted. What natsctl has staged remains on the hosts: the releases, and "
+         "for systemd a drop-in that starts the running one.";
+}
+
+std::string state_of(const RunState& state, const std::string& node) {
+  const bool is_changed = state.is_changed(node);
+  if (!is_changed && state.has_started_to_stop(node)) return "partly changed";
+  if (keeps_release(state.steps)) return is_changed ? "done" : "not changed";
+  if (is_changed) return "on " + state.release;
+  const auto version = state.version_before(node);
+  return "on " + (version.empty() ? "the previous release" : version);
+}
+
+}  // namespace
+
+std::string command_line(const std::string& state_dir, Arguments arguments) {
+  if (!state_dir.empty()) arguments = with(arguments, {"--state-dir", state_dir});
+  return "natsctl " + base::shell_line(arguments);
+}
+
+std::vector<WayOut> ways_out(const RunState& state) {
+  std::vector<WayOut> ways;
+  if (state.succeeded() || state.run.empty()) return ways;
+  const auto add = [&](std::string purpose, Arguments arguments) {
+    ways.push_back({std::move(purpose), command_line(state.state_dir, std::move(arguments))});
+  };
+  const bool is_finished = state.phase == Phase::finished;
+  const auto go_on = is_finished ? state.arguments : Arguments{"resume", state.run};
+  const Arguments roll_back = {"rollback", state.run};
+  const bool can_go_on = !is_finished || is_worth_repeating(state);
+  if (can_go_on) add(purpose_of_going_on(state), go_on);
+  if (!state.open_risks.empty()) {
+    // Only a refused rollback pauses a run for its findings.
+    add(state.open_risks.size() == 1 ? "To accept the risk" : "To accept the risks",
+        with(state.reason == Reason::findings ? roll_back : go_on,
+             {"--accept", base::join(state.open_risks, ",")}));
+  }
+  const bool is_locked = state.reason == Reason::locked || state.reason == Reason::lease_lost;
+  if (is_locked && can_go_on) add("If the other run is dead", with(go_on, {"--take-over"}));
+  if (is_locked) return ways;
+  if (!is_finished && state.request != ControlRequest::abort)
+    add("To end the run as it is", {"abort", state.run});
+  if (can_roll_back(state)) add("To roll back", roll_back);
+  return ways;
+}
+
+std::string describe_servers(const RunState& state) {
+  if (state.ever_touched.empty()) return "Nothing was changed.";
+  const auto changes_member = [](const playbook::ActionType& type) {
+    return !type.concerns_temp_node() &&
+           (type.stops_server() || type.effect == playbook::Effect::reloads_config);
+  };
+  if (!has_ever(state, changes_member)) return describe_unchanged_servers(state);
+  std::map<std::string, std::vector<std::string>> nodes_by_state;
+  for (const auto& node : playbook::members_of(state.steps))
+    nodes_by_state[state_of(state, node)].push_back(node);
+  std::vector<std::string> sentences;
+  for (const auto& [text, nodes] : nodes_by_state) {
+    sentences.push_back(fmt::format("{} {} {}.",
+                                    base::first_few(nodes, kMaxNamedServers),
+                                    nodes.size() == 1 ? "is" : "are",
+                                    text));
+  }
+  return base::join(sentences, " ");
+}
+
+}  // namespace run
