@@ -130,12 +130,14 @@ std::vector<ConditionResult> full_mesh(const GateContext& context) {
   const auto nodes = responsive_nodes(context);
   for (const auto* node : nodes) {
     auto mesh = cluster_nodes(context, node->name);
+    if (mesh.size() == 1) continue;
     std::erase_if(mesh, [&](const auto* other) {
       return other == node || !evaluates_route(context, node->name, other->name);
     });
-    if (!mesh.empty()) check_routes(results, context, *node, mesh);
+    if (!mesh.empty() || node->name == context.step.node)
+      check_routes(results, context, *node, mesh);
   }
-  if (results.size() == 0) results.met("", "no route is expected");
+  if (results.size() == 0) results.met("", "every cluster has a single server");
   return results.take();
 }
 

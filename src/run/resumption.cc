@@ -14,21 +14,26 @@ Result<EarlyOutcome> Resumption::prepare() {
   const auto& state = run_.state();
   const bool was_killed = state.phase == Phase::running;
   const bool was_failing = was_killed && state.failed;
+  const auto cause = state.message;
   TRY(run_.recorder.record({.data = RunResumed{}}));
   TRY(run_.record_acceptances());
   if (state.request != ControlRequest::abort) {
     if (auto early = TRY(incidents_.stop_on_drift())) return early;
   }
   if (state.request) return EarlyOutcome(TRY(incidents_.execute_request(*state.request)));
-  if (state.recovering || was_failing) return EarlyOutcome(TRY(complete_recovery()));
+  if (state.recovering || was_failing) {
+    if (auto early = TRY(complete_recovery())) return early;
+    // After a pause, the operator has seen the failure and wants to go on.
+    if (was_killed) return EarlyOutcome(TRY(incidents_.pause_or_roll_back({.error = cause})));
+  }
   if (auto early = TRY(restart_node_upgrade())) return early;
   if (!was_killed) TRY(lower_client_baseline());
   return restart_stopped_nodes();
 }
 
-Result<Outcome> Resumption::complete_recovery() {
+Result<EarlyOutcome> Resumption::complete_recovery() {
   if (auto leased = recovery_.take_leases(); !leased)
-    return Outcome::paused(run_.missing_lease_reason(), leased.error().what);
+    return EarlyOutcome(Outcome::paused(run_.missing_lease_reason(), leased.error().what));
   const auto& state = run_.state();
   const auto cause = state.message;
   const auto* step = state.failed ? state.find(*state.failed) : nullptr;
@@ -36,8 +41,8 @@ Result<Outcome> Resumption::complete_recovery() {
   const bool keeps_release = !state.recovering && state.is_changed(node);
   if (!node.empty() && !keeps_release && state.has_started(node) &&
       !TRY(recovery_.recover(node, cause)).succeeded())
-    return Outcome::paused(Reason::recovery_failed, cause);
-  return incidents_.pause_or_roll_back({.error = cause});
+    return EarlyOutcome(Outcome::paused(Reason::recovery_failed, cause));
+  return EarlyOutcome();
 }
 
 // Restarts the upgrade of the node in progress with its drain if its server was stopped but runs

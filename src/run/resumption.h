@@ -16,7 +16,7 @@ class Resumption {
   base::Result<EarlyOutcome> prepare();
 
  private:
-  base::Result<Outcome> complete_recovery();
+  base::Result<EarlyOutcome> complete_recovery();
   base::Result<EarlyOutcome> restart_node_upgrade();
   base::Result<EarlyOutcome> restart_stopped_nodes();
   base::Result<void> lower_client_baseline();

@@ -95,9 +95,10 @@ struct Transition {
     state.recovering = event.node;
   }
 
-  // After a successful recovery, the node's steps are pending again.
+  // After a successful recovery, the node's steps are pending again. One that has failed after it
+  // selected the previous release has to be completed before anything else.
   void operator()(const RecoveryFinished& finished) const {
-    state.recovering.reset();
+    if (finished.recovered || !has_reverted(event.node)) state.recovering.reset();
     state.current.reset();
     if (!finished.recovered) return;
     if (finished.member) state.has_recovered_node = true;
@@ -135,6 +136,15 @@ struct Transition {
   void operator()(const RunFinished& finished) const {
     state.request.reset();
     stop(Phase::finished, finished.ending);
+  }
+
+  bool has_reverted(const std::string& node) const {
+    const auto recovery = state.steps.recovery.find(node);
+    return recovery != state.steps.recovery.end() &&
+           std::ranges::any_of(recovery->second, [&](const Step& step) {
+             return step.type().effect == playbook::Effect::selects_release &&
+                    state.done.contains(step.id);
+           });
   }
 
   void stop(Phase phase, const Ending& ending) const {

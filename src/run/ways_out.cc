@@ -67,7 +67,8 @@ std::string describe_unchanged_servers(const RunState& state) {
 
 std::string state_of(const RunState& state, const std::string& node) {
   const bool is_changed = state.is_changed(node);
-  if (!is_changed && state.has_started_to_stop(node)) return "partly changed";
+  if (state.recovering == node || (!is_changed && state.has_started_to_stop(node)))
+    return "partly changed";
   if (keeps_release(state.steps)) return is_changed ? "done" : "not changed";
   if (is_changed) return "on " + state.release;
   const auto version = state.version_before(node);

@@ -9,12 +9,12 @@
 #include "tests/e2e/testbed.h"
 #include "tests/project_paths.h"
 #include "tests/support/ended_with.h"
-#include "tests/support/environment.h"
 #include "tests/support/eventually.h"
 #include "tests/support/findings.h"
 
 #include <algorithm>
 #include <csignal>
+#include <regex>
 
 #include <doctest/doctest.h>
 
@@ -24,6 +24,20 @@ using e2e::Testbed;
 
 std::vector<std::string> lines_of_screen(const std::string& screen) {
   return base::split(base::trim(screen), '\n');
+}
+
+// Removes the lines that the live view has erased: "ESC [ N A", and then "ESC [ J".
+std::string what_remains(const std::string& output) {
+  static const std::regex erase("\x1b\\[([0-9]+)A\x1b\\[J");
+  std::vector<std::string> lines;
+  for (auto line : base::split(output, '\n')) {
+    for (std::smatch found; std::regex_search(line, found, erase);) {
+      lines.resize(lines.size() - std::stoul(found[1]));
+      line = found.suffix();
+    }
+    lines.push_back(line);
+  }
+  return base::join(lines, "\n");
 }
 
 // Commands and paths are never broken.
@@ -68,7 +82,6 @@ TEST_SUITE("e2e: screens") {
       client.make_stream("ORDERS", 3);
       client.make_stream("LOGS", 1);
     }
-    const support::ScopedVariable plain("TERM", "dumb");
     auto upgrade = testbed.natsctl_on_terminal({"upgrade", testbed.plan()});
     upgrade.expect("[y/N]");
     const auto before = upgrade.output();
@@ -81,7 +94,7 @@ TEST_SUITE("e2e: screens") {
 
     upgrade.type("y\n");
     REQUIRE_MESSAGE(upgrade.wait() == 0, upgrade.output());
-    const auto all = upgrade.output();
+    const auto all = what_remains(upgrade.output());
     CAPTURE(all);
     check_width(all);
     CHECK(all.find("started") == std::string::npos);

@@ -129,6 +129,8 @@ TEST_SUITE("gates: conditions") {
     CHECK(fixture.is_met("full-mesh"));
     fixture.start_temp();
     fixture.change("C", [](auto& c) { c.cut_off = {"B"}; });
+    CHECK(fixture.is_met("full-mesh"));  // the start of A does not answer for it
+    fixture.step.action = "wait";
     const auto unmet = fixture.unmet("full-mesh");
     CHECK(unmet.sentence() == "full-mesh: B: routes to A, expected routes to A, C");
     fixture.temp_expected = false;
@@ -173,6 +175,8 @@ TEST_SUITE("gates: conditions") {
       fixture.change(name, [](auto& s) { s.newest_route_before = s.newest_route; });
     CHECK(fixture.is_met("routes-stable"));
     fixture.change("B", [](auto& b) { b.newest_route = 7594; });
+    CHECK(fixture.is_met("routes-stable"));  // the start of A does not answer for it
+    fixture.step.node = "B";
     CHECK(fixture.unmet("routes-stable").sentence() ==
           "routes-stable: B: new route: rid 7594, previously 9, expected no new route since the "
           "previous sample");

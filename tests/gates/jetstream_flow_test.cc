@@ -90,8 +90,8 @@ TEST_SUITE("gates: jetstream flow") {
           {"healthz-ok"},
           {fixture.plan, fixture.step, seen, fixture.before, fixture.clock.now(), false});
     };
-    CHECK(
-        has(gates::collect_hints(evaluate_health()), "--accept stream-unhealthy:APP/ORDERS/GHOST"));
+    CHECK(gates::with_risks({base::ErrorCode::timeout, ""}, evaluate_health()).risks ==
+          std::vector<std::string>{"stream-unhealthy:APP/ORDERS/GHOST"});
     fixture.plan.policy.accept = {{"stream-unhealthy:ORDERS/GHOST"}};
     CHECK(gates::all_met(evaluate_health()));
     health.errors = *base::Json::parse(
