@@ -36,8 +36,7 @@ gates:
     all: [other-nodes-healthy, capacity-for-clients,
           meta-quorum-without-node, raft-quorum-without-node, offline-accepted, loss-accepted]
   config-applied:
-    all: [identity-matches-plan, full-mesh, route-pools-complete, routes-stable, healthz-ok-or-catching-up,
-          gateways-connected, leafnodes-connected, clients-reconnected, slow-consumers-at-baseline, api-errors-at-baseline, no-new-auth-failures,
+    all: [identity-matches-plan, full-mesh, route-pools-complete, routes-stable, healthz-ok-or-catching-up, no-new-auth-failures,
           jetstream-enabled]
   jetstream-healthy:
     all: [jetstream-enabled, meta-leader-agreed, meta-peers-match, meta-peers-current, raft-groups-have-leader, replicas-complete,

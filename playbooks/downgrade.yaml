@@ -46,7 +46,7 @@ recover:
 # Gates without stable_for or timeout use those of the plan (policy.gates).
 gates:
   no-data-lost:
-    all: [healthz-ok, full-mesh, route-pools-complete, routes-stable, clients-reconnected, api-errors-at-baseline, no-new-auth-failures,
+    all: [healthz-ok, full-mesh, route-pools-complete, routes-stable, no-new-auth-failures,
           jetstream-enabled, meta-leader-agreed, meta-peers-match, raft-groups-have-leader, replicas-complete, replicas-current,
           no-stream-data-lost, no-consumer-state-lost]
     stable_for: 1m                                                 # default of policy.canary.soak
@@ -55,8 +55,7 @@ gates:
           meta-quorum-without-node, raft-quorum-without-node, offline-accepted, loss-accepted]
   node-healthy:
     all: [new-server-id, on-target-version, identity-matches-plan, full-mesh, route-pools-complete, routes-stable,
-          healthz-ok-or-catching-up, gateways-connected, leafnodes-connected, clients-reconnected, slow-consumers-at-baseline,
-          api-errors-at-baseline, no-new-auth-failures, jetstream-enabled]
+          healthz-ok-or-catching-up, no-new-auth-failures, jetstream-enabled]
   jetstream-healthy:
     all: [jetstream-enabled, meta-leader-agreed, meta-peers-match, meta-peers-current, raft-groups-have-leader, replicas-complete,
           replicas-current, streams-caught-up, no-stream-data-lost, no-consumer-state-lost, sources-followed,
@@ -64,4 +63,4 @@ gates:
     timeout: 1h                                                    # the store is rebuilt
   node-recovered:
     all: [new-server-id, on-previous-version, identity-matches-plan, full-mesh, route-pools-complete, routes-stable,
-          healthz-ok-or-catching-up, gateways-connected, leafnodes-connected, jetstream-enabled]
+          healthz-ok-or-catching-up, jetstream-enabled]

@@ -50,15 +50,14 @@ gates:
           meta-quorum-without-node, raft-quorum-without-node, offline-accepted, loss-accepted]
   node-healthy:
     all: [new-server-id, on-target-version, identity-matches-plan, full-mesh, route-pools-complete, routes-stable,
-          healthz-ok-or-catching-up, gateways-connected, leafnodes-connected, clients-reconnected, slow-consumers-at-baseline,
-          api-errors-at-baseline, no-new-auth-failures, jetstream-enabled]
+          healthz-ok-or-catching-up, no-new-auth-failures, jetstream-enabled]
   jetstream-healthy:
     all: [jetstream-enabled, meta-leader-agreed, meta-peers-match, meta-peers-current, raft-groups-have-leader, replicas-complete,
           replicas-current, streams-caught-up, no-stream-data-lost, no-consumer-state-lost, sources-followed,
           consumers-served]
   node-recovered:
     all: [new-server-id, on-previous-version, identity-matches-plan, full-mesh, route-pools-complete, routes-stable,
-          healthz-ok-or-catching-up, gateways-connected, leafnodes-connected, jetstream-enabled]
+          healthz-ok-or-catching-up, jetstream-enabled]
   cluster-healthy:
     all: [temp-node-removed, on-target-version, identity-matches-plan, full-mesh, route-pools-complete, routes-stable, healthz-ok,
           gateways-connected, leafnodes-connected,

@@ -20,5 +20,4 @@ steps:
 
 gates:
   clients-accepted:                                                # routes, gateways, leaf nodes and clients accept the certificates
-    all: [full-mesh, route-pools-complete, routes-stable, healthz-ok, gateways-connected, leafnodes-connected, clients-reconnected,
-          no-new-auth-failures]
+    all: [full-mesh, route-pools-complete, routes-stable, healthz-ok, gateways-connected, leafnodes-connected, no-new-auth-failures]

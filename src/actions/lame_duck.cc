@@ -4,20 +4,23 @@
 #include "actions/common/manual_commands.h"
 #include "actions/common/reconnects.h"
 #include "actions/common/server.h"
+#include "clients/client_balance.h"
+#include "clients/pacing.h"
 #include "cluster/client_library.h"
 #include "cluster/snapshot_summary.h"
-#include "gates/evaluation.h"
 #include "net/nats_connection.h"
 
+#include <algorithm>
 #include <atomic>
+#include <optional>
 
 #include <fmt/core.h>
 
 // lame-duck: puts the server into lame duck mode, in which it closes its clients gradually and then
 // exits. A server without clients exits immediately, so with an adaptive drain, natsctl moves the
 // clients itself first (client_drain.h) and lame duck mode only stops the empty server. Clients
-// that know no other server wait for this one after it has closed them; in that case it is stopped
-// immediately.
+// that know no other server wait for this one after it has closed them, and may give up. If that is
+// true of all that it has closed, the server is stopped without waiting for the rest.
 // Source: docs.nats.io/running-a-nats-service/nats_admin/lame_duck_mode
 namespace actions {
 
@@ -25,8 +28,9 @@ namespace {
 
 using base::ErrorCode;
 
-// Client libraries try the next server immediately, and again after 2 s.
-constexpr auto kStrandedTimeout = std::chrono::seconds(5);
+// Client libraries try the next server immediately, and again every 2 s. Some give up after 20 s.
+constexpr auto kStrandedTimeout = std::chrono::seconds(8);
+constexpr int kMinStranded = 3;
 
 // The time for a server in lame duck mode to notify its clients; it shuts down JetStream first.
 constexpr auto kNoticeTimeout = std::chrono::seconds(10);
@@ -34,34 +38,38 @@ constexpr auto kNoticePollInterval = std::chrono::milliseconds(20);
 constexpr auto kUnobservedNoticeDelay =
     std::chrono::seconds(1);  // if the notification cannot be observed
 
-int clients_of_cluster(const Context& context, const std::string& node) {
-  int clients = 0;
-  const auto snapshot = context.poller.latest();
-  for (const auto& [name, sample] : snapshot.nodes) {
-    if (context.plan.cluster_of(name) == context.plan.cluster_of(node))
-      clients += cluster::client_count(sample);
+// Detects that none of the clients that lame duck mode has closed finds another server.
+class StrandedClients {
+ public:
+  StrandedClients(const Context& context, const plan::Node& node)
+      : context_(context), node_(node.name) {
+    auto before = list_connections(context.poller, cluster::Poller::Subjects::omit, node_);
+    can_be_stranded_ = before && !context.plan.has_unmonitored_servers();
+    if (before) before_ = *std::move(before);
   }
-  return clients;
-}
 
-// Returns a function that detects, during lame duck mode, that closed clients do not find another
-// server: more than 10 % of them, and more than one, for longer than libraries need to reconnect.
-std::function<bool()> make_stranded_check(const Context& context, const std::string& node) {
-  if (context.plan.has_unmonitored_servers()) return nullptr;
-  const auto snapshot = context.poller.latest();
-  const auto* own = snapshot.find(node);
-  const int clients = own ? cluster::client_count(*own) : 0;
-  const int allowed = std::max(1, clients - gates::min_expected_clients(clients));
-  return [&context,
-          node,
-          allowed,
-          before = clients_of_cluster(context, node),
-          last_served = context.clock.now()]() mutable {
-    const auto now = context.clock.now();
-    if (before - clients_of_cluster(context, node) <= allowed) last_served = now;
-    return now - last_served >= kStrandedTimeout;
-  };
-}
+  bool are_among(std::vector<nats::ConnInfo> closed) {
+    std::erase_if(closed, [](const auto& client) {
+      return client.reason != "Server Shutdown" || !clients::is_application(client);
+    });
+    if (!can_be_stranded_ || closed.empty()) return false;
+    const auto time = context_.clock.now();
+    if (!first_closed_) first_closed_ = time;
+    if (time - *first_closed_ < kStrandedTimeout || std::ssize(closed) < kMinStranded) return false;
+    const auto now = list_connections(context_.poller, cluster::Poller::Subjects::omit, node_);
+    const auto arrivals = clients::find_arrivals(node_, closed, before_, now ? *now : before_);
+    // Slow logins elsewhere would get worse.
+    can_be_stranded_ = now && arrivals.moved == 0 && arrivals.logging_in.empty();
+    return can_be_stranded_;
+  }
+
+ private:
+  const Context& context_;
+  const std::string node_;
+  clients::Connections before_;
+  bool can_be_stranded_ = false;
+  std::optional<base::Time> first_closed_;
+};
 
 // For a server whose clients cannot move: notifies them, then stops the server immediately.
 base::Result<void> notify_and_stop(Context& context,
@@ -123,12 +131,12 @@ base::Result<void> drain_and_stop(Context& context,
                                   const platform::RunningServer& server,
                                   DrainRecorder& recorder) {
   auto* executor = TRY(executor_of(context, node.name));
+  StrandedClients stranded(context, node);
   if (!is_in_lame_duck_mode(server, node)) {
     const bool has_no_routes = is_alone(context, node.name);
-    const auto drained = has_no_routes ? DrainResult() : drain_before_lame_duck(context, node);
+    if (!has_no_routes) drain_before_lame_duck(context, node);
     TRY(recorder.confirm_stop());
     if (has_no_routes) return notify_and_stop(context, node, *executor, server.id);
-    if (drained.know_only_this_server) return stop_with_escalation(context, node, server.id);
     if (auto sent = executor->signal(platform::Signal::lame_duck, server.id); !sent) {
       if (sent.error().code == ErrorCode::not_found) return {};
       return sent;
@@ -136,7 +144,8 @@ base::Result<void> drain_and_stop(Context& context,
     context.report_progress(
         fmt::format("{}: process {} is in lame duck mode", node.name, server.id.pid));
   }
-  auto exited = recorder.wait_for_exit(server.id, make_stranded_check(context, node.name));
+  auto exited =
+      recorder.wait_for_exit(server.id, [&] { return stranded.are_among(recorder.closed()); });
   if (exited || exited.error().code != ErrorCode::timeout) return exited;
   context.add_note("stopped before lame duck mode was complete: " + exited.error().what);
   return stop_with_escalation(context, node, server.id);

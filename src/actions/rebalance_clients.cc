@@ -3,8 +3,9 @@
 #include "actions/common/client_drain.h"
 #include "actions/common/reconnects.h"
 #include "actions/common/server.h"
-#include "base/text.h"
+#include "clients/applications.h"
 #include "clients/client_balance.h"
+#include "clients/pacing.h"
 #include "playbook/forecast.h"
 
 #include <algorithm>
@@ -31,85 +32,108 @@ constexpr int kMaxRounds = 30;
 // Consecutive rounds without an improvement: one per server that a client may visit, within limits.
 constexpr std::size_t kMinStalledRounds = 3;
 constexpr std::size_t kMaxStalledRounds = 8;
-// For the clients of a round to reconnect.
-constexpr base::nanoseconds kSettleTimeout = std::chrono::seconds(10);
-constexpr base::nanoseconds kPollInterval = std::chrono::milliseconds(250);
+// So many more clients may come back to their server than move to another one.
+constexpr int kMaxFutileMoves = 2;
 
-// Libraries try their servers in turn, a restarted one last. So if the node `has_arrivals` from the
-// previous round, these are the clients that need the fewest further moves.
-Result<void> close_excess(const Context& context,
-                          const std::string& node,
-                          int count,
-                          bool has_arrivals) {
-  int batch = std::max(1, count / 2);
-  while (count > 0) {
-    auto clients = TRY(clients::movable_clients(context.poller, node));  // the oldest first
-    if (has_arrivals) std::reverse(clients.begin(), clients.end());
-    clients = clients::quietest_first(std::move(clients));
-    if (clients.empty()) return {};
-    const auto closed = TRY(close_batch(context, node, clients, std::min(batch, count)));
-    count -= std::max(closed.closed, 1);
-    batch = closed.next;
+// Balances one cluster. The upgrade does not need that, so it ends at the first sign of harm.
+class Rebalance {
+ public:
+  Rebalance(const Context& context, std::string cluster)
+      : context_(context),
+        cluster_(std::move(cluster)),
+        max_ratio_(max_over_mean_of(context.step)),
+        end_(context.clock.now() + context.plan.policy.drain.duration) {}
+
+  // Repeats rounds while they improve the balance. The error says why the clients are not balanced.
+  Result<void> run() {
+    if (!context_.poller.system())
+      return Error(ErrorCode::not_found, "natsctl has no access to the system account");
+    auto load = TRY(clients::clients_by_node(context_.poller, context_.plan, cluster_));
+    auto previous = load;
+    const auto max_stalled = std::clamp(load.size(), kMinStalledRounds, kMaxStalledRounds);
+    std::size_t stalled = 0;
+    int least_excess = total_excess(load);
+    for (int round = 1; clients::summarize_load(load).max_over_mean() > max_ratio_; ++round) {
+      if (auto reason = clients::imbalance_reason(load, max_ratio_); !reason.empty())
+        return Error(ErrorCode::refused, std::move(reason));
+      if (stalled == max_stalled || round > kMaxRounds)
+        return Error(ErrorCode::refused, "further rounds bring no improvement");
+      context_.report_progress(fmt::format("round {}: {}", round, clients::describe_load(load)));
+      TRY(run_round(load, previous));
+      previous = std::exchange(
+          load, TRY(clients::clients_by_node(context_.poller, context_.plan, cluster_)));
+      stalled = total_excess(load) < least_excess ? 0 : stalled + 1;
+      least_excess = std::min(least_excess, total_excess(load));
+    }
+    return {};
   }
-  return {};
-}
 
-// Waits until the number of clients is as before, or for kSettleTimeout. Returns the load.
-Result<clients::Load> wait_for_reconnected_clients(const Context& context,
-                                                   const std::string& cluster,
-                                                   int total) {
-  Result<clients::Load> load = clients::Load();
-  const auto are_back = [&] {
-    load = clients::clients_by_node(context.poller, context.plan, cluster);
-    return load && clients::summarize_load(*load).total >= total;
-  };
-  TRY(context.wait_until({"waiting for clients to reconnect", kSettleTimeout, kPollInterval},
-                         are_back));
-  return load;
-}
-
-// Runs one round and returns the new load.
-Result<clients::Load> run_round(const Context& context,
-                                const std::string& cluster,
-                                const clients::Load& load,
-                                const clients::Load& previous) {
-  for (const auto& [node, count] : clients::excess(load, max_over_mean_of(context.step))) {
-    if (auto drained = close_excess(context, node, count, load.at(node) > previous.at(node));
-        !drained)
-      return base::Error(drained.error()).in(node);
+ private:
+  int total_excess(const clients::Load& load) const {
+    return clients::summarize_load(clients::excess(load, max_ratio_)).total;
   }
-  return wait_for_reconnected_clients(context, cluster, clients::summarize_load(load).total);
-}
 
-// Repeats rounds while they improve the balance. Sets `reason` to the reason for stopping; empty if
-// the clients are balanced.
-Result<clients::Load> run_rounds(const Context& context,
-                                 const std::string& cluster,
-                                 std::string& reason) {
-  const double max_ratio = max_over_mean_of(context.step);
-  auto load = TRY(clients::clients_by_node(context.poller, context.plan, cluster));
-  auto previous = load;
-  const auto max_stalled = std::clamp(load.size(), kMinStalledRounds, kMaxStalledRounds);
-  std::size_t stalled = 0;
-  int least_excess = clients::summarize_load(clients::excess(load, max_ratio)).total;
-  for (int round = 1;; ++round) {
-    reason = clients::imbalance_reason(load, max_ratio);
-    if (clients::summarize_load(load).max_over_mean() <= max_ratio || !reason.empty()) return load;
-    reason = stalled == max_stalled
-                 ? fmt::format(
-                       "no improvement in {} rounds: disconnected clients may reconnect to the "
-                       "busiest server again, for example if they know only that one",
-                       stalled)
-                 : fmt::format("not balanced after {} rounds", kMaxRounds);
-    if (stalled == max_stalled || round > kMaxRounds) return load;
-    context.report_progress(fmt::format("round {}: {}", round, clients::describe_load(load)));
-    auto next = TRY(run_round(context, cluster, load, previous));
-    previous = std::exchange(load, std::move(next));
-    const int left = clients::summarize_load(clients::excess(load, max_ratio)).total;
-    stalled = left < least_excess ? 0 : stalled + 1;
-    least_excess = std::min(least_excess, left);
+  Result<void> run_round(const clients::Load& load, const clients::Load& previous) {
+    const auto closed = list_closed_clients(context_.poller);
+    int disconnected = 0;
+    for (const auto& [node, count] : clients::excess(load, max_ratio_))
+      disconnected += TRY(move_from(node, count, load.at(node) > previous.at(node), closed));
+    if (disconnected > 0) return {};
+    return Error(ErrorCode::refused,
+                 "the other clients are short-lived, or the only subscribers of a subject");
   }
-}
+
+  // Libraries try their servers in turn, a restarted one last. So if the node `has_arrivals` from the
+  // previous round, these are the clients that need the fewest further moves. Returns how many
+  // clients were disconnected.
+  Result<int> move_from(const std::string& node,
+                        int count,
+                        bool has_arrivals,
+                        const std::vector<nats::ConnInfo>& closed) {
+    int disconnected = 0;
+    while (disconnected < count) {
+      if (context_.clock.now() >= end_) return Error(ErrorCode::timeout, "the clients move slowly");
+      const auto all = TRY(list_connections(context_.poller, cluster::Poller::Subjects::list));
+      // The oldest are first.
+      auto candidates = clients::find_dispensable(node, all, closed, context_.clock.wall());
+      if (has_arrivals) std::ranges::reverse(candidates);
+      const auto batch =
+          mover_.choose(clients::quietest_first(std::move(candidates)), all, count - disconnected);
+      if (batch.empty()) break;
+      TRY(move(node, batch, all));
+      disconnected += static_cast<int>(batch.size());
+    }
+    return disconnected;
+  }
+
+  Result<void> move(const std::string& node,
+                    const std::vector<nats::ConnInfo>& batch,
+                    const clients::Connections& all) {
+    using Demand = clients::ExpectedClients::Demand;
+    std::vector<nats::ConnInfo> clients;
+    for (const auto& connection : all)
+      clients.push_back(connection.client);
+    TRY(expect_reconnects(context_, batch, clients, Demand::every_instance));
+    const auto arrivals = mover_.move(node, batch, all);
+    if (!arrivals) return Error(arrivals.error()).in(node);
+    if (!arrivals->missing.empty()) {
+      return Error(ErrorCode::timeout,
+                   "no reconnect yet of " + clients::describe_applications(arrivals->missing));
+    }
+    TRY(confirm_reconnects(context_, batch));
+    futile_moves_ += arrivals->returned - arrivals->moved;
+    if (futile_moves_ <= kMaxFutileMoves) return {};
+    return Error(ErrorCode::refused,
+                 "clients reconnect to the same server, for example if they know only that one");
+  }
+
+  const Context& context_;
+  const std::string cluster_;
+  const double max_ratio_;
+  const base::Time end_;
+  BatchMover mover_{context_};
+  int futile_moves_ = 0;
+};
 
 Result<ActionStatus> probe_balanced(Context& context) {
   for (const auto& cluster : context.plan.clusters()) {
@@ -121,32 +145,24 @@ Result<ActionStatus> probe_balanced(Context& context) {
 }
 
 // An unbalanced cluster does not fail the upgrade; the reason is added as a note.
-Result<void> rebalance_cluster(Context& context, const std::string& cluster) {
-  std::string reason;
-  const auto load = context.poller.system()
-                        ? run_rounds(context, cluster, reason)
-                        : Result<clients::Load>(Error(
-                              ErrorCode::not_found, "natsctl has no access to the system account"));
-  if (!load && load.error().code == ErrorCode::canceled) return load.error();
-  const auto of = context.plan.clusters().size() > 1 ? " of " + cluster : std::string();
-  if (!load) {
-    context.add_note(fmt::format("clients{} not balanced: {}", of, load.error().what));
-  } else if (reason.empty()) {
-    context.add_note(fmt::format("clients{}: {}", of, clients::describe_load(*load)));
-  } else {
-    context.add_note(
-        fmt::format("clients{} not balanced, {}: {}", of, clients::describe_load(*load), reason));
-  }
-  return {};
+Result<void> rebalance_cluster(const Context& context, const std::string& cluster) {
+  const auto balanced = Rebalance(context, cluster).run();
+  if (!balanced && balanced.error().code == ErrorCode::canceled) return balanced;
+  const auto load = clients::clients_by_node(context.poller, context.plan, cluster);
+  auto note = context.plan.clusters().size() > 1 ? "clients of " + cluster : "clients";
+  if (!balanced) note += " not balanced";
+  if (load) note += (balanced ? ": " : ", ") + clients::describe_load(*load);
+  if (!balanced) note += ": " + balanced.error().what;
+  context.add_note(note);
+  return wait_for_reconnects(context);
 }
 
 Result<void> rebalance_all_clusters(Context& context) {
-  if (context.poller.system()) TRY(expect_reconnects(context, ""));
   for (const auto& cluster : context.plan.clusters()) {
     if (context.plan.nodes_of_cluster(cluster).size() > 1 || context.plan.clusters().size() == 1)
       TRY(rebalance_cluster(context, cluster));
   }
-  return wait_for_reconnects(context);
+  return {};
 }
 
 Result<ActionStatus> probe_empty(Context& context) {
@@ -156,7 +172,7 @@ Result<ActionStatus> probe_empty(Context& context) {
 
 Result<void> drain_node(Context& context) {
   const auto* node = TRY(node_of(context));
-  const auto drained = drain_server(context, *node);
+  const auto drained = drain_server(context, *node, IfNotMoved::retry);
   if (drained.clients > 0) context.add_note(drained.text());
   if (drained.incomplete_reason.empty()) return wait_for_reconnects(context);
   return Error(ErrorCode::refused,

@@ -2,6 +2,7 @@
 #include "actions/action_factories.h"
 #include "actions/common/client_drain.h"
 #include "clients/applications.h"
+#include "cluster/client_library.h"
 
 #include <algorithm>
 
@@ -38,7 +39,7 @@ class ReconnectTest {
   Result<ReconnectVerdict> run() const {
     auto connection = TRY(choose_connection());
     const auto from = connection.node;
-    const auto client = clients::ClientKey{connection.client.name, connection.client.ip, {}}.text();
+    const auto client = cluster::instance_name(connection.client);
     for (int test = 0; test < kMaxReconnectTests; ++test) {
       TRY(context_.pause(duration_argument("interval", kDefaultTestInterval)));
       const auto reconnect = TRY(disconnect_and_follow(connection));

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/contains.h"
 #include "base/first_few.h"
-#include "base/text.h"
 #include "checks/cluster_checks.h"
-#include "clients/client_counts.h"
+#include "clients/applications.h"
+#include "clients/client_balance.h"
 #include "cluster/client_library.h"
 #include "cluster/snapshot_summary.h"
 #include "net/port_check.h"
@@ -13,21 +13,9 @@
 #include <mutex>
 #include <set>
 
-#include <fmt/core.h>
-
 namespace checks {
 
 namespace {
-
-const findings::Kind kClientLibrary(
-    {.id = "client-library",
-     .severity = findings::Severity::note,
-     .why = "A client that does not react to lame duck mode is disconnected, and then reconnects.",
-     .explanation = "A server announces its shutdown to its clients. No official library moves "
-                    "by itself then. At most it tells the application, which can drain its "
-                    "connection. Monitoring shows the library of a client, but not whether its "
-                    "application reacts.",
-     .source = "ADR-5"});
 
 const findings::Kind kSingleUrlClients(
     {.id = "single-url-clients",
@@ -54,36 +42,9 @@ const findings::Kind kUnmonitoredServers(
                     "monitors. An excluded server is monitored only if it is also under `nodes`. "
                     "If that is not possible, accept missing-clients."});
 
-const findings::Kind kRequestsInFlight(
-    {.id = "requests-in-flight",
-     .severity = findings::Severity::note,
-     .why = "Core NATS delivers a message at most once.",
-     .explanation = "When a client moves to another server, the requests and responses that are "
-                    "on their way to it are lost. Its requests then time out."});
-
 constexpr auto kAddressTimeout = std::chrono::milliseconds(500);
 constexpr auto kAddressesTimeout = std::chrono::seconds(3);  // for all addresses together
 constexpr std::size_t kMaxAddresses = 5;
-
-std::string describe_lame_duck_support(cluster::LameDuckSupport support) {
-  switch (support) {
-    case cluster::LameDuckSupport::unsupported:
-      return "It ignores lame duck mode.";
-    case cluster::LameDuckSupport::supported:
-      return "It tells the application about lame duck mode.";
-    case cluster::LameDuckSupport::unknown:
-      break;
-  }
-  return "Its support for lame duck mode is unknown.";
-}
-
-findings::Finding client_library(const cluster::LibraryCount& library) {
-  return kClientLibrary.at(
-      library.name(),
-      fmt::format("This library has {}. {}",
-                  base::count_of(static_cast<std::size_t>(library.clients), "client"),
-                  describe_lame_duck_support(library.lame_duck_support)));
-}
 
 using ClientsByNode = std::map<std::string, std::vector<nats::ConnInfo>>;
 
@@ -94,24 +55,23 @@ void check_single_url_clients(findings::Findings& found,
   std::vector<nats::ConnInfo> ignoring;
   for (const auto& [node, connections] : clients) {
     if (base::contains(not_advertising, node)) {
-      const auto counts = clients::count_clients(connections);
-      if (counts.empty()) continue;
+      if (connections.empty()) continue;
       found.push_back(kSingleUrlClients.at(
           node,
-          "It advertises no other server to these clients: " + clients::client_names(counts) + ".",
+          "It advertises no other server to these clients: " +
+              clients::describe_applications(connections) + ".",
           "Give the clients at least two server URLs, or remove cluster.no_advertise."));
     } else {
       std::ranges::copy_if(connections, std::back_inserter(ignoring), [](const auto& client) {
-        return client.kind != "Leafnode" && !cluster::follows_gossip(client);
+        return !cluster::follows_gossip(client);
       });
     }
   }
-  const auto counts = clients::count_clients(ignoring);
-  if (counts.empty()) return;
+  if (ignoring.empty()) return;
   found.push_back(
       kSingleUrlClients.at("",
                            "The library of these clients may ignore advertised servers: " +
-                               clients::client_names(counts) + ".",
+                               clients::describe_applications(ignoring) + ".",
                            "Give the clients at least two server URLs."));
 }
 
@@ -170,17 +130,12 @@ findings::Findings check_clients(const Input& input) {
   }
   std::mutex mutex;
   platform::for_each_node_parallel(responsive, [&](const plan::Node& node) {
-    auto clients = input.poller->clients(node.name);
+    auto clients = clients::movable_clients(*input.poller, node.name);
     const std::lock_guard guard(mutex);
     if (clients) by_node[node.name] = *std::move(clients);
   });
-  std::vector<nats::ConnInfo> all;
-  for (const auto& [node, clients] : by_node)
-    all.insert(all.end(), clients.begin(), clients.end());
   findings::Findings found;
-  for (const auto& library : cluster::count_libraries(all))
-    found.push_back(client_library(library));
-  if (found.empty()) return found;
+  if (std::ranges::all_of(by_node, [](const auto& at) { return at.second.empty(); })) return found;
   const bool has_others =
       std::any_of(snapshot.nodes.begin(), snapshot.nodes.end(), [](const auto& at) {
         return !cluster::route_peers(at.second).empty();
@@ -195,9 +150,6 @@ findings::Findings check_clients(const Input& input) {
     check_single_url_clients(found, not_advertising, by_node);
     check_advertised_addresses(found, plan, snapshot);
   }
-  found.push_back(kRequestsInFlight.at("",
-                                       "Requests that are in flight when a server stops may fail.",
-                                       "Retry requests in the applications."));
   return found;
 }
 

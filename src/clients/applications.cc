@@ -1,42 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "clients/applications.h"
 
+#include "base/first_few.h"
 #include "clients/client_balance.h"
 #include "cluster/client_library.h"
 #include "nats/protocol.h"
+
+#include <fmt/core.h>
 
 namespace clients {
 
 namespace {
 
-constexpr std::string_view kWordSeparators = "-_.:/@# ";
-constexpr std::string_view kDecimalDigits = "0123456789";
-constexpr std::size_t kMinGeneratedLength = 5;
-
-bool is_instance_word(std::string_view word) {
-  return word.find_first_of(kDecimalDigits) != std::string::npos &&
-         (word.size() >= kMinGeneratedLength ||
-          word.find_first_not_of(kDecimalDigits) == std::string::npos);
-}
-
-// "orders-7d9f8b6c5-xkqzp" -> "orders-*"
-std::string without_instance(const std::string& name) {
-  for (auto at = name.find_first_of(kWordSeparators); at != std::string::npos;) {
-    const auto begin = at + 1;
-    at = name.find_first_of(kWordSeparators, begin);
-    if (is_instance_word(std::string_view(name).substr(begin, at - begin)))
-      return name.substr(0, begin) + "*";
-  }
-  return name;
-}
+constexpr std::size_t kMaxApplicationNames = 5;
 
 }  // namespace
 
 Application application_of(const nats::ConnInfo& client) {
   const bool has_account = !client.account.empty() && client.account != nats::kGlobalAccount;
-  const auto name = client.name.empty() ? "unnamed@" + client.ip : without_instance(client.name);
-  return {.name = has_account ? client.account + "/" + name : name,
-          .library = cluster::LibraryCount{client.lang, client.version}.name()};
+  auto library = client.lang.empty() ? "unnamed library" : client.lang;
+  if (!client.lang.empty() && !client.version.empty()) library += " " + client.version;
+  return {.name = (has_account ? client.account + "/" : "") + cluster::application_name(client),
+          .library = std::move(library)};
+}
+
+std::string describe_applications(const std::vector<nats::ConnInfo>& clients) {
+  std::map<std::string, int> counts;
+  for (const auto& client : clients)
+    ++counts[application_of(client).name];
+  std::vector<std::string> names;
+  for (const auto& [name, count] : counts)
+    names.push_back(count > 1 ? fmt::format("{} × {}", count, name) : name);
+  return base::first_few(names, kMaxApplicationNames);
+}
+
+// Source: nats-server server/monitor.go, ClosedState.String
+bool has_ended_itself(const nats::ConnInfo& closed) {
+  return closed.stop && (closed.reason == "Client Closed" || closed.reason == "Read Error");
 }
 
 base::Result<Applications> list_applications(const cluster::Poller& poller,

@@ -7,18 +7,22 @@
 
 #include <algorithm>
 #include <cmath>
+#include <functional>
 #include <vector>
 
 #include <fmt/format.h>
 
 namespace clients {
 
+bool is_application(const nats::ConnInfo& client) {
+  return cluster::has_tried_login(client) && !cluster::is_natsctl_client(client) &&
+         !cluster::is_leaf_node(client);
+}
+
 base::Result<std::vector<nats::ConnInfo>> movable_clients(const cluster::Poller& poller,
                                                           const std::string& node) {
   auto clients = TRY(poller.clients(node));
-  std::erase_if(clients, [](const nats::ConnInfo& client) {
-    return cluster::is_natsctl_client(client) || client.kind == "Leafnode";
-  });
+  std::erase_if(clients, std::not_fn(is_application));
   return clients;
 }
 

@@ -15,8 +15,10 @@ namespace clients {
 
 using Load = std::map<std::string, int>;  // number of clients by node
 
-// Fetches the clients of a node that can be moved to rebalance the cluster. Excludes natsctl's own
-// clients, which are short-lived.
+// Returns false for natsctl's own clients, leaf nodes and connections without a login.
+bool is_application(const nats::ConnInfo& client);
+
+// Fetches the clients of a node for which is_application() is true.
 base::Result<std::vector<nats::ConnInfo>> movable_clients(const cluster::Poller& poller,
                                                           const std::string& node);
 

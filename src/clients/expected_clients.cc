@@ -1,203 +1,300 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "clients/expected_clients.h"
 
+#include "base/text.h"
+#include "clients/applications.h"
 #include "cluster/client_library.h"
 
 #include <algorithm>
 
+#include <fmt/core.h>
+
 namespace clients {
-
-namespace {
-
-using GroupKey = std::pair<std::string, std::string>;
-
-constexpr auto kShortLife = std::chrono::seconds(10);
-
-GroupKey group_of(const auto& client) {
-  return {client.name, client.lang};
-}
-
-Presence total_presence(const ClientCounts& counts) {
-  Presence total;
-  for (const auto& [client, presence] : counts) {
-    total.connections += presence.connections;
-    total.subscribers += presence.subscribers;
-  }
-  return total;
-}
-
-// Load balancers and probes open connections and send nothing.
-bool has_logged_in(const nats::ConnInfo& client) {
-  return !client.name.empty() || !client.lang.empty() || client.subscriptions > 0 ||
-         client.in_msgs > 0;
-}
-
-// Source: nats-server server/monitor.go, ClosedState.String
-bool has_ended_itself(const nats::ConnInfo& closed) {
-  return closed.reason == "Client Closed" || closed.reason == "Read Error";
-}
-
-// It may have unsubscribed before its end.
-bool was_subscriber(const nats::ConnInfo& closed) {
-  return closed.subscriptions > 0 || closed.out_msgs > 0;
-}
-
-struct Finished {
-  Presence listed;  // connections that existed when the clients were listed
-  int later = 0;
-};
-
-}  // namespace
 
 const findings::Kind kMissingClients(
     {.id = "missing-clients",
      .severity = findings::Severity::risk,
-     .why = "An application may have given up, and no longer receives or sends messages.",
+     .why = "It may have given up, and no longer receives or sends messages.",
      .explanation =
-         "natsctl records the clients that it disconnects, and expects as many "
-         "connections with the same name and library afterwards. It does not compare "
-         "the subjects of their subscriptions. Accept this for clients that come and go, "
-         "by name: missing-clients:batch-*, or missing-clients:unnamed for those "
-         "without a name. natsctl then does not wait for these clients."});
+         "natsctl records the applications that it disconnects, and expects each of them to "
+         "connect again. One instance is enough, except after a rebalance, which answers for "
+         "every connection that it has closed. The subject is the name of the application, as "
+         "`natsctl drill` lists it: missing-clients:batch-*, or missing-clients:unnamed* for "
+         "clients without a name. natsctl does not wait for an accepted application, but still "
+         "stops if the servers reject its login."});
 
-std::string subject_of(const std::string& client_name) {
-  return client_name.empty() ? "unnamed" : client_name;
+namespace {
+
+const findings::Kind kFewerClients(
+    {.id = "fewer-clients",
+     .severity = findings::Severity::note,
+     .why = "That is normal after a deployment, for jobs, and for edge servers that go offline.",
+     .explanation = "natsctl compares the connections of the applications and leaf nodes that it "
+                    "has disconnected with those at the start of the run. A server cannot tell "
+                    "an instance that was stopped from one that has given up. Check the "
+                    "application if nobody has changed it."});
+
+constexpr const char* kLeafNodes = "leaf nodes";
+constexpr std::string_view kUnnamedPrefix = "unnamed@";
+// A subscriber that leaves within this time has reacted to the lame duck notification.
+constexpr auto kMaxReaction = std::chrono::seconds(3);
+constexpr auto kMinServiceAge = std::chrono::seconds(10);
+
+std::pair<std::string, std::string> key_of(const nats::ConnInfo& client) {
+  if (!cluster::is_leaf_node(client)) return {application_of(client).name, client.lang};
+  return {application_of({.name = kLeafNodes, .account = client.account}).name, ""};
 }
 
-bool is_expected_back(const nats::ConnInfo& client, const findings::Acceptances& accepted) {
-  return !cluster::is_natsctl_client(client) && has_logged_in(client) &&
-         !accepted.covers(kMissingClients.id, subject_of(client.name));
+// A rejected connection has no account.
+bool may_belong_to(const std::pair<std::string, std::string>& key,
+                   const std::string& account,
+                   nats::ConnInfo rejected) {
+  rejected.account = account;
+  return key_of(rejected) == key;
 }
 
-void ExpectedClients::add(const std::vector<nats::ConnInfo>& leaving,
-                          const std::vector<nats::ConnInfo>& all,
-                          const findings::Acceptances& accepted,
-                          base::WallTime time) {
-  std::map<GroupKey, std::vector<nats::ConnInfo>> current;
+bool is_tracked(const nats::ConnInfo& client) {
+  return cluster::has_tried_login(client) && !cluster::is_natsctl_client(client);
+}
+
+bool are_leaf_nodes(const std::string& name) {
+  return name.ends_with(kLeafNodes);
+}
+
+bool is_unnamed(const std::string& name) {
+  return name.find(kUnnamedPrefix) != std::string::npos;
+}
+
+}  // namespace
+
+void ExpectedClients::Presence::add(bool is_subscriber) {
+  ++connections;
+  if (is_subscriber) ++subscribers;
+}
+
+bool ExpectedClients::Group::is_gone(const Key& key) const {
+  if (state == State::untouched || state == State::back || are_leaf_nodes(key.first)) return false;
+  return needs_every_instance || (!was_seen && successor.empty());
+}
+
+void ExpectedClients::add(const Clients& leaving,
+                          const Clients& all,
+                          base::WallTime time,
+                          Demand demand) {
+  const bool is_first = groups_.empty();
+  std::map<Key, Presence> current;
   for (const auto& client : all) {
-    if (has_logged_in(client)) current[group_of(client)].push_back(client);
+    if (!is_tracked(client)) continue;
+    const auto key = key_of(client);
+    current[key].add(client.subscriptions > 0);
+    groups_[key].account = client.account;
+    if (is_first) ++groups_[key].initial;
   }
-  std::set<GroupKey> affected;
   for (const auto& client : leaving) {
-    if (is_expected_back(client, accepted)) affected.insert(group_of(client));
-  }
-  for (const auto& key : affected) {
+    if (!is_tracked(client)) continue;
+    const auto key = key_of(client);
     auto& group = groups_[key];
-    group.is_overdue = false;
-    const auto& clients = current[key];
-    auto counts = count_clients(clients);
-    // Fewer than before: some are still missing.
-    if (total_presence(counts) <= total_presence(group.clients)) continue;
-    group.clients = std::move(counts);
-    group.since = time;
-    group.recent = static_cast<int>(std::ranges::count_if(
-        clients, [&](const auto& client) { return time - client.start < kShortLife; }));
+    const bool is_new = std::exchange(group.state, State::awaited) != State::awaited;
+    // Otherwise the instances of an earlier call are still on their way.
+    if (is_new || current[key].connections > group.expected.connections) {
+      group.expected = current[key];
+      group.since = time;
+    }
+    group.is_young = (is_new || group.is_young) && time - client.start < kShortLife;
+    group.needs_every_instance = demand == Demand::every_instance;
+    group.was_seen = false;
   }
 }
 
-ClientCounts ExpectedClients::update(const std::vector<nats::ConnInfo>& connections) {
-  std::map<GroupKey, std::vector<nats::ConnInfo>> open;
-  std::map<GroupKey, Finished> finished;
-  for (const auto& client : connections) {
-    const auto group = groups_.find(group_of(client));
-    if (group == groups_.end() || !has_logged_in(client)) continue;
-    if (!client.stop) {
-      open[group->first].push_back(client);
-    } else if (has_ended_itself(client) && *client.stop >= group->second.since) {
-      auto& of_group = finished[group->first];
-      if (client.start >= group->second.since) {
-        ++of_group.later;
-      } else {
-        ++of_group.listed.connections;
-        if (was_subscriber(client)) ++of_group.listed.subscribers;
-      }
-    }
+// Returns whether this closed connection accounts for an expected instance.
+bool ExpectedClients::note_if_finished(const nats::ConnInfo& closed) {
+  const auto at = groups_.find(key_of(closed));
+  if (at == groups_.end() || !has_ended_itself(closed)) return false;
+  auto& group = at->second;
+  if (*closed.stop < group.since) {
+    group.was_seen |= group.is_young;  // its connections come and go
+    return false;
   }
-  ClientCounts absent;
-  std::set<GroupKey> returned;
-  for (auto& [key, group] : groups_) {
-    const auto current = count_clients(open[key]);
-    const auto expected = total_presence(group.clients);
-    const auto found = total_presence(current);
-    const auto& ended = finished[key];
-    const int ended_connections = ended.listed.connections + std::min(ended.later, group.recent);
-    if (found.connections + ended_connections < expected.connections ||
-        found.subscribers + ended.listed.subscribers < expected.subscribers) {
-      merge(absent, missing(group.clients, group.clients, current));
-    } else {
-      returned.insert(key);
-    }
-  }
-  for (const auto& key : returned)
-    groups_.erase(key);
-  return absent;
+  // It may have unsubscribed before its end.
+  const bool was_subscriber = closed.subscriptions > 0 || closed.out_msgs > 0;
+  const bool has_reacted = was_subscriber && group.since - closed.start >= kMinServiceAge &&
+                           *closed.stop - group.since < kMaxReaction;
+  // A client also closes a connection whose login takes too long.
+  const bool has_failed = closed.start >= group.since && !was_subscriber && closed.in_msgs == 0;
+  if (has_failed) return false;
+  if (has_reacted) return group.expected.connections > 1;  // one instance must come back
+  group.was_seen = true;
+  return true;
 }
 
-void ExpectedClients::remove_finished(const std::vector<nats::ConnInfo>& closed) {
+void ExpectedClients::remove_finished(const Clients& closed) {
   for (const auto& client : closed) {
-    const auto at = groups_.find(group_of(client));
-    if (at == groups_.end() || !client.stop || !has_ended_itself(client)) continue;
-    auto& group = at->second;
-    if (was_subscriber(client) && *client.stop - client.start >= kShortLife) continue;
-    const bool was_listed = client.start < group.since && group.since <= *client.stop;
-    if (!was_listed) continue;
-    auto& presence = group.clients[{client.name, client.ip, client.lang}];
-    presence.connections = std::max(0, presence.connections - 1);
-    presence.subscribers = std::clamp(
-        presence.subscribers - (was_subscriber(client) ? 1 : 0), 0, presence.connections);
+    if (!note_if_finished(client)) continue;
+    auto& expected = groups_[key_of(client)].expected;
+    expected = {std::max(0, expected.connections - 1), std::max(0, expected.subscribers - 1)};
   }
 }
 
-void ExpectedClients::remove_accepted(const findings::Acceptances& accepted) {
-  std::erase_if(groups_, [&](const auto& entry) {
-    return accepted.covers(kMissingClients.id, subject_of(entry.first.first));
-  });
+void ExpectedClients::confirm(const Clients& clients) {
+  for (const auto& client : clients)
+    groups_[key_of(client)].state = State::back;
 }
 
-void ExpectedClients::remove(const ClientCounts& clients) {
-  for (const auto& [client, presence] : clients)
-    groups_.erase(group_of(client));
-}
-
-bool ExpectedClients::is_waiting() const {
-  return std::ranges::any_of(groups_, [](const auto& entry) { return !entry.second.is_overdue; });
-}
-
-void ExpectedClients::give_up() {
+void ExpectedClients::update(const Clients& connections) {
   for (auto& [key, group] : groups_)
-    group.is_overdue = true;
+    group.present = {};
+  std::map<Key, int> finished;
+  for (const auto& client : connections) {
+    if (!is_tracked(client)) continue;
+    if (client.stop) {
+      if (note_if_finished(client)) ++finished[key_of(client)];
+      continue;
+    }
+    auto& group = groups_[key_of(client)];
+    group.account = client.account;
+    group.present.add(client.subscriptions > 0);
+    group.was_seen = true;
+  }
+  for (auto& [key, group] : groups_) {
+    const bool is_complete =
+        group.was_seen && group.present.connections + finished[key] >= group.expected.connections &&
+        group.present.subscribers + finished[key] >= group.expected.subscribers;
+    if (is_complete && group.state != State::untouched) group.state = State::back;
+  }
+  find_successors();
+}
+
+// A replaced instance may have a name that shares nothing with the old one. An unnamed client may
+// reach its next server from another address.
+void ExpectedClients::find_successors() {
+  std::map<Key, int> newcomers;
+  for (const auto& [key, group] : groups_) {
+    const int more = group.present.connections - group.initial;
+    if (more > 0 && (group.initial == 0 || is_unnamed(key.first))) newcomers[key] = more;
+  }
+  for (auto& [key, group] : groups_) {
+    group.successor.clear();
+    if (!group.is_gone(key) || group.present.connections > 0) continue;
+    for (auto& [other_key, unused] : newcomers) {
+      const auto& other = groups_.at(other_key);
+      const bool is_alike = other_key.second == key.second && other.account == group.account &&
+                            is_unnamed(other_key.first) == is_unnamed(key.first) &&
+                            (other.present.subscribers > 0) == (group.expected.subscribers > 0);
+      if (!is_alike || unused == 0) continue;
+      --unused;
+      group.successor = other_key.first;
+      group.needs_every_instance = false;
+      break;
+    }
+  }
+}
+
+std::vector<std::string> ExpectedClients::awaited(const findings::Acceptances& accepted) const {
+  std::vector<std::string> names;
+  for (const auto& [key, group] : groups_) {
+    if (group.state == State::awaited && group.successor.empty() &&
+        !accepted.covers(kMissingClients.id, key.first))
+      names.push_back(key.first);
+  }
+  return names;
+}
+
+ExpectedClients::Clients ExpectedClients::find_locked_out(const Clients& rejected) const {
+  Clients locked_out;
+  for (const auto& [key, group] : groups_) {
+    if (group.state != State::awaited) continue;
+    for (const auto& client : rejected) {
+      if (client.start >= group.since && may_belong_to(key, group.account, client))
+        locked_out.push_back(client);
+    }
+  }
+  return locked_out;
+}
+
+void ExpectedClients::give_up(const Clients& excused) {
+  for (auto& [key, group] : groups_) {
+    if (group.state != State::awaited) continue;
+    group.state = State::overdue;
+    for (const auto& client : excused)
+      group.was_seen |= may_belong_to(key, group.account, client);
+  }
+}
+
+findings::Findings ExpectedClients::findings() const {
+  findings::Findings found;
+  for (const auto& [key, group] : groups_) {
+    const auto& name = key.first;
+    const auto present = group.present.connections;
+    if (group.is_gone(key)) {
+      const auto what = present == 0 ? std::string("It has not connected again.")
+                                     : fmt::format("Only {} of its {} connections are back.",
+                                                   present,
+                                                   group.expected.connections);
+      found.push_back(kMissingClients.at(name, what, "Check its log, and restart it."));
+    } else if (!group.successor.empty()) {
+      found.push_back(kFewerClients.at(name, group.successor + " has taken its place."));
+    } else if (group.state != State::untouched && present < group.initial) {
+      found.push_back(kFewerClients.at(
+          name,
+          fmt::format("The run began with {} and ended with {}.",
+                      base::count_of(static_cast<std::size_t>(group.initial), "connection"),
+                      present)));
+    }
+  }
+  return found;
+}
+
+ExpectedClients::Count ExpectedClients::count() const {
+  Count count;
+  for (const auto& [key, group] : groups_) {
+    if (group.state == State::untouched || are_leaf_nodes(key.first)) continue;
+    ++count.expected;
+    if (!group.is_gone(key)) ++count.back;
+  }
+  return count;
+}
+
+std::size_t ExpectedClients::count_by_state(State state) const {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(groups_, [&](const auto& at) { return at.second.state == state; }));
 }
 
 base::Json ExpectedClients::to_json() const {
-  auto clients = base::Json::array();
+  auto applications = base::Json::array();
   for (const auto& [key, group] : groups_) {
-    for (const auto& [client, presence] : group.clients) {
-      clients.push(base::Json::object({{"name", client.name},
-                                       {"ip", client.ip},
-                                       {"lang", client.lang},
-                                       {"connections", presence.connections},
-                                       {"subscribers", presence.subscribers},
-                                       {"since", base::format_time(group.since)},
-                                       {"recent", group.recent},
-                                       {"overdue", group.is_overdue}}));
-    }
+    applications.push(base::Json::object({{"name", key.first},
+                                          {"lang", key.second},
+                                          {"account", group.account},
+                                          {"state", static_cast<int>(group.state)},
+                                          {"initial", group.initial},
+                                          {"connections", group.expected.connections},
+                                          {"subscribers", group.expected.subscribers},
+                                          {"since", base::format_time(group.since)},
+                                          {"young", group.is_young},
+                                          {"every_instance", group.needs_every_instance},
+                                          {"seen", group.was_seen},
+                                          {"successor", group.successor}}));
   }
   return base::Json::object(
-      {{"clients", std::move(clients)},
+      {{"applications", std::move(applications)},
        {"unlisted_nodes", std::vector(unlisted_nodes_.begin(), unlisted_nodes_.end())}});
 }
 
 ExpectedClients ExpectedClients::from_json(const base::Json& json) {
   ExpectedClients expected;
-  for (const auto& item : json["clients"].items()) {
-    const ClientKey client{item["name"].text(), item["ip"].text(), item["lang"].text()};
-    auto& group = expected.groups_[group_of(client)];
-    group.clients[client] = {static_cast<int>(item["connections"].integer()),
-                             static_cast<int>(item["subscribers"].integer())};
+  for (const auto& item : json["applications"].items()) {
+    const auto number = [&](const char* key) { return static_cast<int>(item[key].integer()); };
     const auto since = base::parse_time(item["since"].text());
-    group.since = since ? *since : base::WallTime::max();
-    group.recent = static_cast<int>(item["recent"].integer());
-    group.is_overdue = item["overdue"].boolean();
+    expected.groups_[{item["name"].text(), item["lang"].text()}] = {
+        .account = item["account"].text(),
+        .state = static_cast<State>(number("state")),
+        .initial = number("initial"),
+        .expected = {number("connections"), number("subscribers")},
+        .since = since ? *since : base::WallTime(),
+        .is_young = item["young"].boolean(),
+        .needs_every_instance = item["every_instance"].boolean(),
+        .was_seen = item["seen"].boolean(),
+        .successor = item["successor"].text()};
   }
   for (const auto& node : json["unlisted_nodes"].texts())
     expected.add_unlisted(node);

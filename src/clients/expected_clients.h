@@ -3,8 +3,9 @@
 
 #include "base/json.h"
 #include "base/units.h"
-#include "clients/client_counts.h"
 #include "findings/acceptances.h"
+#include "findings/finding.h"
+#include "nats/monitoring.h"
 
 #include <map>
 #include <set>
@@ -14,51 +15,69 @@
 
 namespace clients {
 
-// Raised at the end of a run. Its subject is subject_of() a client.
+// The risk that an application is gone. Its subject is the name of the application.
 extern const findings::Kind kMissingClients;
 
-// Returns the name of a client, or "unnamed".
-std::string subject_of(const std::string& client_name);
-
-// Returns false for natsctl's own clients, connections that have not logged in, and those for which
-// kMissingClients is accepted.
-bool is_expected_back(const nats::ConnInfo& client, const findings::Acceptances& accepted);
-
-// The clients that a run has disconnected and that have not been seen again. Pure.
+// The applications that a run has disconnected, and what has become of them. Pure.
 //
-// Connections with the same name and library are counted together, since a client may reach its
-// next server from another address.
+// Applications deploy and scale during a run, so their number of instances proves nothing. It only
+// tells how long to wait. An application is gone if none of its connections has been seen since it
+// was disconnected, and no other one has taken its place. The leaf nodes of an account count as one
+// application, which is never gone.
 class ExpectedClients {
  public:
-  // Adds the clients `leaving` that are expected back. They are among `all` clients of the servers at
-  // `time`.
-  void add(const std::vector<nats::ConnInfo>& leaving,
-           const std::vector<nats::ConnInfo>& all,
-           const findings::Acceptances& accepted,
-           base::WallTime time);
+  using Clients = std::vector<nats::ConnInfo>;
+
+  // What must come back. A step that the upgrade does not need answers for every instance.
+  enum class Demand { application, every_instance };
+
+  // Expects the applications of the clients `leaving`. These are among `all` clients at `time`.
+  void add(const Clients& leaving,
+           const Clients& all,
+           base::WallTime time,
+           Demand demand = Demand::application);
 
   // Notes that the clients of a node are disconnected although they could not be listed.
   void add_unlisted(const std::string& node) { unlisted_nodes_.insert(node); }
 
-  // Removes the clients that are among the open `connections` again, as subscribers if they
-  // were, and those that have finished, according to the closed ones. Returns the others.
-  ClientCounts update(const std::vector<nats::ConnInfo>& connections);
+  // No longer expects the clients that have left a draining server by themselves. `closed` has its
+  // closed connections, which end with the process.
+  void remove_finished(const Clients& closed);
 
-  // Removes the clients that have finished on a draining server before it could disconnect them.
-  // Keeps long-lived subscribers, which must have left because of the notification.
-  void remove_finished(const std::vector<nats::ConnInfo>& closed);
+  // Notes that these clients are back, for a caller that has followed them itself.
+  void confirm(const Clients& clients);
 
-  // Removes these clients, and those that are counted together with them.
-  void remove(const ClientCounts& clients);
+  // Compares the expectations with the open and closed connections of all servers.
+  void update(const Clients& connections);
 
-  // Removes the clients for which kMissingClients is accepted.
-  void remove_accepted(const findings::Acceptances& accepted);
+  // The following functions refer to the last update().
 
-  // Returns whether clients were added since the last call of give_up().
-  bool is_waiting() const;
-  void give_up();
+  // Returns the applications that lack instances, were added since the last give_up(), and for
+  // which kMissingClients is not accepted.
+  std::vector<std::string> awaited(const findings::Acceptances& accepted) const;
 
-  bool empty() const { return groups_.empty(); }
+  // Returns the `rejected` attempts to reconnect of the applications that lack instances and were
+  // added since the last give_up().
+  Clients find_locked_out(const Clients& rejected) const;
+
+  // Ends the wait for all applications. Those of the `excused` connections can no longer be gone.
+  void give_up(const Clients& excused = {});
+
+  // Returns kMissingClients for each application that is gone, and a note for each one that has
+  // fewer instances than at the start of the run.
+  findings::Findings findings() const;
+
+  struct Count {
+    int expected = 0;
+    int back = 0;
+  };
+
+  Count count() const;  // of applications, without leaf nodes
+
+  bool empty() const { return count_by_state(State::untouched) == groups_.size(); }
+
+  // Returns whether an application was added since the last give_up(), and is not back.
+  bool is_waiting() const { return count_by_state(State::awaited) > 0; }
 
   const std::set<std::string>& unlisted_nodes() const { return unlisted_nodes_; }
 
@@ -66,16 +85,39 @@ class ExpectedClients {
   static ExpectedClients from_json(const base::Json& json);
 
  private:
-  struct Group {
-    ClientCounts clients;  // on all servers
-    base::WallTime since;
-    // Those that had just connected. Such a publisher may reconnect and finish before it is seen.
-    // For all other clients, a later connection that has ended proves nothing.
-    int recent = 0;
-    bool is_overdue = false;
+  using Key = std::pair<std::string, std::string>;  // name with account, and language
+
+  enum class State { untouched, awaited, overdue, back };
+
+  // A connection is listed before its login is complete, but has no subscriptions until then.
+  struct Presence {
+    int connections = 0;
+    int subscribers = 0;
+
+    void add(bool is_subscriber);
   };
 
-  std::map<std::pair<std::string, std::string>, Group> groups_;  // by name and library
+  // The connections of an application on all servers.
+  struct Group {
+    std::string account = {};
+    State state = State::untouched;
+    int initial = 0;  // at the first add() of the run
+    Presence expected = {};
+    base::WallTime since = {};
+    bool is_young = false;  // all disconnected connections were younger than kShortLife
+    bool needs_every_instance = false;
+    bool was_seen = false;  // since it was disconnected
+    Presence present = {};
+    std::string successor = {};  // the application that has taken its place
+
+    bool is_gone(const Key& key) const;
+  };
+
+  bool note_if_finished(const nats::ConnInfo& closed);
+  void find_successors();
+  std::size_t count_by_state(State state) const;
+
+  std::map<Key, Group> groups_;
   std::set<std::string> unlisted_nodes_;
 };
 

@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "clients/pacing.h"
 
+#include "clients/client_balance.h"
+#include "cluster/client_library.h"
+#include "nats/protocol.h"
+
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace clients {
@@ -9,32 +14,131 @@ namespace clients {
 namespace {
 
 constexpr double kMaxCpu = 0.8;  // CPU utilization above which clients delay each other
-// One of ten clients may be missing, and at least one, for reasons of its own.
-constexpr int kMissingDivisor = 10;
-constexpr int kFirstBatchDivisor = 10;
+
+using AccountSubject = std::pair<std::string, std::string>;
+
+std::set<AccountSubject> subjects_of(const nats::ConnInfo& client) {
+  std::set<AccountSubject> subjects;
+  for (const auto& subject : client.subscriptions_list) {
+    if (!subject.starts_with("_INBOX")) subjects.emplace(client.account, subject);
+  }
+  return subjects;
+}
+
+std::map<AccountSubject, int> count_subscribers(const Connections& all) {
+  std::map<AccountSubject, int> counts;
+  for (const auto& connection : all) {
+    for (const auto& subject : subjects_of(connection.client))
+      ++counts[subject];
+  }
+  return counts;
+}
+
+bool answers_servers(const nats::ConnInfo& client) {
+  return std::ranges::any_of(client.subscriptions_list, [](const std::string& subject) {
+    return subject.starts_with("$SYS.REQ.");
+  });
+}
+
+// What a client keeps when it reconnects.
+auto identity_of(const nats::ConnInfo& client) {
+  return std::tuple(
+      client.account, client.name.empty() ? "" : cluster::application_name(client), client.lang);
+}
 
 }  // namespace
 
-bool Backpressure::is_high() const {
-  const bool none_accepted = sent > 0 && accepted <= 0;
-  const bool are_many_missing = sent - accepted > std::max(1, sent / kMissingDivisor);
-  return slow_consumers || has_slow_logins || max_cpu > kMaxCpu || none_accepted ||
-         are_many_missing;
+std::vector<nats::ConnInfo> choose_batch(const std::vector<nats::ConnInfo>& candidates,
+                                         const Connections& all,
+                                         int size) {
+  const auto subscribers = count_subscribers(all);
+  std::map<AccountSubject, int> offline;
+  const auto can_spare_another = [&](const AccountSubject& subject) {
+    const auto total = subscribers.find(subject);
+    return total == subscribers.end() || offline[subject] < std::max(1, total->second / 2);
+  };
+  std::vector<nats::ConnInfo> batch;
+  for (const auto& client : candidates) {
+    if (std::ssize(batch) == size) break;
+    if (answers_servers(client)) {
+      if (batch.empty()) return {client};
+      continue;
+    }
+    const auto subjects = subjects_of(client);
+    if (!std::ranges::all_of(subjects, can_spare_another)) continue;
+    for (const auto& subject : subjects)
+      ++offline[subject];
+    batch.push_back(client);
+  }
+  return batch;
 }
 
-Backpressure measure_backpressure(const std::string& node,
-                                  const cluster::Snapshot& before,
-                                  const cluster::Snapshot& now) {
-  Backpressure backpressure;
-  for (const auto& [name, sample] : now.nodes) {
-    if (name == node || !sample.varz) continue;
-    const auto& varz = *sample.varz;
-    backpressure.max_cpu = std::max(backpressure.max_cpu, varz.cpu / 100 / std::max(varz.cores, 1));
-    const auto* earlier = before.find(name);
-    const auto slow = earlier && earlier->varz ? earlier->varz->slow_consumers.value_or(0) : 0;
-    if (varz.slow_consumers.value_or(0) > slow) backpressure.slow_consumers = true;
+std::vector<nats::ConnInfo> find_dispensable(const std::string& node,
+                                             const Connections& all,
+                                             const std::vector<nats::ConnInfo>& closed,
+                                             base::WallTime now) {
+  std::set<Application> short_lived;
+  for (const auto& client : closed) {
+    if (has_ended_itself(client) && *client.stop - client.start < kShortLife)
+      short_lived.insert(application_of(client));
   }
-  return backpressure;
+  const auto subscribers = count_subscribers(all);
+  const auto has_only_one = [&](const auto& subject) { return subscribers.at(subject) == 1; };
+  std::vector<nats::ConnInfo> clients;
+  for (const auto& [server, client] : all) {
+    if (server != node || !is_application(client)) continue;
+    if (now - client.start < kShortLife && short_lived.contains(application_of(client))) continue;
+    if (std::ranges::none_of(subjects_of(client), has_only_one)) clients.push_back(client);
+  }
+  return clients;
+}
+
+bool shows_login(const nats::ConnInfo& client) {
+  return client.subscriptions > 0 ||
+         (!client.account.empty() && client.account != nats::kGlobalAccount);
+}
+
+Arrivals find_arrivals(const std::string& node,
+                       const std::vector<nats::ConnInfo>& batch,
+                       const Connections& before,
+                       const Connections& now) {
+  std::set<std::pair<std::string, std::uint64_t>> old;
+  for (const auto& connection : before)
+    old.insert(connection.id());
+  std::multimap<decltype(identity_of({})), const nats::ConnInfo*> awaited;
+  for (const auto& client : batch)
+    awaited.emplace(identity_of(client), &client);
+  Arrivals arrivals;
+  for (const auto& connection : now) {
+    if (old.contains(connection.id())) continue;
+    const bool is_subscriber = connection.client.subscriptions > 0;
+    const auto [first, last] = awaited.equal_range(identity_of(connection.client));
+    auto match = std::find_if(first, last, [&](const auto& entry) {
+      return (entry.second->subscriptions > 0) == is_subscriber;
+    });
+    if (match == last && is_subscriber) match = first;
+    if (match != last && cluster::has_tried_login(connection.client)) {
+      awaited.erase(match);
+      ++(connection.node == node ? arrivals.returned : arrivals.moved);
+    } else if (!is_subscriber && connection.client.in_msgs == 0) {
+      arrivals.logging_in.insert(connection.id());
+    }
+  }
+  for (const auto& [identity, client] : awaited)
+    arrivals.missing.push_back(*client);
+  return arrivals;
+}
+
+bool are_others_busy(const std::string& node,
+                     const cluster::Snapshot& before,
+                     const cluster::Snapshot& now) {
+  return std::ranges::any_of(now.nodes, [&](const auto& entry) {
+    const auto& varz = entry.second.varz;
+    if (entry.first == node || !varz) return false;
+    const auto* earlier = before.find(entry.first);
+    return varz->cpu / 100 / std::max(varz->cores, 1) > kMaxCpu ||
+           (earlier && earlier->varz && varz->slow_consumers > earlier->varz->slow_consumers);
+  });
 }
 
 Departures::Departures(const std::vector<nats::ConnInfo>& notified) {
@@ -53,14 +157,6 @@ bool Departures::update(const std::vector<nats::ConnInfo>& connected) {
     subscriptions_.insert(std::move(notified));
   }
   return is_draining || !departed.empty();
-}
-
-int first_batch(int clients) {
-  return std::max(1, clients / kFirstBatchDivisor);
-}
-
-int next_batch(int last, const Backpressure& backpressure) {
-  return std::max(1, backpressure.is_high() ? last / 2 : last * 2);
 }
 
 }  // namespace clients

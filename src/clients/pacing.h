@@ -1,31 +1,55 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "clients/applications.h"
 #include "cluster/sample.h"
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
-// Adapts a drain to the reaction of the clients and to the backpressure of the other servers. Pure.
+// Selects the clients that are disconnected together, and follows them to their next server. Pure.
 namespace clients {
 
-// The state of the other servers after a batch of clients was closed.
-struct Backpressure {
-  int sent = 0;
-  int accepted = 0;              // clients authenticated elsewhere, with their subscriptions
-  bool has_slow_logins = false;  // authentication of some clients was in progress at several polls
-  double max_cpu = 0;            // max CPU utilization of a server, 0 to 1
-  bool slow_consumers = false;   // a server has more slow consumers than before
+// Returns the first `size` of the `candidates` that can be offline together. At least half of the
+// subscribers of each subject among `all` connections stay online, if it has more than one. A
+// responder to requests of the servers, such as an auth callout service, moves alone.
+std::vector<nats::ConnInfo> choose_batch(const std::vector<nats::ConnInfo>& candidates,
+                                         const Connections& all,
+                                         int size);
 
-  bool is_high() const;
+// Returns the clients of `node` that an optional step may disconnect. It spares the only subscriber
+// of a subject, such as a responder or the last member of a queue group. It also spares the young
+// connections of applications that have `closed` short-lived ones, since those may not reconnect.
+std::vector<nats::ConnInfo> find_dispensable(const std::string& node,
+                                             const Connections& all,
+                                             const std::vector<nats::ConnInfo>& closed,
+                                             base::WallTime now);
+
+// Returns whether monitoring shows when a login like that of this client is complete. A server lists
+// a connection at once, but assigns its account and accepts subscriptions only after the login.
+bool shows_login(const nats::ConnInfo& client);
+
+// What has become of a batch.
+struct Arrivals {
+  int moved = 0;     // logged in to another server
+  int returned = 0;  // logged in to the same server
+  std::vector<nats::ConnInfo> missing = {};
+  std::set<std::pair<std::string, std::uint64_t>> logging_in = {};  // by Connection::id()
 };
 
-// Compares all servers in `now` except `node` with `before`. The caller sets `sent`, `accepted` and
-// `has_slow_logins`.
-Backpressure measure_backpressure(const std::string& node,
-                                  const cluster::Snapshot& before,
-                                  const cluster::Snapshot& now);
+// Compares the connections `before` the `batch` of `node` was disconnected with those `now`. Any new
+// connection of the same application stands for a client, also from another address.
+Arrivals find_arrivals(const std::string& node,
+                       const std::vector<nats::ConnInfo>& batch,
+                       const Connections& before,
+                       const Connections& now);
+
+// Returns whether a server other than `node` is short of CPU time, or has new slow consumers.
+bool are_others_busy(const std::string& node,
+                     const cluster::Snapshot& before,
+                     const cluster::Snapshot& now);
 
 // Follows the clients that have received a lame duck notification.
 class Departures {
@@ -39,11 +63,5 @@ class Departures {
  private:
   std::map<std::uint64_t, std::int64_t> subscriptions_;  // at the notification, by client ID
 };
-
-// Returns a tenth of the clients, and at least 1.
-int first_batch(int clients);
-
-// Doubles the batch size, or halves it under backpressure; returns at least 1.
-int next_batch(int last, const Backpressure& backpressure);
 
 }  // namespace clients

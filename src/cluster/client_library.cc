@@ -2,80 +2,48 @@
 #include "cluster/client_library.h"
 
 #include "cluster/system_account.h"
-#include "nats/version.h"
 
 #include <algorithm>
 #include <array>
 
-#include <fmt/format.h>
+#include <fmt/core.h>
 
 namespace cluster {
 
 namespace {
 
-// First version of each library that reports lame duck mode to the application. Empty: every
-// version; "-": no version. Sources, by row: nats.go v1.11.0; nats.c v2.2.0; nats.java 2.8.0
-// (#334); nats.js, nats.ws and nats.deno have the status "ldm"; nats.py #869; nats-pure.rb #85,
-// open. .NET (v1 in 2020, v2 in January 2025) and Rust (async-nats, May 2022) support it too, but
-// the first versions are unknown.
-struct Row {
-  const char* lang;
-  const char* from;
-};
+constexpr std::string_view kWordSeparators = "-_.:/@# ";
+constexpr std::string_view kDecimalDigits = "0123456789";
+// Kubernetes ends a generated name with five digits or consonants.
+constexpr std::string_view kPodConsonants = "bcdfghjklmnpqrstvwxz";
+constexpr std::size_t kMinGeneratedLength = 5;
 
-constexpr std::array<Row, 9> kLibraries = {{{"go", "1.11.0"},
-                                            {"C", "2.2.0"},
-                                            {"java", "2.8.0"},
-                                            {"nats.js", ""},
-                                            {"nats.ws", ""},
-                                            {"nats.deno", ""},
-                                            {"nats.transport-node", ""},
-                                            {"python3", "2.15.0"},
-                                            {"ruby", "-"}}};
+bool looks_generated(std::string_view word) {
+  const auto has_only = [&](std::string_view characters) {
+    return word.find_first_not_of(characters) == std::string::npos;
+  };
+  if (word.find_first_of(kDecimalDigits) == std::string::npos)
+    return word.size() == kMinGeneratedLength && has_only(kPodConsonants);
+  return word.size() >= kMinGeneratedLength || has_only(kDecimalDigits);
+}
 
 }  // namespace
 
-LameDuckSupport lame_duck_support(const std::string& lang, const std::string& version) {
-  const auto* const row = std::find_if(
-      kLibraries.begin(), kLibraries.end(), [&](const Row& at) { return lang == at.lang; });
-  if (row == kLibraries.end()) return LameDuckSupport::unknown;
-  const std::string from = row->from;
-  if (from == "-") return LameDuckSupport::unsupported;
-  if (from.empty()) return LameDuckSupport::supported;
-  const auto current = nats::Version::parse(version);
-  const auto first_supported = nats::Version::parse(from);
-  if (!current || !first_supported) return LameDuckSupport::unknown;
-  return *current < *first_supported ? LameDuckSupport::unsupported : LameDuckSupport::supported;
-}
-
 bool follows_gossip(const nats::ConnInfo& client) {
-  constexpr std::array<std::string_view, 4> kOtherLibraries = {
-      ".NET", "csharp", "rust", "nats.transport-ws"};
-  const auto is_lang = [&](const auto& lang) { return client.lang == lang; };
-  return client.type != "mqtt" &&
-         (std::any_of(kOtherLibraries.begin(), kOtherLibraries.end(), is_lang) ||
-          std::any_of(kLibraries.begin(), kLibraries.end(), [&](const Row& row) {
-            return is_lang(row.lang);
-          }));
-}
-
-std::string LibraryCount::name() const {
-  if (lang.empty()) return "unnamed library";
-  return version.empty() ? lang : fmt::format("{} {}", lang, version);
-}
-
-std::vector<LibraryCount> count_libraries(const std::vector<nats::ConnInfo>& clients) {
-  std::map<std::pair<std::string, std::string>, int> counts;
-  for (const auto& client : clients) {
-    if (!is_handover_client(client)) ++counts[{client.lang, client.version}];
-  }
-  std::vector<LibraryCount> libraries;
-  for (const auto& [key, count] : counts)
-    libraries.push_back({key.first, key.second, count, lame_duck_support(key.first, key.second)});
-  std::stable_sort(libraries.begin(), libraries.end(), [](const auto& a, const auto& b) {
-    return a.clients > b.clients;
-  });
-  return libraries;
+  constexpr auto kLibraries = std::to_array<std::string_view>({".NET",
+                                                               "C",
+                                                               "csharp",
+                                                               "go",
+                                                               "java",
+                                                               "nats.deno",
+                                                               "nats.js",
+                                                               "nats.transport-node",
+                                                               "nats.transport-ws",
+                                                               "nats.ws",
+                                                               "python3",
+                                                               "ruby",
+                                                               "rust"});
+  return client.type != "mqtt" && std::ranges::find(kLibraries, client.lang) != kLibraries.end();
 }
 
 bool is_handover_client(const nats::ConnInfo& client) {
@@ -85,6 +53,36 @@ bool is_handover_client(const nats::ConnInfo& client) {
 
 bool is_natsctl_client(const nats::ConnInfo& client) {
   return client.name == kSystemClientName || client.name.starts_with(kProbeName);
+}
+
+bool is_leaf_node(const nats::ConnInfo& client) {
+  return client.kind == "Leafnode";
+}
+
+bool has_tried_login(const nats::ConnInfo& client) {
+  return !client.name.empty() || !client.lang.empty() || !client.authorized_user.empty() ||
+         client.subscriptions > 0 || client.in_msgs > 0;
+}
+
+// Source: nats-server server/monitor.go, ClosedState.String
+bool is_rejected(const nats::ConnInfo& closed) {
+  return closed.reason == "Authentication Failure" && has_tried_login(closed);
+}
+
+std::string application_name(const nats::ConnInfo& client) {
+  const auto& name = client.name;
+  if (name.empty()) return "unnamed@" + client.ip;
+  for (auto at = name.find_first_of(kWordSeparators); at != std::string::npos;) {
+    const auto begin = at + 1;
+    at = name.find_first_of(kWordSeparators, begin);
+    if (looks_generated(std::string_view(name).substr(begin, at - begin)))
+      return name.substr(0, begin) + "*";
+  }
+  return name;
+}
+
+std::string instance_name(const nats::ConnInfo& client) {
+  return fmt::format("{} ({})", client.name.empty() ? "unnamed" : client.name, client.ip);
 }
 
 }  // namespace cluster

@@ -273,9 +273,11 @@ base::Result<std::vector<std::string>> Poller::accounts(const std::string& node)
   return TRY(server->request(MonitoringEndpoint::accountz, {}, kPageTimeout))["accounts"].texts();
 }
 
-base::Result<std::vector<nats::ConnInfo>> Poller::clients(const std::string& node) const {
+base::Result<std::vector<nats::ConnInfo>> Poller::clients(const std::string& node,
+                                                          Subjects subjects) const {
   const auto server = TRY(state_->open_client(node));
   auto options = connz_options();
+  if (subjects == Subjects::list) options.set("subscriptions", true);
   std::vector<nats::ConnInfo> all;
   for (;;) {
     options.set("offset", static_cast<std::int64_t>(all.size()));

@@ -25,6 +25,7 @@ namespace cluster {
 class Poller {
  public:
   enum class Pace { normal, fast };
+  enum class Subjects { omit, list };  // in ConnInfo::subscriptions_list
 
   // The clock must outlive the poller. `system`: access to the system account, if any.
   explicit Poller(base::Clock& clock, std::optional<SystemSettings> system = {});
@@ -47,7 +48,8 @@ class Poller {
   void renew_jetstream();
 
   // Queries all clients of a polled node. A sample contains the first ones only.
-  base::Result<std::vector<nats::ConnInfo>> clients(const std::string& node) const;
+  base::Result<std::vector<nats::ConnInfo>> clients(const std::string& node,
+                                                    Subjects subjects = Subjects::omit) const;
 
   // Queries the connections that were closed last, up to 1,024.
   base::Result<std::vector<nats::ConnInfo>> closed_clients(const std::string& node) const;

@@ -28,16 +28,22 @@ struct JetStreamSample {
 struct EarlierSample {
   base::Time taken;
   bool healthy = false;
-  std::int64_t slow_consumers = 0;
-  std::uint64_t api_errors = 0;    // of the JetStream API
   std::uint64_t newest_route = 0;  // its rid; connections are numbered in ascending order
 };
 
 // Summary of a server's clients. Bounded, because there may be many clients on many servers.
 struct Clients {
   std::int64_t total = 0;
-  std::int64_t probe_clients = 0;       // natsctl's own, among the listed connections
-  std::vector<nats::ConnInfo> first{};  // the first few of the others
+  std::int64_t probe_clients = 0;        // natsctl's own, among the listed connections
+  std::vector<nats::ConnInfo> first{};   // the first few of the others
+  std::set<std::string> applications{};  // application_name() of the listed ones
+};
+
+// The logins among the last connections that a process has closed. See client_library.h for the
+// names.
+struct Logins {
+  std::set<std::string> accepted{};               // applications
+  std::map<std::string, std::string> rejected{};  // the application of each instance
 };
 
 struct Sample {
@@ -48,10 +54,7 @@ struct Sample {
   std::optional<nats::Varz> varz;
   std::optional<Clients> clients;
   std::optional<nats::RoutePeers> routez;
-
-  // Clients that this process rejected for their credentials, among the recent closed connections
-  // that it still lists: "app (orders, 10.0.0.7)".
-  std::optional<std::set<std::string>> refused_clients;
+  std::optional<Logins> logins;
   std::optional<nats::Healthz> healthz;
   std::optional<nats::Gatewayz> gatewayz;  // only for nodes with gateways
   std::optional<nats::Leafz> leafz;  // only for nodes that accept or create leaf node connections
@@ -65,8 +68,7 @@ struct Sample {
   std::vector<std::shared_ptr<const JetStreamSample>> jetstream_earlier;
   base::nanoseconds jetstream_interval{};
 
-  std::optional<EarlierSample> previous_poll;  // the previous poll
-  std::optional<EarlierSample> oldest_poll;    // the oldest poll of the last seconds
+  std::optional<EarlierSample> previous_poll;  // at most a few seconds old
 };
 
 // Returns whether the server has JetStream, enabled or disabled. Uses /varz, which reports it in
@@ -136,24 +138,20 @@ struct JetStreamBaseline {
   bool operator==(const JetStreamBaseline&) const = default;
 };
 
-// State of a node before its change; the reference for conditions such as a new server ID or moved
-// clients. Journaled before the first change, so that it survives a restart of natsctl.
+// State of a node before its change; the reference for conditions such as a new server ID.
+// Journaled before the first change, so that it survives a restart of natsctl.
 struct NodeBaseline {
   std::string server_id = {};
   std::string version = {};
   std::string system_account = {};
   int clients = 0;
-  // Total of all servers in its cluster at that time, which the other servers must take over.
-  int cluster_clients = 0;
   std::uint64_t server_pid = 0;
-  base::nanoseconds up{};  // uptime of the server; its counters start at zero with the process
-  std::int64_t slow_consumers = 0;
-  std::uint64_t api_errors = 0;  // of the JetStream API
+  base::nanoseconds up{};  // uptime of the server
   bool has_jetstream = false;
-  std::set<std::string> gateways = {};    // clusters to which it had a gateway connection
-  std::map<std::string, int> leafs = {};  // leaf node connections by account, total of all servers
-  // As in Sample, but of all servers, because clients change servers.
-  std::set<std::string> refused_clients = {};
+  std::set<std::string> gateways = {};  // clusters to which it had a gateway connection
+  bool is_leaf_of_member = false;       // it had dialed another server of the plan as a leaf node
+  std::set<std::string> accepted_applications = {};  // as in Clients and Logins
+  std::set<std::string> rejected_instances = {};     // as in Logins
   // Of the cluster, immediately before the node's change.
   std::optional<JetStreamBaseline> jetstream = {};
 

@@ -9,6 +9,13 @@
 
 namespace cluster {
 
+namespace {
+
+constexpr base::nanoseconds kMaxLoginDuration = std::chrono::seconds(5);
+constexpr base::nanoseconds kMaxAgeOfPreviousPoll = std::chrono::seconds(5);
+
+}  // namespace
+
 bool SampleHistory::needs_jetstream(const std::string& server_id, base::Time now) const {
   return server_id != server_id_ || !latest_ || now - latest_->taken >= interval_;
 }
@@ -27,15 +34,15 @@ void SampleHistory::clear_jetstream() {
   earlier_.clear();
 }
 
-bool SampleHistory::needs_refused_clients(const nats::Varz& varz, base::Time now) {
-  if (std::exchange(refused_by_, varz.server_id) != varz.server_id) {
-    refused_.reset();
+bool SampleHistory::needs_logins(const nats::Varz& varz, base::Time now) {
+  if (std::exchange(logins_of_, varz.server_id) != varz.server_id) {
+    logins_.reset();
     total_connections_.reset();
   }
   if (std::exchange(total_connections_, varz.total_connections) != varz.total_connections ||
       !total_connections_)
     last_connection_ = now;
-  return !refused_ || now - last_connection_ <= kRateWindow;
+  return !logins_ || now - last_connection_ <= kMaxLoginDuration;
 }
 
 void SampleHistory::prune(base::Time now) {
@@ -57,7 +64,7 @@ void SampleHistory::prune(base::Time now) {
 void SampleHistory::complete(Sample& sample) {
   const auto id = sample.varz ? sample.varz->server_id : std::string();
   const auto is_same_process = [&](const auto& data) { return data && data->jsz.server_id == id; };
-  if (id != server_id_) polls_.clear();
+  if (id != server_id_) previous_poll_.reset();
   if (!is_same_process(latest_)) latest_.reset();
   if (!is_same_process(before_)) before_.reset();
   if (!latest_) earlier_.clear();
@@ -66,20 +73,13 @@ void SampleHistory::complete(Sample& sample) {
   sample.jetstream_before = before_;
   sample.jetstream_earlier = earlier_;
   sample.jetstream_interval = interval_;
-  if (refused_by_ == id) sample.refused_clients = refused_;
+  if (logins_of_ == id) sample.logins = logins_;
   if (id.empty()) return;
-  while (!polls_.empty() && sample.taken - polls_.front().taken > kRateWindow)
-    polls_.pop_front();
-  if (!polls_.empty()) {
-    sample.previous_poll = polls_.back();
-    sample.oldest_poll = polls_.front();
-  }
-  const auto& api = sample.varz->jetstream["stats"]["api"];
-  polls_.push_back({.taken = sample.taken,
+  if (previous_poll_ && sample.taken - previous_poll_->taken <= kMaxAgeOfPreviousPoll)
+    sample.previous_poll = previous_poll_;
+  previous_poll_ = {.taken = sample.taken,
                     .healthy = sample.healthz && sample.healthz->ok(),
-                    .slow_consumers = sample.varz->slow_consumers.value_or(0),
-                    .api_errors = api["errors"].unsigned_integer(),
-                    .newest_route = newest_route(sample)});
+                    .newest_route = newest_route(sample)};
 }
 
 }  // namespace cluster

@@ -3,8 +3,8 @@
 
 #include "cluster/sample.h"
 
-#include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,10 +16,6 @@ namespace cluster {
 // Not thread-safe.
 class SampleHistory {
  public:
-  // Maximum age of `oldest_poll`: long enough to measure a rate, not longer than the default
-  // `stable_for` of a gate.
-  static constexpr base::nanoseconds kRateWindow = std::chrono::seconds(5);
-
   // Returns whether the next JetStream request is due.
   bool needs_jetstream(const std::string& server_id, base::Time now) const;
 
@@ -31,11 +27,9 @@ class SampleHistory {
 
   // Returns whether a client may have been rejected since the last request. A server counts each
   // connection at once, but rejects it up to two seconds later if the client sends no credentials.
-  bool needs_refused_clients(const nats::Varz& varz, base::Time now);
+  bool needs_logins(const nats::Varz& varz, base::Time now);
 
-  void store_refused_clients(std::optional<std::set<std::string>> refused) {
-    refused_ = std::move(refused);
-  }
+  void store_logins(std::optional<Logins> logins) { logins_ = std::move(logins); }
 
   // Maximum age of `jetstream_earlier`: longer than the polling interval of any server.
   static constexpr base::nanoseconds kHistoryWindow = std::chrono::minutes(2);
@@ -51,10 +45,10 @@ class SampleHistory {
   std::shared_ptr<const JetStreamSample> before_;
   std::vector<std::shared_ptr<const JetStreamSample>> earlier_;  // as in Sample
   base::nanoseconds interval_{};
-  std::deque<EarlierSample> polls_;  // oldest first
+  std::optional<EarlierSample> previous_poll_;
 
-  std::string refused_by_;  // server ID
-  std::optional<std::set<std::string>> refused_;
+  std::string logins_of_;  // server ID
+  std::optional<Logins> logins_;
   std::optional<std::int64_t> total_connections_;  // at the previous poll
   base::Time last_connection_;
 };

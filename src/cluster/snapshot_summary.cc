@@ -9,6 +9,7 @@
 #include "cluster/temp_node_access.h"
 #include "platform/platform.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/core.h>
@@ -85,25 +86,11 @@ plan::ClusterView observe(const plan::Plan& plan, const Snapshot& snapshot) {
   return view;
 }
 
-namespace {
-
-// Returns whether both servers are in the same cluster.
-bool is_in_same_cluster(const Sample& other, const Sample* sample) {
-  if (!sample || !sample->varz || !other.varz) return true;
-  const auto& cluster = sample->varz->cluster.name;
-  return !cluster.empty() && other.varz->cluster.name == cluster;
-}
-
-}  // namespace
-
-std::map<std::string, int> leaf_connections_by_account(const Snapshot& snapshot) {
-  std::map<std::string, int> leafs;
-  for (const auto& [node, sample] : snapshot.nodes) {
-    if (!sample.leafz) continue;
-    for (const auto& leaf : sample.leafz->leafs)
-      ++leafs[leaf.account];
-  }
-  return leafs;
+std::set<std::string> accepted_applications(const Sample& sample) {
+  auto applications = sample.clients ? sample.clients->applications : std::set<std::string>();
+  if (sample.logins)
+    applications.insert(sample.logins->accepted.begin(), sample.logins->accepted.end());
+  return applications;
 }
 
 NodeBaseline node_baseline(const std::string& node, const Snapshot& snapshot) {
@@ -111,21 +98,18 @@ NodeBaseline node_baseline(const std::string& node, const Snapshot& snapshot) {
   const auto view = make_node_view(sample);
   NodeBaseline baseline{
       .server_id = view.server_id, .version = view.version, .clients = view.clients};
-  for (const auto& [name, other] : snapshot.nodes) {
-    if (name == node || is_in_same_cluster(other, sample))
-      baseline.cluster_clients += client_count(other);
-  }
-  baseline.leafs = leaf_connections_by_account(snapshot);
-  for (const auto& [name, other] : snapshot.nodes) {
-    if (other.refused_clients)
-      baseline.refused_clients.insert(other.refused_clients->begin(), other.refused_clients->end());
-  }
   if (!sample || !sample->varz) return baseline;
-  const auto& varz = *sample->varz;
-  baseline.system_account = varz.system_account;
-  baseline.up = varz.now - varz.start;
-  baseline.slow_consumers = varz.slow_consumers.value_or(0);
-  baseline.api_errors = varz.jetstream["stats"]["api"]["errors"].unsigned_integer();
+  baseline.system_account = sample->varz->system_account;
+  baseline.up = sample->varz->now - sample->varz->start;
+  baseline.accepted_applications = accepted_applications(*sample);
+  if (sample->logins) {
+    for (const auto& [instance, application] : sample->logins->rejected)
+      baseline.rejected_instances.insert(instance);
+  }
+  baseline.is_leaf_of_member =
+      sample->leafz && std::ranges::any_of(sample->leafz->leafs, [&](const auto& leaf) {
+        return leaf.is_spoke == true && snapshot.find(leaf.name) != nullptr;
+      });
   baseline.has_jetstream = has_jetstream(*sample);
   if (sample->gatewayz) {
     for (const auto& [cluster, server] : sample->gatewayz->outbound)
@@ -171,9 +155,10 @@ Clients summarize_clients(nats::Connz connz) {
   for (auto& client : connz.connections) {
     if (client.name.starts_with(kProbeName)) {
       ++clients.probe_clients;
-    } else if (clients.first.size() < kMaxListedClients) {
-      clients.first.push_back(std::move(client));
+      continue;
     }
+    if (has_tried_login(client)) clients.applications.insert(application_name(client));
+    if (clients.first.size() < kMaxListedClients) clients.first.push_back(std::move(client));
   }
   return clients;
 }

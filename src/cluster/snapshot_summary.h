@@ -37,9 +37,8 @@ int client_count(const Sample& sample);
 // 127.0.0.1:41236)".
 std::string describe_clients(const Sample& sample);
 
-// Counts the leaf node connections of all servers by account. A connection is identified by its two
-// ends, because a leaf node may reconnect to another server of the cluster.
-std::map<std::string, int> leaf_connections_by_account(const Snapshot& snapshot);
+// Returns the applications whose login the process has accepted, as far as the sample lists them.
+std::set<std::string> accepted_applications(const Sample& sample);
 
 // Returns the IDs of the servers to which it has routes. A 2.10 peer has four route connections but
 // counts as one server.

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/take_sample.h"
 
+#include "cluster/client_library.h"
 #include "cluster/snapshot_summary.h"
 
 #include <iterator>
-#include <set>
-
-#include <fmt/format.h>
 
 namespace cluster {
 
@@ -19,8 +17,7 @@ using base::Result;
 constexpr base::nanoseconds kPollTimeout = std::chrono::seconds(1);
 constexpr int kMaxClients = 256;  // limit of connz; its total includes all clients
 
-constexpr int kClosedClientsPerSample = 256;                    // closed connections, latest first
-constexpr const char* kAuthFailure = "Authentication Failure";  // nats-server server/client.go
+constexpr int kClosedClientsPerSample = 256;  // closed connections, latest first
 
 constexpr int kAccountsPerPage = 256;  // page size of jsz, which never splits an account
 constexpr base::nanoseconds kJszTimeout = std::chrono::seconds(5);  // per page
@@ -45,26 +42,23 @@ Result<Clients> fetch_clients(MonitoringClient& server) {
       TRY(fetch_endpoint<nats::Connz>(server, MonitoringEndpoint::connz, options)));
 }
 
-// Returns a description like "app (orders, 10.0.0.7)".
-std::string describe_client(const nats::ConnInfo& client) {
-  const auto& user = client.authorized_user.empty() ? "nobody" : client.authorized_user;
-  return client.name.empty() ? fmt::format("{} ({})", user, client.ip)
-                             : fmt::format("{} ({}, {})", user, client.name, client.ip);
-}
-
-// Returns the recently rejected clients. Verified with 2.9.10, 2.10.27 and 2.15.1: sorting by
-// "stop" returns the latest first, and rejected connections include name and user.
-Result<std::set<std::string>> fetch_refused_clients(MonitoringClient& server) {
+// Verified with 2.9.10, 2.10.27 and 2.15.1: sorting by "stop" returns the latest first, and rejected
+// connections include name and user.
+Result<Logins> fetch_logins(MonitoringClient& server) {
   const auto closed = Json::object({{"state", kClosedConnections},
                                     {"sort", "stop"},
                                     {"auth", true},
                                     {"limit", kClosedClientsPerSample}});
   const auto connz = TRY(fetch_endpoint<nats::Connz>(server, MonitoringEndpoint::connz, closed));
-  std::set<std::string> refused;
+  Logins logins;
   for (const auto& client : connz.connections) {
-    if (client.reason == kAuthFailure) refused.insert(describe_client(client));
+    if (is_rejected(client)) {
+      logins.rejected[instance_name(client)] = application_name(client);
+    } else if (has_tried_login(client)) {
+      logins.accepted.insert(application_name(client));
+    }
   }
-  return refused;
+  return logins;
 }
 
 // Fetches all pages and merges them into one response.
@@ -138,10 +132,10 @@ Sample take_sample(MonitoringClient& server,
     const auto all = fetch_endpoint<nats::Healthz>(server, MonitoringEndpoint::healthz, details);
     if (all) sample.healthz->errors = all->errors;
   }
-  if (is_responding && sample.varz && history.needs_refused_clients(*sample.varz, clock.now())) {
-    std::optional<std::set<std::string>> refused;
-    is_responding = store(refused, fetch_refused_clients(server));
-    history.store_refused_clients(std::move(refused));
+  if (is_responding && sample.varz && history.needs_logins(*sample.varz, clock.now())) {
+    std::optional<Logins> logins;
+    is_responding = store(logins, fetch_logins(server));
+    history.store_logins(std::move(logins));
   }
   if (is_responding && has_gateways(sample))
     is_responding = store(sample.gatewayz,

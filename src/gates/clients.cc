@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/contains.h"
-#include "base/text.h"
 #include "cluster/snapshot_summary.h"
 #include "cluster/temp_node_access.h"
 #include "gates/evaluation.h"
 
-#include <fmt/core.h>
+#include <algorithm>
 
 // Checks where clients are connected and which servers they know.
 namespace gates {
@@ -31,39 +30,6 @@ void check_drained(ConditionResults& results, const GateContext& context) {
   }
 }
 
-void check_other_servers(ConditionResults& results, const GateContext& context) {
-  const auto baseline = context.before.find(context.step.node);
-  if (baseline == context.before.end()) {
-    results.unknown("", "the number of clients before the change is unknown", "the same number");
-    return;
-  }
-  const int before = std::max(baseline->second.cluster_clients, baseline->second.clients);
-  auto others = cluster_nodes(context, context.step.node);
-  std::erase_if(others, [&](const auto* node) { return node->name == context.step.node; });
-  if (others.empty() || context.plan.has_unmonitored_servers()) {
-    results.met("",
-                "not checked: its clients have no other server, or may be on servers that are not "
-                "monitored");
-    return;
-  }
-  const int expected = min_expected_clients(before);
-  const auto expected_text = fmt::format("at least {} of the previous {}", expected, before);
-  int connected = 0;
-  std::vector<std::string> unavailable;
-  for (const auto* node : others) {
-    const auto now = fresh_sample(context, node->name);
-    if (!now) unavailable.push_back(node->name + ": " + now.missing);
-    if (now) connected += cluster::client_count(*now.sample);
-  }
-  const auto text = fmt::format("the other servers have {}",
-                                base::count_of(static_cast<std::size_t>(connected), "client"));
-  if (connected < expected && !unavailable.empty()) {
-    results.unknown("", text + "; " + base::join(unavailable, "; "), expected_text);
-  } else {
-    results.add("", connected >= expected, text, expected_text);
-  }
-}
-
 std::vector<ConditionResult> clients_drained(const GateContext& context) {
   ConditionResults results("clients-drained");
   if (context.step.node.empty()) {
@@ -71,7 +37,6 @@ std::vector<ConditionResult> clients_drained(const GateContext& context) {
     return results.take();
   }
   check_drained(results, context);
-  check_other_servers(results, context);
   return results.take();
 }
 
@@ -126,9 +91,7 @@ std::vector<ConditionResult> temp_node_advertised(const GateContext& context) {
 }  // namespace
 
 std::vector<Condition> client_conditions() {
-  return {{"clients-drained",
-           "the node has no clients, or has exited, and the other servers have them",
-           clients_drained},
+  return {{"clients-drained", "the node has no clients, or has exited", clients_drained},
           {"temp-node-advertised",
            "every member advertises the temporary node to its clients",
            temp_node_advertised}};

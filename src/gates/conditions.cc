@@ -20,7 +20,6 @@ const std::vector<Condition>& conditions() {
                          capacity_conditions(),
                          temp_node_conditions(),
                          auth_config_conditions(),
-                         baseline_conditions(),
                          auth_failure_conditions(),
                          jetstream_meta_conditions(),
                          jetstream_group_conditions(),

@@ -143,9 +143,4 @@ std::vector<std::string> missing_routes(const GateContext& context,
   return missing;
 }
 
-int min_expected_clients(int before) {
-  constexpr int kLossDivisor = 10;  // 10 %
-  return before - (before + kLossDivisor - 1) / kLossDivisor;
-}
-
 }  // namespace gates

@@ -82,10 +82,6 @@ class ConditionResults {
 // "A, C"; "none" if empty
 std::string join_names(const std::vector<std::string>& names);
 
-// Returns how many of `before` clients must be connected again. Tolerates a loss of 10 %, and of at
-// least one client, because clients also disconnect for reasons of their own.
-int min_expected_clients(int before);
-
 // The conditions of each file; conditions.cc combines them.
 std::vector<Condition> identity_conditions();         // identity.cc
 std::vector<Condition> mesh_conditions();             // mesh.cc
@@ -95,7 +91,6 @@ std::vector<Condition> client_conditions();           // clients.cc
 std::vector<Condition> capacity_conditions();         // capacity.cc
 std::vector<Condition> temp_node_conditions();        // temp_node.cc
 std::vector<Condition> auth_config_conditions();      // auth_config.cc
-std::vector<Condition> baseline_conditions();         // error_baselines.cc
 std::vector<Condition> auth_failure_conditions();     // auth_failures.cc
 std::vector<Condition> jetstream_meta_conditions();   // jetstream_meta.cc
 std::vector<Condition> jetstream_group_conditions();  // jetstream_groups.cc
@@ -103,9 +98,9 @@ std::vector<Condition> jetstream_data_conditions();   // jetstream_data.cc
 std::vector<Condition> jetstream_flow_conditions();   // jetstream_flow.cc
 std::vector<Condition> quorum_conditions();           // quorum_without_node.cc
 
-// Evaluates the gateways of a node (links.cc). Adds no result for a node that has none and had
-// none.
-void check_gateways(ConditionResults& results, const GateContext& context, const plan::Node& node);
+// Evaluates the gateways of a node, and its connection as a leaf node (links.cc). Adds no result if
+// none is expected.
+void check_links(ConditionResults& results, const GateContext& context, const plan::Node& node);
 
 // Returns the names in `expected` to which the node has no route. Routes to a former process of a
 // member do not count. Used by mesh.cc and temp_node.cc.

@@ -195,7 +195,7 @@ std::vector<ConditionResult> other_nodes_healthy(const GateContext& context) {
     std::erase_if(mesh, [&](const auto* other) { return other->name == context.step.node; });
     if (mesh.size() > 1) check_routes(results, context, *node, mesh);
     check_no_new_routes(results, context, *node, mesh);
-    check_gateways(results, context, *node);
+    check_links(results, context, *node);
   }
   return results.take();
 }

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cmath>
+#include <set>
 
 #include <fmt/core.h>
 
@@ -20,7 +21,6 @@ using base::nanoseconds;
 
 // Mean jitter factor: a pause is a uniformly random part of the maximum, but at least half of it.
 constexpr double kJitter = 0.625;
-constexpr double kFirstBatch = 0.1;  // fraction of the clients; see clients/pacing.h
 // See actions/common/client_drain.cc.
 constexpr nanoseconds kUnusedGrace = 1s;  // if no client reacts to the notification
 constexpr nanoseconds kPerClient = 10ms;
@@ -51,6 +51,7 @@ class Simulation {
     for (const auto& [name, node] : view.nodes) {
       if (node.reachable) load_[name] = node.clients;
       versions_[name] = node.version;
+      if (!node.advertises) not_advertising_.insert(name);
     }
     result_.before = load_;
     update_max_clients();
@@ -68,10 +69,11 @@ class Simulation {
       const auto at = load_.find(step.node);
       const auto version = version_of(step.node);
       const double clients = at == load_.end() ? 0.0 : at->second;
+      const bool can_move = has_access_ && !not_advertising_.contains(step.node);
       row.takes +=
-          drain_time(plan_.policy.drain, has_access_, version, clients + clients_of_probe(plan_));
+          drain_time(plan_.policy.drain, can_move, version, clients + clients_of_probe(plan_));
       row.drained = step.node;
-      row.in_batches = can_drain_in_batches(plan_.policy.drain, has_access_, version);
+      row.in_batches = can_drain_in_batches(plan_.policy.drain, can_move, version);
       row.moved = stop_server(step.node);
     } else if (type.effect == Effect::adds_replicas) {
       result_.replication = replication_;
@@ -171,6 +173,7 @@ class Simulation {
   bool has_access_;           // to the system account
   nanoseconds stable_for_{};  // observed since the last change; counts for all following gates
   std::map<std::string, std::string> versions_;
+  std::set<std::string> not_advertising_;  // their clients are left to lame duck mode
   Load load_;
   std::map<std::string, double> disconnected_clients_;  // disconnected clients, by cluster
   Forecast result_;
@@ -191,8 +194,7 @@ base::nanoseconds batched_drain_time(const plan::Policy::Drain& drain, double cl
   if (clients < 0.5) return nanoseconds(0);
   auto total = std::min(drain.grace, kUnusedGrace) + kRequestsPerClient * std::lround(clients) +
                kFinalCheckAndExit;
-  auto batch = std::max(1L, std::lround(clients * kFirstBatch));
-  for (auto left = std::lround(clients); left > 0; left -= batch, batch *= 2)
+  for (auto left = std::lround(clients), batch = 1L; left > 0; left -= batch, batch *= 2)
     total += std::min(kPerClient * std::min(batch, left), kMaxPerBatch) + kBatchCheck;
   return std::min(total, drain.duration);
 }

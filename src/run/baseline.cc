@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/baseline.h"
 
-#include <algorithm>
+#include <set>
 
 namespace run {
 
@@ -81,49 +81,36 @@ Json to_json(const cluster::NodeBaseline& baseline) {
                             {"version", baseline.version},
                             {"system_account", baseline.system_account},
                             {"clients", baseline.clients},
-                            {"cluster_clients", baseline.cluster_clients},
                             {"server_pid", baseline.server_pid},
                             {"up", std::int64_t{baseline.up.count()}},
-                            {"slow_consumers", baseline.slow_consumers},
-                            {"api_errors", baseline.api_errors},
                             {"has_jetstream", baseline.has_jetstream}});
-  if (!baseline.gateways.empty()) {
-    const std::vector<std::string> gateways(baseline.gateways.begin(), baseline.gateways.end());
-    json.set("gateways", Json(gateways));
-  }
-  if (!baseline.leafs.empty()) {
-    auto leafs = Json::object();
-    for (const auto& [account, count] : baseline.leafs)
-      leafs.set(account, count);
-    json.set("leafs", std::move(leafs));
-  }
-  if (!baseline.refused_clients.empty()) {
-    json.set("refused_clients",
-             Json(std::vector<std::string>(baseline.refused_clients.begin(),
-                                           baseline.refused_clients.end())));
-  }
+  const auto set_names = [&](const char* key, const std::set<std::string>& names) {
+    if (!names.empty()) json.set(key, Json(std::vector(names.begin(), names.end())));
+  };
+  set_names("gateways", baseline.gateways);
+  set_names("accepted_applications", baseline.accepted_applications);
+  set_names("rejected_instances", baseline.rejected_instances);
+  if (baseline.is_leaf_of_member) json.set("is_leaf_of_member", true);
   if (baseline.jetstream) json.set("jetstream", to_json(*baseline.jetstream));
   return json;
 }
 
 cluster::NodeBaseline node_baseline_from_json(const Json& json) {
-  cluster::NodeBaseline baseline{
-      .server_id = json["server_id"].text(),
-      .version = json["version"].text(),
-      .system_account = json["system_account"].text(),
-      .clients = static_cast<int>(json["clients"].integer()),
-      .cluster_clients = static_cast<int>(json["cluster_clients"].integer()),
-      .server_pid = json["server_pid"].unsigned_integer(),
-      .up = base::nanoseconds(json["up"].integer()),
-      .slow_consumers = json["slow_consumers"].integer(),
-      .api_errors = json["api_errors"].unsigned_integer(),
-      .has_jetstream = json["has_jetstream"].boolean()};
-  for (const auto& cluster : json["gateways"].texts())
-    baseline.gateways.insert(cluster);
-  for (const auto& client : json["refused_clients"].texts())
-    baseline.refused_clients.insert(client);
-  for (const auto& [account, count] : json["leafs"].fields())
-    baseline.leafs[account] = static_cast<int>(count.integer());
+  const auto names = [&](const char* key) {
+    const auto texts = json[key].texts();
+    return std::set(texts.begin(), texts.end());
+  };
+  cluster::NodeBaseline baseline{.server_id = json["server_id"].text(),
+                                 .version = json["version"].text(),
+                                 .system_account = json["system_account"].text(),
+                                 .clients = static_cast<int>(json["clients"].integer()),
+                                 .server_pid = json["server_pid"].unsigned_integer(),
+                                 .up = base::nanoseconds(json["up"].integer()),
+                                 .has_jetstream = json["has_jetstream"].boolean(),
+                                 .gateways = names("gateways"),
+                                 .is_leaf_of_member = json["is_leaf_of_member"].boolean(),
+                                 .accepted_applications = names("accepted_applications"),
+                                 .rejected_instances = names("rejected_instances")};
   if (const auto* jetstream = json.find("jetstream"); jetstream != nullptr)
     baseline.jetstream = jetstream_from_json(*jetstream);
   return baseline;
@@ -147,12 +134,6 @@ cluster::Baseline baseline_from_json(const Json& json) {
 
 cluster::NodeBaseline limit_to_current(cluster::NodeBaseline recorded,
                                        const cluster::NodeBaseline& now) {
-  recorded.cluster_clients = std::min(recorded.cluster_clients, now.cluster_clients);
-  recorded.clients = std::min(recorded.clients, recorded.cluster_clients);
-  for (auto& [account, connections] : recorded.leafs) {
-    const auto current = now.leafs.find(account);
-    connections = current == now.leafs.end() ? 0 : std::min(connections, current->second);
-  }
   if (!recorded.jetstream || !now.jetstream) return recorded;
   for (auto& [name, consumer] : recorded.jetstream->consumers) {
     const auto current = now.jetstream->consumers.find(name);

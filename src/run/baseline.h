@@ -15,8 +15,7 @@ namespace run {
 //                        "consumers": {"APP > ORDERS > DUR": [delivered, ack_floor]}}}}
 base::Json to_json(const cluster::Baseline& baseline);
 
-// Returns the recorded baseline, with the numbers of clients and leaf nodes limited to the current
-// ones.
+// Returns the recorded baseline, in which only the consumers that are served now count as served.
 cluster::NodeBaseline limit_to_current(cluster::NodeBaseline recorded,
                                        const cluster::NodeBaseline& now);
 cluster::Baseline baseline_from_json(const base::Json& json);

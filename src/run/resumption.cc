@@ -77,8 +77,7 @@ Result<EarlyOutcome> Resumption::restart_stopped_nodes() {
   return EarlyOutcome();
 }
 
-// Lowers the baseline of the node in progress to the current number of clients and leaf nodes.
-// Those that disconnected during a pause are not expected to return.
+// Consumers whose clients disconnected during a pause are not expected to be served again.
 Result<void> Resumption::lower_client_baseline() {
   const auto node = run_.state().node_in_progress();
   const auto recorded = run_.state().before.find(node);

@@ -3,6 +3,7 @@
 
 #include "actions/common/reconnects.h"
 #include "actions/common/server.h"
+#include "base/first_few.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "checks/check_table.h"
@@ -23,6 +24,24 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 using playbook::Step;
+
+namespace {
+
+// Returns a suffix for the result that names the applications of these findings.
+std::string describe_missing(const findings::Findings& missing) {
+  constexpr std::size_t kMaxNames = 5;
+  if (missing.empty()) return {};
+  std::vector<std::string> names;
+  for (const auto& finding : missing) {
+    if (!finding.subject.empty()) names.push_back(finding.subject);
+  }
+  if (names.empty())
+    return ", but it is unknown whether all clients are back: " + missing.front().what;
+  return ", but disconnected clients have not returned: " + base::first_few(names, kMaxNames) +
+         "; check their logs and restart them";
+}
+
+}  // namespace
 
 // The command whose result applies to the whole cluster.
 constexpr std::string_view kUpgrade = "upgrade";
@@ -291,15 +310,21 @@ Result<Outcome> Runner::final_outcome() {
                       rule));
     }
   }
-  const auto missing = actions::describe_missing_clients(
-      run_.context.plan, run_.context.poller, run_.recorder.directory());
-  const auto result = state().verified + (missing.empty() ? "" : ", but " + missing);
-  return Outcome::finished(missing.empty() ? Reason::succeeded : Reason::clients_missing, result);
+  const auto found = actions::find_missing_clients(run_.context.poller, run_.recorder.directory());
+  if (!found.empty()) TRY(run_.recorder.record({.data = FindingsRecorded{found}}));
+  const auto missing = findings::blocking(found, run_.context.plan.policy.accept);
+  auto outcome = Outcome::finished(missing.empty() ? Reason::succeeded : Reason::clients_missing,
+                                   state().verified + describe_missing(missing));
+  for (const auto& finding : missing)
+    outcome.risks.push_back(findings::entry_for(finding));
+  return outcome;
 }
 
 // Records the outcome, with the traffic ledger and the final state of JetStream.
 Result<Outcome> Runner::end(Outcome outcome) {
   Ending ending{.reason = outcome.reason, .risks = outcome.risks, .left = tidy_up(outcome)};
+  const auto applications = actions::count_applications(run_.recorder.directory());
+  ending.applications = {.expected = applications.expected, .back = applications.back};
   if (run_.options.traffic) ending.traffic = run_.options.traffic();
   const auto before = state().before.find(cluster::kWholeCluster);
   if (before != state().before.end() && before->second.jetstream) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "clients/client_counts.h"
 #include "run/node_leases.h"
 #include "run/recorder.h"
 #include "run/runner_context.h"

@@ -45,9 +45,10 @@ output::Drains drains_of(const Session& session, const cluster::Snapshot& snapsh
   for (const auto& [node, sample] : snapshot.nodes) {
     if (!sample.varz) continue;
     const auto& version = sample.varz->version;
+    const bool can_move = has_access && !sample.varz->connect_urls.empty();
     const auto duration =
-        playbook::drain_time(drain, has_access, version, cluster::client_count(sample));
-    const bool in_batches = playbook::can_drain_in_batches(drain, has_access, version);
+        playbook::drain_time(drain, can_move, version, cluster::client_count(sample));
+    const bool in_batches = playbook::can_drain_in_batches(drain, can_move, version);
     drains[node] = playbook::about(duration) + (in_batches ? " in batches" : "");
   }
   return drains;

@@ -1,2 +1,2 @@
 tests(actions_tests DEPENDS playbook net platform cluster probe release config clients gates actions rehearsal test_support
-      NO_UNITY moving_clients_test.cc streams_test.cc)
+      NO_UNITY streams_test.cc)

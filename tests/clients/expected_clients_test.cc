@@ -2,6 +2,7 @@
 #include "clients/expected_clients.h"
 
 #include "cluster/client_library.h"
+#include "tests/support/findings.h"
 
 #include <doctest/doctest.h>
 
@@ -9,92 +10,161 @@ using namespace std::chrono_literals;
 
 namespace {
 
-using ConnectionList = std::vector<nats::ConnInfo>;
+using clients::ExpectedClients;
+using ConnectionList = ExpectedClients::Clients;
+using Names = std::vector<std::string>;
 
-constexpr base::WallTime kListed(100s);
+constexpr base::WallTime kListed(1h);
 
 nats::ConnInfo go_client(const std::string& name, const std::string& ip = "10.0.0.1") {
   return {.ip = ip, .subscriptions = 1, .name = name, .lang = "go"};
 }
 
-nats::ConnInfo closed_at(nats::ConnInfo client, base::WallTime time, const std::string& reason) {
+nats::ConnInfo started_at(nats::ConnInfo client, base::WallTime time) {
+  client.start = time;
+  return client;
+}
+
+nats::ConnInfo closed_at(nats::ConnInfo client,
+                         base::WallTime time,
+                         const std::string& reason = "Client Closed") {
   client.stop = time;
   client.reason = reason;
   return client;
 }
 
-clients::ExpectedClients expecting(const ConnectionList& leaving, const ConnectionList& all) {
-  clients::ExpectedClients expected;
-  expected.add(leaving, all, {{"missing-clients:batch-*"}}, kListed);
-  return clients::ExpectedClients::from_json(expected.to_json());
+ExpectedClients expecting(const ConnectionList& leaving,
+                          ConnectionList staying = {},
+                          ExpectedClients::Demand demand = ExpectedClients::Demand::application) {
+  ExpectedClients expected;
+  staying.insert(staying.end(), leaving.begin(), leaving.end());
+  expected.add(leaving, staying, kListed, demand);
+  return ExpectedClients::from_json(expected.to_json());
 }
 
-std::string missing_from(clients::ExpectedClients expected, const ConnectionList& now) {
-  return clients::client_names(expected.update(now));
+// Returns the findings at the end of a run, as "ID:SUBJECT".
+Names verdict(ExpectedClients expected, const ConnectionList& now) {
+  expected.update(now);
+  Names entries;
+  for (const auto& finding : expected.findings())
+    entries.push_back(findings::entry_for(finding));
+  return entries;
 }
 
 }  // namespace
 
 TEST_SUITE("clients: expected clients") {
-  TEST_CASE("a client is back when it has its subscriptions, from any address") {
-    const auto orders = go_client("orders");
-    const auto expected = expecting({orders}, {orders, go_client("not-disconnected")});
-    auto unsubscribed = orders;
-    unsubscribed.subscriptions = 0;
-    CHECK(missing_from(expected, {go_client("another")}) == "orders (10.0.0.1)");
-    CHECK(missing_from(expected, {unsubscribed}) == "orders (10.0.0.1)");
-    CHECK(missing_from(expected, {orders}) == "");
-    CHECK(missing_from(expected, {go_client("orders", "127.0.0.1")}) == "");
+  TEST_CASE("an application that is gone altogether is a risk, and other ones do not replace it") {
+    const auto other = go_client("other");
+    auto expected = expecting({go_client("orders")}, {other});
+    CHECK(verdict(expected, {other, other}) == Names{"missing-clients:orders"});
+    CHECK(verdict(expected, {other, go_client("orders", "10.0.0.2")}).empty());
+    expected.update({other});
+    CHECK(expected.count().expected == 1);
+    CHECK(expected.count().back == 0);
   }
 
-  TEST_CASE("a client of the same name on another server does not replace a missing one") {
-    const auto leaving = go_client("", "10.0.0.1");
-    const auto staying = go_client("", "10.0.0.2");
-    auto expected = expecting({leaving}, {leaving, staying});
-    CHECK(missing_from(expected, {staying}) == "unnamed go client (10.0.0.1)");
+  TEST_CASE("instances are awaited with their subscriptions, but fewer of them are only a note") {
+    const auto first = go_client("orders-1");
+    auto logging_in = go_client("orders-2");
+    logging_in.subscriptions = 0;
+    auto expected = expecting({go_client("orders-2")}, {first});
+    CHECK(verdict(expected, {first}) == Names{"fewer-clients:orders-*"});
+    expected.update({first, logging_in});
+    CHECK(expected.awaited({}) == Names{"orders-*"});
+    CHECK(expected.awaited({{"missing-clients:orders*"}}).empty());
     expected.give_up();
     CHECK_FALSE(expected.is_waiting());
-    expected.add({staying}, {staying}, {}, kListed + 1min);  // the next node
-    CHECK(expected.is_waiting());
-    CHECK(missing_from(expected, {staying}) == "unnamed go client (10.0.0.1)");
+    expected.add({first}, {first}, kListed + 1min);  // the next node has the last instance
+    CHECK(verdict(expected, {}) == Names{"missing-clients:orders-*"});
   }
 
-  TEST_CASE("only a connection that the client has ended itself since explains its absence") {
+  TEST_CASE("a deployment replaces instances, their library, their names and their addresses") {
+    auto replacement = go_client("users-5c6b7d8f9-bcdfg", "10.0.0.2");
+    replacement.version = "2.0.0";
+    CHECK(verdict(expecting({go_client("users-7d9f8b6c5-xkqzp")}), {replacement}).empty());
+    CHECK(verdict(expecting({go_client("blue")}), {go_client("green")}) ==
+          Names{"fewer-clients:blue"});
+    CHECK(verdict(expecting({go_client("")}), {go_client("", "10.0.0.2")}) ==
+          Names{"fewer-clients:unnamed@10.0.0.1"});
+    CHECK(verdict(expecting({go_client("blue"), go_client("red")}), {go_client("green")}) ==
+          Names{"fewer-clients:blue", "missing-clients:red"});
+    auto stranger = go_client("green");
+    stranger.lang = "java";
+    CHECK(verdict(expecting({go_client("blue")}), {stranger}) == Names{"missing-clients:blue"});
+  }
+
+  TEST_CASE("an application that has come back may stop afterwards") {
     const auto job = go_client("job");
-    const auto expected = expecting({job}, {job});
-    CHECK(missing_from(expected, {closed_at(job, kListed + 1s, "Client Closed")}) == "");
-    CHECK(missing_from(expected, {closed_at(job, kListed - 1s, "Client Closed")}) != "");
-    CHECK(missing_from(expected, {closed_at(job, kListed + 1s, "Kicked")}) != "");
-    CHECK(missing_from(expected, {closed_at(job, kListed + 1s, "Authentication Failure")}) != "");
+    const auto later = started_at(job, kListed + 1s);
+    auto expected = expecting({job});
+    const Names stopped = {"fewer-clients:job"};
+    const Names gone = {"missing-clients:job"};
+    CHECK(verdict(expected, {closed_at(later, kListed + 2s)}) == stopped);
+    CHECK(verdict(expected, {closed_at(job, kListed - 1s)}) == gone);
+    CHECK(verdict(expected, {closed_at(job, kListed + 5s, "Kicked")}) == gone);
+    auto timed_out = closed_at(later, kListed + 3s);
+    timed_out.subscriptions = 0;
+    CHECK(verdict(expected, {timed_out}) == gone);
+    expected.update({later});
+    CHECK(verdict(expected, {}) == stopped);
   }
 
-  TEST_CASE(
-      "connections that come and go do not stand in for a long-lived client or a subscriber") {
-    auto service = go_client("");
-    auto recent = service;
-    recent.start = kListed - 1s;
-    auto passing = closed_at(service, kListed + 3s, "Client Closed");
-    passing.start = kListed + 2s;
-    CHECK(missing_from(expecting({service}, {service}), {passing}) != "");
-    CHECK(missing_from(expecting({recent}, {recent}), {passing}) != "");
-    service.subscriptions = recent.subscriptions = 0;
-    CHECK(missing_from(expecting({service}, {service}), {passing}) != "");
-    CHECK(missing_from(expecting({recent}, {recent}), {passing}) == "");
+  TEST_CASE("a young connection of an application that comes and goes may stay away") {
+    const auto request = started_at(go_client("php"), kListed - 1s);
+    const auto earlier = closed_at(started_at(request, kListed - 9s), kListed - 8s);
+    CHECK(verdict(expecting({request}), {earlier}) == Names{"fewer-clients:php"});
+    CHECK(verdict(expecting({request}), {}) == Names{"missing-clients:php"});
   }
 
-  TEST_CASE("a job may finish on the draining server, but a service must come back") {
-    const auto service = go_client("service");
-    auto job = go_client("job");
-    job.subscriptions = 0;
-    auto expected = expecting({service, job}, {service, job});
-    expected.remove_finished({closed_at(service, kListed + 1s, "Client Closed"),
-                              closed_at(job, kListed + 1s, "Client Closed")});
-    CHECK(missing_from(expected, {}) == "service (10.0.0.1)");
+  TEST_CASE("a client may finish on the draining server, but not because of the notification") {
+    const auto quitter = go_client("quitter");
+    const auto job = go_client("job");
+    auto expected = expecting({quitter, job});
+    expected.remove_finished({closed_at(quitter, kListed + 1s), closed_at(job, kListed + 8s)});
+    CHECK(verdict(expected, {}) == Names{"fewer-clients:job", "missing-clients:quitter"});
+    auto scaled_down = expecting({quitter, quitter});
+    const auto left = closed_at(quitter, kListed + 1s);
+    CHECK(verdict(scaled_down, {left, left}) == Names{"missing-clients:quitter"});
+    scaled_down.update({left, quitter});
+    CHECK_FALSE(scaled_down.is_waiting());
   }
 
-  TEST_CASE("accepted clients, port checks and natsctl's own clients are not expected") {
-    const ConnectionList all{
-        go_client("batch-7"), {.ip = "10.0.0.9"}, go_client(std::string(cluster::kProbeName))};
-    CHECK(expecting(all, all).empty());
+  TEST_CASE("an optional step answers for every instance") {
+    const auto app = go_client("app");
+    auto expected = expecting({app}, {app}, ExpectedClients::Demand::every_instance);
+    CHECK(verdict(expected, {app}) == Names{"missing-clients:app"});
+    CHECK(verdict(expected, {app, app}).empty());
+    expected.confirm({app});
+    CHECK(verdict(expected, {app}) == Names{"fewer-clients:app"});
+  }
+
+  TEST_CASE("a leaf node may stay away, but not because its login is rejected") {
+    const nats::ConnInfo leaf{.kind = "Leafnode", .name = "edge", .account = "APP"};
+    auto expected = expecting({leaf});
+    CHECK(verdict(expected, {}) == Names{"fewer-clients:APP/leaf nodes"});
+    CHECK(expected.count().expected == 0);
+    const ConnectionList rejected = {{.kind = "Leafnode", .start = kListed, .name = "edge"}};
+    CHECK(expected.find_locked_out(rejected).size() == 1);
+    expected.update({leaf});
+    CHECK(expected.find_locked_out(rejected).empty());
+  }
+
+  TEST_CASE("a rejected login counts if its application lacks an instance, accepted or not") {
+    auto billing = go_client("billing-1");
+    billing.account = "APP";
+    auto expected = expecting({billing});
+    expected.update({});
+    CHECK(expected.awaited({{"missing-clients"}}).empty());
+    const ConnectionList rejected = {started_at(go_client("billing-2"), kListed + 1s),
+                                     started_at(go_client("billing-3"), kListed - 1s),
+                                     started_at(go_client("stranger"), kListed + 1s)};
+    CHECK(expected.find_locked_out(rejected).size() == 1);
+    expected.give_up({go_client("billing-2")});
+    CHECK(support::problem_ids(expected.findings()).empty());
+  }
+
+  TEST_CASE("port checks and natsctl's own clients are not expected") {
+    CHECK(expecting({{.ip = "10.0.0.9"}, go_client(std::string(cluster::kProbeName))}).empty());
   }
 }

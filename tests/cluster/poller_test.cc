@@ -129,10 +129,10 @@ TEST_SUITE("cluster: sample history") {
     cluster::SampleHistory memory;
     base::Time now = base::Time(1h);
 
-    cluster::Sample poll_now(const std::string& id, std::int64_t slow_consumers = 0) {
+    cluster::Sample poll_now(const std::string& id, bool is_healthy = false) {
       cluster::Sample sample;
       sample.varz.emplace().server_id = id;
-      sample.varz->slow_consumers = slow_consumers;
+      if (is_healthy) sample.healthz.emplace().status = "ok";
       sample.taken = now;
       memory.complete(sample);
       return sample;
@@ -145,24 +145,24 @@ TEST_SUITE("cluster: sample history") {
     varz.server_id = "A-1";
     const auto requested_at = [&](std::optional<std::int64_t> total) {
       varz.total_connections = total;
-      const bool expected = samples.memory.needs_refused_clients(varz, samples.now);
-      if (expected) samples.memory.store_refused_clients(std::set<std::string>{"app"});
+      const bool expected = samples.memory.needs_logins(varz, samples.now);
+      if (expected) samples.memory.store_logins(cluster::Logins());
       return expected;
     };
     CHECK(requested_at(7));
     samples.now += 6s;
     CHECK_FALSE(requested_at(7));
-    CHECK(samples.poll_now("A-1").refused_clients == std::set<std::string>{"app"});
+    CHECK(samples.poll_now("A-1").logins);
     CHECK(requested_at(8));
     samples.now += 5s;
     CHECK(requested_at(8));  // a login may have been late
     samples.now += 1s;
     CHECK_FALSE(requested_at(8));
-    samples.memory.store_refused_clients(std::nullopt);  // no response
+    samples.memory.store_logins(std::nullopt);  // no response
     CHECK(requested_at(8));
     varz.server_id = "A-2";  // restarted
     CHECK(requested_at(8));
-    CHECK_FALSE(samples.poll_now("A-1").refused_clients);
+    CHECK_FALSE(samples.poll_now("A-1").logins);
     samples.now += 6s;
     CHECK(requested_at(std::nullopt));  // unknown number of connections
   }
@@ -203,17 +203,14 @@ TEST_SUITE("cluster: sample history") {
     CHECK(earlier.back()->taken >= samples.now - cluster::SampleHistory::kHistoryWindow - 1s);
   }
 
-  TEST_CASE("a sample refers to the previous sample and to one from some seconds ago") {
+  TEST_CASE("a sample refers to the previous one, if that is recent") {
     SampleFixture samples;
-    CHECK_FALSE(samples.poll_now("A-1", 1).previous_poll);
+    CHECK_FALSE(samples.poll_now("A-1", true).previous_poll);
     samples.now += 3s;
-    samples.poll_now("A-1", 2);
-    samples.now += 1s;
-    auto sample = samples.poll_now("A-1", 3);
-    REQUIRE(sample.oldest_poll);
-    CHECK(sample.previous_poll->slow_consumers == 2);
-    CHECK(sample.oldest_poll->slow_consumers == 1);
-    samples.now += 3s;
-    CHECK(samples.poll_now("A-1", 4).oldest_poll->slow_consumers == 2);
+    const auto sample = samples.poll_now("A-1");
+    REQUIRE(sample.previous_poll);
+    CHECK(sample.previous_poll->healthy);
+    samples.now += 6s;
+    CHECK_FALSE(samples.poll_now("A-1").previous_poll);
   }
 }

@@ -88,10 +88,10 @@ TEST_SUITE("cluster: system monitoring client") {
       });
       const auto http = over_http.poll_now();
       const auto system = by_system.poll_now();
-      const std::set<std::string> refused = {"ann (stranger, 127.0.0.1)"};
-      CHECK(http.nodes.at("A").refused_clients == refused);
-      CHECK(system.nodes.at("A").refused_clients == refused);
-      CHECK(http.nodes.at("B").refused_clients == std::set<std::string>{});
+      const std::map<std::string, std::string> rejected = {{"stranger (127.0.0.1)", "stranger"}};
+      CHECK(http.nodes.at("A").logins.value().rejected == rejected);
+      CHECK(system.nodes.at("A").logins.value().rejected == rejected);
+      CHECK(http.nodes.at("B").logins.value().rejected.empty());
       for (const auto& server : servers.servers) {
         CAPTURE(server->name());
         CHECK(shown(http.nodes.at(server->name())) == shown(system.nodes.at(server->name())));

@@ -153,7 +153,7 @@ TEST_CASE("clients that know only one server are reported and do not keep it dow
   for (const auto* node : {"A", "A", "A", "B", "B"})
     clients.push_back(std::make_unique<PinnedClient>(std::vector{testbed.client_port(node)}));
   wait_until_served(clients);
-  CHECK(testbed.natsctl({"check", testbed.plan()}).has("5 × stubborn (127.0.0.1)"));
+  CHECK(testbed.natsctl({"check", testbed.plan()}).has("5 × stubborn"));
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CAPTURE(result.text);
   CHECK(result.exit_code == 0);
@@ -161,6 +161,39 @@ TEST_CASE("clients that know only one server are reported and do not keep it dow
   // Lame duck mode closes one client per second.
   for (const auto& client : clients)
     CHECK(client->longest_gap().count() < 6);
+}
+
+TEST_CASE("lame duck mode is cut short if none of its clients finds another server") {
+  auto options = e2e::quick();
+  options.from = Release::real("2.9");
+  options.to = Release::real("2.10");
+  Testbed testbed(options);
+  testbed.up();
+  Clients clients;
+  for (int i = 0; i < 40; ++i)  // about 19 s of lame duck mode
+    clients.push_back(std::make_unique<PinnedClient>(std::vector{testbed.client_port("A")}));
+  wait_until_served(clients);
+  const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CHECK_MESSAGE(result.exit_code == 0, result.text);
+  const auto journal = testbed.natsctl({"journal"});
+  CHECK_MESSAGE(journal.has("stopped before lame duck mode was complete"), journal.text);
+}
+
+TEST_CASE("after one client has come back to the server, lame duck mode moves the others") {
+  auto options = e2e::quick();
+  options.users = e2e::two_accounts();
+  options.plan = "system_auth: { user: sys, password_file: sys.password }\n";
+  Testbed testbed(options);
+  testbed.file("sys.password", "sesame\n");
+  testbed.up();
+  Clients clients;
+  for (int i = 0; i < 2; ++i)
+    clients.push_back(std::make_unique<PinnedClient>(std::vector{testbed.client_port("A")}));
+  wait_until_served(clients);
+  const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CHECK_MESSAGE(result.exit_code == 0, result.text);
+  const auto journal = testbed.natsctl({"journal"});
+  CHECK_MESSAGE(journal.has("by lame duck mode: a client came back"), journal.text);
 }
 
 TEST_CASE("a server whose advertised address is blocked is reported") {

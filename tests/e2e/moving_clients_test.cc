@@ -177,7 +177,7 @@ TEST_CASE("clients that know only one server are reported and not kicked endless
   const auto drained = cluster.testbed.natsctl({"drain", "n1", cluster.testbed.plan()});
   CAPTURE(drained.text);
   CHECK(support::ended_with(drained, run::Reason::step_failed));
-  CHECK(drained.has("6 × loyal (127.0.0.1)"));
+  CHECK(drained.has("6 × APP/loyal"));
   const auto planned = cluster.testbed.natsctl({"plan", cluster.testbed.plan()});
   CHECK(planned.has("the servers do not advertise others"));
 }
@@ -190,8 +190,6 @@ TEST_CASE("a client that does not reconnect is reported, and a drained server ke
   for (int i = 0; i < 18; ++i)
     cluster.connect("app", cluster.testbed.urls(), net::ConnectSettings::Reconnect::forever);
   const auto checked = cluster.testbed.natsctl({"check", cluster.testbed.plan()});
-  CHECK(support::finds(checked.text, "client-library"));
-  CHECK(checked.has("20 clients"));
   CHECK(support::finds(checked.text, "monitoring-path", "n1"));
 
   const auto drained = cluster.testbed.natsctl({"drain", "n2", cluster.testbed.plan()});
@@ -204,13 +202,13 @@ TEST_CASE("a client that does not reconnect is reported, and a drained server ke
   const auto upgraded = cluster.testbed.natsctl({"upgrade", "--yes", cluster.testbed.plan()});
   CAPTURE(upgraded.text);
   CHECK(support::ended_with(upgraded, run::Reason::clients_missing));
-  CHECK(upgraded.has("but disconnected clients have not returned: gone-for-good (127.0.0.1);"));
-  CHECK(cluster.testbed.natsctl({"report"}).has("gone-for-good (127.0.0.1)"));
+  CHECK(upgraded.has("but disconnected clients have not returned: APP/gone-for-good;"));
+  CHECK(cluster.testbed.natsctl({"report"}).has("gone-for-good"));
   const auto journal = cluster.testbed.natsctl({"journal"});
   CAPTURE(journal.text);
   // The wait starts after the member runs again: a client that knows no other server reconnects to
   // it.
-  const auto named = journal.text.find("clients not reconnected within 30s: gone-for-good");
+  const auto named = journal.text.find("clients not reconnected within 30s: APP/gone-for-good");
   REQUIRE(named != std::string::npos);
   CHECK(journal.text.find("n1/wait-for-reconnects") < named);
 }
@@ -229,14 +227,14 @@ TEST_CASE(
   const auto resumed = cluster.testbed.natsctl({"resume"});
   CAPTURE(resumed.text);
   CHECK(support::ended_with(resumed, run::Reason::clients_missing));
-  CHECK(resumed.has("have not returned: gone-for-good"));
+  CHECK(resumed.has("have not returned: APP/gone-for-good"));
 
   // The retry of a CI job does not turn this into a success.
   const std::vector<std::string> upgrade = {"upgrade", "--yes", cluster.testbed.plan()};
   const auto repeated = cluster.testbed.natsctl(upgrade);
   CAPTURE(repeated.text);
   CHECK(support::ended_with(repeated, run::Reason::clients_missing));
-  CHECK(repeated.has("have not returned: gone-for-good"));
+  CHECK(repeated.has("have not returned: APP/gone-for-good"));
   cluster.connect("gone-for-good", cluster.url("n2"), net::ConnectSettings::Reconnect::none);
   CHECK(cluster.testbed.natsctl(upgrade).exit_code == 0);
 }
@@ -261,7 +259,30 @@ TEST_CASE("clients come and go during a drain: only the one that it has cut off 
   const auto result = upgrade->wait();
   CAPTURE(result.text);
   CHECK(support::ended_with(result, run::Reason::clients_missing));
-  CHECK(result.has("have not returned: latecomer (127.0.0.1);"));
+  CHECK(result.has("have not returned: APP/latecomer;"));
+}
+
+TEST_CASE("an application whose instances are replaced during the run is back") {
+  using Reconnect = net::ConnectSettings::Reconnect;
+  Cluster cluster(three_nodes(Release::broker(), Release::broker_next()));
+  cluster.connect("users-7d9f8b6c5-xkqzp", cluster.url("n1"), Reconnect::none);
+  const auto upgrade = cluster.testbed.start_natsctl({"upgrade", "--yes", cluster.testbed.plan()});
+  support::eventually(
+      "the old instance is disconnected",
+      [&] { return cluster.clients.front()->server().empty(); },
+      std::chrono::minutes(2));
+  cluster.connect("users-5c6b7d8f9-bcdfg", cluster.url("n2"), Reconnect::forever);
+  const auto result = upgrade->wait();
+  CHECK_MESSAGE(result.exit_code == 0, result.text);
+}
+
+TEST_CASE("a rebalance stops at the first client that does not come back, and does not succeed") {
+  Cluster cluster(three_nodes(Release::broker(), Release::broker_next()));
+  for (int i = 0; i < 9; ++i)
+    cluster.connect("app", cluster.url("n1"), net::ConnectSettings::Reconnect::none);
+  const auto result = cluster.testbed.natsctl({"rebalance", cluster.testbed.plan()});
+  CHECK_MESSAGE(support::ended_with(result, run::Reason::clients_missing), result.text);
+  CHECK(cluster.sum() == 8);
 }
 
 TEST_CASE("2.9 cannot drain in batches, which is reported, and uses lame duck mode") {

@@ -211,14 +211,12 @@ TEST_SUITE("gates: conditions") {
         support::make_baseline(fixture.plan, fixture.cluster.snapshot(fixture.clock.now()));
     fixture.change("B", [](auto& b) { b.up = false; });
     CHECK(fixture.is_met("full-mesh"));
-    CHECK(fixture.is_met("clients-reconnected"));
     CHECK(fixture.is_met("jetstream-enabled"));
     fixture.change("A", [](auto& a) { a.cut_off = {"C"}; });
     CHECK(fixture.unmet("full-mesh").node == "A");
     fixture.change("A", [](auto& a) { a.cut_off = {}; });
     fixture.step.action = "verify";
     CHECK_FALSE(fixture.is_met("full-mesh"));
-    CHECK_FALSE(fixture.is_met("clients-reconnected"));
     CHECK_FALSE(fixture.is_met("jetstream-enabled"));
     fixture.step.action = "start-node";
     CHECK(fixture.unmet("other-nodes-healthy").node == "B");  // checked before a node is stopped
@@ -268,17 +266,11 @@ TEST_SUITE("gates: conditions") {
     CHECK(fixture.unmet("other-nodes-healthy").actual == "a new route to C");
   }
 
-  TEST_CASE("clients have moved when the node has none, or has ended, and the others hold them") {
+  TEST_CASE("clients have moved when the node has none, or has ended") {
     ConditionFixture fixture;
     fixture.change("A", [](auto& a) { a.clients = {"one", "two"}; });
-    fixture.change("B", [](auto& b) { b.clients = {"three"}; });
-    fixture.before["A"] =
-        cluster::node_baseline("A", fixture.cluster.snapshot(fixture.clock.now()));
     CHECK(mentions(fixture.unmet("clients-drained"), "2 clients: one (c 3.4.1"));
     fixture.change("A", [](auto& a) { a.clients.clear(); });
-    CHECK(mentions(fixture.unmet("clients-drained"), "the other servers have 1 client"));
-    // One client may have disconnected for good.
-    fixture.change("B", [](auto& b) { b.clients = {"three", "one"}; });
     CHECK(fixture.is_met("clients-drained"));
     fixture.change("A", [](auto& a) { a.up = false; });
     CHECK(fixture.is_met("clients-drained"));
@@ -287,26 +279,40 @@ TEST_SUITE("gates: conditions") {
           ConditionStatus::unknown);  // stopped is not ended
   }
 
-  TEST_CASE("new authentication failures after a restart are detected, earlier ones are ignored") {
+  TEST_CASE("only the rejection of an application that could log in before counts as new") {
     ConditionFixture fixture;
-    const auto clients = [](int count) {
-      std::set<std::string> names;
+    const auto instances = [](const std::string& name, int count) {
+      cluster::Logins logins;
       for (int i = 0; i < count; ++i)
-        names.insert("app (orders-" + std::to_string(i) + ", 10.0.0.7)");
-      return names;
+        logins.rejected[name + "-" + std::to_string(i)] = name + "-*";
+      return logins;
     };
-    fixture.change("B", [&](auto& b) { b.refused = clients(2); });
-    fixture.before["A"] =
-        cluster::node_baseline("A", fixture.cluster.snapshot(fixture.clock.now()));
-    fixture.change("A", [&](auto& a) { a.refused = clients(3); });
-    // Two clients always fail, and one more failure is tolerated.
+    fixture.change("B", [&](auto& b) {
+      b.clients = {"orders-9"};
+      b.logins = instances("orders", 2);
+    });
+    fixture.before =
+        support::make_baseline(fixture.plan, fixture.cluster.snapshot(fixture.clock.now()));
+    fixture.change("A", [&](auto& a) {
+      a.restart("2.10.28");
+      a.logins = instances("stranger", 9);
+    });
     CHECK(fixture.is_met("no-new-auth-failures"));
-    fixture.change("A", [&](auto& a) { a.refused = clients(4); });
-    CHECK(mentions(fixture.unmet("no-new-auth-failures"),
-                   "A: new authentication failures of 2 clients: app (orders-2, 10.0.0.7), "
-                   "app (orders-3, 10.0.0.7), expected at most 1"));
-    fixture.before["A"].clients = 20;
-    CHECK(fixture.is_met("no-new-auth-failures"));  // two of twenty
+    // Two instances always fail, and one more failure is tolerated.
+    fixture.change("A", [&](auto& a) { a.logins = instances("orders", 3); });
+    CHECK(fixture.is_met("no-new-auth-failures"));
+    fixture.change("A", [&](auto& a) { a.logins = instances("orders", 4); });
+    CHECK(mentions(fixture.unmet("no-new-auth-failures"), "2 clients: orders-2, orders-3"));
+    SUBCASE("two of twenty") {
+      fixture.before["A"].clients = 20;
+    }
+    SUBCASE("the old release rejects them as well") {
+      fixture.change("B", [&](auto& b) { b.logins = instances("orders", 4); });
+    }
+    SUBCASE("the server has accepted the application since") {
+      fixture.change("A", [](auto& a) { a.clients = {"orders-2"}; });
+    }
+    CHECK(fixture.is_met("no-new-auth-failures"));
     fixture.before.clear();
     CHECK(fixture.unmet("no-new-auth-failures").status == ConditionStatus::unknown);
     fixture.change("A", [](auto& a) { a.hangs = true; });

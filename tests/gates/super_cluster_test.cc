@@ -96,9 +96,11 @@ TEST_SUITE("gates: super-cluster") {
     CHECK(fixture.is_met("other-nodes-healthy"));  // restarting D itself may repair it
   }
 
-  TEST_CASE("a previous gateway must reconnect, also to a cluster outside the plan") {
+  TEST_CASE("a gateway to a cluster outside the plan is expected while another server has one") {
     SuperCluster fixture;
     fixture.before["A"].gateways.insert("NORTH");
+    CHECK(fixture.is_met("gateways-connected"));  // NORTH is offline
+    fixture.now.nodes["B"].gatewayz->outbound["NORTH"] = "ID";
     CHECK(has(fixture.unmet("gateways-connected"),
               "A: gateways to WEST, expected gateways to NORTH, WEST"));
   }
@@ -146,40 +148,26 @@ TEST_SUITE("gates: super-cluster") {
     }));
   }
 
-  TEST_CASE("a leaf node must reconnect, to any server") {
+  TEST_CASE("a leaf node of the plan must reconnect to a hub, but one outside it may stay away") {
     SuperCluster fixture;
-    const auto leaf = std::exchange(fixture.now.nodes["A"].leafz->leafs, {});
+    fixture.now.nodes["A"].leafz->leafs.clear();
+    CHECK(fixture.is_met("leafnodes-connected"));
+    fixture.now.nodes["L"].leafz->leafs.clear();
     CHECK_FALSE(fixture.is_met("leafnodes-connected"));
-    fixture.now.nodes["B"].leafz->leafs = leaf;
+    CHECK_FALSE(fixture.is_met("other-nodes-healthy"));
+    fixture.now.nodes["L"].leafz->leafs = {{.name = "B", .is_spoke = true, .account = "APP"}};
     CHECK(fixture.is_met("leafnodes-connected"));
     fixture.now.nodes["L"].leafz.reset();
     CHECK_FALSE(fixture.is_met("leafnodes-connected"));
   }
 
-  TEST_CASE("the baseline of links round-trips through the journal") {
+  TEST_CASE("the baseline of links and logins round-trips through the journal") {
     SuperCluster fixture;
     CHECK(fixture.before["A"].gateways == std::set<std::string>{"WEST"});
-    CHECK(fixture.before["A"].leafs == std::map<std::string, int>{{"APP", 2}});
-    fixture.before["A"].refused_clients = {"app (orders, 10.0.0.7)"};
+    CHECK(fixture.before["L"].is_leaf_of_member);
+    fixture.before["A"].accepted_applications = {"orders-*"};
+    fixture.before["A"].rejected_instances = {"orders-1 (10.0.0.7)"};
     CHECK(run::baseline_from_json(run::to_json(fixture.before)) == fixture.before);
-  }
-
-  TEST_CASE("clients move within their cluster, and wait if it has only one server") {
-    SuperCluster fixture;
-    for (const auto* node : {"A", "B", "D", "L"})
-      fixture.now.nodes[node].clients->total = 10;
-    fixture.before["A"] = cluster::node_baseline("A", fixture.now);
-    CHECK(fixture.before["A"].cluster_clients == 20);
-    fixture.now.nodes["A"].clients->total = 0;
-    CHECK(has(fixture.unmet("clients-drained"),
-              "the other servers have 10 clients, expected at least 18 of the previous 20"));
-    fixture.now.nodes["B"].clients->total = 20;
-    CHECK(fixture.is_met("clients-drained"));
-    fixture.step.node = "L";
-    fixture.before["L"] = cluster::node_baseline("L", fixture.now);
-    CHECK(fixture.before["L"].cluster_clients == 10);
-    fixture.now.nodes["L"].clients->total = 0;
-    CHECK(fixture.is_met("clients-drained"));
   }
 
   TEST_CASE("clusters are upgraded one by one, that of the meta leader last") {

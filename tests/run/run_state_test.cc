@@ -167,7 +167,6 @@ TEST_CASE("the JetStream baseline is journaled, with numbers above 2^53") {
   baseline["A"] = before("A1", 1);
   baseline["A"].has_jetstream = true;
   baseline["A"].up = std::chrono::hours(1);
-  baseline["A"].api_errors = 7;
   auto& held = baseline[cluster::kWholeCluster].jetstream.emplace();
   held.peers = {{"fjFyEjc1", "A"}, {"44jzkV9D", "B"}};
   held.silent = {"APP > COPY < ORDERS"};
@@ -177,19 +176,6 @@ TEST_CASE("the JetStream baseline is journaled, with numbers above 2^53") {
   const auto stored = base::Json::parse(run::to_json(baseline).dump());
   REQUIRE(stored);
   CHECK(run::baseline_from_json(*stored) == baseline);
-}
-
-TEST_CASE("clients that disconnected during a pause are not waited for") {
-  const cluster::NodeBaseline noted{
-      .server_id = "NA", .clients = 8, .cluster_clients = 20, .leafs = {{"APP", 2}, {"B", 1}}};
-  const auto left =
-      run::limit_to_current(noted, {.clients = 0, .cluster_clients = 5, .leafs = {{"APP", 1}}});
-  CHECK(left == cluster::NodeBaseline{.server_id = "NA",
-                                      .clients = 5,
-                                      .cluster_clients = 5,
-                                      .leafs = {{"APP", 1}, {"B", 0}}});
-  CHECK(run::limit_to_current(noted, {.cluster_clients = 30, .leafs = {{"APP", 3}, {"B", 3}}}) ==
-        noted);
 }
 
 TEST_SUITE_END();

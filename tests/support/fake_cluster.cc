@@ -190,11 +190,7 @@ nats::Varz FakeCluster::varz(const FakeServer& server) const {
   varz.port = server.client.port;
   varz.auth_required = server.auth_required;
   varz.connections = static_cast<std::int64_t>(server.clients.size());
-  varz.slow_consumers = server.slow_consumers;
-  if (server.jsz) {
-    auto api = base::Json::object({{"total", server.api_errors}, {"errors", server.api_errors}});
-    varz.jetstream.set("stats", base::Json::object({{"api", std::move(api)}}));
-  }
+  if (server.jsz) varz.jetstream.set("stats", base::Json::object());
   if (server.advertises) varz.connect_urls.push_back(server.client.text());
   for (const auto& [name, other] : servers_) {
     const bool reported = server.advertises && other.advertises && linked(server, other);
@@ -251,7 +247,7 @@ cluster::Sample FakeCluster::sample(const std::string& name, base::Time taken) c
   sample.varz = varz(server);
   sample.clients = cluster::summarize_clients(connz(server));
   sample.routez = *nats::RoutePeers::from_json(routez(server).to_json());
-  sample.refused_clients = server.refused;
+  sample.logins = server.logins;
   sample.healthz = nats::Healthz{};
   if (server.newest_route_before)
     sample.previous_poll.emplace().newest_route = *server.newest_route_before;

@@ -38,12 +38,10 @@ struct FakeServer {
   std::int64_t max_connections = 65536;
   std::string system_account = "$SYS";
   bool auth_required = false;
-  bool advertises = true;            // false: cluster.no_advertise
-  std::vector<std::string> clients;  // names of clients
-  std::set<std::string> refused;     // clients with invalid credentials
-  std::set<std::string> cut_off;     // names of peers without a route
-  std::int64_t slow_consumers = 0;
-  std::uint64_t api_errors = 0;         // of the JetStream API
+  bool advertises = true;               // false: cluster.no_advertise
+  std::vector<std::string> clients;     // names of clients
+  cluster::Logins logins;               // of closed connections
+  std::set<std::string> cut_off;        // names of peers without a route
   std::optional<nats::Jsz> jsz;         // set: JetStream is enabled and reports this
   std::optional<nats::Jsz> jsz_before;  // in the previous sample; not set: unchanged
 

@@ -3,13 +3,15 @@
 
 #include "actions/common/reconnects.h"
 #include "base/text.h"
+#include "clients/applications.h"
 #include "clients/client_balance.h"
-#include "clients/pacing.h"
 #include "cluster/client_library.h"
 #include "cluster/temp_node_access.h"
 #include "net/nats_connection.h"
 
 #include <algorithm>
+#include <functional>
+#include <utility>
 
 #include <fmt/core.h>
 
@@ -22,8 +24,11 @@ using base::ErrorCode;
 using base::Result;
 
 constexpr base::nanoseconds kPollInterval = std::chrono::milliseconds(250);
-constexpr base::nanoseconds kAcceptTimeout =
-    std::chrono::seconds(3);  // client libraries retry after 2 s
+// Client libraries retry after 2 s.
+constexpr base::nanoseconds kArrivalTimeout = std::chrono::seconds(5);
+// The rate of logins whose end monitoring does not show. One with bcrypt takes up to 0.25 s of a CPU.
+constexpr int kHiddenLoginsPerBatch = 4;
+constexpr base::nanoseconds kHiddenLoginTime = std::chrono::milliseconds(250);
 constexpr base::nanoseconds kKickInterval = std::chrono::milliseconds(10);    // see disconnect()
 constexpr base::nanoseconds kMaxKickSpread = std::chrono::milliseconds(500);  // of one batch
 // The grace period ends when no client has reacted to its notification for this long.
@@ -57,8 +62,14 @@ bool another_is_healthy(const cluster::Snapshot& snapshot, const std::string& no
   });
 }
 
-bool moves_by_itself(const nats::ConnInfo& client) {
-  return cluster::is_handover_client(client) || client.kind == "Leafnode";
+bool must_be_moved(const nats::ConnInfo& client) {
+  return cluster::has_tried_login(client) && !cluster::is_handover_client(client) &&
+         !cluster::is_leaf_node(client);
+}
+
+// A login without credentials takes no time.
+bool hides_login(const nats::ConnInfo& client) {
+  return !client.authorized_user.empty() && !clients::shows_login(client);
 }
 
 // A poll keeps the servers busy for milliseconds, which delays the reconnects in progress. Steps
@@ -81,8 +92,9 @@ class SlowPolling {
 // Runs the batches of one drain.
 class ClientDrain {
  public:
-  ClientDrain(const Context& context, const plan::Node& node)
+  ClientDrain(const Context& context, const plan::Node& node, IfNotMoved if_not_moved)
       : context_(context),
+        if_not_moved_(if_not_moved),
         drain_(context.plan.policy.drain),
         node_(node.name),
         end_(context.clock.now() + drain_.duration) {}
@@ -96,45 +108,50 @@ class ClientDrain {
   Result<void> notify_and_close() {
     auto notified = TRY(notify_all());
     TRY(wait_while_clients_leave(std::move(notified)));
-    int batch = 0;
-    while (context_.clock.now() < end_) {
-      // Closes the clients that receive the most messages first, while batches are small.
-      auto clients = clients::quietest_first(TRY(clients_to_move(context_.poller, node_)));
-      std::reverse(clients.begin(), clients.end());
+    const auto newest_notified = newest_client_;
+    BatchMover mover(context_);
+    for (int stalled = 0; context_.clock.now() < end_;) {
+      const auto all = TRY(list_connections(context_.poller, cluster::Poller::Subjects::list));
+      auto clients = busiest_first(all);
       if (clients.empty()) return {};
-      if (batch == 0) batch = clients::first_batch(static_cast<int>(clients.size()));
-      if (stalled_batches_ == kMaxStalledBatches) return no_progress_error(clients);
-      batch = TRY(close_next_batch(clients, batch));
+      // Those that have come back are first: nats.js tries the same server once before the next.
+      std::ranges::stable_partition(
+          clients, [&](const auto& client) { return client.cid > newest_notified; });
+      if (stalled == kMaxStalledBatches) {
+        return Error(ErrorCode::refused,
+                     "they reconnect to this server or not at all: " +
+                         clients::describe_applications(clients));
+      }
+      TRY(expect_new_clients(context_, node_, clients, newest_client_));
+      const auto batch = mover.choose(clients, all, static_cast<int>(clients.size()));
+      const auto arrivals = TRY(mover.move(node_, batch, all));
+      result_.clients += arrivals.moved;
+      ++result_.batches;
+      context_.report_progress(fmt::format(
+          "{}: {}, {} remaining", node_, result_.text(), std::ssize(clients) - arrivals.moved));
+      if (if_not_moved_ == IfNotMoved::stop) TRY(check_all_moved(arrivals));
+      stalled = arrivals.moved == 0 ? stalled + 1 : 0;
     }
     return Error(ErrorCode::timeout,
                  base::format_duration(drain_.duration) + " elapsed before all clients had moved");
   }
 
-  Error no_progress_error(const std::vector<nats::ConnInfo>& clients) {
-    const auto names = clients::client_names(clients::count_clients(clients));
-    result_.know_only_this_server = static_cast<int>(clients.size()) >= initial_clients_;
-    if (!result_.know_only_this_server)
-      return {ErrorCode::refused, "no other server accepted any of them; remaining: " + names};
-    return {ErrorCode::refused,
-            "they reconnect to this server every time, like clients that know only one server: " +
-                names};
+  // The clients that receive the most messages move while batches are small.
+  std::vector<nats::ConnInfo> busiest_first(const clients::Connections& all) const {
+    std::vector<nats::ConnInfo> clients;
+    for (const auto& [node, client] : all) {
+      if (node == node_ && must_be_moved(client)) clients.push_back(client);
+    }
+    clients = clients::quietest_first(std::move(clients));
+    std::ranges::reverse(clients);
+    return clients;
   }
 
-  // Returns the max size of the next batch.
-  Result<int> close_next_batch(const std::vector<nats::ConnInfo>& clients, int batch) {
-    if (stalled_batches_ == 0) initial_clients_ = static_cast<int>(clients.size());
-    TRY(expect_new_clients(context_, node_, clients, newest_client_));
-    const auto closed = TRY(close_batch(context_, node_, clients, batch));
-    stalled_batches_ = closed.accepted == 0 ? stalled_batches_ + 1 : 0;
-    result_.clients += closed.closed;
-    ++result_.batches;
-    context_.report_progress(
-        fmt::format("{}: {} disconnected, {} remaining{}",
-                    node_,
-                    base::count_of(static_cast<std::size_t>(closed.closed), "client"),
-                    clients.size() - static_cast<std::size_t>(closed.closed),
-                    closed.has_backpressure ? "; slower, because the other servers are busy" : ""));
-    return closed.next;
+  static Result<void> check_all_moved(const clients::Arrivals& arrivals) {
+    if (arrivals.returned > 0) return Error(ErrorCode::refused, "a client came back to the server");
+    if (arrivals.missing.empty()) return {};
+    return Error(ErrorCode::timeout,
+                 "no reconnect yet of " + clients::describe_applications(arrivals.missing));
   }
 
   // Notifies all clients, including natsctl's own, which move immediately. Returns them.
@@ -153,7 +170,7 @@ class ClientDrain {
 
   // Most applications ignore the notification, so the grace period lasts only while some react.
   Result<void> wait_while_clients_leave(std::vector<nats::ConnInfo> notified) {
-    std::erase_if(notified, moves_by_itself);
+    std::erase_if(notified, std::not_fn(must_be_moved));
     clients::Departures departures(notified);
     auto last_reaction = context_.clock.now();
     const auto have_stopped_leaving = [&]() -> Result<bool> {
@@ -169,12 +186,11 @@ class ClientDrain {
   }
 
   const Context& context_;
+  const IfNotMoved if_not_moved_;
   const plan::Policy::Drain& drain_;
   const std::string node_;
   const base::Time end_;
   std::uint64_t newest_client_ = 0;  // of the recorded ones
-  int stalled_batches_ = 0;  // consecutive batches without a client that reconnected elsewhere
-  int initial_clients_ = 0;  // number of clients before the first of them
   DrainResult result_;
 };
 
@@ -189,8 +205,24 @@ std::string DrainResult::text() const {
 Result<std::vector<nats::ConnInfo>> clients_to_move(const cluster::Poller& poller,
                                                     const std::string& node) {
   auto clients = TRY(poller.clients(node));
-  std::erase_if(clients, moves_by_itself);
+  std::erase_if(clients, std::not_fn(must_be_moved));
   return clients;
+}
+
+Result<clients::Connections> list_connections(const cluster::Poller& poller,
+                                              cluster::Poller::Subjects subjects,
+                                              const std::string& skipped_node) {
+  clients::Connections connections;
+  const auto snapshot = poller.latest();
+  for (const auto& [node, sample] : snapshot.nodes) {
+    if (!sample.varz || node == skipped_node) continue;
+    const bool is_large = sample.varz->subscriptions > cluster::kMaxSubscriptions;
+    auto clients = poller.clients(node, is_large ? cluster::Poller::Subjects::omit : subjects);
+    if (!clients) return std::move(clients).error().in(node);
+    for (auto& client : *clients)
+      connections.push_back({node, std::move(client)});
+  }
+  return connections;
 }
 
 Result<void> disconnect(const Context& context,
@@ -208,72 +240,75 @@ Result<void> disconnect(const Context& context,
   return {};
 }
 
-Result<Batch> close_batch(const Context& context,
-                          const std::string& node,
-                          const std::vector<nats::ConnInfo>& clients,
-                          int count) {
-  const auto before = context.poller.latest();
-  auto expected = count_clients_elsewhere(context.poller, node);
-  const std::vector<nats::ConnInfo> closed(
-      clients.begin(), clients.begin() + std::min<std::ptrdiff_t>(count, std::ssize(clients)));
-  TRY(disconnect(context, node, closed));
-  const auto closed_counts = clients::count_clients(closed);
-  if (expected) clients::merge(*expected, closed_counts);
-  const bool has_unmonitored_servers = context.plan.has_unmonitored_servers();
-  clients::Backpressure backpressure;
-  int polls_with_slow_logins = 0;
-  auto last_activity = context.clock.now();
-  const auto has_settled = [&] {
-    const auto current = expected ? count_clients_elsewhere(context.poller, node) : std::nullopt;
-    const auto missing_clients =
-        current ? clients::missing(closed_counts, *expected, *current) : closed_counts;
-    const auto accepted = has_unmonitored_servers
-                              ? clients::size_of(closed_counts)
-                              : clients::size_of(closed_counts) - clients::size_of(missing_clients);
-    const bool is_logging_in = current && clients::count_pending_logins(*expected, *current) > 0;
-    const auto time = context.clock.now();
-    if (is_logging_in || accepted > backpressure.accepted) last_activity = time;
-    if (is_logging_in || (current && clients::count_unnamed_logins(*expected, *current) > 0))
-      ++polls_with_slow_logins;
-    backpressure = clients::measure_backpressure(node, before, context.poller.latest());
-    backpressure.sent = static_cast<int>(closed.size());
-    backpressure.accepted = accepted;
-    return !backpressure.is_high() || time - last_activity >= kAcceptTimeout;
-  };
-  TRY(context.wait_until({node + ": waiting for the other servers to accept its clients",
-                          context.plan.policy.drain.duration,
-                          kPollInterval},
-                         has_settled));
-  backpressure.has_slow_logins = polls_with_slow_logins > 1;
-  return Batch{.closed = backpressure.sent,
-               .accepted = backpressure.accepted,
-               .has_backpressure = backpressure.is_high(),
-               .next = clients::next_batch(backpressure.sent, backpressure)};
+std::vector<nats::ConnInfo> BatchMover::choose(const std::vector<nats::ConnInfo>& candidates,
+                                               const clients::Connections& all,
+                                               int limit) const {
+  std::vector<nats::ConnInfo> eligible;
+  int hidden = 0;
+  for (const auto& client : candidates) {
+    if (!hides_login(client) || ++hidden <= kHiddenLoginsPerBatch) eligible.push_back(client);
+  }
+  return clients::choose_batch(eligible, all, std::min(size_, limit));
 }
 
-DrainResult drain_server(const Context& context, const plan::Node& node) {
+Result<clients::Arrivals> BatchMover::move(const std::string& node,
+                                           const std::vector<nats::ConnInfo>& batch,
+                                           const clients::Connections& all) {
+  const auto before = context_.poller.latest();
+  TRY(disconnect(context_, node, batch));
+  TRY(context_.pause(kHiddenLoginTime * std::ranges::count_if(batch, hides_login)));
+  clients::Arrivals arrivals{.missing = batch};
+  bool is_slow = false;
+  auto last_arrival = context_.clock.now();
+  const auto has_settled = [&] {
+    const auto now = list_connections(context_.poller, cluster::Poller::Subjects::omit);
+    auto next = now ? clients::find_arrivals(node, batch, all, *now) : arrivals;
+    is_slow = is_slow || !now || std::ranges::any_of(next.logging_in, [&](const auto& id) {
+                return arrivals.logging_in.contains(id);
+              });
+    if (next.missing.size() < arrivals.missing.size()) last_arrival = context_.clock.now();
+    arrivals = std::move(next);
+    // They may be on a server that natsctl cannot see.
+    if (now && context_.plan.has_unmonitored_servers() &&
+        context_.clock.now() - last_arrival >= kReactionTime) {
+      arrivals.moved += static_cast<int>(arrivals.missing.size());
+      arrivals.missing.clear();
+    }
+    return arrivals.missing.empty() || context_.clock.now() - last_arrival >= kArrivalTimeout;
+  };
+  TRY(context_.wait_until(
+      {.progress = node + ": waiting for its clients to log in again", .interval = kPollInterval},
+      has_settled));
+  const bool must_slow_down = is_slow || !arrivals.missing.empty() ||
+                              clients::are_others_busy(node, before, context_.poller.latest());
+  const int sent = static_cast<int>(batch.size());
+  size_ = must_slow_down ? std::max(1, sent / 2) : std::max(size_, sent * 2);
+  return arrivals;
+}
+
+DrainResult drain_server(const Context& context, const plan::Node& node, IfNotMoved if_not_moved) {
   auto* system = context.poller.system();
   if (!system) return {.incomplete_reason = "natsctl has no access to the system account"};
   if (!another_is_healthy(context.poller.latest(), node.name) &&
       !another_is_healthy(context.poller.poll_now(), node.name))
     return {.incomplete_reason = "no other healthy server found"};
   system->avoid(net::client_url(node.client));
-  auto result = ClientDrain(context, node).run();
+  auto result = ClientDrain(context, node, if_not_moved).run();
   system->avoid("");
   return result;
 }
 
-DrainResult drain_before_lame_duck(const Context& context, const plan::Node& node) {
-  DrainResult drained;
+void drain_before_lame_duck(const Context& context, const plan::Node& node) {
   auto* system = context.poller.system();
-  if (!system) return drained;
-  if (context.plan.policy.drain.adaptive) {
-    drained = drain_server(context, node);
+  if (!system) return;
+  const auto snapshot = context.poller.latest();
+  const auto* sample = snapshot.find(node.name);
+  const bool advertises = sample && sample->varz && !sample->varz->connect_urls.empty();
+  if (context.plan.policy.drain.adaptive && advertises) {
+    const auto drained = drain_server(context, node, IfNotMoved::stop);
     if (drained.clients > 0) context.add_note(drained.text());
     if (!drained.incomplete_reason.empty()) {
-      context.add_note((drained.know_only_this_server
-                            ? "clients without another server: "
-                            : "remaining clients are disconnected by lame duck mode: ") +
+      context.add_note("remaining clients are disconnected by lame duck mode: " +
                        drained.incomplete_reason);
     }
   }
@@ -281,7 +316,6 @@ DrainResult drain_before_lame_duck(const Context& context, const plan::Node& nod
   // one.
   system->avoid(net::client_url(node.client));
   static_cast<void>(system->verify());  // reconnects by a request through another server
-  return drained;
 }
 
 }  // namespace actions

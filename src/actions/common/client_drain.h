@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actions/action.h"
+#include "clients/pacing.h"
 
 #include <string>
 #include <vector>
@@ -13,9 +14,15 @@
 namespace actions {
 
 // Fetches the clients of a node that may be closed. Excludes natsctl's handover clients, which move
-// by themselves, and leaf nodes, which are servers and not subject to this drain.
+// by themselves, leaf nodes, and connections without a login.
 base::Result<std::vector<nats::ConnInfo>> clients_to_move(const cluster::Poller& poller,
                                                           const std::string& node);
+
+// Fetches the connections of all servers that respond, except those of `skipped_node`. A server
+// with very many subscriptions omits the subjects.
+base::Result<clients::Connections> list_connections(const cluster::Poller& poller,
+                                                    cluster::Poller::Subjects subjects,
+                                                    const std::string& skipped_node = {});
 
 // Disconnects the clients of a node one after the other.
 // ErrorCode::not_found: the server's release does not support it.
@@ -23,41 +30,55 @@ base::Result<void> disconnect(const Context& context,
                               const std::string& node,
                               const std::vector<nats::ConnInfo>& clients);
 
-// Closes up to `count` clients and waits until the other servers have accepted them, or until the
-// missing ones have shown no activity for three seconds. Returns the backpressure observed
-// (pacing.h). ErrorCode::not_found: the server's release does not support it.
-struct Batch {
-  int closed = 0;
-  int accepted = 0;  // accepted by other servers
-  bool has_backpressure = false;
-  int next = 1;  // max size of the next batch
-};
+// Disconnects clients in batches, paced by their logins. The first batch has one client. The size
+// doubles while all clients are back quickly and the servers are not busy, and halves otherwise.
+class BatchMover {
+ public:
+  explicit BatchMover(const Context& context) : context_(context) {}
 
-base::Result<Batch> close_batch(const Context& context,
-                                const std::string& node,
-                                const std::vector<nats::ConnInfo>& clients,
-                                int count);
+  // Returns the next batch: at most `limit` of the `candidates`, in their order. `all` has the
+  // current connections with their subjects.
+  std::vector<nats::ConnInfo> choose(const std::vector<nats::ConnInfo>& candidates,
+                                     const clients::Connections& all,
+                                     int limit) const;
+
+  // Disconnects the batch. Waits until its clients have logged in again, or until none has for five
+  // seconds. Errors: those of disconnect().
+  base::Result<clients::Arrivals> move(const std::string& node,
+                                       const std::vector<nats::ConnInfo>& batch,
+                                       const clients::Connections& all);
+
+ private:
+  const Context& context_;
+  int size_ = 1;
+};
 
 // The result of draining a node.
 struct DrainResult {
   int clients = 0;
   int batches = 0;
   std::string incomplete_reason = {};  // why clients remain; empty if none do
-  bool know_only_this_server =
-      false;  // the remaining clients reconnect to this server whenever they are closed
 
   std::string text() const;  // "60 clients drained in 4 batches"
 };
 
-// Sends a lame duck notification to all clients of the node and waits while some of them leave, at
-// most for the grace period. Then closes the others in batches that adapt to the backpressure of
-// the other servers. Blocks for at most the drain's duration. natsctl's own connections move first.
-// Stops and returns the reason if the state of the clients cannot be determined.
-DrainResult drain_server(const Context& context, const plan::Node& node);
+// What a drain does when a client does not arrive at another server.
+enum class IfNotMoved {
+  stop,   // lame duck mode follows
+  retry,  // until three batches in a row have moved no client
+};
 
-// Prepares a node for lame duck mode: moves natsctl's own connection to another server and, with an
-// adaptive drain and a user of the system account, drains the clients as drain_server() does. Adds
-// notes on what was done and what remains for lame duck mode.
-DrainResult drain_before_lame_duck(const Context& context, const plan::Node& node);
+// Sends a lame duck notification to all clients of the node and waits while some of them leave, at
+// most for the grace period. Then moves the others in batches. Blocks for at most the drain's
+// duration. natsctl's own connections move first.
+DrainResult drain_server(const Context& context, const plan::Node& node, IfNotMoved if_not_moved);
+
+// Prepares a node for lame duck mode, and moves natsctl's own connection to another server. With an
+// adaptive drain and access to the system account, it also moves the clients as long as each of them
+// arrives at another server. Adds notes on what was done and what remains for lame duck mode.
+//
+// A server that advertises no other one is left to lame duck mode. Its clients probably come through
+// a load balancer, which sends them back until lame duck mode makes its health check fail.
+void drain_before_lame_duck(const Context& context, const plan::Node& node);
 
 }  // namespace actions

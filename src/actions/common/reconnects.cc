@@ -4,12 +4,12 @@
 #include "actions/common/server.h"
 #include "base/contains.h"
 #include "base/files.h"
+#include "base/first_few.h"
 #include "base/log.h"
-#include "base/text.h"
-#include "clients/expected_clients.h"
 #include "cluster/client_library.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include <fmt/core.h>
@@ -26,6 +26,7 @@ constexpr base::nanoseconds kReconnectTimeout = std::chrono::seconds(30);
 constexpr base::nanoseconds kPollInterval = std::chrono::seconds(1);
 constexpr const char* kRecordFile = "expected-clients.json";
 constexpr int kListAttempts = 3;
+constexpr std::size_t kMaxNamedApplications = 5;
 
 std::vector<std::string> find_responsive_servers(const cluster::Poller& poller) {
   std::vector<std::string> names;
@@ -54,6 +55,19 @@ Result<void> save_record(const base::fs::path& run_directory,
   return base::write_file(run_directory / kRecordFile, expected.to_json().dump() + "\n");
 }
 
+// Only some releases list their leaf nodes in /connz, so these come from /leafz.
+Result<Connections> list_open_clients(const cluster::Poller& poller,
+                                      const cluster::Snapshot& snapshot,
+                                      const std::string& server) {
+  auto clients = TRY(poller.clients(server));
+  std::erase_if(clients, cluster::is_leaf_node);
+  if (const auto* sample = snapshot.find(server); sample && sample->leafz) {
+    for (const auto& leaf : sample->leafz->leafs)
+      clients.push_back({.kind = "Leafnode", .name = "leaf node", .account = leaf.account});
+  }
+  return clients;
+}
+
 // Adds those with a higher ID than `newer_than`. The others must not be counted again: one that
 // hands over has two connections for a while.
 Result<void> add_clients_of(const Context& context,
@@ -62,16 +76,18 @@ Result<void> add_clients_of(const Context& context,
                             clients::ExpectedClients& expected) {
   const auto time = context.clock.wall();
   auto servers = find_responsive_servers(context.poller);
-  if (!node.empty() && !base::contains(servers, node)) servers.push_back(node);
+  if (!base::contains(servers, node)) servers.push_back(node);
   Connections leaving;
   Connections all;
+  const auto snapshot = context.poller.latest();
   for (const auto& server : servers) {
-    const auto clients = TRY(context.poller.clients(server));
+    const auto clients = TRY(list_open_clients(context.poller, snapshot, server));
     append_connections(all, clients);
-    if (node.empty() || server == node) append_connections(leaving, clients);
+    if (server == node) append_connections(leaving, clients);
   }
-  std::erase_if(leaving, [&](const auto& client) { return client.cid <= newer_than; });
-  expected.add(leaving, all, context.plan.policy.accept, time);
+  if (newer_than > 0)
+    std::erase_if(leaving, [&](const auto& client) { return client.cid <= newer_than; });
+  expected.add(leaving, all, time);
   return {};
 }
 
@@ -81,12 +97,11 @@ Result<void> record_clients_of(const Context& context,
                                const std::string& node,
                                std::uint64_t newer_than = 0,
                                IfUnlisted if_unlisted = IfUnlisted::retry) {
-  if (context.plan.policy.accept.covers(clients::kMissingClients.id)) return {};
   auto expected = TRY(load_record(context.run_directory));
   for (int attempt = 1; !add_clients_of(context, node, newer_than, expected); ++attempt) {
     if (if_unlisted == IfUnlisted::ignore) return {};
     if (attempt == kListAttempts) {
-      expected.add_unlisted(node.empty() ? "the cluster" : node);
+      expected.add_unlisted(node);
       break;
     }
     TRY(context.pause(kPollInterval));
@@ -96,8 +111,8 @@ Result<void> record_clients_of(const Context& context,
 }
 
 // For a record that expects fewer clients, so that the previous one is safe.
-void try_to_save(const Context& context, const clients::ExpectedClients& expected) {
-  if (const auto saved = save_record(context.run_directory, expected); !saved)
+void try_to_save(const base::fs::path& run_directory, const clients::ExpectedClients& expected) {
+  if (const auto saved = save_record(run_directory, expected); !saved)
     base::log::warn("{}", saved.error().what);
 }
 
@@ -108,75 +123,70 @@ std::uint64_t newest_of(const Connections& clients, std::uint64_t newest) {
 }
 
 // A client on a server that does not respond counts as missing. The closed connections are read
-// first, so that none is counted both as open and as closed.
-clients::ClientCounts find_missing(const cluster::Poller& poller,
-                                   clients::ExpectedClients& expected,
-                                   const std::string& stopped_node = {}) {
-  Connections connections;
-  for (const auto& server : find_responsive_servers(poller)) {
-    if (server == stopped_node) continue;
-    if (const auto closed = poller.closed_clients(server)) append_connections(connections, *closed);
-    if (const auto open = poller.clients(server)) append_connections(connections, *open);
+// first, so that none is counted both as open and as closed. Returns them.
+Connections update_record(const cluster::Poller& poller,
+                          clients::ExpectedClients& expected,
+                          const std::string& stopped_node = {}) {
+  Connections closed;
+  Connections open;
+  const auto snapshot = poller.latest();
+  for (const auto& [server, sample] : snapshot.nodes) {
+    if (!sample.varz || server == stopped_node) continue;
+    if (const auto some = poller.closed_clients(server)) append_connections(closed, *some);
+    if (const auto some = list_open_clients(poller, snapshot, server))
+      append_connections(open, *some);
   }
-  return expected.update(connections);
+  append_connections(open, closed);
+  expected.update(open);
+  return closed;
 }
 
-bool was_refused_before_run(const cluster::Baseline& before, const std::string& refusal) {
-  return std::all_of(before.begin(), before.end(), [&](const auto& node) {
-    return node.first == cluster::kWholeCluster || node.second.refused_clients.contains(refusal);
-  });
+bool is_newly_rejected(const cluster::Baseline& before, const nats::ConnInfo& closed) {
+  return cluster::is_rejected(closed) && std::ranges::none_of(before, [&](const auto& node) {
+           return node.second.rejected_instances.contains(cluster::instance_name(closed));
+         });
 }
 
-// Returns the missing clients whose login the servers reject now.
-clients::ClientCounts find_rejected(const Context& context,
-                                    const clients::ClientCounts& missing_clients) {
-  clients::ClientCounts rejected;
-  const auto snapshot = context.poller.poll_now();
-  for (const auto& [node, sample] : snapshot.nodes) {
-    for (const auto& refusal : sample.refused_clients.value_or(std::set<std::string>())) {
-      if (was_refused_before_run(context.before, refusal)) continue;
-      for (const auto& [client, presence] : missing_clients) {
-        if (refusal.ends_with(
-                fmt::format("({}{}{})", client.name, client.name.empty() ? "" : ", ", client.ip)))
-          rejected[client] = presence;
-      }
-    }
-  }
-  return rejected;
-}
-
-// Returns the clients that are still missing.
-Result<clients::ClientCounts> wait_for_clients(const Context& context,
-                                               clients::ExpectedClients& expected) {
-  base::Wait wait{.timeout = kReconnectTimeout, .interval = kPollInterval};
-  clients::ClientCounts missing_clients;
-  const auto are_back = [&] {
-    missing_clients = find_missing(context.poller, expected);
-    wait.progress = "waiting for clients to reconnect: " + clients::client_names(missing_clients);
-    return !expected.is_waiting();
-  };
-  TRY(context.wait_until(wait, are_back));
-  return missing_clients;
+base::Error rejected_logins_error(const Connections& rejected) {
+  std::set<std::string> names;
+  for (const auto& client : rejected)
+    names.insert(cluster::instance_name(client));
+  return {
+      base::ErrorCode::refused,
+      fmt::format("the servers reject the login of clients that were connected: {}; restore "
+                  "their credentials in the config and reload the servers, or update the clients",
+                  base::first_few({names.begin(), names.end()}, kMaxNamedApplications))};
 }
 
 }  // namespace
-
-std::optional<clients::ClientCounts> count_clients_elsewhere(const cluster::Poller& poller,
-                                                             const std::string& node) {
-  clients::ClientCounts counts;
-  for (const auto& server : find_responsive_servers(poller)) {
-    if (server == node) continue;
-    const auto clients = poller.clients(server);
-    if (!clients) return std::nullopt;
-    clients::merge(counts, clients::count_clients(*clients));
-  }
-  return counts;
-}
 
 Result<void> expect_reconnects(Context& context, const std::string& node) {
   auto recorded = record_clients_of(context, node);
   context.changed_nothing = !recorded;
   return recorded;
+}
+
+Result<void> expect_reconnects(const Context& context,
+                               const Connections& leaving,
+                               const Connections& all,
+                               clients::ExpectedClients::Demand demand) {
+  auto expected = TRY(load_record(context.run_directory));
+  expected.add(leaving, all, context.clock.wall(), demand);
+  return save_record(context.run_directory, expected);
+}
+
+Result<void> confirm_reconnects(const Context& context, const Connections& clients) {
+  auto expected = TRY(load_record(context.run_directory));
+  expected.confirm(clients);
+  return save_record(context.run_directory, expected);
+}
+
+Connections list_closed_clients(const cluster::Poller& poller) {
+  Connections closed;
+  for (const auto& server : find_responsive_servers(poller)) {
+    if (const auto some = poller.closed_clients(server)) append_connections(closed, *some);
+  }
+  return closed;
 }
 
 Result<void> expect_new_clients(const Context& context,
@@ -218,31 +228,36 @@ void DrainRecorder::finish() {
   auto expected = load_record(context_.run_directory);
   if (!expected || expected->empty()) return;
   expected->remove_finished(closed_);
-  find_missing(context_.poller, *expected, node_.name);
-  try_to_save(context_, *expected);
+  update_record(context_.poller, *expected, node_.name);
+  try_to_save(context_.run_directory, *expected);
 }
 
 Result<void> wait_for_reconnects(const Context& context) {
   auto expected = TRY(load_record(context.run_directory));
   if (!expected.is_waiting()) return {};
-  const auto missing_clients = TRY(wait_for_clients(context, expected));
-  clients::ClientCounts rejected;
-  if (expected.is_waiting()) {
-    context.add_note(fmt::format("clients not reconnected within {}: {}",
-                                 base::format_duration(kReconnectTimeout),
-                                 clients::client_names(missing_clients)));
-    rejected = find_rejected(context, missing_clients);
+  const auto& policy = context.plan.policy;
+  base::Wait wait{.timeout = kReconnectTimeout, .interval = kPollInterval};
+  Connections closed;
+  std::string names;
+  const auto are_back = [&] {
+    closed = update_record(context.poller, expected);
+    const auto awaited = expected.awaited(policy.accept);
+    names = base::first_few(awaited, kMaxNamedApplications);
+    wait.progress = "waiting for clients to reconnect: " + names;
+    return awaited.empty();
+  };
+  if (!TRY(context.wait_until(wait, are_back))) {
+    context.add_note(fmt::format(
+        "clients not reconnected within {}: {}", base::format_duration(kReconnectTimeout), names));
   }
-  if (context.plan.policy.accepts_config_change("authorization"))
-    expected.remove(std::exchange(rejected, {}));
-  expected.give_up();
-  try_to_save(context, expected);
-  if (rejected.empty()) return {};
-  return base::Error(
-      base::ErrorCode::refused,
-      fmt::format("the servers reject the login of clients that were connected: {}; restore their "
-                  "credentials in the config and reload the servers, or update the clients",
-                  clients::client_names(rejected)));
+  std::erase_if(closed,
+                [&](const auto& client) { return !is_newly_rejected(context.before, client); });
+  const auto locked_out = expected.find_locked_out(closed);
+  const bool is_intended = policy.accepts_config_change("authorization");
+  expected.give_up(is_intended ? locked_out : Connections());
+  try_to_save(context.run_directory, expected);
+  if (locked_out.empty() || is_intended) return {};
+  return rejected_logins_error(locked_out);
 }
 
 Result<void> inherit_expected_clients(const std::filesystem::path& previous_run,
@@ -253,29 +268,26 @@ Result<void> inherit_expected_clients(const std::filesystem::path& previous_run,
   return save_record(run_directory, expected);
 }
 
-std::string describe_missing_clients(const plan::Plan& plan,
-                                     const cluster::Poller& poller,
-                                     const std::filesystem::path& run_directory) {
+findings::Findings find_missing_clients(const cluster::Poller& poller,
+                                        const std::filesystem::path& run_directory) {
+  const auto unknown = [](const std::string& what) {
+    return clients::kMissingClients.at("", what, "Check the applications.");
+  };
   auto expected = load_record(run_directory);
-  if (!expected) return "it is unknown whether all clients reconnected: " + expected.error().what;
-  expected->remove_accepted(plan.policy.accept);
-  const auto missing_clients =
-      expected->empty() ? clients::ClientCounts() : find_missing(poller, *expected);
-  if (!missing_clients.empty()) {
-    return fmt::format(
-        "disconnected clients have not returned{}: {}; check their logs and restart them; if they "
-        "come and go, accept that by name: {}",
-        plan.has_unmonitored_servers() ? ", unless to an excluded server" : "",
-        clients::client_names(missing_clients),
-        findings::option_accepting(clients::kMissingClients,
-                                   clients::subject_of(missing_clients.begin()->first.name)));
+  if (!expected) return {unknown("The clients are unknown: " + expected.error().what + ".")};
+  if (!expected->empty()) {
+    update_record(poller, *expected);
+    try_to_save(run_directory, *expected);
   }
-  const auto& unlisted = expected->unlisted_nodes();
-  if (unlisted.empty() || plan.policy.accept.covers(clients::kMissingClients.id)) return {};
-  return fmt::format(
-      "it is unknown whether the clients of {} reconnected, since /connz did not list them "
-      "before; check the applications",
-      base::join({unlisted.begin(), unlisted.end()}, ", "));
+  auto found = expected->findings();
+  for (const auto& node : expected->unlisted_nodes())
+    found.push_back(unknown(node + " did not list its clients before it was stopped."));
+  return found;
+}
+
+clients::ExpectedClients::Count count_applications(const std::filesystem::path& run_directory) {
+  const auto expected = load_record(run_directory);
+  return expected ? expected->count() : clients::ExpectedClients::Count();
 }
 
 }  // namespace actions

@@ -2,26 +2,30 @@
 #pragma once
 
 #include "actions/action.h"
-#include "clients/client_counts.h"
+#include "clients/expected_clients.h"
 
 #include <filesystem>
 #include <functional>
-#include <optional>
 #include <string>
 #include <vector>
 
-// Checks that the clients that a run disconnects come back. They are recorded in the run's
+// Checks that the applications that a run disconnects come back. They are recorded in the run's
 // directory (expected_clients.h), so that a resumed run still expects them.
 namespace actions {
 
-// Fetches the clients of all responding servers except `node`. Returns nothing if one of them
-// cannot list its clients.
-std::optional<clients::ClientCounts> count_clients_elsewhere(const cluster::Poller& poller,
-                                                             const std::string& node);
-
-// Records the clients of a node, or of all nodes if it is empty, before they are disconnected. If
-// the record cannot be written, fails and sets Context::changed_nothing.
+// Records the clients of a node before they are disconnected. If the record cannot be written, fails
+// and sets Context::changed_nothing.
 base::Result<void> expect_reconnects(Context& context, const std::string& node);
+
+// Records the clients `leaving` before they are disconnected.
+base::Result<void> expect_reconnects(const Context& context,
+                                     const std::vector<nats::ConnInfo>& leaving,
+                                     const std::vector<nats::ConnInfo>& all,
+                                     clients::ExpectedClients::Demand demand);
+
+// Records that these clients have logged in again.
+base::Result<void> confirm_reconnects(const Context& context,
+                                      const std::vector<nats::ConnInfo>& clients);
 
 // Records the clients of a node that are newer than `newest`, if `clients` has any, and updates it.
 // Servers number their connections in ascending order.
@@ -29,6 +33,9 @@ base::Result<void> expect_new_clients(const Context& context,
                                       const std::string& node,
                                       const std::vector<nats::ConnInfo>& clients,
                                       std::uint64_t& newest);
+
+// Fetches the connections that the responding servers have closed last.
+std::vector<nats::ConnInfo> list_closed_clients(const cluster::Poller& poller);
 
 // Keeps the record up to date while a node is stopped by lame duck mode: clients still come and go.
 class DrainRecorder {
@@ -42,7 +49,10 @@ class DrainRecorder {
   base::Result<void> wait_for_exit(const base::ProcessId& id,
                                    const std::function<bool()>& should_give_up = nullptr);
 
-  // After its exit, removes the clients that have finished or reconnected.
+  // Returns the connections that the server has closed, as of the last poll of wait_for_exit().
+  const std::vector<nats::ConnInfo>& closed() const { return closed_; }
+
+  // After its exit, notes the clients that have finished or reconnected.
   void finish();
 
  private:
@@ -57,17 +67,21 @@ class DrainRecorder {
   std::vector<nats::ConnInfo> closed_;
 };
 
-// Waits up to 30 seconds until the recorded clients have reconnected; adds a note to the step that
-// names the missing ones. Fails if the servers reject their login. Waits once for each client.
+// Waits up to 30 seconds until the recorded applications have all their instances again, and adds a
+// note to the step that names the others. Fails if the servers reject their login. Waits once for
+// each disconnect.
 base::Result<void> wait_for_reconnects(const Context& context);
 
-// Makes a new run expect the clients that an earlier one still missed.
+// Makes a new run expect the applications that an earlier one still missed.
 base::Result<void> inherit_expected_clients(const std::filesystem::path& previous_run,
                                             const std::filesystem::path& run_directory);
 
-// Returns which recorded clients are still missing or unknown, with the remedy; empty if none is.
-std::string describe_missing_clients(const plan::Plan& plan,
-                                     const cluster::Poller& poller,
-                                     const std::filesystem::path& run_directory);
+// Returns what has become of the recorded applications (ExpectedClients::findings()). It is a risk,
+// too, if the record cannot be read or lacks the clients of a node.
+findings::Findings find_missing_clients(const cluster::Poller& poller,
+                                        const std::filesystem::path& run_directory);
+
+// Counts the recorded applications, without a request to the servers.
+clients::ExpectedClients::Count count_applications(const std::filesystem::path& run_directory);
 
 }  // namespace actions
