@@ -41,17 +41,17 @@ struct EventText {
     return "accepted: " + base::join(accepted.entries, ", ");
   }
 
-  // Those of the checks before the run have no step, and were shown then.
+  // An error or a risk stops the run, whose ending then describes it.
   std::string operator()(const run::FindingsRecorded& recorded) const {
-    if (event.step.empty()) return {};
     std::vector<std::string> lines;
     for (const auto& finding : recorded.findings) {
-      if (lines.size() == kMaxNotes && !terminal.verbose) {
-        lines.push_back(
-            fmt::format("The report has {} more.", recorded.findings.size() - kMaxNotes));
-        break;
-      }
-      lines.push_back("note: " + to_line(finding));
+      if (!recorded.before_run && finding.severity == findings::Severity::note)
+        lines.push_back("note: " + to_line(finding));
+    }
+    if (lines.size() > kMaxNotes && !terminal.verbose) {
+      const auto more = lines.size() - kMaxNotes;
+      lines.resize(kMaxNotes);
+      lines.push_back(fmt::format("The report has {} more.", more));
     }
     return base::join(lines, "\n");
   }

@@ -40,6 +40,7 @@ void map_fields(RunStarted& data, auto&& field) {
 
 void map_fields(FindingsRecorded& data, auto&& field) {
   field("findings", data.findings);
+  field("before_run", data.before_run);
 }
 
 void map_fields(RisksAccepted& data, auto&& field) {

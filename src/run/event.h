@@ -51,6 +51,7 @@ struct RunStarted {
 struct FindingsRecorded {
   static constexpr std::string_view kName = "findings_recorded";
   findings::Findings findings = {};
+  bool before_run = false;  // the operator has seen them before the confirmation
 };
 
 struct RisksAccepted {

@@ -48,7 +48,7 @@ constexpr std::string_view kUpgrade = "upgrade";
 
 Result<Outcome> Runner::begin(RunStarted started, findings::Findings found) {
   TRY(run_.recorder.record({.data = std::move(started)}));
-  if (!found.empty()) TRY(run_.recorder.record({.data = FindingsRecorded{std::move(found)}}));
+  if (!found.empty()) TRY(run_.recorder.record({.data = FindingsRecorded{std::move(found), true}}));
   TRY(run_.record_acceptances());
   return run_to_end([this] { return execute_steps(); });
 }

@@ -151,11 +151,13 @@ base::Error rejected_logins_error(const Connections& rejected) {
   std::set<std::string> names;
   for (const auto& client : rejected)
     names.insert(cluster::instance_name(client));
-  return {
+  base::Error error(
       base::ErrorCode::refused,
       fmt::format("the servers reject the login of clients that were connected: {}; restore "
                   "their credentials in the config and reload the servers, or update the clients",
-                  base::first_few({names.begin(), names.end()}, kMaxNamedApplications))};
+                  base::first_few({names.begin(), names.end()}, kMaxNamedApplications)));
+  error.risks = {"config-change:authorization"};
+  return error;
 }
 
 }  // namespace
