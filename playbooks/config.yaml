@@ -11,6 +11,8 @@ order: [unhealthy-first, cluster-by-cluster, meta-leader-last, fewest-clients-fi
 
 steps:
   - preflight                                                      # every server validates its file
+  - add-temp-node: { only_for: system-account, gate: access-joined } # takes no clients; gives natsctl access to every account
+  - add-replicas                                                   # keeps streams with one or two replicas online
   - each-node:
       - reload-config: { fallback: restart }                       # a key that requires a restart leaves all settings unchanged
       - wait: { gate: safe-to-stop, unless: config-loaded }
@@ -21,6 +23,8 @@ steps:
       - wait-for-reconnects                                        # reports missing clients
       - wait: { gate: jetstream-healthy, when: jetstream }
       - compare-interest                                           # messages reach the subscribers of every server
+  - restore-replicas
+  - remove-temp-node: { only_for: system-account, gate: access-removed }   # runs last, since the steps below use the access
   - compare-interest
   - verify
 
@@ -32,6 +36,10 @@ recover:
 # JetStream conditions are true, and say so, in a cluster without JetStream.
 # Gates without stable_for or timeout use those of the plan (policy.gates).
 gates:
+  access-joined:
+    all: [temp-node-joined, full-mesh, route-pools-complete, meta-peers-match]
+  access-removed:
+    all: [temp-node-removed, full-mesh]
   safe-to-stop:
     all: [other-nodes-healthy, capacity-for-clients,
           meta-quorum-without-node, raft-quorum-without-node, offline-accepted, loss-accepted]
@@ -40,7 +48,6 @@ gates:
           jetstream-enabled]
   jetstream-healthy:
     all: [jetstream-enabled, meta-leader-agreed, meta-peers-match, meta-peers-current, raft-groups-have-leader, replicas-complete,
-          replicas-current, streams-caught-up, no-stream-data-lost, no-consumer-state-lost, sources-followed,
-          consumers-served]
+          replicas-current, streams-caught-up, no-stream-data-lost, no-consumer-state-lost, sources-followed]
   serving:
     all: [identity-matches-plan, full-mesh, healthz-ok-or-catching-up]

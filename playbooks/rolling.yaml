@@ -1,4 +1,4 @@
-# Without a temporary node: the other members serve the clients of the current one.
+# The other members serve the clients of the current one. A temporary node takes no clients.
 apiVersion: natsctl/v1
 kind: Playbook
 name: rolling
@@ -9,6 +9,7 @@ order: [unhealthy-first, cluster-by-cluster, meta-leader-last, fewest-clients-fi
 steps:
   - preflight
   - stage-release                                                  # copies the new binary to every node
+  - add-temp-node: { only_for: system-account, gate: access-joined } # takes no clients; gives natsctl access to every account
   - backup-streams                                                 # with policy.jetstream.backup
   - verify-content                                                 # with policy.jetstream.verify_content
   - add-replicas                                                   # keeps streams with one or two replicas online
@@ -25,6 +26,7 @@ steps:
       - compare-interest                                           # messages reach the subscribers of every server
   - verify-content
   - restore-replicas
+  - remove-temp-node: { only_for: system-account, gate: access-removed }   # runs last, since the steps below use the access
   - rebalance-leaders: { when: jetstream }                         # members that restarted early have most leaders
   - compare-interest
   - verify
@@ -39,6 +41,10 @@ recover:
 # JetStream conditions are true, and say so, in a cluster without JetStream.
 # Gates without stable_for or timeout use those of the plan (policy.gates).
 gates:
+  access-joined:
+    all: [temp-node-joined, full-mesh, route-pools-complete, meta-peers-match]
+  access-removed:
+    all: [temp-node-removed, full-mesh]
   safe-to-stop:
     all: [other-nodes-healthy, capacity-for-clients,
           meta-quorum-without-node, raft-quorum-without-node, offline-accepted, loss-accepted]
@@ -47,8 +53,7 @@ gates:
           healthz-ok-or-catching-up, no-new-auth-failures, jetstream-enabled]
   jetstream-healthy:
     all: [jetstream-enabled, meta-leader-agreed, meta-peers-match, meta-peers-current, raft-groups-have-leader, replicas-complete,
-          replicas-current, streams-caught-up, no-stream-data-lost, no-consumer-state-lost, sources-followed,
-          consumers-served]
+          replicas-current, streams-caught-up, no-stream-data-lost, no-consumer-state-lost, sources-followed]
   node-recovered:
     all: [new-server-id, on-previous-version, identity-matches-plan, full-mesh, route-pools-complete, routes-stable,
           healthz-ok-or-catching-up, jetstream-enabled]

@@ -53,8 +53,7 @@ gates:
           healthz-ok-or-catching-up, no-new-auth-failures, jetstream-enabled]
   jetstream-healthy:
     all: [jetstream-enabled, meta-leader-agreed, meta-peers-match, meta-peers-current, raft-groups-have-leader, replicas-complete,
-          replicas-current, streams-caught-up, no-stream-data-lost, no-consumer-state-lost, sources-followed,
-          consumers-served]
+          replicas-current, streams-caught-up, no-stream-data-lost, no-consumer-state-lost, sources-followed]
   node-recovered:
     all: [new-server-id, on-previous-version, identity-matches-plan, full-mesh, route-pools-complete, routes-stable,
           healthz-ok-or-catching-up, jetstream-enabled]

@@ -137,8 +137,10 @@ Result<void> back_up_all_streams(Context& context) {
       omitted.push_back(key);
       continue;
     }
-    if (auto done = back_up_stream(context, group, directory); !done)
+    if (auto done = back_up_stream(context, group, directory); !done) {
+      if (is_deleted(context, key)) continue;
       return std::move(done).error().in("cannot back up " + group.name());
+    }
     ++streams;
   }
   context.add_note(

@@ -5,9 +5,12 @@
 #include "base/first_few.h"
 #include "cluster/replication.h"
 #include "cluster/restart_risks.h"
+#include "findings/acceptances.h"
 #include "playbook/forecast.h"
 
+#include <algorithm>
 #include <array>
+#include <optional>
 
 #include <fmt/core.h>
 
@@ -43,50 +46,56 @@ GroupKeys keys_of(const ScaledGroups& scaled) {
   return keys;
 }
 
-// The creation time of a consumer changes when it is scaled (observed on 2.9.10 and 2.10.27).
-Result<std::string> creation_of_stream(cluster::StreamAccess& access,
-                                       cluster::RaftGroupView group) {
-  group.consumer.clear();
-  return TRY(access.info(group))["created"].text();
+// Returns the groups that still exist, and whose stream was not replaced by one of the same name. The
+// creation time of a consumer does not tell, since it changes when the consumer is scaled.
+cluster::RaftGroups find_originals(const ScaledGroups& scaled, const cluster::RaftGroups& groups) {
+  cluster::RaftGroups originals;
+  for (const auto& [key, original] : scaled) {
+    const auto at = groups.find(key);
+    if (at != groups.end() && groups.at(at->second.stream_key()).created() <= original.recorded)
+      originals.insert(*at);
+  }
+  return originals;
 }
 
-// Returns the current config; null if the group was deleted, or its stream was replaced.
+// Returns the current config; null if the group was deleted.
 Result<Json> current_config(Context& context,
                             cluster::StreamAccess& access,
-                            const std::string& key) {
-  const auto& original = context.scaled.at(key);
-  const auto info = access.info(original.group);
-  if (!info && info.error().code != ErrorCode::not_found) return info.error();
-  if (info && TRY(creation_of_stream(access, original.group)) == original.created)
-    return (*info)["config"];
-  // The response is the same if natsctl has lost its access, and asks in another account.
-  const auto now = TRY(poll_all_streams(context));
-  const auto groups = cluster::raft_groups(now);
-  if (!groups.contains(key)) return Json();
-  for (const auto& replica : groups.at(key).replicas) {
-    if (replica.stream->created == original.created)
-      return Error(ErrorCode::refused,
-                   original.group.name() + " exists, but natsctl has no access to it");
-  }
-  return Json();
+                            const std::string& key,
+                            const cluster::RaftGroupView& group) {
+  // Without access, a stream of the same name in another account might respond.
+  const auto permitted = access.check(group);
+  const auto info = permitted ? access.info(group) : permitted.error();
+  if (info) return (*info)["config"];
+  if (is_deleted(context, key)) return Json();
+  return info.error();
 }
 
 // Changes the replica count of each group, unless it is not the expected one, and waits for the
 // result. `up`: from the original count to three; otherwise back.
 Result<void> scale_groups(Context& context,
-                          cluster::StreamAccess& access,
                           const GroupKeys& keys,
                           bool up,
                           base::nanoseconds timeout) {
-  for (const auto& key : keys) {
+  if (keys.empty()) return {};
+  const auto now = TRY(poll_all_streams(context));
+  std::optional<cluster::StreamAccess> access(std::in_place, context.plan, context.poller);
+  for (const auto& entry : find_originals(context.scaled, cluster::raft_groups(now))) {
+    const auto& key = entry.first;
+    if (!keys.contains(key)) continue;
     const auto& original = context.scaled.at(key);
     const int from = up ? original.replicas : kOnlineReplicas;
     const int to = up ? kOnlineReplicas : original.replicas;
     context.report_progress(fmt::format("{}: from {} to {} replicas", key, from, to));
-    auto scaled = retry(context, kScaleRequestTimeout, [&]() -> Result<void> {
-      const auto config = TRY(current_config(context, access, key));
+    const auto request = [&]() -> Result<void> {
+      const auto config = TRY(current_config(context, *access, key, entry.second));
       if (config["num_replicas"].integer() != from) return {};
-      return TRY(access.api(original.group))->set_replicas(original.group, config, to);
+      return TRY(access->api(original.group))->set_replicas(original.group, config, to);
+    };
+    auto scaled = retry(context, kScaleRequestTimeout, [&] {
+      auto requested = request();
+      if (!requested) access.emplace(context.plan, context.poller);  // it remembers failures
+      return requested;
     });
     if (!scaled) return std::move(scaled).error().in("cannot scale " + original.group.name());
   }
@@ -114,48 +123,59 @@ Result<bool> fits_tier(cluster::StreamAccess& access,
          cluster::fits_limit(tier[kind].unsigned_integer() + bytes, limit.unsigned_integer());
 }
 
-// Returns why the candidate is not kept online; empty if it is. The checks cannot see the limits of
-// a tier, so a risk that follows from them stops the run here, before the first restart.
+// Returns why the candidate is not kept online; empty if it is. The checks can see neither the limits
+// of a tier nor the access through the temporary node. So a risk that follows from them stops the
+// run here, before the first restart.
 Result<std::string> find_obstacle(const Context& context,
                                   cluster::StreamAccess& access,
                                   const cluster::ReplicationCandidate& candidate,
                                   std::map<std::string, std::uint64_t>& added) {
   const auto& group = candidate.group;
   if (!candidate.obstacle.empty()) return candidate.obstacle;
-  if (const auto permitted = access.check(group); !permitted) return permitted.error().what;
-  if (TRY(fits_tier(access, candidate, added))) return std::string();
-  const auto finding = cluster::restart_risk(group)->at(
-      group.path(),
-      "Three replicas do not fit the limits of its account's tier R3.",
-      "Raise them.");
-  TRY(findings::refusal({finding}, context.plan.policy.accept));
-  return std::string("three replicas do not fit the limits of its account's tier R3");
+  const auto permitted = access.check(group);
+  if (permitted && TRY(fits_tier(access, candidate, added))) return std::string();
+  const auto obstacle = permitted ? "three replicas do not fit the limits of its account's tier R3"
+                                  : permitted.error().what;
+  if (const auto* risk = cluster::restart_risk(group)) {
+    const auto finding = risk->at(group.path(), "It cannot get more replicas: " + obstacle + ".");
+    TRY(findings::refusal({finding}, context.plan.policy.accept));
+  }
+  return obstacle;
 }
 
-// Journals the original state of the candidates. Those that cannot be kept online are left to the
-// gate safe-to-stop, which requires that their outage is accepted.
+// Adds the original state of the candidate to context.scaled, unless it cannot be kept online.
+Result<void> record_candidate(Context& context,
+                              cluster::StreamAccess& access,
+                              const cluster::ReplicationCandidate& candidate,
+                              std::map<std::string, std::uint64_t>& added) {
+  const auto& group = candidate.group;
+  if (const auto obstacle = TRY(find_obstacle(context, access, candidate, added));
+      !obstacle.empty()) {
+    context.add_note(group.name() + " is not kept online: " + obstacle);
+    return {};
+  }
+  const auto info = TRY(access.info(group));
+  auto& original = context.scaled[candidate.key];
+  original.group = group;
+  original.group.replicas.clear();
+  original.recorded = std::max(group.replicas.front().sample->jsz.now, group.created());
+  original.replicas = static_cast<int>(info["config"]["num_replicas"].integer());
+  original.leader = info["cluster"]["leader"].text();
+  return {};
+}
+
 Result<void> record_candidates(Context& context,
-                               cluster::StreamAccess& access,
                                const std::vector<cluster::ReplicationCandidate>& candidates) {
+  cluster::StreamAccess access(context.plan, context.poller);
   std::map<std::string, std::uint64_t> added;
   GroupKeys left_out;
   for (const auto& candidate : candidates) {
-    const auto& group = candidate.group;
     // A consumer cannot have more replicas than its stream.
-    if (context.scaled.contains(candidate.key) || left_out.contains(group.stream_key())) continue;
-    if (const auto obstacle = TRY(find_obstacle(context, access, candidate, added));
-        !obstacle.empty()) {
-      context.add_note(group.name() + " is not kept online: " + obstacle);
-      left_out.insert(candidate.key);
+    if (context.scaled.contains(candidate.key) || left_out.contains(candidate.group.stream_key()))
       continue;
-    }
-    const auto info = TRY(access.info(group));
-    auto& original = context.scaled[candidate.key];
-    original.group = group;
-    original.group.replicas.clear();
-    original.created = TRY(creation_of_stream(access, group));
-    original.replicas = static_cast<int>(info["config"]["num_replicas"].integer());
-    original.leader = info["cluster"]["leader"].text();
+    auto recorded = record_candidate(context, access, candidate, added);
+    if (!recorded && !is_deleted(context, candidate.key)) return recorded;
+    if (!context.scaled.contains(candidate.key)) left_out.insert(candidate.key);
   }
   return context.record_scaled(context.scaled);
 }
@@ -167,8 +187,7 @@ Result<void> scale_up(Context& context) {
     return {};
   }
   const auto candidates = cluster::replication_candidates(context.plan, now, context.before);
-  cluster::StreamAccess access(context.plan, context.poller);
-  TRY(record_candidates(context, access, candidates));
+  TRY(record_candidates(context, candidates));
   if (context.scaled.empty()) return {};
   GroupKeys streams;
   GroupKeys consumers;
@@ -177,7 +196,7 @@ Result<void> scale_up(Context& context) {
   const auto timeout = context.plan.policy.gates.timeout +
                        kCopyTimeMargin * playbook::copy_time(cluster::total_of(candidates));
   for (const auto& keys : {streams, consumers})
-    TRY(scale_groups(context, access, keys, true, timeout));
+    TRY(scale_groups(context, keys, true, timeout));
   context.add_note("three replicas: " + name_groups(keys_of(context.scaled)));
   return {};
 }
@@ -185,14 +204,19 @@ Result<void> scale_up(Context& context) {
 // ---- restore-replicas
 
 // Forgets the groups that others have deleted, replaced or scaled.
-Result<void> forget_changed_groups(Context& context, cluster::StreamAccess& access) {
+void forget_changed_groups(Context& context, const cluster::Snapshot& now) {
+  const auto originals = find_originals(context.scaled, cluster::raft_groups(now));
+  GroupKeys changed;
   for (const auto& key : keys_of(context.scaled)) {
-    const auto replicas = TRY(current_config(context, access, key))["num_replicas"].integer();
-    if (replicas == kOnlineReplicas || replicas == context.scaled.at(key).replicas) continue;
-    context.add_note(key + " was deleted, replaced or scaled by someone else and is left as it is");
+    if (const auto at = originals.find(key); at != originals.end()) {
+      const auto replicas = at->second.expected_replicas();
+      if (replicas == kOnlineReplicas || replicas == context.scaled.at(key).replicas) continue;
+    }
+    changed.insert(key);
     context.scaled.erase(key);
   }
-  return {};
+  if (!changed.empty())
+    context.add_note("deleted, replaced or scaled by someone else: " + name_groups(changed));
 }
 
 // A group that is scaled down keeps the replica of its leader. Without this, most would end on the
@@ -234,13 +258,13 @@ Result<void> scale_down(Context& context) {
     return Error(ErrorCode::refused, std::move(obstacle));
   cluster::StreamAccess access(context.plan, context.poller);
   const auto timeout = context.plan.policy.gates.timeout;
-  TRY(retry(context, timeout, [&] { return forget_changed_groups(context, access); }));
+  forget_changed_groups(context, now);
   const auto restored = keys_of(context.scaled);
   TRY(return_leaders(context, access, now));
   // The replica that remains must have everything.
   TRY(wait_for_replicas(context, restored, timeout));
   for (const auto& keys : in_restore_order(context.scaled, now))
-    TRY(scale_groups(context, access, keys, false, timeout));
+    TRY(scale_groups(context, keys, false, timeout));
   if (!restored.empty()) context.add_note("previous replica count: " + name_groups(restored));
   return context.record_scaled({});
 }

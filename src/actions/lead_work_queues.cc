@@ -4,7 +4,7 @@
 #include "actions/common/replicas.h"
 #include "cluster/leaders.h"
 #include "cluster/restart_risks.h"
-#include "nats/version.h"
+#include "findings/acceptances.h"
 
 #include <fmt/core.h>
 
@@ -17,46 +17,69 @@ namespace actions {
 
 namespace {
 
-bool orders_removals(const cluster::Snapshot& now, const std::string& node) {
-  const auto& varz = now.find(node)->varz;
-  const auto version = nats::Version::parse(varz ? varz->version : "");
-  return version && *version >= nats::Version{.major = 2, .minor = 11, .patch = 0};
-}
+using LeaderByKey = std::map<std::string, std::string>;
 
-// Returns the keys of the streams and consumers that the step's node should lead.
-std::vector<std::string> find_queues_with_old_leader(const Context& context,
-                                                     const cluster::LeaderOverview& leaders) {
-  std::vector<std::string> keys;
-  for (const auto& [key, group] : leaders.groups) {
-    const auto* leader = group.leader();
-    const auto* own = group.replica_on(context.step.node);
-    if (own && own->stream->config.retention != "limits" &&
-        orders_removals(leaders.snapshot, own->node) &&
-        !(leader && orders_removals(leaders.snapshot, leader->node)) &&
-        !cluster::is_known_unhealthy(context.plan, group))
-      keys.push_back(key);
+// Includes the streams that the step's node does not report yet.
+std::set<std::string> find_queues(const Context& context, const cluster::Snapshot& now) {
+  std::set<std::string> keys;
+  for (const auto& [key, group] : cluster::raft_groups(now)) {
+    if (cluster::needs_upgraded_leader(context.plan, group, now)) keys.insert(key);
   }
   return keys;
 }
 
-base::Result<void> lead_queues(Context& context) {
-  const auto leaders = cluster::find_leaders(context.poller);
+bool is_upgraded(const cluster::Snapshot& now, const std::string& node) {
+  const auto* sample = now.find(node);
+  return sample && sample->varz && cluster::orders_removals(sample->varz->version);
+}
+
+// Removes the streams to which natsctl has no access. That is an error unless it is accepted.
+base::Result<void> keep_accessible(const Context& context,
+                                   const cluster::RaftGroups& groups,
+                                   std::set<std::string>& queues) {
   cluster::StreamAccess access(context.plan, context.poller);
-  std::map<std::string, std::string> streams;
-  std::map<std::string, std::string> consumers;
+  findings::Findings found;
+  std::set<std::string> accessible;
+  for (const auto& key : queues) {
+    if (const auto permitted = access.check(groups.at(key))) {
+      accessible.insert(key);
+    } else {
+      found.push_back(cluster::queue_without_access(groups.at(key), permitted.error().what));
+    }
+  }
+  TRY(findings::refusal(found, context.plan.policy.accept));
+  queues = std::move(accessible);
+  return {};
+}
+
+base::Result<void> lead_queues(Context& context) {
+  constexpr auto kElectionTime = std::chrono::seconds(10);  // a stream without a leader is silent
+  const auto& node = context.step.node;
+  const auto timeout = context.plan.policy.gates.timeout;
+  const auto first = context.poller.poll_now();
+  auto queues = find_queues(context, first);
+  if (queues.empty() || !is_upgraded(first, node)) return {};
+  TRY(retry(context, kElectionTime, [&] {
+    return keep_accessible(context, cluster::raft_groups(first), queues);
+  }));
+  TRY(wait_for_replicas(context, queues, timeout));
+  const auto leaders = cluster::find_leaders(context.poller);
+  LeaderByKey streams;
+  LeaderByKey consumers;
   std::vector<std::string> moved;
-  for (const auto& key : find_queues_with_old_leader(context, leaders)) {
-    const auto& group = leaders.groups.at(key);
-    // Otherwise the next gate reports a replica that keeps messages.
-    if (!access.check(group)) continue;
-    (group.consumer.empty() ? streams : consumers)[key] = context.step.node;
+  for (const auto& [key, group] : leaders.groups) {
+    if (!queues.contains(group.stream_key()) || !group.replica_on(node) ||
+        is_upgraded(leaders.snapshot, group.leader()->node))
+      continue;
+    (group.consumer.empty() ? streams : consumers)[key] = node;
     moved.push_back(key);
   }
   if (moved.empty()) return {};
-  TRY(transfer_leaders(context, access, streams, context.plan.policy.gates.timeout));
-  TRY(transfer_leaders(context, access, consumers, context.plan.policy.gates.timeout));
+  cluster::StreamAccess access(context.plan, context.poller);
+  TRY(transfer_leaders(context, access, streams, timeout));
+  TRY(transfer_leaders(context, access, consumers, timeout));
   context.add_note(fmt::format("{} leads {}, so that all replicas remove acknowledged messages",
-                               context.step.node,
+                               node,
                                cluster::count_of_groups(leaders, moved)));
   return {};
 }

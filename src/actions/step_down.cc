@@ -5,6 +5,7 @@
 #include "actions/common/replicas.h"
 #include "actions/common/server.h"
 #include "cluster/leaders.h"
+#include "cluster/restart_risks.h"
 #include "nats/version.h"
 
 #include <fmt/core.h>
@@ -28,6 +29,15 @@ using base::Result;
 constexpr base::nanoseconds kPollInterval = std::chrono::milliseconds(250);
 constexpr base::nanoseconds kElectionTimeout =
     std::chrono::seconds(2);  // until the request is repeated
+
+const findings::Kind kNotKeptOnline(
+    {.id = "not-kept-online",
+     .severity = findings::Severity::note,
+     .why =
+         "An application has created or scaled it during the run, with fewer than three replicas.",
+     .explanation = "natsctl adds replicas only before the first restart. It does not stop a run "
+                    "for a stream or consumer that appears later, unless stored messages would be "
+                    "lost."});
 
 // Requests a step-down for each group. Returns the keys of the groups that belong to this account
 // and are led by the node. Returns an error if there is no response, because the login has no
@@ -150,8 +160,22 @@ Result<void> move_old_leaders_to_last_node(Context& context, const std::string& 
   return {};
 }
 
+// The gates have let these pass, because applications created or scaled them during the run.
+void note_unprotected_streams(const Context& context, const std::string& node) {
+  findings::Findings notes;
+  const auto now = context.poller.latest();
+  for (const auto& [key, group] : cluster::raft_groups(now)) {
+    const auto* risk = group.replica_on(node) ? cluster::restart_risk(group) : nullptr;
+    if (risk && !context.plan.policy.accept.covers(risk->id, group.path()))
+      notes.push_back(
+          kNotKeptOnline.at(group.path(), "It is offline while " + node + " restarts."));
+  }
+  if (!notes.empty()) context.record_findings(notes);
+}
+
 Result<void> apply(Context& context) {
   const auto* node = TRY(node_of(context));
+  note_unprotected_streams(context, node->name);
   TRY(move_old_leaders_to_last_node(context, node->name));
   auto leaders = cluster::find_leaders(context.poller);
   if (leaders.led_by(node->name).empty()) {

@@ -3,11 +3,14 @@
 #include "actions/common/client_drain.h"
 #include "actions/common/manual_commands.h"
 #include "actions/common/reconnects.h"
+#include "actions/common/replicas.h"
 #include "actions/common/server.h"
 #include "base/text.h"
+#include "cluster/restart_risks.h"
 #include "cluster/temp_node_access.h"
 #include "config/read_config.h"
 #include "config/temp_node_config.h"
+#include "findings/acceptances.h"
 #include "platform/platform.h"
 #include "playbook/playbook.h"
 #include "release/binary_version.h"
@@ -24,6 +27,14 @@ namespace {
 using base::Error;
 using base::ErrorCode;
 using base::Result;
+
+const findings::Kind kTempNodeUnreachable(
+    {.id = "temp-node-unreachable",
+     .severity = findings::Severity::note,
+     .why = "Lame duck mode then moves the clients and leaders, which they notice more.",
+     .explanation = "The temporary node has started, but natsctl cannot log in at its client port. "
+                    "A firewall may block that port. The run stops before the first restart if a "
+                    "stream depends on this access."});
 
 Result<const plan::TempNode*> temp_of(const Context& context) {
   if (!context.plan.temp_node) return Error(ErrorCode::invalid, "the plan has no temporary node");
@@ -70,20 +81,40 @@ Result<void> run_on_host(platform::Executor& executor, const std::vector<std::st
 }
 
 // The config contains every user's password.
-Result<void> write_config(platform::Executor& executor,
-                          const plan::Node& node,
-                          const std::string& config) {
-  if (!platform::traits_of(node.executor).has_read_only_directory)
-    TRY(run_on_host(executor, {"chmod", "700", node.executor.dir.string()}));
-  return executor.write_file(node.config, config, true);
+Result<void> write_files(platform::Executor& executor,
+                         const plan::TempNode& temp,
+                         const playbook::Step& step,
+                         const std::string& config) {
+  if (!platform::traits_of(temp.node.executor).has_read_only_directory)
+    TRY(run_on_host(executor, {"chmod", "700", temp.node.executor.dir.string()}));
+  TRY(executor.write_file(temp.config_file(), config, true));
+  if (!playbook::is_access_only(step)) return {};
+  const auto certificate = TRY(config::issue_access_certificate(temp));
+  return executor.write_file(cluster::access_certificate_file(temp), certificate, true);
 }
 
-// The upgrade is possible without access, only less gentle to clients.
-void note_missing_access(const Context& context) {
-  auto* system = context.poller.system();
-  const auto access =
-      system ? system->verify() : Result<void>(Error(ErrorCode::timeout, "no response"));
-  if (!access) context.add_note("no access to the system account: " + access.error().what);
+// The checks took the access for granted. A run can do without it, unless a work queue needs a new
+// leader. The other steps that need it come before the first restart, and fail by themselves.
+Result<void> verify_access(Context& context) {
+  constexpr auto kAccessTimeout = std::chrono::seconds(10);
+  auto access = retry(context, kAccessTimeout, [&]() -> Result<void> {
+    context.poller.poll_now(context.step.node);
+    auto* system = context.poller.system();
+    return system ? system->verify() : Error(ErrorCode::timeout, "no response");
+  });
+  if (access || access.error().code == ErrorCode::canceled) return access;
+  context.record_findings({kTempNodeUnreachable.at(
+      context.step.node,
+      "natsctl has no access to the system account: " + access.error().what + ".",
+      "Open its client port, or add `system_auth` to the plan.")});
+  findings::Findings found;
+  const auto now = context.poller.latest();
+  for (const auto& [key, group] : cluster::raft_groups(now)) {
+    if (cluster::needs_upgraded_leader(context.plan, group, now))
+      found.push_back(cluster::kAcknowledgedMessages.at(
+          group.path(), "Its leader cannot be moved: " + access.error().what + "."));
+  }
+  return findings::refusal(found, context.plan.policy.accept);
 }
 
 Result<void> add(Context& context) {
@@ -104,10 +135,9 @@ Result<void> add(Context& context) {
   // Removes leftovers. A mounted directory also holds the active release, and is only overwritten.
   if (!platform::traits_of(node.executor).has_read_only_directory)
     TRY(config::remove_temp_config(*executor, *temp));
-  TRY(write_config(*executor, node, config));
+  TRY(write_files(*executor, *temp, context.step, config));
   TRY(start_and_wait(context, node));
-  if (playbook::is_access_only(context.step)) note_missing_access(context);
-  return {};
+  return playbook::is_access_only(context.step) ? verify_access(context) : Result<void>();
 }
 
 Result<ActionStatus> probe_removed(Context& context) {

@@ -8,6 +8,7 @@
 #include "base/files.h"
 #include "base/text.h"
 #include "cluster/restart_risks.h"
+#include "findings/acceptances.h"
 
 #include <algorithm>
 #include <sstream>
@@ -106,6 +107,11 @@ class ContentVerifier {
     if (cluster::is_loss_expected(context_.plan, stream.path(), stream.storage()) ||
         accepted.covers(cluster::kStreamDamaged.id, stream.path()))
       return {};
+    // A stream that an application has created during the run may have the name of an earlier one.
+    const auto start = context_.before.find(cluster::kWholeCluster);
+    if (start != context_.before.end() && start->second.jetstream &&
+        stream.created() > start->second.jetstream->taken)
+      return {};
     const auto file = context_.run_directory / "content" / base::sha256(stream.stream_key());
     if (std::error_code failure; !base::fs::exists(file, failure)) {
       TRY(base::create_directory(file.parent_path()));
@@ -116,13 +122,10 @@ class ContentVerifier {
     const auto lost =
         removed -
         std::min(removed, removable(stream.replicas.front().stream->config, before, content));
-    if (lost > 0 && !accepted.covers(cluster::kDeletedMessages.id, stream.path())) {
-      return Error(
-          ErrorCode::protocol,
-          fmt::format("lacks {} that it had before, and none of its limits removes messages; if an "
-                      "application deleted them, resume the run with {}",
-                      base::count_of(lost, "message"),
-                      findings::option_accepting(cluster::kDeletedMessages, stream.path())));
+    if (lost > 0) {
+      const auto what =
+          fmt::format("It lacks {} that it had before.", base::count_of(lost, "message"));
+      TRY(findings::refusal({cluster::kDeletedMessages.at(stream.path(), what)}, accepted));
     }
     removed_ += removed;
     unchanged_ += before.messages.size() - removed;
@@ -198,7 +201,7 @@ Result<void> verify_selected_streams(Context& context) {
         !plan::matches_asset(
             context.plan.policy.jetstream.verify_content, group.account, group.stream))
       continue;
-    if (auto verified = verifier.verify(group); !verified)
+    if (auto verified = verifier.verify(group); !verified && !is_deleted(context, key))
       return std::move(verified).error().in(group.name());
   }
   context.add_note(verifier.summary());

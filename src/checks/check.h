@@ -37,8 +37,6 @@ struct PreviousRun {
   std::string pending_work;  // "has not completed A"; empty: none
   std::string node_in_progress;
   bool is_repeated = false;  // it failed, and the plan has the same release
-  cluster::Baseline before;
-  findings::Acceptances accepted;
 };
 
 // All that a check may look at. It is collected once for all checks.

@@ -50,15 +50,6 @@ const findings::Kind kUnusedStreamPolicy(
                     "and if its patterns match a stream. The built-in playbooks for upgrades "
                     "have the steps backup-streams and verify-content."});
 
-const findings::Kind kUnverifiedStream(
-    {.id = "unverified-stream",
-     .severity = findings::Severity::note,
-     .why = "A loss of messages may go unnoticed.",
-     .explanation = "The gates compare the counters of each stream with those before the run. If "
-                    "limits or consumers remove messages, counters cannot always tell a lost "
-                    "message from a removed one. policy.jetstream.verify_content compares the "
-                    "replicas message by message."});
-
 void add_if_unreadable(findings::Findings& found,
                        PlannedAccess& access,
                        const cluster::RaftGroupView& stream) {
@@ -124,13 +115,8 @@ findings::Findings check_content_verification(const Input& input) {
   PlannedAccess access(input);
   const auto streams = streams_in(input.now);
   for (const auto& [key, stream] : streams) {
-    if (plan::matches_asset(patterns, stream.account, stream.stream)) {
+    if (plan::matches_asset(patterns, stream.account, stream.stream))
       add_if_unreadable(found, access, stream);
-    } else if (!nats::has_no_limits(stream.replicas.front().stream->config)) {
-      found.push_back(kUnverifiedStream.at(stream.path(),
-                                           "It removes messages by itself, which can hide a loss.",
-                                           "Add it to policy.jetstream.verify_content."));
-    }
   }
   for (const auto& pattern : patterns) {
     const bool matches = std::ranges::any_of(streams, [&](const auto& entry) {

@@ -89,13 +89,22 @@ bool has_two_samples(const cluster::Snapshot& now) {
   });
 }
 
-// Ignores the conditions that are unknown, since other findings name the servers without data.
+// Ignores the conditions that are unknown, since other findings name the servers without data. Damage
+// is reported as the risk at which the run would stop.
 void add_unmet(findings::Findings& found,
                const findings::Kind& kind,
                const std::vector<std::string>& conditions,
                const Input& input) {
   for (const auto& result : preview_gate(conditions, input.plan, input.now)) {
-    if (result.status == gates::ConditionStatus::not_met) found.push_back(to_finding(kind, result));
+    if (result.status != gates::ConditionStatus::not_met) continue;
+    if (!result.is_damage) {
+      found.push_back(to_finding(kind, result));
+      continue;
+    }
+    for (const auto& risk : result.risks) {
+      found.push_back(cluster::kStreamDamaged.at(
+          risk.substr(risk.find(':') + 1), "Its replicas differ already.", "Repair it first."));
+    }
   }
 }
 
@@ -107,7 +116,11 @@ bool are_all_servers_seen(const Input& input) {
 }
 
 void add_unhealthy_groups(findings::Findings& found, const cluster::Snapshot& now) {
-  for (const auto& [key, group] : cluster::raft_groups(now)) {
+  gates::JetStreamContext jetstream;
+  jetstream.groups = cluster::raft_groups(now);
+  jetstream.before = cluster::raft_groups(now, cluster::SampleSelection::previous);
+  for (const auto& [key, group] : jetstream.groups) {
+    if (gates::may_be_incomplete(jetstream, key)) continue;
     const auto* leader = group.leader();
     if (!leader) {
       found.push_back(

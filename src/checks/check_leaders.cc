@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "checks/jetstream_checks.h"
 #include "cluster/leaders.h"
-#include "cluster/snapshot_summary.h"
-#include "playbook/temp_node_choice.h"
+#include "playbook/playbook.h"
+
+#include <algorithm>
 
 #include <fmt/core.h>
 
@@ -50,8 +51,7 @@ Result<std::string> own_account(const plan::Plan& plan,
 
 findings::Findings check_leaders(const Input& input) {
   findings::Findings found;
-  if (playbook::only_gives_access(input.plan, cluster::observe(input.plan, input.now)))
-    return found;
+  if (std::ranges::any_of(input.steps.list, playbook::is_access_only)) return found;
   const auto groups = cluster::raft_groups(input.now);
   for (const auto& [domain, accounts] : movable_by_domain(groups)) {
     const auto own = own_account(input.plan, *input.poller, input.now, domain, accounts);

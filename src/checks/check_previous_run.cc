@@ -3,8 +3,6 @@
 // A repeated command, such as the retry of a CI job, must not turn a failed run into a success.
 #include "checks/check_previous_run.h"
 
-#include "checks/late_incompatibility.h"
-
 #include <fmt/format.h>
 
 namespace checks {
@@ -22,17 +20,6 @@ const findings::Kind kUnfinishedRun(
          "Accept this risk only if both fail. The new run then abandons the earlier one, which "
          "can no longer be resumed."});
 
-const findings::Kind kUnverifiedStreams(
-    {.id = "unverified-streams",
-     .severity = findings::Severity::risk,
-     .why = "The replicas of a stream may differ, and a new run would not notice it.",
-     .explanation =
-         "During an earlier upgrade that did not succeed, servers of two releases shared streams "
-         "on which "
-         "these releases can disagree. All servers may run the same release by now, so only that "
-         "run knows of it. With `policy.jetstream.verify_content`, a new run compares the "
-         "replicas message by message."});
-
 }  // namespace
 
 findings::Findings check_previous_run(const Input& input) {
@@ -47,12 +34,6 @@ findings::Findings check_previous_run(const Input& input) {
         fmt::format("That run {}{}.", run.pending_work, is_down ? ", which is down" : ""),
         "Continue it with natsctl resume, or end it with natsctl abort."));
   }
-  if (!run.is_repeated) return found;
-  // What the operator accepted for that run is no surprise now.
-  auto plan = input.plan;
-  plan.policy.accept.add_all(run.accepted.entries);
-  const auto rule = find_late_incompatibility(plan, input.steps, input.now, run.before);
-  if (!rule.empty()) found.push_back(kUnverifiedStreams.at(run.id, rule));
   return found;
 }
 

@@ -55,7 +55,12 @@ findings::Findings check_streams(const Input& input) {
                                             "The playbook adds replicas and does not remove them.",
                                             "Add the step restore-replicas after each-node."));
   const auto planned = planned_replicas(input);
+  PlannedAccess access(input);
   for (const auto& [key, group] : cluster::raft_groups(input.now)) {
+    if (cluster::needs_upgraded_leader(input.plan, group, input.now)) {
+      if (const auto denied = access.obstacle(group); !denied.empty())
+        found.push_back(cluster::queue_without_access(group, denied));
+    }
     const auto* risk = cluster::restart_risk(group);
     const auto obstacle = planned.obstacle_of(key, group);
     if (obstacle && obstacle->empty()) {

@@ -4,6 +4,7 @@
 #include "config/temp_node_config.h"
 #include "platform/audit.h"
 #include "platform/platform.h"
+#include "playbook/playbook.h"
 #include "release/binary_version.h"
 
 #include <algorithm>
@@ -46,13 +47,17 @@ findings::Findings check_temp_host(const plan::Node& node, platform::Executor& e
 
 findings::Findings check_temp_node(const Input& input) {
   const auto& temp = input.plan.temp_node;
-  if (!temp || temp->use == plan::TempNode::Use::never) return {};
+  const auto added = std::ranges::find_if(
+      input.steps.list, [](const playbook::Step& step) { return step.type().adds_temp_node(); });
+  if (!temp || added == input.steps.list.end()) return {};
   const auto& node = temp->node;
   auto found = check_temp_host(node, *input.executors.at(node.name));
   // Configs that cannot be read are another finding.
   const bool has_configs =
       std::ranges::all_of(input.configs, [](const auto& named) { return bool(named.second); });
-  const auto config = config::write_temp_config(input.plan, input.configs);
+  const auto config = playbook::is_access_only(*added)
+                          ? config::write_access_config(input.plan, input.configs)
+                          : config::write_temp_config(input.plan, input.configs);
   if (!config && has_configs)
     found.push_back(kTempNodeConfig.at(
         node.name, fmt::format("Its config cannot be created: {}.", config.error().what)));

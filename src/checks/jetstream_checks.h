@@ -11,7 +11,8 @@ namespace checks {
 findings::Findings check_jetstream(const Input& input);
 
 // Reports each stream and consumer that has too few replicas for a restart: as a note if the run
-// keeps it online, and otherwise as a risk.
+// keeps it online, and otherwise as a risk. Also reports the work queues whose leader the run would
+// have to move, and cannot.
 findings::Findings check_streams(const Input& input);
 
 // Checks that the JetStream data of each node is stored outside its container or Pod.

@@ -9,11 +9,17 @@
 
 #include <algorithm>
 
-#include <fmt/core.h>
-
 namespace checks {
 
 namespace {
+
+const findings::Kind kLateIncompatibility(
+    {.id = "late-incompatibility",
+     .severity = findings::Severity::note,
+     .why = "This began to apply during the run. The counters of the replicas agree.",
+     .explanation = "While two releases ran together, applications began to use a stream in a way "
+                    "on which these releases can disagree. The subject is the ID of that risk. A "
+                    "further run with policy.jetstream.verify_content compares every message."});
 
 bool has_grown(const cluster::RaftGroupView& stream, const cluster::NodeBaseline& before) {
   std::uint64_t last_seq = 0;
@@ -26,10 +32,10 @@ bool has_grown(const cluster::RaftGroupView& stream, const cluster::NodeBaseline
 
 }  // namespace
 
-std::string find_late_incompatibility(const plan::Plan& plan,
-                                      const playbook::Steps& steps,
-                                      const cluster::Snapshot& now,
-                                      const cluster::Baseline& before) {
+findings::Findings find_late_incompatibilities(const plan::Plan& plan,
+                                               const playbook::Steps& steps,
+                                               const cluster::Snapshot& now,
+                                               const cluster::Baseline& before) {
   auto facts = version_facts(plan, now, config::read_server_configs(plan));
   if (!facts.assets) return {};  // the verification reports that
   const auto baseline = before.find(cluster::kWholeCluster);
@@ -52,15 +58,12 @@ std::string find_late_incompatibility(const plan::Plan& plan,
   const auto found = rules::evaluate_rules(mixed_mesh, facts);
   facts.assets->clear();
   const auto without_streams = rules::evaluate_rules(mixed_mesh, facts);
+  findings::Findings notes;
   for (const auto& finding : findings::blocking(found, plan.policy.accept)) {
     if (findings::with_id(without_streams, finding.id).empty())
-      return fmt::format(
-          "{} To compare their replicas, add the streams to policy.jetstream.verify_content and "
-          "repeat the upgrade. [{}]",
-          finding.what,
-          finding.id);
+      notes.push_back(kLateIncompatibility.at(finding.id, finding.what));
   }
-  return {};
+  return notes;
 }
 
 }  // namespace checks

@@ -12,7 +12,11 @@ bool is_restarted(const Input& input, const std::string& node) {
   const auto* sample = input.now.find(node);
   const bool is_up_to_date = input.release_change != playbook::ReleaseChange::none && sample &&
                              sample->varz && sample->varz->version == input.plan.release.version;
-  return !is_up_to_date && std::ranges::count(input.nodes, node, &plan::Node::name) > 0;
+  const bool stops_members = std::ranges::any_of(input.steps.list, [](const playbook::Step& step) {
+    return step.type().stops_server() && !step.type().concerns_temp_node();
+  });
+  return stops_members && !is_up_to_date &&
+         std::ranges::count(input.nodes, node, &plan::Node::name) > 0;
 }
 
 PlannedAccess::PlannedAccess(const Input& input) : input_(input) {

@@ -17,7 +17,8 @@ namespace checks {
 // release yet or the playbook restarts it anyway.
 bool is_restarted(const Input& input, const std::string& node);
 
-// Predicts the run's access to the JetStream API. Sends one request for each account.
+// Predicts the run's access to the JetStream API. Access through the temporary node is taken for
+// granted, since the run verifies it when the node has joined.
 class PlannedAccess {
  public:
   explicit PlannedAccess(const Input& input);

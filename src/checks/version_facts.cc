@@ -2,7 +2,6 @@
 #include "checks/version_facts.h"
 
 #include "cluster/snapshot_summary.h"
-#include "platform/platform.h"
 
 #include <algorithm>
 
@@ -38,7 +37,6 @@ AssetFacts asset_of(const std::string& account, const nats::StreamDetail& stream
       {"near_max_msgs", rejects && is_near_limit(state.messages + 1, config.max_msgs)},
       {"near_max_bytes", rejects && is_near_limit(state.bytes + next_size, config.max_bytes)},
       {"max_msgs_in_memory", config.storage == "memory" && config.max_msgs > 0},
-      {"retention", config.retention != "limits" && config.num_replicas > 1},
       {"first_seq", config.first_seq > 1},
       {"subject_transform", is_set(config.subject_transform)},
       {"consumer_limits", is_set(config.consumer_limits)},
@@ -71,6 +69,10 @@ class Assets {
   void add(const nats::Jsz& jsz) {
     for (const auto& account : jsz.account_details) {
       for (const auto& stream : account.stream_detail) {
+        if (nats::is_internal(stream)) {
+          add_internal(account.name, stream);
+          continue;
+        }
         auto asset = asset_of(account.name, stream);
         const auto last = base::parse_time(stream.state.last_ts);
         if (has_clients_ && stream.state.last_seq > 0 &&
@@ -91,6 +93,12 @@ class Assets {
   }
 
  private:
+  // The server chooses the settings of its own streams, whether or not its clients need them.
+  void add_internal(const std::string& account, const nats::StreamDetail& stream) {
+    if (stream.name == "$MQTT_rmsgs" && stream.state.last_seq > 0)
+      add_asset({.name = account + "/" + stream.name, .uses = {"mqtt_retained"}});
+  }
+
   void add_asset(AssetFacts asset) {
     auto& entry = by_name_[asset.name];
     asset.consumers = std::max(asset.consumers, entry.consumers);
@@ -112,8 +120,7 @@ bool may_have_clients(const plan::Plan& plan, const cluster::Snapshot& now) {
 rules::ServerFacts server_of(const plan::Node& node,
                              const cluster::Sample* sample,
                              const config::ServerConfigs& configs) {
-  rules::ServerFacts server{.name = node.name,
-                            .has_unit = platform::traits_of(node.executor).has_unit};
+  rules::ServerFacts server{.name = node.name};
   if (const auto at = configs.find(node.name); at != configs.end() && at->second)
     server.config = at->second->tree();
   if (!sample || !sample->varz) return server;

@@ -3,6 +3,7 @@
 
 #include "cluster/temp_node_access.h"
 
+#include <algorithm>
 #include <condition_variable>
 #include <deque>
 #include <mutex>
@@ -83,7 +84,7 @@ Result<net::NatsConnection*> JetStreamApi::connection_to(const std::string& acco
   if (!connection) {
     auto settings = settings_for(access_->servers, access_->auth);
     settings.auth.user = access_user_of(account);
-    settings.password = TRY(access_->password());
+    settings.generated = TRY(access_->generated());
     connection = TRY(net::NatsConnection::open(settings));
   }
   return connection.get();
@@ -111,10 +112,16 @@ Result<Json> JetStreamApi::send(const std::string& account,
 }
 
 Result<bool> JetStreamApi::has(const RaftGroupView& stream) {
+  if (access_) {
+    TRY(connection_to(stream.account));
+    return true;
+  }
   const auto info = request(stream, "INFO", {});
   if (!info && info.error().code == ErrorCode::not_found) return false;
   if (!info) return info.error();
-  return (*info)["created"].text() == stream.replicas.front().stream->created;
+  return std::ranges::any_of(stream.replicas, [&](const GroupReplica& replica) {
+    return replica.stream->created == (*info)["created"].text();
+  });
 }
 
 Result<std::string> JetStreamApi::leader_of(const RaftGroupView& group) {

@@ -32,8 +32,8 @@ class JetStreamApi {
   // Connects to the temporary node that gives access, at the first request for each account.
   static JetStreamApi of_every_account(const SystemSettings& access);
 
-  // Returns whether the stream belongs to this account. Another account may have a stream with the
-  // same name.
+  // Returns whether this client has a user in the account of the stream. Another account may have a
+  // stream with the same name.
   base::Result<bool> has(const RaftGroupView& stream);
 
   // Returns the current leader of the group, as reported to this account.

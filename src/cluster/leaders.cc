@@ -44,7 +44,7 @@ base::Result<JetStreamApi> open_api(const plan::Plan& plan,
                                     const std::string& domain,
                                     const std::string& but) {
   const auto* system = poller.system();
-  if (system && is_domain_of_temp_node(plan, snapshot, domain) && system->settings().password)
+  if (system && is_domain_of_temp_node(plan, snapshot, domain) && system->settings().generated)
     return JetStreamApi::of_every_account(system->settings());
   std::vector<std::string> servers;
   for (const auto& node : plan.nodes) {

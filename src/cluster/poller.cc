@@ -70,7 +70,7 @@ base::Json connz_options() {
 struct Poller::State {
   State(base::Clock& c, std::optional<SystemSettings> settings) : clock(c) {
     if (!settings) return;
-    has_access = !settings->password;
+    has_access = !settings->generated;
     system = std::make_unique<SystemAccount>(*std::move(settings));
   }
 

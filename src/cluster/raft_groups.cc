@@ -2,6 +2,7 @@
 #include "cluster/raft_groups.h"
 
 #include "base/text.h"
+#include "base/units.h"
 
 #include <algorithm>
 
@@ -116,7 +117,26 @@ bool RaftGroupView::is_in_memory() const {
 }
 
 bool RaftGroupView::may_be_recreated() const {
-  return is_ephemeral() && replicas.front().consumer->config.ack_policy == "none";
+  const auto& replica = replicas.front();
+  return replica.consumer && (nats::is_internal(*replica.stream) ||
+                              (is_ephemeral() && replica.consumer->config.ack_policy == "none"));
+}
+
+base::WallTime RaftGroupView::created() const {
+  std::optional<base::WallTime> earliest;
+  for (const auto& replica : replicas) {
+    const auto time =
+        base::parse_time(replica.consumer ? replica.consumer->created : replica.stream->created);
+    if (time) earliest = std::min(earliest.value_or(*time), *time);
+  }
+  return earliest.value_or(base::WallTime());
+}
+
+// An election is repeated after up to nine seconds. Source: nats-server server/raft.go.
+bool RaftGroupView::is_forming() const {
+  constexpr auto kTimeToForm = std::chrono::seconds(10);
+  const auto time = created();
+  return time != base::WallTime() && replicas.front().sample->jsz.now < time + kTimeToForm;
 }
 
 RaftGroups raft_groups(const Snapshot& snapshot, SampleSelection which) {
@@ -161,6 +181,15 @@ bool has_reached(const GroupReplica& replica, const GroupReplica& other) {
          replica.consumer->ack_floor.stream_seq >= other.consumer->ack_floor.stream_seq;
 }
 
+std::uint64_t count_undelivered(const nats::StreamDetail& stream) {
+  auto undelivered = stream.state.last_seq;
+  for (const auto& consumer : stream.consumer_detail) {
+    const auto delivered = std::min(consumer.delivered.stream_seq, stream.state.last_seq);
+    undelivered = std::min(undelivered, stream.state.last_seq - delivered);
+  }
+  return undelivered;
+}
+
 bool is_silent(const nats::SourceInfo& source) {
   constexpr base::nanoseconds kMaxInactivity = std::chrono::seconds(3);
   return source.active < base::nanoseconds{} || source.active > kMaxInactivity;
@@ -171,21 +200,26 @@ std::string source_name(const std::string& key, const nats::SourceInfo& source) 
   return key + " < " + source.name;
 }
 
-bool is_served(const nats::ConsumerDetail& consumer) {
-  return consumer.push_bound || consumer.num_waiting > 0 || consumer.num_ack_pending > 0;
-}
-
 namespace {
 
-void add_silent_sources(JetStreamBaseline& baseline,
-                        const std::string& key,
-                        const GroupReplica& leader) {
-  const auto add_if_silent = [&](const nats::SourceInfo& source) {
-    if (is_silent(source)) baseline.silent.insert(source_name(key, source));
+std::uint64_t most_delivered_messages(const RaftGroupView& stream) {
+  std::uint64_t most = 0;
+  for (const auto& replica : stream.replicas) {
+    const auto messages = replica.stream->state.messages;
+    most = std::max(most, messages - std::min(messages, count_undelivered(*replica.stream)));
+  }
+  return most;
+}
+
+void add_followed_sources(JetStreamBaseline& baseline,
+                          const std::string& key,
+                          const GroupReplica& leader) {
+  const auto add_if_followed = [&](const nats::SourceInfo& source) {
+    if (!is_silent(source)) baseline.followed.insert(source_name(key, source));
   };
-  if (leader.stream->mirror) add_if_silent(*leader.stream->mirror);
+  if (leader.stream->mirror) add_if_followed(*leader.stream->mirror);
   for (const auto& source : leader.stream->sources)
-    add_if_silent(source);
+    add_if_followed(source);
 }
 
 }  // namespace
@@ -196,23 +230,26 @@ JetStreamBaseline make_jetstream_baseline(const Snapshot& snapshot) {
     const auto* leader = group.leader();
     if (!leader || group.may_be_recreated()) continue;
     if (leader->consumer) {
-      const bool is_ephemeral = group.is_ephemeral();
-      result.consumers[key] = {.delivered = leader->consumer->delivered.stream_seq,
-                               .ack_floor = leader->consumer->ack_floor.stream_seq,
-                               .served = !is_ephemeral && is_served(*leader->consumer),
-                               .is_ephemeral = is_ephemeral,
+      result.consumers[key] = {.ack_floor = leader->consumer->ack_floor.stream_seq,
+                               .acknowledged = leader->consumer->ack_floor.consumer_seq,
+                               .created = group.created(),
                                .storage = group.storage()};
     } else {
-      add_silent_sources(result, key, *leader);
+      add_followed_sources(result, key, *leader);
       const auto& state = leader->stream->state;
+      // A stream that has not stored a message since its server's start may report the year 1.
+      const auto last_time = base::parse_time(state.last_ts >= "2000" ? state.last_ts : "");
       result.streams[key] = {.messages = state.messages,
                              .first_seq = state.first_seq,
                              .last_seq = state.last_seq,
-                             .first_ts = state.first_ts,
-                             .last_ts = state.last_ts,
-                             .subjects = state.num_subjects,
-                             .storage = group.storage()};
+                             .last_time = last_time ? *last_time : base::WallTime(),
+                             .delivered = most_delivered_messages(group),
+                             .created = group.created(),
+                             .storage = group.storage(),
+                             .standalone = leader->sample->jsz.meta_cluster ? "" : leader->node};
     }
+    const auto now = leader->sample->jsz.now;
+    if (result.taken == base::WallTime() || now < result.taken) result.taken = now;
   }
   for (const auto& [node, sample] : snapshot.nodes) {
     const auto* meta = sample.jetstream && sample.jetstream->jsz.meta_cluster

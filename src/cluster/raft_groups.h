@@ -44,12 +44,17 @@ struct RaftGroupView {
   int expected_replicas() const;  // from the configuration of the stream or consumer
   bool is_in_memory() const;      // a consumer is, too, if its stream is
   Storage storage() const;
+  // Returns the earliest creation time that a replica reports, or the epoch if none does. It may
+  // change by a moment with a restart, so compare it only with a time at which the group existed.
+  base::WallTime created() const;
+  // Returns whether it is so new that its first election may not have ended.
+  bool is_forming() const;
 
   // Returns whether this is a consumer without a durable name. Its server deletes it when it has no
   // client for a while.
   bool is_ephemeral() const;
-  // Returns whether this is an ephemeral consumer without acknowledgments, such as an ordered
-  // consumer. Its client recreates it where it was, so its state may be lost.
+  // Returns whether this is a consumer whose state may be lost, because its owner recreates it: an
+  // ephemeral one without acknowledgments, such as an ordered consumer, or one of the server itself.
   bool may_be_recreated() const;
 };
 
@@ -71,14 +76,13 @@ std::optional<GroupReplica> replica_in(const RaftGroupView& group,
 // stream; the delivered and acknowledged sequences of a consumer.
 bool has_reached(const GroupReplica& replica, const GroupReplica& other);
 
+// Returns the number of sequences after the last one that any consumer has received.
+std::uint64_t count_undelivered(const nats::StreamDetail& stream);
+
 // Returns whether a mirror or source receives nothing from its origin stream. Heartbeats arrive
 // every second; a leader that misses them reconnects about every ten seconds.
 bool is_silent(const nats::SourceInfo& source);
 std::string source_name(const std::string& key, const nats::SourceInfo& source);
-
-// Returns whether the consumer is in use: a bound push subscription, waiting pull requests or
-// unacknowledged messages, as reported by its leader.
-bool is_served(const nats::ConsumerDetail& consumer);
 
 // Returns the current JetStream contents, as reported by the leaders, and the peers of the meta
 // group.

@@ -53,7 +53,8 @@ bool has_placement_tags(const Sample& sample, const nats::StreamSettings& stream
 bool has_too_few_replicas(const RaftGroupView& group) {
   const auto* consumer = group.replicas.front().consumer;
   return group.expected_replicas() < kOnlineReplicas &&
-         (!consumer || (!group.is_ephemeral() && consumer->config.num_replicas > 0));
+         (!consumer || (!group.is_ephemeral() && !group.may_be_recreated() &&
+                        consumer->config.num_replicas > 0));
 }
 
 bool is_selected(const plan::Plan& plan, const ReplicationCandidate& candidate) {

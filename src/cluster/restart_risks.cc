@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/restart_risks.h"
 
+#include "nats/version.h"
+
+#include <algorithm>
+
 namespace cluster {
 
 const findings::Kind kSingleServer(
@@ -59,29 +63,47 @@ const findings::Kind kDeletedMessages(
     {.id = "deleted-messages",
      .severity = findings::Severity::risk,
      .why = "natsctl cannot tell a deletion by an application from a loss.",
-     .explanation = "During a run, messages, a consumer or a whole stream disappeared, and no "
-                    "limit explains it. Accept this if your applications delete or purge them. The "
-                    "gates then still report sequences or acknowledgments that go backwards, "
-                    "deleted messages that reappear, and replicas that differ."});
+     .explanation = "policy.jetstream.verify_content has found that messages of this stream "
+                    "disappeared during the run, and no limit explains it. Accept this if your "
+                    "applications delete or purge messages."});
 
 const findings::Kind kStreamDamaged(
     {.id = "stream-damaged",
      .severity = findings::Severity::risk,
      .why = "Stored messages or acknowledgments may be wrong or lost.",
-     .explanation = "During a run, the sequence of a stream or the acknowledgments of a consumer "
-                    "went backwards, deleted messages reappeared, or a stream exceeded its limit. "
-                    "An application that recreates a stream or consumer has the same effect. Find "
-                    "the cause first. If you accept it, natsctl no longer compares this stream or "
-                    "consumer with its state before the run."});
+     .explanation =
+         "The replicas of a stream differ, its sequence or the acknowledgments of a consumer went "
+         "backwards, deleted messages reappeared, or a stream exceeded its limit.\n\n"
+         "If replicas differ, the one with the higher sequence may have stored rejected messages, "
+         "such as duplicates. Make a correct replica the leader with `nats stream cluster "
+         "step-down`. Then recreate the others: scale the stream to one replica and back with "
+         "`nats stream edit --replicas`.\n\n"
+         "If you accept this risk, natsctl no longer compares the content of this stream or "
+         "consumer."});
+
+const findings::Kind kAcknowledgedMessages(
+    {.id = "acknowledged-messages",
+     .severity = findings::Severity::risk,
+     .why = "Upgraded replicas keep acknowledged messages while the leader is older than 2.11.",
+     .explanation =
+         "Before 2.11, each replica of a work queue or interest stream removes an acknowledged "
+         "message by itself. Since then it waits for an order of its leader, which an older leader "
+         "does not send. natsctl therefore makes the first upgraded server the leader, which needs "
+         "a user in the account of the stream.\n\n"
+         "A replica removes such messages later if it leads the stream while the leader of each "
+         "consumer changes: `nats stream cluster step-down`, then `nats consumer cluster "
+         "step-down`.",
+     .source = "nats-server server/stream.go, ackMsg; seen with 2.10.27 and 2.15.1"});
 
 const findings::Kind* restart_risk(const RaftGroupView& group) {
+  if (group.may_be_recreated()) return nullptr;
   const auto& stream = group.replicas.front().stream->config;
   const bool is_consumer = !group.consumer.empty();
   const bool has_replicas_of_stream =
       is_consumer && group.expected_replicas() == stream.num_replicas;
   if (group.storage() == Storage::one_memory) {
     const bool is_lost_with_stream = has_replicas_of_stream && stream.storage == "memory";
-    return is_lost_with_stream || group.may_be_recreated() ? nullptr : &kStreamLost;
+    return is_lost_with_stream ? nullptr : &kStreamLost;
   }
   // An ephemeral consumer continues where it was once its server is back (observed on 2.10.27).
   if (group.expected_replicas() > 2 || has_replicas_of_stream || group.is_ephemeral())
@@ -91,6 +113,31 @@ const findings::Kind* restart_risk(const RaftGroupView& group) {
 
 std::string restart_risk_subject(const RaftGroupView& group) {
   return group.is_ephemeral() ? group.account + "/" + group.stream + "/*" : group.path();
+}
+
+bool needs_upgraded_leader(const plan::Plan& plan,
+                           const RaftGroupView& group,
+                           const Snapshot& now) {
+  const auto is_old = [&](const GroupReplica& replica) {
+    const auto& varz = now.nodes.at(replica.node).varz;
+    return varz && !orders_removals(varz->version);
+  };
+  const auto& stream = *group.replicas.front().stream;
+  return group.consumer.empty() && stream.config.retention != "limits" &&
+         group.expected_replicas() > 1 && !stream.consumer_detail.empty() &&
+         orders_removals(plan.release.version) && std::ranges::any_of(group.replicas, is_old) &&
+         !is_known_unhealthy(plan, group);
+}
+
+bool orders_removals(const std::string& release) {
+  const auto version = nats::Version::parse(release);
+  return version && *version >= nats::Version{2, 11, 0};
+}
+
+findings::Finding queue_without_access(const RaftGroupView& stream, const std::string& obstacle) {
+  return kAcknowledgedMessages.at(stream.path(),
+                                  "Its leader cannot be moved: " + obstacle + ".",
+                                  "Set `auth` to a user of its account.");
 }
 
 bool is_loss_expected(const plan::Plan& plan, const std::string& path, Storage storage) {

@@ -20,7 +20,8 @@ extern const findings::Kind kStreamLost;
 extern const findings::Kind kStoreLost;
 extern const findings::Kind kStreamUnhealthy;
 extern const findings::Kind kDeletedMessages;  // raised only during a run
-extern const findings::Kind kStreamDamaged;    // likewise
+extern const findings::Kind kStreamDamaged;
+extern const findings::Kind kAcknowledgedMessages;
 
 // Returns kStreamLost or kStreamOffline if a restart of one of the group's servers has that effect.
 // Returns nullptr if it has neither, and for a consumer that only shares the fate of its stream.
@@ -29,6 +30,16 @@ const findings::Kind* restart_risk(const RaftGroupView& group);
 // Returns the subject under which to report that risk: the path, with * in place of the random name
 // of an ephemeral consumer.
 std::string restart_risk_subject(const RaftGroupView& group);
+
+// Returns whether the group is a work queue or interest stream with consumers whose upgraded replicas
+// would keep acknowledged messages under a leader that runs its current release.
+bool needs_upgraded_leader(const plan::Plan& plan, const RaftGroupView& group, const Snapshot& now);
+
+// Returns whether a leader with this release orders its replicas to remove acknowledged messages.
+bool orders_removals(const std::string& release);
+
+// Returns the risk kAcknowledgedMessages of such a stream. `obstacle`: why natsctl has no access.
+findings::Finding queue_without_access(const RaftGroupView& stream, const std::string& obstacle);
 
 // Returns whether the stream or consumer has a single replica whose loss is accepted.
 bool is_loss_expected(const plan::Plan& plan, const std::string& path, Storage storage);

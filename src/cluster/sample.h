@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/clock.h"
+#include "base/units.h"
 #include "nats/jetstream.h"
 #include "nats/links.h"
 #include "nats/monitoring.h"
@@ -22,6 +23,7 @@ struct JetStreamSample {
   base::Time requested;  // time of the request; no data is older
   base::Time taken;      // time of the last page's arrival
   nats::Jsz jsz;
+  std::optional<nats::Healthz> healthz = {};  // directly before the request
 };
 
 // Values of an earlier poll of the same process, for conditions that evaluate changes.
@@ -110,30 +112,34 @@ struct StreamBaseline {
   std::uint64_t messages = 0;
   std::uint64_t first_seq = 0;
   std::uint64_t last_seq = 0;
-  std::string first_ts = {};
-  std::string last_ts = {};
-  std::uint64_t subjects = 0;
+  base::WallTime last_time{};  // of the last message; the epoch if there is none
+  // The most messages that one replica kept although a consumer had received them.
+  std::uint64_t delivered = 0;
+  base::WallTime created{};  // see RaftGroupView::created()
   Storage storage = Storage::replicated;
+  std::string standalone = {};  // its server, if that is not part of a meta group
 
   bool operator==(const StreamBaseline&) const = default;
 };
 
 struct ConsumerBaseline {
-  std::uint64_t delivered = 0;  // stream sequences
-  std::uint64_t ack_floor = 0;
-  bool served = false;        // see is_served(); false if ephemeral, since it may be abandoned
-  bool is_ephemeral = false;  // may be deleted at any time
+  std::uint64_t ack_floor = 0;     // as a sequence of the stream
+  std::uint64_t acknowledged = 0;  // the same, as a sequence of the consumer
+  base::WallTime created{};
   Storage storage = Storage::replicated;
 
   bool operator==(const ConsumerBaseline&) const = default;
 };
 
 struct JetStreamBaseline {
+  // By the clocks of the servers. What was created later is another stream or consumer, even if it
+  // has a name of this baseline.
+  base::WallTime taken{};
   std::map<std::string, std::string> peers = {};  // of the meta group: names by ID
   std::map<std::string, StreamBaseline> streams = {};
   std::map<std::string, ConsumerBaseline> consumers = {};
-  // Mirrors and sources that received nothing from their origin stream.
-  std::set<std::string> silent = {};
+  // Mirrors and sources that had contact with their origin; see source_name().
+  std::set<std::string> followed = {};
 
   bool operator==(const JetStreamBaseline&) const = default;
 };

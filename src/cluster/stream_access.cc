@@ -6,8 +6,6 @@
 
 #include <algorithm>
 
-#include <fmt/core.h>
-
 namespace cluster {
 
 base::Result<JetStreamApi*> StreamAccess::api(const RaftGroupView& group) {
@@ -24,20 +22,17 @@ base::Result<base::Json> StreamAccess::info(const RaftGroupView& group) {
 
 base::Result<void> StreamAccess::check(const RaftGroupView& group) {
   const std::pair account(group.domain, group.account);
-  if (!has_user_.contains(account)) {
-    auto stream = group;
-    stream.consumer.clear();
-    const auto client = api(group);
-    const auto has = client ? (*client)->has(stream) : client.error();
-    has_user_[account] = has && *has;
-  }
-  if (has_user_.at(account)) return {};
-  return base::Error(
-      base::ErrorCode::refused,
-      fmt::format("natsctl has no access to the JetStream API of account {}; set `auth` "
-                  "to one of its users, or use a temporary node that gives access (no "
-                  "`system_auth`, `use: auto`)",
-                  group.account));
+  if (const auto known = checked_.find(account); known != checked_.end()) return known->second;
+  auto stream = group;
+  stream.consumer.clear();
+  const auto client = api(group);
+  const auto has = client ? (*client)->has(stream) : client.error();
+  const auto obstacle = "natsctl has no access to account " + group.account;
+  // Not remembered, since the stream may just have been deleted.
+  if (has && !*has) return base::Error(base::ErrorCode::refused, obstacle);
+  base::Result<void> result;
+  if (!has) result = base::Error(has.error()).in(obstacle);
+  return checked_.emplace(account, std::move(result)).first->second;
 }
 
 bool supports_backup(const RaftGroupView& stream, const Snapshot& now) {

@@ -23,15 +23,16 @@ class StreamAccess {
   // Returns the response to an INFO request.
   base::Result<base::Json> info(const RaftGroupView& group);
 
-  // Returns an error with the remedy unless natsctl has a user in the account of the group, which
-  // is one of a snapshot. Sends one request per account.
+  // Returns an error unless natsctl has a user in the account of the group, which is one of a
+  // snapshot. Remembers for each account that it has one, or that the request has failed.
   base::Result<void> check(const RaftGroupView& group);
 
  private:
   const plan::Plan& plan_;
   const Poller& poller_;
-  std::map<std::string, JetStreamApi> apis_;                      // by domain
-  std::map<std::pair<std::string, std::string>, bool> has_user_;  // by domain and account
+  std::map<std::string, JetStreamApi> apis_;  // by domain
+  std::map<std::pair<std::string, std::string>, base::Result<void>>
+      checked_;  // by domain and account
 };
 
 // Returns whether the servers can take a snapshot of the stream. Before 2.15 they cannot if it is in

@@ -88,7 +88,7 @@ struct SystemAccount::State {
     connect.servers = {server};
     connect.name = kSystemClientName;
     connect.auth = settings.auth;
-    if (settings.password) connect.password = TRY(settings.password());
+    if (settings.generated) connect.generated = TRY(settings.generated());
     connect.reconnect = net::ConnectSettings::Reconnect::none;
     connect.timeout = kConnectTimeout;
     // A plain pointer is safe: the link owns the connection, whose destructor waits for its
@@ -102,10 +102,10 @@ struct SystemAccount::State {
 
 namespace {
 
-SystemSettings temp_node_settings(const plan::TempNode& temp, const plan::Auth& auth) {
+SystemSettings temp_node_settings(const plan::TempNode& temp) {
   return {.servers = {net::client_url(temp.node.client)},
-          .auth = {.user = kAccessUser, .ca = auth.ca, .cert = auth.cert, .key = auth.key},
-          .password = [temp] { return read_access_password(temp); }};
+          .auth = {.user = kAccessUser},
+          .generated = [temp] { return read_access_login(temp); }};
 }
 
 }  // namespace
@@ -113,7 +113,7 @@ SystemSettings temp_node_settings(const plan::TempNode& temp, const plan::Auth& 
 std::optional<SystemSettings> system_settings(const plan::Plan& plan) {
   if (!plan.system_auth) {
     if (!plan.temp_node || plan.temp_node->use == plan::TempNode::Use::never) return std::nullopt;
-    return temp_node_settings(*plan.temp_node, plan.auth);
+    return temp_node_settings(*plan.temp_node);
   }
   SystemSettings settings;
   auto& auth = settings.auth;

@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "base/result.h"
 #include "base/units.h"
+#include "net/nats_connection.h"
 #include "plan/plan.h"
 
 #include <functional>
@@ -30,9 +31,9 @@ namespace cluster {
 struct SystemSettings {
   std::vector<std::string> servers;  // "nats://127.0.0.1:4222"
   plan::Auth auth;                   // credentials of a user of the system account
-  // Set if the access is through a temporary node (temp_node_access.h): returns the password of
-  // natsctl's users there.
-  std::function<base::Result<std::string>()> password = nullptr;
+  // Set if the access is through a temporary node (temp_node_access.h): returns what natsctl has
+  // generated for it.
+  std::function<base::Result<net::GeneratedLogin>()> generated = nullptr;
 };
 
 // With `system_auth`, the servers are the nodes of the plan, followed by the temporary node; the CA

@@ -86,6 +86,7 @@ Result<nats::Jsz> fetch_jsz(MonitoringClient& server) {
 }
 
 Result<void> poll_jetstream(MonitoringClient& server,
+                            const Sample& sample,
                             SampleHistory& history,
                             const base::Clock& clock) {
   const auto requested = clock.now();
@@ -96,7 +97,7 @@ Result<void> poll_jetstream(MonitoringClient& server,
     return std::move(jsz).error();
   }
   const base::nanoseconds duration = std::chrono::steady_clock::now() - started;
-  history.store_jetstream({requested, clock.now(), std::move(*jsz)},
+  history.store_jetstream({requested, clock.now(), std::move(*jsz), sample.healthz},
                           std::min<base::nanoseconds>(duration * kJszIdleFactor, kMaxJszInterval));
   return {};
 }
@@ -145,7 +146,7 @@ Sample take_sample(MonitoringClient& server,
         store(sample.leafz, fetch_endpoint<nats::Leafz>(server, MonitoringEndpoint::leafz));
   if (is_responding && has_jetstream(sample) &&
       history.needs_jetstream(sample.varz->server_id, clock.now())) {
-    const auto polled = poll_jetstream(server, history, clock);
+    const auto polled = poll_jetstream(server, sample, history, clock);
     if (!polled && sample.error.empty()) sample.error = polled.error().what;
   }
   sample.taken = clock.now();

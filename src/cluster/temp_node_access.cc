@@ -20,15 +20,23 @@ bool is_access_only(const Sample& sample) {
   return base::contains(tags, kAccessOnlyTag);
 }
 
-base::Result<std::string> read_access_password(const plan::TempNode& temp) {
+plan::fs::path access_certificate_file(const plan::TempNode& temp) {
+  return temp.config_file().replace_extension("pem");
+}
+
+base::Result<net::GeneratedLogin> read_access_login(const plan::TempNode& temp) {
   const auto file = temp.config_file();
-  const auto text = TRY(platform::reader_for(temp.node)(file));
+  const auto read = platform::reader_for(temp.node);
+  const auto text = TRY(read(file));
   const auto config = nats::parse_config(text, file);
   const auto* login = config ? config->find("authorization") : nullptr;
   const auto* users = login ? login->find("users") : nullptr;
   for (const auto& user : users ? users->items() : std::vector<nats::ConfigValue>()) {
     const auto* password = user.find("password");
-    if (password) return password->as_text();
+    if (!password) continue;
+    net::GeneratedLogin generated{.password = password->as_text()};
+    if (config->find("tls")) generated.authority = TRY(read(access_certificate_file(temp)));
+    return generated;
   }
   return Error(ErrorCode::not_found, file.string() + ": no user for natsctl");
 }

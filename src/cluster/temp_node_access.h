@@ -3,6 +3,7 @@
 
 #include "base/result.h"
 #include "cluster/sample.h"
+#include "net/nats_connection.h"
 #include "plan/plan.h"
 
 #include <string>
@@ -11,6 +12,9 @@
 // account and one of every other account, which no other server knows. Requests that it sends reach
 // all servers, because routes connect accounts and not users. Verified with 2.9.10, 2.10.27 and
 // 2.15.1.
+//
+// If the members use TLS for their clients, this node has a certificate of an authority that natsctl
+// has created for it, and asks for no client certificate.
 namespace cluster {
 
 // Such a temporary node has this tag (`server_tags`, also in /varz).
@@ -25,8 +29,11 @@ std::string access_user_of(const std::string& account);
 // Returns whether the server accepts no clients but natsctl.
 bool is_access_only(const Sample& sample);
 
-// Reads the password of these users from the temporary node's config, the only place where it is
-// stored. ErrorCode::not_found if the config has none.
-base::Result<std::string> read_access_password(const plan::TempNode& temp);
+// Returns the file on the node's host with its certificate, that of its authority, and its key.
+plan::fs::path access_certificate_file(const plan::TempNode& temp);
+
+// Reads the password of these users and the authority from the node's files, the only place where
+// they are stored. ErrorCode::not_found if its config has no user.
+base::Result<net::GeneratedLogin> read_access_login(const plan::TempNode& temp);
 
 }  // namespace cluster

@@ -255,6 +255,12 @@ void ConfigEditor::replace_authorities(const std::string& ca_file) {
   });
 }
 
+void ConfigEditor::replace_client_tls(const KeyPair& pair) {
+  if (!tree_.remove("tls")) return;
+  put(tree_, "tls.cert_file", pair.cert_file);
+  put(tree_, "tls.key_file", pair.key_file);
+}
+
 void ConfigEditor::add_account(const std::string& account) {
   if (!base::contains(config_.accounts(), account))
     block_at(tree_, "accounts").set(account, ConfigValue::map());
@@ -292,8 +298,6 @@ void ConfigEditor::remove_users() {
     for (auto& account : accounts->fields())
       account.value.remove("users");
   }
-  if (auto* tls = tree_.find("tls"); tls && tls->remove("verify_and_map"))
-    put(*tls, "verify", ConfigValue::boolean(true));
 }
 
 void ConfigEditor::replace_operators(const Replace& replace) {

@@ -73,6 +73,9 @@ class ConfigEditor {
   void replace_certificates(const std::map<std::string, KeyPair>& replacements);
   void replace_authorities(const std::string& ca_file);
 
+  // Replaces all TLS settings for clients, so that these need no certificate. Does nothing without TLS.
+  void replace_client_tls(const KeyPair& pair);
+
   // ---- Accounts and users
 
   void add_account(const std::string& account);  // does nothing if it exists
@@ -82,8 +85,7 @@ class ConfigEditor {
   // if the account does not exist, or if the config admits everybody.
   bool add_user(const std::string& account, const std::string& name, const std::string& password);
 
-  // Removes every way to log in: users, tokens, no_auth_user, authorization services, and the
-  // mapping of certificates to users.
+  // Removes every way to log in: users, tokens, no_auth_user and authorization services.
   void remove_users();
 
   // Replaces each operator, which is a JWT or the path of a file.

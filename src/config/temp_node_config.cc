@@ -7,6 +7,7 @@
 #include "config/config_editor.h"
 #include "nats/nkey.h"
 #include "nats/protocol.h"
+#include "net/certificate_authority.h"
 #include "net/host_names.h"
 #include "platform/platform.h"
 
@@ -148,6 +149,8 @@ Result<std::string> write_access_config(const plan::Plan& plan, const ServerConf
   const auto system = config.system_account();
   ConfigEditor editor(config);
   editor.remove_users();
+  const auto certificate = cluster::access_certificate_file(*plan.temp_node).string();
+  editor.replace_client_tls({certificate, certificate});
   editor.add_account(system);
   auto accounts = config.accounts();
   accounts.emplace_back(nats::kGlobalAccount);
@@ -160,11 +163,18 @@ Result<std::string> write_access_config(const plan::Plan& plan, const ServerConf
   return text_with_header(plan, config);
 }
 
+Result<std::string> issue_access_certificate(const plan::TempNode& temp) {
+  const auto authority = TRY(net::CertificateAuthority::create());
+  const auto issued = TRY(authority.issue("", temp.node.name));
+  return issued.certificate + authority.certificate() + issued.key;
+}
+
 Result<void> remove_temp_config(platform::Executor& executor, const plan::TempNode& temp) {
   if (!platform::traits_of(temp.node.executor).has_read_only_directory) {
     const auto removed = TRY(executor.run({{"rm", "-rf", accounts_directory(temp.node).string()}}));
     if (!removed.ok()) return Error(ErrorCode::io, std::string(base::trim(removed.output)));
   }
+  TRY(executor.remove_file(cluster::access_certificate_file(temp)));
   return executor.remove_file(temp.config_file());
 }
 

@@ -31,7 +31,10 @@ base::Result<std::string> write_temp_config(const plan::Plan& plan, const Server
 // that have a new random password. An error in operator mode, where users are not in the config.
 base::Result<std::string> write_access_config(const plan::Plan& plan, const ServerConfigs& configs);
 
-// Removes the config, which contains every user's password, and the account directory, so that
+// Returns the content of cluster::access_certificate_file(), to which that config refers.
+base::Result<std::string> issue_access_certificate(const plan::TempNode& temp);
+
+// Removes the config, which contains every user's password, the certificate, and the account directory, so that
 // accounts deleted later are not restored from it. Idempotent.
 base::Result<void> remove_temp_config(platform::Executor& executor, const plan::TempNode& temp);
 

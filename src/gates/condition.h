@@ -27,10 +27,14 @@ struct ConditionResult {
   bool is_damage = false;
   // The condition would be met if these risks were accepted. They are entries for --accept.
   std::vector<std::string> risks = {};
+  // Such a state passes within seconds, or not without the operator. The gate waits only kPatience.
+  bool is_lasting = false;
 
   std::string sentence() const;  // "full-mesh: B: routes to A, expected routes to A, C"
   bool operator==(const ConditionResult&) const = default;
 };
+
+inline constexpr base::nanoseconds kPatience = std::chrono::seconds(20);
 
 // The input of a condition.
 struct GateContext {

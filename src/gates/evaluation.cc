@@ -125,6 +125,11 @@ void ConditionResults::add(const std::string& node,
                       expected});
 }
 
+void ConditionResults::add(ConditionResult result) {
+  result.condition = condition_;
+  results_.push_back(std::move(result));
+}
+
 std::string join_names(const std::vector<std::string>& names) {
   return names.empty() ? "none" : base::join(names, ", ");
 }

@@ -69,6 +69,7 @@ class ConditionResults {
            bool is_met,
            const std::string& actual,
            const std::string& expected);
+  void add(ConditionResult result);  // sets its condition
 
   std::size_t size() const { return results_.size(); }
 

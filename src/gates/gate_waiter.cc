@@ -3,6 +3,7 @@
 
 #include "base/wait.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/core.h>
@@ -61,6 +62,7 @@ GateResult GateWaiter::wait(const GateRequest& request) {
   const auto earlier = stable_since(request);
   bool is_met = earlier.has_value();
   auto since = earlier.value_or(started);
+  auto lasting_since = started;
   GateResult result;
   base::Wait wait;
   const auto has_ended = [&] {
@@ -88,8 +90,11 @@ GateResult GateWaiter::wait(const GateRequest& request) {
     result.took = time - started;
     if (request.on_results) request.on_results(result.results);
 
+    if (std::ranges::none_of(result.results, &ConditionResult::is_lasting)) lasting_since = time;
     auto damage = result.results;
-    std::erase_if(damage, [](const ConditionResult& one) { return !one.is_damage; });
+    std::erase_if(damage, [&](const ConditionResult& one) {
+      return !one.is_damage && !(one.is_lasting && time - lasting_since >= kPatience);
+    });
     result.failure = with_hints(describe_unmet(damage), damage);
     if (!damage.empty()) return true;
 

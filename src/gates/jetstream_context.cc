@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gates/jetstream_context.h"
 
+#include "findings/acceptances.h"
+
+#include <algorithm>
+
 #include <fmt/core.h>
 
 namespace gates {
@@ -144,24 +148,77 @@ std::optional<cluster::GroupReplica> leader_state_before(const JetStreamContext&
   return then && then->reported_leader() == leader->node ? then : std::nullopt;
 }
 
+bool may_be_incomplete(const JetStreamContext& jetstream, const std::string& key) {
+  const auto& group = jetstream.groups.at(key);
+  if (group.may_be_recreated() || group.is_forming()) return true;
+  // The servers are polled one after the other, so that some may still report a deleted group.
+  const auto previous = jetstream.before.find(key);
+  return previous != jetstream.before.end() &&
+         std::ranges::any_of(previous->second.replicas, [&](const cluster::GroupReplica& replica) {
+           return !group.replica_on(replica.node);
+         });
+}
+
+bool is_new_in_run(const GateContext& context,
+                   const std::string& key,
+                   const cluster::RaftGroupView& group) {
+  return std::ranges::any_of(context.before, [&](const auto& entry) {
+    const auto& baseline = entry.second.jetstream;
+    if (!baseline) return false;
+    const auto differs = [&](const auto& groups) {
+      const auto at = groups.find(key);
+      return at == groups.end() || at->second.storage != group.storage();
+    };
+    return group.created() > baseline->taken ||
+           (group.consumer.empty() ? differs(baseline->streams) : differs(baseline->consumers));
+  });
+}
+
+const cluster::JetStreamBaseline* find_first_baseline(const GateContext& context) {
+  const auto at = context.before.find(cluster::kWholeCluster);
+  return at != context.before.end() && at->second.jetstream ? &*at->second.jetstream : nullptr;
+}
+
 const cluster::JetStreamBaseline* find_jetstream_baseline(const GateContext& context) {
-  for (const auto& name : {context.step.node, std::string(cluster::kWholeCluster)}) {
-    const auto at = context.before.find(name);
-    if (at != context.before.end() && at->second.jetstream) return &*at->second.jetstream;
-  }
-  return nullptr;
+  const auto at = context.before.find(context.step.node);
+  return at != context.before.end() && at->second.jetstream ? &*at->second.jetstream
+                                                            : find_first_baseline(context);
 }
 
 void LimitedResults::add(const std::string& node,
                          const std::string& actual,
                          const std::string& expected,
                          const std::string& hint) {
-  if (++count_ <= kMaxReportedGroups) results_.not_met(node, actual, expected, hint);
+  add({{}, node, ConditionStatus::not_met, actual, expected, hint});
+}
+
+void LimitedResults::add(const RiskyState& state,
+                         const findings::Kind& risk,
+                         const std::string& subject) {
+  add({.condition = {},
+       .node = state.node,
+       .status = ConditionStatus::not_met,
+       .actual = state.actual,
+       .expected = state.expected,
+       .hint = state.hint,
+       .is_damage = state.outlook == RiskyState::Outlook::permanent,
+       .risks = {findings::entry_for(risk.at(subject, {}))},
+       .is_lasting = state.outlook == RiskyState::Outlook::lasting});
+}
+
+void LimitedResults::add(ConditionResult result) {
+  if (++count_ <= kMaxReportedGroups) return results_.add(std::move(result));
+  rest_.is_damage = rest_.is_damage || result.is_damage;
+  rest_.is_lasting = rest_.is_lasting || result.is_lasting;
+  rest_.risks.insert(rest_.risks.end(), result.risks.begin(), result.risks.end());
 }
 
 LimitedResults::~LimitedResults() {
-  if (count_ > kMaxReportedGroups)
-    results_.not_met("", fmt::format("and {} more", count_ - kMaxReportedGroups), "none");
+  if (count_ <= kMaxReportedGroups) return;
+  rest_.status = ConditionStatus::not_met;
+  rest_.actual = fmt::format("and {} more", count_ - kMaxReportedGroups);
+  rest_.expected = "none";
+  results_.add(std::move(rest_));
 }
 
 }  // namespace gates

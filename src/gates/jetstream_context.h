@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cluster/raft_groups.h"
+#include "findings/finding.h"
 #include "gates/evaluation.h"
 
 #include <functional>
@@ -82,9 +83,35 @@ std::optional<cluster::GroupReplica> leader_state_before(const JetStreamContext&
                                                          const std::string& key,
                                                          const cluster::GroupReplica& replica);
 
+// Returns whether the group may lack a leader or replicas without being unhealthy: an application has
+// just created it or is deleting it, or its owner recreates it anyway.
+bool may_be_incomplete(const JetStreamContext& jetstream, const std::string& key);
+
+// Returns whether an application has created the group since the run began, or has changed how it is
+// stored. The operator cannot have been asked about its risks.
+bool is_new_in_run(const GateContext& context,
+                   const std::string& key,
+                   const cluster::RaftGroupView& group);
+
+// Returns the baseline of the start of the run; nullptr if there is none.
+const cluster::JetStreamBaseline* find_first_baseline(const GateContext& context);
+
 // Returns the JetStream baseline of the step's node, or else of the cluster; nullptr if there is
 // none.
 const cluster::JetStreamBaseline* find_jetstream_baseline(const GateContext& context);
+
+// An unmet result that the acceptance of a risk would end.
+struct RiskyState {
+  // What waiting does: it may help, it helps only within seconds (ConditionResult::is_lasting), or
+  // it does not (is_damage).
+  enum class Outlook { may_pass, lasting, permanent };
+
+  std::string node;
+  std::string actual;
+  std::string expected;
+  Outlook outlook = Outlook::lasting;
+  std::string hint = {};
+};
 
 // Adds the first unmet results and the number of the remaining ones.
 class LimitedResults {
@@ -99,12 +126,14 @@ class LimitedResults {
            const std::string& actual,
            const std::string& expected,
            const std::string& hint = {});
-
-  bool none() const { return count_ == 0; }
+  void add(const RiskyState& state, const findings::Kind& risk, const std::string& subject);
 
  private:
+  void add(ConditionResult result);
+
   ConditionResults& results_;
   std::size_t count_ = 0;
+  ConditionResult rest_;  // stands for the omitted results
 };
 
 }  // namespace gates

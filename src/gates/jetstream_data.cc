@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/text.h"
 #include "cluster/restart_risks.h"
 #include "gates/jetstream_context.h"
 
@@ -7,16 +6,22 @@
 
 #include <fmt/core.h>
 
-// Checks that JetStream data is complete: the contents of each replica, and the streams and
-// consumers compared with the baseline. A leader's "current" is not sufficient: it was wrong by
-// thousands of messages on 2.10.27 and 2.15.1 just after a restart. A stream that lost its only
-// server may be recreated empty while all health checks succeed.
+// Checks that JetStream data is complete: each replica is compared with its leader, and each stream
+// and consumer with the baseline.
+//
+// Applications delete, purge and recreate streams and consumers during a run, so a count that has
+// changed is no evidence. Replicas that differ are, and so are sequences that go back.
+//
+// A leader's "current" is not sufficient: it was wrong by thousands of messages on 2.10.27 and 2.15.1
+// just after a restart. A stream that lost its only server may be recreated empty while all health
+// checks succeed.
 namespace gates {
 
 namespace {
 
 using cluster::GroupReplica;
 using cluster::RaftGroupView;
+using Outlook = RiskyState::Outlook;
 
 constexpr auto kClockMargin = std::chrono::minutes(5);  // between servers
 
@@ -29,63 +34,6 @@ const GroupReplica* find_previous_replica(const JetStreamContext& jetstream,
                                           const std::string& node) {
   const auto at = jetstream.before.find(key);
   return at == jetstream.before.end() ? nullptr : at->second.replica_on(node);
-}
-
-// Returns whether replica and leader differ although neither changed between the last two polls.
-bool differs_while_idle(const JetStreamContext& jetstream,
-                        const std::string& key,
-                        const GroupReplica& replica,
-                        const GroupReplica& leader) {
-  const auto* previous_replica = find_previous_replica(jetstream, key, replica.node);
-  const auto* previous_leader = find_previous_replica(jetstream, key, leader.node);
-  const auto same = [](const GroupReplica& one, const GroupReplica& other) {
-    const auto& a = stream_state(one);
-    const auto& b = stream_state(other);
-    // The first sequence of an empty stream is 0 in 2.9 and 1 in 2.10.
-    const bool same_first = a.first_seq == b.first_seq || a.messages == 0;
-    return a.messages == b.messages && same_first && a.last_seq == b.last_seq;
-  };
-  return previous_replica && previous_leader && same(*previous_replica, replica) &&
-         same(*previous_leader, leader) && !same(replica, leader);
-}
-
-// Returns whether the message of this time, on the replica's server, can have reached max_age.
-bool may_have_expired(const GroupReplica& replica, const std::string& message_time) {
-  const auto max_age = replica.stream->config.max_age;
-  const auto time = base::parse_time(message_time);
-  const auto margin =
-      std::clamp<base::nanoseconds>(max_age / 2, std::chrono::seconds(10), kClockMargin);
-  return max_age > base::nanoseconds(0) &&
-         (!time || replica.sample->jsz.now - *time + margin >= max_age);
-}
-
-// Returns whether the replica lacked, in an earlier sample, the oldest messages that the leader
-// still has. This holds under load, too, unless consumers remove the messages.
-bool lacks_oldest_messages(const JetStreamContext& jetstream,
-                           const std::string& key,
-                           const GroupReplica& replica,
-                           const GroupReplica& leader) {
-  const auto* earlier = find_previous_replica(jetstream, key, replica.node);
-  const auto& expected = stream_state(leader);
-  if (!earlier || earlier->sample->taken >= leader.sample->requested || expected.messages == 0 ||
-      leader.stream->config.retention != "limits" ||
-      stream_state(*earlier).first_seq <= expected.first_seq)
-    return false;
-  // Each server expires messages by its own clock.
-  const auto first = base::parse_time(stream_state(*earlier).first_ts);
-  const auto expected_first = base::parse_time(expected.first_ts);
-  return !may_have_expired(leader, expected.first_ts) ||
-         (first && expected_first && *first - *expected_first > kClockMargin);
-}
-
-// Returns whether one has a higher sequence than the other for the same last message. Replicas
-// share the times of their messages, so one has stored a message that the other has rejected.
-bool has_shifted_sequences(const GroupReplica& replica, const GroupReplica& leader) {
-  const auto& one = stream_state(replica);
-  const auto& other = stream_state(leader);
-  // A stream that has not stored a message since its server's start reports a zero time.
-  const bool has_time = one.last_ts >= "2000";
-  return has_time && one.last_ts == other.last_ts && one.last_seq != other.last_seq;
 }
 
 // Returns whether a stream mirrors or sources this one. Servers do not list the consumer that this takes,
@@ -101,122 +49,278 @@ bool is_origin(const JetStreamContext& jetstream, const std::string& stream) {
 }
 
 // Replicas of a work queue or interest stream disagree on the messages that have reached max_deliver
-// (observed on 2.9.10 and 2.10.27, without an upgrade). Returns whether the stream can have such
-// messages, and the replica has all that were not delivered yet.
-bool may_differ_in_dead_messages(const GroupReplica& replica) {
+// (observed on 2.9.10 and 2.10.27, without an upgrade). Returns how many of these there can be: those
+// that the consumers count as redelivered, and those from before the run, which they may have
+// forgotten.
+std::uint64_t max_dead_messages(const GateContext& context, const RaftGroupView& stream) {
+  std::uint64_t most = 0;
   bool has_limit = false;
-  std::uint64_t delivered = 0;
-  for (const auto& consumer : replica.stream->consumer_detail) {
-    has_limit = has_limit || consumer.config.max_deliver > 0;
-    delivered = std::max(delivered, consumer.delivered.stream_seq);
+  for (const auto& replica : stream.replicas) {
+    if (replica.stream->config.retention == "limits") return 0;
+    std::uint64_t count = 0;
+    for (const auto& consumer : replica.stream->consumer_detail) {
+      if (consumer.config.max_deliver <= 0) continue;
+      has_limit = true;
+      count += consumer.num_redelivered + consumer.num_ack_pending;
+    }
+    most = std::max(most, count);
   }
-  const auto& state = stream_state(replica);
-  return has_limit && replica.stream->config.retention != "limits" &&
-         state.messages + delivered >= state.last_seq;
+  const auto* first = find_first_baseline(context);
+  if (!has_limit || !first) return most;
+  const auto before = first->streams.find(stream.stream_key());
+  return most + (before == first->streams.end() ? 0 : before->second.delivered);
 }
 
-// Returns whether the oldest message of a work queue or interest stream stays on the replica, although
-// the leader had removed it before. See actions/lead_work_queues.cc.
-bool keeps_removed_messages(const JetStreamContext& jetstream,
-                            const std::string& key,
-                            const GroupReplica& replica,
-                            const GroupReplica& earlier_leader) {
-  const auto* earlier = find_previous_replica(jetstream, key, replica.node);
-  const auto& state = stream_state(replica);
-  return replica.stream->config.retention != "limits" && earlier && state.messages > 0 &&
-         stream_state(*earlier).first_seq == state.first_seq &&
-         state.first_seq < stream_state(earlier_leader).first_seq &&
-         !is_origin(jetstream, replica.stream->name);
+// Returns whether consumers of the stream have come or gone during the run.
+bool has_changing_consumers(const GateContext& context,
+                            const JetStreamContext& jetstream,
+                            const RaftGroupView& stream) {
+  const auto prefix = stream.stream_key() + " > ";
+  const auto any_consumer = [&](const auto& by_key, const auto& predicate) {
+    for (auto at = by_key.lower_bound(prefix); at != by_key.end() && at->first.starts_with(prefix);
+         ++at) {
+      if (predicate(at->first, at->second)) return true;
+    }
+    return false;
+  };
+  const auto is_new = [&](const auto& key, const auto& group) {
+    return is_new_in_run(context, key, group);
+  };
+  const auto is_gone = [&](const auto& key, const auto&) {
+    return !jetstream.groups.contains(key);
+  };
+  const auto* first = find_first_baseline(context);
+  return nats::is_internal(*stream.replicas.front().stream) ||
+         any_consumer(jetstream.groups, is_new) ||
+         (first && any_consumer(first->consumers, is_gone));
 }
 
-// Does not suggest a peer removal: if there are only as many servers as replicas, it removes the
-// replica without creating another one (observed on 2.9.10 and 2.10.27: "peer remap failed").
-std::string damaged_replica_hint(const RaftGroupView& group) {
-  const auto replicas = group.expected_replicas();
-  return fmt::format(
-      "an overloaded server may need more time; otherwise it or its leader is damaged, and the one "
-      "with the higher sequence may have stored rejected messages, such as duplicates; make a "
-      "correct replica the leader, and recreate the others, as a user of account {0}: nats stream "
-      "cluster step-down {1}, nats stream edit {1} --replicas 1, then --replicas {2}",
-      group.account,
-      group.stream,
-      replicas);
+// Returns whether the replicas of the stream may keep different messages, in any number. When a
+// consumer of an interest stream is deleted, each replica decides by itself which messages nobody
+// needs anymore (observed on 2.15.1).
+bool may_keep_delivered(const GateContext& context,
+                        const JetStreamContext& jetstream,
+                        const RaftGroupView& stream) {
+  const auto& retention = stream.replicas.front().stream->config.retention;
+  return retention != "limits" &&
+         (context.plan.policy.accept.covers(cluster::kAcknowledgedMessages.id, stream.path()) ||
+          is_origin(jetstream, stream.stream) ||
+          (retention == "interest" && has_changing_consumers(context, jetstream, stream)));
 }
 
-void check_replica(LimitedResults& problems,
-                   const JetStreamContext& jetstream,
-                   const std::string& key,
-                   const GroupReplica& replica) {
-  const auto& group = jetstream.groups.at(key);
-  const auto* leader = group.leader();
-  if (!leader)
-    return problems.add(replica.node, group.name() + " has no leader", "a leader to compare with");
-  if (leader->node == replica.node) return;
-  const auto earlier = leader_state_before(jetstream, key, replica);
-  const auto last_seq = stream_state(replica).last_seq;
-  if (!earlier) {
-    problems.add(
-        replica.node, group.name() + ": no earlier sample of its leader", "two samples to compare");
-  } else if (!cluster::has_reached(replica, *earlier)) {
-    problems.add(replica.node,
-                 fmt::format("{} ends at sequence {}, but its leader {} was at {} before",
-                             group.name(),
-                             last_seq,
-                             leader->node,
-                             stream_state(*earlier).last_seq),
-                 "all messages of its leader",
-                 damaged_replica_hint(group));
-  } else if (has_shifted_sequences(replica, *leader)) {
-    problems.add(replica.node,
-                 fmt::format("{} has its last message at sequence {}, its leader {} at {}",
-                             group.name(),
-                             last_seq,
-                             leader->node,
-                             stream_state(*leader).last_seq),
-                 "the same messages",
-                 damaged_replica_hint(group));
-  } else if (may_differ_in_dead_messages(replica) && may_differ_in_dead_messages(*leader)) {
-    return;
-  } else if (keeps_removed_messages(jetstream, key, replica, *earlier)) {
-    problems.add(
-        replica.node,
-        fmt::format("{} keeps its message {}, which its leader {} has removed",
-                    group.name(),
-                    stream_state(replica).first_seq,
-                    leader->node),
-        "the same messages",
-        fmt::format(
-            "as a user of account {0}, repeat `nats stream cluster step-down {1}` until {2} leads, "
-            "then "
-            "`nats consumer cluster step-down {1} CONSUMER` until it leads each consumer: it then "
-            "removes the acknowledged messages",
-            group.account,
-            group.stream,
-            replica.node));
-  } else if (differs_while_idle(jetstream, key, replica, *leader) ||
-             lacks_oldest_messages(jetstream, key, replica, *leader)) {
-    problems.add(replica.node,
-                 fmt::format("{} has {} messages from sequence {}, its leader {} has {} from {}",
-                             group.name(),
-                             stream_state(replica).messages,
-                             stream_state(replica).first_seq,
-                             leader->node,
-                             stream_state(*leader).messages,
-                             stream_state(*leader).first_seq),
-                 "the same messages",
-                 stream_state(replica).messages < stream_state(*leader).messages
-                     ? damaged_replica_hint(group)
-                     : "");
+bool is_accepted_as_damaged(const GateContext& context, const RaftGroupView& group) {
+  return context.plan.policy.accept.covers(cluster::kStreamDamaged.id, group.path());
+}
+
+// ---- streams-caught-up
+
+// A replica in the last two samples of its server.
+struct ReplicaHistory {
+  const GroupReplica& now;
+  const GroupReplica& previous;
+};
+
+// Returns whether the oldest message of the replica can have reached max_age. Each server expires
+// messages by its own clock.
+bool may_expire(const GroupReplica& replica) {
+  const auto max_age = replica.stream->config.max_age;
+  const auto time = base::parse_time(stream_state(replica).first_ts);
+  const auto margin =
+      std::clamp<base::nanoseconds>(max_age / 2, std::chrono::seconds(10), kClockMargin);
+  return max_age > base::nanoseconds(0) &&
+         (!time || replica.sample->jsz.now - *time + margin >= max_age);
+}
+
+// Returns whether `replica` lacks oldest messages of `other`, and their expiry does not explain it.
+bool starts_later(const GroupReplica& replica, const GroupReplica& other) {
+  if (stream_state(other).messages == 0 ||
+      stream_state(replica).first_seq <= stream_state(other).first_seq)
+    return false;
+  const auto first = base::parse_time(stream_state(replica).first_ts);
+  const auto other_first = base::parse_time(stream_state(other).first_ts);
+  return !may_expire(other) || (first && other_first && *first - *other_first > kClockMargin);
+}
+
+// Returns whether one has a higher sequence than the other for the same last message. Replicas
+// share the times of their messages, so one has stored a message that the other has rejected.
+bool has_shifted_sequences(const GroupReplica& replica, const GroupReplica& leader) {
+  const auto& one = stream_state(replica);
+  const auto& other = stream_state(leader);
+  // A stream that has not stored a message since its server's start reports a zero time.
+  const bool has_time = one.last_ts >= "2000";
+  return has_time && one.last_ts == other.last_ts && one.last_seq != other.last_seq;
+}
+
+// Returns whether the replica lacked, in an earlier sample, the oldest messages that the leader
+// still has. This holds under load, too, unless consumers remove the messages.
+bool lacks_oldest_messages(const ReplicaHistory& replica, const GroupReplica& leader) {
+  return leader.stream->config.retention == "limits" &&
+         replica.previous.sample->taken < leader.sample->requested &&
+         starts_later(replica.previous, leader);
+}
+
+// Returns whether two idle replicas with the same last message differ by more than `dead` messages
+// that were delivered.
+bool differ_while_idle(const ReplicaHistory& one, const ReplicaHistory& other, std::uint64_t dead) {
+  const auto& a = stream_state(one.now);
+  const auto& b = stream_state(other.now);
+  const auto is_idle = [](const nats::StreamState& now, const GroupReplica& previous) {
+    return now.messages == stream_state(previous).messages &&
+           now.last_seq == stream_state(previous).last_seq;
+  };
+  if (!is_idle(a, one.previous) || !is_idle(b, other.previous) || a.last_seq != b.last_seq ||
+      may_expire(a.messages > b.messages ? one.now : other.now))
+    return false;
+  // The first sequence of an empty stream is 0 in 2.9 and 1 in 2.10.
+  if (dead == 0) return a.messages != b.messages || (a.messages > 0 && a.first_seq != b.first_seq);
+  const auto fewer = std::min(a.messages, b.messages);
+  const auto more = std::max(a.messages, b.messages);
+  return more - fewer > dead ||
+         (fewer < more && fewer < cluster::count_undelivered(*other.now.stream));
+}
+
+// Returns whether a replica of a work queue or interest stream keeps messages that `earlier`, another
+// replica, had removed before. This holds under load, too. See actions/lead_work_queues.cc.
+bool keeps_removed_messages(const ReplicaHistory& replica,
+                            const GroupReplica& earlier,
+                            std::uint64_t dead) {
+  const auto& now = stream_state(replica.now);
+  const auto& previous = stream_state(replica.previous);
+  if (replica.now.stream->config.retention == "limits" || now.messages == 0 ||
+      earlier.sample->taken >= replica.now.sample->requested)
+    return false;
+  if (dead == 0)
+    return previous.first_seq == now.first_seq && now.first_seq < stream_state(earlier).first_seq;
+  // A dead message may be the first one on both.
+  const auto removed = [](const nats::StreamState& state) {
+    return state.last_seq - state.messages;
+  };
+  const auto progress = removed(now) - std::min(removed(now), removed(previous));
+  return removed(now) + progress + dead < removed(stream_state(earlier));
+}
+
+// Compares one replica of a stream with the leader.
+class ReplicaComparison {
+ public:
+  ReplicaComparison(const GateContext& context,
+                    const JetStreamContext& jetstream,
+                    const RaftGroupView& stream,
+                    const GroupReplica& replica)
+      : context_(context),
+        jetstream_(jetstream),
+        stream_(stream),
+        replica_(replica),
+        leader_(*stream.leader()),
+        previous_(find_previous_replica(jetstream, stream.stream_key(), replica.node)),
+        previous_leader_(find_previous_replica(jetstream, stream.stream_key(), leader_.node)) {}
+
+  // Under load this shows only if both servers were asked between the same two messages. So a second
+  // sample decides, and not a stable period.
+  std::optional<RiskyState> find_shift() const {
+    if (!has_shifted_sequences(replica_, leader_)) return std::nullopt;
+    const bool is_confirmed =
+        previous_ && previous_leader_ && has_shifted_sequences(*previous_, *previous_leader_);
+    return damage(fmt::format("has its last message at sequence {}, its leader {} at {}",
+                              stream_state(replica_).last_seq,
+                              leader_.node,
+                              stream_state(leader_).last_seq),
+                  is_confirmed ? Outlook::permanent : Outlook::may_pass);
+  }
+
+  // Returns why the replica has not caught up; empty if it has.
+  std::string find_lag() const {
+    const auto earlier = leader_state_before(jetstream_, stream_.stream_key(), replica_);
+    if (!earlier)
+      return may_be_incomplete(jetstream_, stream_.stream_key())
+                 ? ""
+                 : "has no earlier sample of its leader";
+    if (cluster::has_reached(replica_, *earlier)) return {};
+    return fmt::format("ends at sequence {}, but its leader {} was at {} before",
+                       stream_state(replica_).last_seq,
+                       leader_.node,
+                       stream_state(*earlier).last_seq);
+  }
+
+  std::optional<RiskyState> find_difference() const {
+    if (!previous_ || !previous_leader_) return std::nullopt;
+    const ReplicaHistory replica{replica_, *previous_};
+    const ReplicaHistory leader{leader_, *previous_leader_};
+    const auto dead = max_dead_messages(context_, stream_);
+    const bool keeps = keeps_removed_messages(replica, leader.previous, dead) ||
+                       keeps_removed_messages(leader, replica.previous, dead);
+    const bool differs = keeps || differ_while_idle(replica, leader, dead) ||
+                         lacks_oldest_messages(replica, leader_);
+    if (!differs || may_keep_delivered(context_, jetstream_, stream_)) return std::nullopt;
+    // Servers look for acknowledged messages every few minutes.
+    return damage(fmt::format("has {} messages from sequence {}, its leader {} has {} from {}",
+                              stream_state(replica_).messages,
+                              stream_state(replica_).first_seq,
+                              leader_.node,
+                              stream_state(leader_).messages,
+                              stream_state(leader_).first_seq),
+                  keeps ? Outlook::may_pass : Outlook::lasting);
+  }
+
+ private:
+  // Does not suggest a peer removal: if there are only as many servers as replicas, it removes the
+  // replica without creating another one (observed on 2.9.10 and 2.10.27: "peer remap failed").
+  RiskyState damage(const std::string& what, Outlook outlook) const {
+    return {replica_.node,
+            stream_.name() + " " + what,
+            "the same messages",
+            outlook,
+            fmt::format("make a correct replica the leader, then run `nats stream edit {} "
+                        "--replicas 1` and `--replicas {}` in account {}",
+                        stream_.stream,
+                        stream_.expected_replicas(),
+                        stream_.account)};
+  }
+
+  const GateContext& context_;
+  const JetStreamContext& jetstream_;
+  const RaftGroupView& stream_;
+  const GroupReplica& replica_;
+  const GroupReplica& leader_;
+  const GroupReplica* previous_;
+  const GroupReplica* previous_leader_;
+};
+
+// Only the replicas on the step's nodes must have caught up. All are compared, because that node may
+// be the leader.
+void compare_replicas(LimitedResults& problems,
+                      const GateContext& context,
+                      const JetStreamContext& jetstream,
+                      const RaftGroupView& stream) {
+  const auto nodes = target_nodes(context);
+  for (const auto& replica : stream.replicas) {
+    if (&replica == stream.leader()) continue;
+    const ReplicaComparison comparison(context, jetstream, stream, replica);
+    if (const auto shift = comparison.find_shift()) {
+      problems.add(*shift, cluster::kStreamDamaged, stream.path());
+    } else if (const auto lag = comparison.find_lag(); !lag.empty()) {
+      if (std::ranges::count(nodes, replica.node, &plan::Node::name) > 0)
+        problems.add({replica.node, stream.name() + " " + lag, "all messages", Outlook::may_pass},
+                     cluster::kStreamDamaged,
+                     stream.path());
+    } else if (const auto difference = comparison.find_difference()) {
+      problems.add(*difference, cluster::kStreamDamaged, stream.path());
+    }
   }
 }
 
 // A server that has just started does not report a stream before it has loaded it.
-bool is_expected_on(const RaftGroupView& group, const std::string& node) {
-  const auto* leader = group.leader();
-  if (!leader) return false;
-  const auto& peers = leader->replicas();
-  return std::any_of(
-      peers.begin(), peers.end(), [&](const auto& peer) { return peer.name == node; });
+void check_reported(LimitedResults& problems,
+                    const RaftGroupView& stream,
+                    const std::string& node) {
+  const auto* leader = stream.leader();
+  if (!leader && stream.replica_on(node))
+    problems.add(node, stream.name() + " has no leader", "a leader to compare with");
+  if (leader && !stream.replica_on(node) &&
+      std::ranges::count(leader->replicas(), node, &nats::RaftPeer::name) > 0)
+    problems.add(node,
+                 "does not report " + stream.name() + " yet",
+                 "a replica; if it stays missing, check the server log: "
+                 "limits, a different store_dir or different accounts");
 }
 
 std::vector<ConditionResult> streams_caught_up(const GateContext& context) {
@@ -226,182 +330,19 @@ std::vector<ConditionResult> streams_caught_up(const GateContext& context) {
       "every replica has all messages of its leader",
       [&](ConditionResults& results, const JetStreamContext& jetstream) {
         LimitedResults problems(results);
-        const auto nodes = target_nodes(context);
         for (const auto& [key, group] : jetstream.groups) {
           if (!group.consumer.empty() || cluster::is_known_unhealthy(context.plan, group)) continue;
-          for (const auto* node : nodes) {
-            if (const auto* replica = group.replica_on(node->name)) {
-              check_replica(problems, jetstream, key, *replica);
-            } else if (is_expected_on(group, node->name)) {
-              problems.add(node->name,
-                           "does not report " + group.name() + " yet",
-                           "a replica; if it stays missing, check the server log: "
-                           "limits, a different store_dir or different accounts");
-            }
+          if (!may_be_incomplete(jetstream, key)) {
+            for (const auto* node : target_nodes(context))
+              check_reported(problems, group, node->name);
           }
+          if (group.leader() && !is_accepted_as_damaged(context, group))
+            compare_replicas(problems, context, jetstream, group);
         }
       });
 }
 
-// Returns whether max_msgs or max_bytes may have removed messages since the baseline.
-bool may_be_full(const GroupReplica& replica,
-                 const cluster::StreamBaseline& baseline,
-                 std::uint64_t max_payload) {
-  const auto& config = replica.stream->config;
-  const auto& state = stream_state(replica);
-  const auto reaches = [](std::uint64_t used, std::int64_t limit) {
-    return limit > 0 && used >= static_cast<std::uint64_t>(limit);
-  };
-  // The last message that max_bytes has removed may have been a large one.
-  return reaches(state.messages, config.max_msgs) ||
-         (state.last_seq > baseline.last_seq &&
-          reaches(state.bytes + 2 * max_payload, config.max_bytes));
-}
-
-// Returns the number of sequences without a message between the first and the last one.
-std::uint64_t count_gaps(const auto& state) {
-  const auto sequences = state.last_seq + 1 - state.first_seq;
-  return state.messages == 0 ? 0 : sequences - std::min(sequences, state.messages);
-}
-
-// For a stream whose limits remove only its oldest messages. Returns which messages it lacks
-// although no limit can have removed them; empty if there are none.
-std::string find_loss_in_log(const GroupReplica& leader,
-                             const cluster::StreamBaseline& baseline,
-                             std::uint64_t max_payload) {
-  const auto& now = stream_state(leader);
-  const bool is_full = may_be_full(leader, baseline, max_payload);
-  if (baseline.messages > 0 && !is_full && !may_have_expired(leader, baseline.first_ts)) {
-    if (now.messages < baseline.messages)
-      return fmt::format("had {} messages and now has {}", baseline.messages, now.messages);
-    // New messages may have made up for the lost ones.
-    if (now.first_seq > baseline.first_seq)
-      return fmt::format(
-          "started at sequence {} and now starts at {}", baseline.first_seq, now.first_seq);
-  }
-  if (baseline.messages > 0 && !is_full && !may_have_expired(leader, baseline.last_ts) &&
-      count_gaps(baseline) == 0 && (now.messages == 0 || now.first_seq > baseline.last_seq))
-    return fmt::format("no longer has its recent message {}", baseline.last_seq);
-  // A mirror has the gaps of its origin.
-  if (leader.stream->config.mirror.fields().empty() && count_gaps(now) > count_gaps(baseline))
-    return fmt::format("lacks {} between its first and its last one",
-                       base::count_of(count_gaps(now) - count_gaps(baseline), "message"));
-  return {};
-}
-
-// A bucket replaces the value of a key, and marks a deleted one, so it keeps a message of each key.
-std::string find_lost_keys(const GroupReplica& leader, const cluster::StreamBaseline& baseline) {
-  const auto keys = stream_state(leader).num_subjects;
-  if (!leader.stream->name.starts_with("KV_") || keys >= baseline.subjects) return {};
-  return fmt::format("had {} and now has {}", base::count_of(baseline.subjects, "key"), keys);
-}
-
-// Returns the highest sequence that the stream's consumers can have acknowledged when `sample` of the
-// stream was taken; nothing if that is unknown.
-std::optional<std::uint64_t> find_last_delivered(const JetStreamContext& jetstream,
-                                                 const cluster::JetStreamBaseline& before,
-                                                 const std::string& stream,
-                                                 const GroupReplica& sample) {
-  const auto prefix = stream + " > ";
-  std::uint64_t last = 0;
-  for (auto at = before.consumers.lower_bound(prefix);
-       at != before.consumers.end() && at->first.starts_with(prefix);
-       ++at) {
-    if (!jetstream.groups.contains(at->first)) return std::nullopt;
-    last = std::max(last, at->second.delivered);
-  }
-  for (auto at = jetstream.groups.lower_bound(prefix);
-       at != jetstream.groups.end() && at->first.starts_with(prefix);
-       ++at) {
-    const auto* leader = at->second.leader();
-    if (!leader || at->second.is_ephemeral() || leader->sample->requested < sample.sample->taken)
-      return std::nullopt;
-    const auto& consumer = *leader->consumer;
-    last = std::max({last, consumer.delivered.stream_seq, consumer.ack_floor.stream_seq});
-  }
-  return last;
-}
-
-// A work queue or interest stream keeps the messages that it has not delivered. `then`: an earlier
-// sample, so that the consumers were asked after it.
-std::string find_undelivered_loss(const GroupReplica& then,
-                                  const cluster::StreamBaseline& baseline,
-                                  std::uint64_t last_delivered) {
-  const auto& state = stream_state(then);
-  const auto& config = then.stream->config;
-  if (state.last_seq < baseline.last_seq || !config.mirror.fields().empty()) return {};
-  const auto delivered = last_delivered + 1 - std::min(baseline.first_seq, last_delivered + 1);
-  auto expected = baseline.messages - std::min(baseline.messages, delivered);
-  // An interest stream drops a new message that no consumer's filter matches.
-  if (config.retention == "workqueue")
-    expected += state.last_seq - std::clamp(last_delivered, baseline.last_seq, state.last_seq);
-  if (state.messages >= expected) return {};
-  return fmt::format("lacks {} that no consumer has received",
-                     base::count_of(expected - state.messages, "message"));
-}
-
-// Returns which messages a stream lacks although neither its limits nor its consumers can have removed
-// them; empty if none is known.
-std::string find_loss(const JetStreamContext& jetstream,
-                      const cluster::JetStreamBaseline& before,
-                      const std::string& key,
-                      std::uint64_t max_payload) {
-  const auto& leader = *jetstream.groups.at(key).leader();
-  const auto& baseline = before.streams.at(key);
-  const auto& config = leader.stream->config;
-  if (nats::removes_oldest_only(config)) return find_loss_in_log(leader, baseline, max_payload);
-  const auto* then = find_previous_replica(jetstream, key, leader.node);
-  if (!then || (config.discard != "new" && may_be_full(*then, baseline, max_payload)) ||
-      config.allow_msg_ttl || may_have_expired(leader, baseline.first_ts))
-    return {};
-  if (config.retention == "limits") return find_lost_keys(leader, baseline);
-  if (config.max_msgs_per_subject > 0 || config.allow_rollup_hdrs) return {};
-  const auto delivered = find_last_delivered(jetstream, before, key, *then);
-  const auto loss = delivered ? find_undelivered_loss(*then, baseline, *delivered) : "";
-  return loss.empty() || is_origin(jetstream, leader.stream->name) ? "" : loss;
-}
-
-// Returns a change since the baseline that no deletion explains; empty if there is none.
-std::string find_damage(const GroupReplica& leader, const cluster::StreamBaseline& baseline) {
-  const auto& now = stream_state(leader);
-  const bool is_comparable = !may_differ_in_dead_messages(leader);
-  if (now.last_seq < baseline.last_seq)
-    return fmt::format("ended at sequence {} and now ends at {}", baseline.last_seq, now.last_seq);
-  if (is_comparable && now.messages > 0 && now.first_seq < baseline.first_seq) {
-    return fmt::format("started at sequence {} and now starts at {}: deleted messages reappeared",
-                       baseline.first_seq,
-                       now.first_seq);
-  }
-  if (is_comparable && now.messages > baseline.messages + (now.last_seq - baseline.last_seq)) {
-    return fmt::format(
-        "had {} messages, received {} since, and now has {}: deleted messages reappeared",
-        baseline.messages,
-        now.last_seq - baseline.last_seq,
-        now.messages);
-  }
-  return {};
-}
-
-// Returns whether the group with this key is no longer compared with its baseline.
-bool is_given_up(const GateContext& context, const std::string& key, cluster::Storage storage) {
-  const auto path = cluster::path_of(key);
-  return cluster::is_loss_expected(context.plan, path, storage) ||
-         context.plan.policy.accept.covers(cluster::kStreamDamaged.id, path);
-}
-
-bool may_be_deleted(const GateContext& context, const std::string& key) {
-  return context.plan.policy.accept.covers(cluster::kDeletedMessages.id, cluster::path_of(key));
-}
-
-std::string deletion_hint(const std::string& key) {
-  return "if applications delete such data, go on with " +
-         findings::option_accepting(cluster::kDeletedMessages, cluster::path_of(key));
-}
-
-std::string damage_hint(const std::string& key) {
-  return "when you know the cause, you can go on with " +
-         findings::option_accepting(cluster::kStreamDamaged, cluster::path_of(key));
-}
+// ---- no-stream-data-lost and no-consumer-state-lost
 
 using BaselineEvaluator = std::function<void(
     LimitedResults&, const JetStreamContext&, const cluster::JetStreamBaseline&)>;
@@ -423,76 +364,138 @@ std::vector<ConditionResult> compare_with_baseline(const std::string& condition,
                          });
 }
 
-// Returns the leader's replica; nullptr if there is no leader.
-const GroupReplica* find_leader(const JetStreamContext& jetstream, const std::string& key) {
+// Returns the group of the baseline with this key; nullptr if it was deleted or replaced.
+const RaftGroupView* find_same_group(const JetStreamContext& jetstream,
+                                     const cluster::JetStreamBaseline& before,
+                                     const std::string& key) {
   const auto at = jetstream.groups.find(key);
-  return at == jetstream.groups.end() ? nullptr : at->second.leader();
+  return at == jetstream.groups.end() || at->second.created() > before.taken ? nullptr
+                                                                             : &at->second;
+}
+
+// Returns whether the group is compared with its baseline, in which it had this storage. Other
+// conditions report a group without a leader.
+bool is_compared(const GateContext& context,
+                 const std::string& key,
+                 const RaftGroupView& group,
+                 cluster::Storage storage) {
+  return group.leader() && !is_accepted_as_damaged(context, group) &&
+         !cluster::is_loss_expected(context.plan, group.path(), storage) &&
+         !(storage == cluster::Storage::one_memory && is_new_in_run(context, key, group));
+}
+
+// Returns how the sequence of the stream went back; empty if it did not.
+std::string find_reset(const GroupReplica& leader, const cluster::StreamBaseline& baseline) {
+  const auto& now = stream_state(leader);
+  if (now.last_seq < baseline.last_seq)
+    return fmt::format("ended at sequence {} and now ends at {}", baseline.last_seq, now.last_seq);
+  // Publishers may have filled it again. The second allows for the clocks of successive leaders.
+  const auto first = base::parse_time(now.first_ts);
+  if (leader.stream->config.retention == "limits" && now.messages > 0 &&
+      now.first_seq <= baseline.last_seq && first && baseline.last_time > base::WallTime() &&
+      *first > baseline.last_time + std::chrono::seconds(1))
+    return fmt::format("has a new message at its old sequence {}", now.first_seq);
+  return {};
+}
+
+// Returns how deleted messages have reappeared; empty if none have.
+std::string find_reappeared(const nats::StreamState& now, const cluster::StreamBaseline& baseline) {
+  if (now.messages > 0 && now.first_seq < baseline.first_seq)
+    return fmt::format(
+        "started at sequence {} and now starts at {}", baseline.first_seq, now.first_seq);
+  const auto received = now.last_seq - baseline.last_seq;
+  if (now.messages <= baseline.messages + received) return {};
+  return fmt::format("had {} messages, received {} since, and now has {}",
+                     baseline.messages,
+                     received,
+                     now.messages);
 }
 
 // See the rule discard-new in rules/rules.yaml.
 void check_limit(LimitedResults& problems,
-                 const RaftGroupView& group,
+                 const RaftGroupView& stream,
                  const cluster::StreamBaseline& baseline) {
   const auto exceeds = [](std::uint64_t used, std::int64_t limit) {
     return limit > 0 && used > static_cast<std::uint64_t>(limit);
   };
-  for (const auto& replica : group.replicas) {
+  for (const auto& replica : stream.replicas) {
     const auto& state = stream_state(replica);
     const auto& config = replica.stream->config;
     const bool is_too_large =
         exceeds(state.messages, config.max_msgs) || exceeds(state.bytes, config.max_bytes);
     if (!nats::rejects_when_full(config) || !is_too_large || state.messages <= baseline.messages)
       continue;
-    problems.add(replica.node,
-                 fmt::format("{} exceeds its limit with {} messages: it stores rejected ones",
-                             group.name(),
-                             state.messages),
-                 "no more than its limit",
-                 "its newest messages were rejected, and their publishers received an error; "
-                 "delete them or raise the limit, or go on with " +
-                     findings::option_accepting(cluster::kStreamDamaged, group.path()));
+    problems.add(
+        {replica.node,
+         fmt::format("{} exceeds its limit with {} messages", stream.name(), state.messages),
+         "no rejected messages",
+         Outlook::lasting,
+         "delete its newest messages, whose publishers received an error, or raise the limit"},
+        cluster::kStreamDamaged,
+        stream.path());
   }
 }
 
-std::uint64_t largest_max_payload(const cluster::Snapshot& samples) {
-  std::int64_t largest = 1024 * 1024;  // the default
-  for (const auto& [node, sample] : samples.nodes) {
-    if (sample.varz) largest = std::max<std::int64_t>(largest, sample.varz->max_payload);
+void compare_stream(LimitedResults& problems,
+                    const GateContext& context,
+                    const JetStreamContext& jetstream,
+                    const RaftGroupView& stream,
+                    const cluster::StreamBaseline& baseline) {
+  const auto& leader = *stream.leader();
+  const auto add = [&](const std::string& change, const char* expected, Outlook outlook) {
+    problems.add({leader.node, stream.name() + " " + change, expected, outlook},
+                 cluster::kStreamDamaged,
+                 stream.path());
+  };
+  if (const auto reset = find_reset(leader, baseline); !reset.empty()) {
+    // A replica that has just started may claim the leadership for a moment.
+    const auto* previous = find_previous_replica(jetstream, stream.stream_key(), leader.node);
+    const bool is_confirmed = previous && previous->reported_leader() == leader.node &&
+                              !find_reset(*previous, baseline).empty();
+    return add(
+        reset, "its previous messages", is_confirmed ? Outlook::permanent : Outlook::may_pass);
   }
-  return static_cast<std::uint64_t>(largest);
+  const auto reappeared = find_reappeared(stream_state(leader), baseline);
+  if (!reappeared.empty() && max_dead_messages(context, stream) == 0 &&
+      !may_keep_delivered(context, jetstream, stream))
+    add(reappeared, "no deleted messages", Outlook::lasting);
+  check_limit(problems, stream, baseline);
+}
+
+// A meta group knows the streams that no server runs, and /healthz reports them. A standalone server
+// that starts with an empty store is healthy. That all of its streams are gone is the only sign.
+void check_standalone_stores(LimitedResults& problems,
+                             const JetStreamContext& jetstream,
+                             const cluster::JetStreamBaseline& before,
+                             const findings::Acceptances& accepted) {
+  std::map<std::string, bool> has_store;  // by server
+  for (const auto& [key, stream] : before.streams) {
+    if (stream.standalone.empty() || stream.storage == cluster::Storage::one_memory) continue;
+    auto& has = has_store[stream.standalone];
+    has = has || find_same_group(jetstream, before, key) ||
+          accepted.covers(cluster::kStoreLost.id, cluster::path_of(key));
+  }
+  for (const auto& [key, stream] : before.streams) {
+    const auto store = has_store.find(stream.standalone);
+    if (store != has_store.end() && !store->second && stream.storage == cluster::Storage::one_disk)
+      problems.add({stream.standalone, "stream " + key + " is gone with all others", "its store"},
+                   cluster::kStoreLost,
+                   cluster::path_of(key));
+  }
 }
 
 std::vector<ConditionResult> no_stream_data_lost(const GateContext& context) {
   return compare_with_baseline(
       "no-stream-data-lost",
       context,
-      "every stream has its previous messages",
+      "no stream has returned to an earlier state",
       [&](LimitedResults& problems, const JetStreamContext& jetstream, const auto& before) {
-        const auto max_payload = largest_max_payload(jetstream.samples);
         for (const auto& [key, baseline] : before.streams) {
-          if (is_given_up(context, key, baseline.storage)) continue;
-          const auto* leader = find_leader(jetstream, key);
-          const auto add = [&, &name = key](const std::string& change, const std::string& hint) {
-            problems.add(leader ? leader->node : "",
-                         "stream " + name + " " + change,
-                         "its previous messages",
-                         hint);
-          };
-          if (!leader) {
-            // A stream that servers still report was not deleted.
-            if (!may_be_deleted(context, key) || jetstream.groups.contains(key))
-              add(fmt::format("with {} messages is not available on any server", baseline.messages),
-                  deletion_hint(key));
-            continue;
-          }
-          if (const auto damage = find_damage(*leader, baseline); !damage.empty()) {
-            add(damage, damage_hint(key));
-          } else if (!may_be_deleted(context, key)) {
-            const auto loss = find_loss(jetstream, before, key, max_payload);
-            if (!loss.empty()) add(loss + ", which its limits do not explain", deletion_hint(key));
-          }
-          check_limit(problems, jetstream.groups.at(key), baseline);
+          const auto* stream = find_same_group(jetstream, before, key);
+          if (stream && is_compared(context, key, *stream, baseline.storage))
+            compare_stream(problems, context, jetstream, *stream, baseline);
         }
+        check_standalone_stores(problems, jetstream, before, context.plan.policy.accept);
       });
 }
 
@@ -503,25 +506,24 @@ std::vector<ConditionResult> no_consumer_state_lost(const GateContext& context) 
       "every consumer has its previous acknowledgments",
       [&](LimitedResults& problems, const JetStreamContext& jetstream, const auto& before) {
         for (const auto& [key, baseline] : before.consumers) {
-          if (is_given_up(context, key, baseline.storage)) continue;
-          const auto* leader = find_leader(jetstream, key);
-          if (!leader) {
-            if (!baseline.is_ephemeral &&
-                (!may_be_deleted(context, key) || jetstream.groups.contains(key)))
-              problems.add("",
-                           "consumer " + key + " is not available on any server",
-                           "the consumer",
-                           deletion_hint(key));
-          } else if (leader->consumer->ack_floor.stream_seq < baseline.ack_floor) {
-            problems.add(
-                leader->node,
-                fmt::format("consumer {} had acknowledgments up to {} and now has them up to {}",
-                            key,
-                            baseline.ack_floor,
-                            leader->consumer->ack_floor.stream_seq),
-                "no lost acknowledgments",
-                damage_hint(key));
-          }
+          const auto* group = find_same_group(jetstream, before, key);
+          if (!group || !is_compared(context, key, *group, baseline.storage)) continue;
+          const auto& leader = *group->leader();
+          // The floor alone may go back to one message that was given up (observed from 2.9.10 to
+          // 2.10.27). The others then remain acknowledged, since they are not pending.
+          const auto& consumer = *leader.consumer;
+          const auto& floor = consumer.ack_floor;
+          if (floor.stream_seq >= baseline.ack_floor ||
+              consumer.delivered.consumer_seq >= baseline.acknowledged + consumer.num_ack_pending)
+            continue;
+          problems.add({leader.node,
+                        fmt::format("{} had acknowledgments up to {} and now has them up to {}",
+                                    group->name(),
+                                    baseline.ack_floor,
+                                    floor.stream_seq),
+                        "no lost acknowledgments"},
+                       cluster::kStreamDamaged,
+                       group->path());
         }
       });
 }
@@ -530,14 +532,13 @@ std::vector<ConditionResult> no_consumer_state_lost(const GateContext& context) 
 
 std::vector<Condition> jetstream_data_conditions() {
   return {{"streams-caught-up",
-           "the node's replicas have every message that their leaders had in the previous sample",
+           "the node's replicas have every message that their leaders had in the previous sample, "
+           "and no replicas differ",
            streams_caught_up},
           {"no-stream-data-lost",
-           "no stream lost messages, and none has deleted or rejected ones",
+           "the sequence of no stream went back, and none has deleted or rejected messages",
            no_stream_data_lost},
-          {"no-consumer-state-lost",
-           "every durable consumer exists, and no consumer lost acknowledgments",
-           no_consumer_state_lost}};
+          {"no-consumer-state-lost", "no consumer lost acknowledgments", no_consumer_state_lost}};
 }
 
 }  // namespace gates

@@ -4,8 +4,10 @@
 
 #include <fmt/core.h>
 
-// Checks that messages flow as before: from streams to their mirrors and to streams with sources,
-// and from consumers to their applications. A leader and current replicas do not prove that: a
+// Checks that messages flow as before from streams to their mirrors and to streams with sources. An
+// origin outside the plan is left out, since it may go offline by itself.
+//
+// A leader and current replicas do not prove the flow: a
 // mirror that lost its delivery subscription has both, and reports "lag": 0 (observed on 2.9.10,
 // 2.10.27 and 2.15.1). Therefore the sequences of both streams are compared, and the last contact
 // with the source that the copying stream's leader reports; heartbeats are sent every second.
@@ -67,35 +69,40 @@ bool is_filtered(const cluster::GroupReplica& mirror) {
 // Returns why a mirror receives nothing although its origin has newer messages; empty if it does,
 // or if there are none. Sequences of a stream with sources are its own and cannot be compared.
 std::string find_missing_messages(const SourceLink& link,
+                                  const std::string& origin,
                                   const cluster::JetStreamBaseline* before) {
   const auto& leader = *link.group.leader();
-  const auto* origin = link.is_mirror && !is_filtered(leader) ? find_origin(link) : nullptr;
-  if (!origin) return {};
-  const auto origin_state = leader_state_before(link.jetstream, *origin, leader);
+  if (!link.is_mirror || is_filtered(leader)) return {};
+  const auto origin_state = leader_state_before(link.jetstream, origin, leader);
+  if (!origin_state || origin_state->stream->state.messages == 0) return {};
   const auto earlier = link.jetstream.before.find(link.key);
   const auto* previous =
       earlier == link.jetstream.before.end() ? nullptr : earlier->second.replica_on(leader.node);
   const bool is_idle = previous && last_seq(*previous) == last_seq(leader);
-  if (!origin_state || !is_idle || last_seq(leader) >= last_seq(*origin_state)) return {};
+  if (!is_idle || last_seq(leader) >= last_seq(*origin_state)) return {};
   const auto* baseline = find_stream_baseline(before, link.key);
-  const auto* origin_baseline = find_stream_baseline(before, *origin);
+  const auto* origin_baseline = find_stream_baseline(before, origin);
   const bool was_behind_before = baseline && origin_baseline &&
                                  baseline->last_seq == last_seq(leader) &&
                                  origin_baseline->last_seq > baseline->last_seq;
   if (was_behind_before) return {};
   return fmt::format(
-      "it ends at sequence {}, {} at {}", last_seq(leader), *origin, last_seq(*origin_state));
+      "it ends at sequence {}, {} at {}", last_seq(leader), origin, last_seq(*origin_state));
 }
 
 void check_source(LimitedResults& problems,
                   const SourceLink& link,
                   const cluster::JetStreamBaseline* before) {
-  const auto missing = find_missing_messages(link, before);
-  const bool was_silent_before =
-      before && before->silent.contains(cluster::source_name(link.key, link.source));
+  const auto* origin = find_origin(link);
+  if (!origin) return;
+  // A link that is new, or whose origin an application has replaced, may never work.
+  if (before && (!before->followed.contains(cluster::source_name(link.key, link.source)) ||
+                 link.jetstream.groups.at(*origin).created() > before->taken))
+    return;
+  const auto missing = find_missing_messages(link, *origin, before);
   if (!missing.empty()) {
     problems.add(link.group.leader()->node, link.name() + ": " + missing, "all of its messages");
-  } else if (cluster::is_silent(link.source) && !was_silent_before) {
+  } else if (cluster::is_silent(link.source)) {
     problems.add(
         link.group.leader()->node, link.name() + ": no contact", "a heartbeat every second");
   }
@@ -124,52 +131,14 @@ std::vector<ConditionResult> sources_followed(const GateContext& context) {
       });
 }
 
-// Reports consumers that were served at the baseline and now have pending messages, no pull
-// requests and no deliveries since the previous poll. Consumers whose application connects only at
-// times were not served at the baseline either, or are served at a later poll.
-std::vector<ConditionResult> consumers_served(const GateContext& context) {
-  return check_jetstream(
-      ConditionResults("consumers-served"),
-      make_jetstream_context(context),
-      "every consumer that had a subscriber has one",
-      [&](ConditionResults& results, const JetStreamContext& jetstream) {
-        const auto* before = find_jetstream_baseline(context);
-        if (!before) return;
-        LimitedResults problems(results);
-        for (const auto& [key, baseline] : before->consumers) {
-          const auto at = jetstream.groups.find(key);
-          const auto* leader = at == jetstream.groups.end() ? nullptr : at->second.leader();
-          if (!baseline.served || !leader || cluster::is_served(*leader->consumer)) continue;
-          const auto earlier = jetstream.before.find(key);
-          const auto* previous = earlier == jetstream.before.end()
-                                     ? nullptr
-                                     : earlier->second.replica_on(leader->node);
-          const auto& now = *leader->consumer;
-          if (!previous || now.num_pending == 0 || now.delivered != previous->consumer->delivered)
-            continue;
-          problems.add(
-              leader->node,
-              fmt::format(
-                  "{} lost its subscribers: {} pending", at->second.name(), now.num_pending),
-              "a subscriber");
-        }
-      });
-}
-
 }  // namespace
 
 std::vector<Condition> jetstream_flow_conditions() {
   return {{"sources-followed",
-           "every mirror and every stream with sources receives their messages",
+           "every mirror and source that followed a stream of these servers still does",
            sources_followed,
-           "a new leader resumes after the last message without loss: nats stream cluster "
-           "step-down STREAM, for the stream that receives nothing; if that does not help, compare "
-           "the exports and imports of the accounts with the previous ones"},
-          {"consumers-served",
-           "every durable consumer that had subscribers still has one",
-           consumers_served,
-           "check that its application is running and connected; natsctl resume takes the current "
-           "subscribers as the new baseline"}};
+           "give the stream that receives nothing a new leader with `nats stream cluster "
+           "step-down`, or compare the exports and imports with the previous ones"}};
 }
 
 }  // namespace gates

@@ -39,7 +39,8 @@ std::vector<ConditionResult> check_groups(
                            LimitedResults problems(results);
                            const auto evaluate = make_evaluator(jetstream);
                            for (const auto& [key, group] : jetstream.groups) {
-                             if (!cluster::is_known_unhealthy(context.plan, group))
+                             if (!cluster::is_known_unhealthy(context.plan, group) &&
+                                 !may_be_incomplete(jetstream, key))
                                evaluate(problems, key, group);
                            }
                          });

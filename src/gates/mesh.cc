@@ -5,7 +5,6 @@
 #include "cluster/snapshot_summary.h"
 #include "gates/jetstream_context.h"
 #include "gates/unhealthy_assets.h"
-#include "nats/version.h"
 
 #include <fmt/core.h>
 
@@ -55,14 +54,13 @@ void check_routes(ConditionResults& results,
   results.add(node.name, missing.empty(), text, expected_text);
 }
 
-// Until 2.9.16, a healthy server under load briefly reports streams as "not current", many times a
-// second. Only two consecutive reports count.
+// A healthy server briefly reports a stream or consumer as "not current" when an application creates
+// or deletes it, and until 2.9.16 also under load. Only two consecutive reports count, and none during
+// the first election of the group.
 bool is_transient_error(const cluster::Sample& sample) {
-  const auto version = nats::Version::parse(sample.varz->version);
-  return !sample.healthz->ok() && version &&
-         *version < nats::Version{.major = 2, .minor = 9, .patch = 17} &&
-         sample.healthz->error.find("is not current") != std::string::npos &&
-         sample.previous_poll && sample.previous_poll->healthy;
+  return sample.healthz->error.find("is not current") != std::string::npos &&
+         ((sample.previous_poll && sample.previous_poll->healthy) ||
+          has_only_forming_assets(sample));
 }
 
 // Returns whether the health error is the one reported while JetStream loads its store or replicas
@@ -112,7 +110,7 @@ void check_health(ConditionResults& results,
   const auto& health = *now.sample->healthz;
   if (health.ok()) return results.met(node.name, "healthz ok");
   if (is_transient_error(*now.sample))
-    return results.met(node.name, "healthz ok in the previous sample; now " + health.error);
+    return results.met(node.name, "healthz ok, apart from a passing error: " + health.error);
   const auto actual = "healthz " + health.status + ": " + health.error;
   const auto assets = find_unhealthy_assets(health);
   const bool is_accepted = are_accepted(context, assets);

@@ -85,12 +85,12 @@ std::vector<ConditionResult> meta_quorum_without_node(const GateContext& context
         }
         const auto size = static_cast<std::size_t>(meta.view->cluster_size);
         if (remaining.size() >= quorum_size(size)) return;
-        results.not_met(
-            node,
-            fmt::format("without it, the meta group of {} has {}", size, join_names(remaining)),
-            is_pair
-                ? "a third server, or " + findings::option_accepting(cluster::kJetStreamApiOffline)
-                : fmt::format("{} current peers", quorum_size(size)));
+        const auto actual =
+            fmt::format("without it, the meta group of {} has {}", size, join_names(remaining));
+        if (!is_pair)
+          return results.not_met(node, actual, fmt::format("{} current peers", quorum_size(size)));
+        LimitedResults(results).add(
+            {node, actual, "a third server"}, cluster::kJetStreamApiOffline, {});
       });
 }
 
@@ -101,8 +101,8 @@ void check_group(LimitedResults& problems,
                  const std::string& node) {
   const auto* leader = group.leader();
   if (!leader) {
-    problems.add(
-        node, group.name() + " has no leader", "a leader, which knows the state of the replicas");
+    if (!may_be_incomplete(jetstream, key))
+      problems.add(node, group.name() + " has no leader", "a leader, which knows its replicas");
     return;
   }
   std::vector<std::string> remaining;
@@ -158,6 +158,16 @@ std::string describe_outage(const RaftGroupView& group, const std::string& node)
                      node);
 }
 
+// What applications create during a run does not stop it, unless messages would be lost.
+bool needs_acceptance(const GateContext& context,
+                      const std::string& key,
+                      const RaftGroupView& group) {
+  const bool loses_messages = group.consumer.empty() &&
+                              group.storage() == cluster::Storage::one_memory &&
+                              group.replicas.front().stream->state.messages > 0;
+  return loses_messages || !is_new_in_run(context, key, group);
+}
+
 // Reports the groups of the step's node that have this risk without its acceptance.
 StopEvaluator unaccepted(const findings::Kind& risk, const GateContext& context) {
   return [&](ConditionResults& results, const JetStreamContext& jetstream) {
@@ -165,12 +175,12 @@ StopEvaluator unaccepted(const findings::Kind& risk, const GateContext& context)
     LimitedResults problems(results);
     for (const auto& [key, group] : jetstream.groups) {
       if (!group.replica_on(node) || cluster::restart_risk(group) != &risk ||
-          context.plan.policy.accept.covers(risk.id, group.path()))
+          context.plan.policy.accept.covers(risk.id, group.path()) ||
+          !needs_acceptance(context, key, group))
         continue;
-      problems.add(node,
-                   describe_outage(group, node),
-                   "three replicas, or " +
-                       findings::option_accepting(risk, cluster::restart_risk_subject(group)));
+      problems.add({node, describe_outage(group, node), "three replicas"},
+                   risk,
+                   cluster::restart_risk_subject(group));
     }
   };
 }

@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gates/unhealthy_assets.h"
 
+#include "base/contains.h"
 #include "base/text.h"
+#include "cluster/raft_groups.h"
+
+#include <algorithm>
+#include <map>
 
 #include <fmt/core.h>
 
@@ -26,6 +31,21 @@ std::vector<std::string> find_unhealthy_assets(const nats::Healthz& health) {
                      (consumer.empty() ? "" : "/" + consumer));
   }
   return assets;
+}
+
+bool has_only_forming_assets(const cluster::Sample& sample) {
+  const auto assets = find_unhealthy_assets(*sample.healthz);
+  if (assets.empty() || !sample.jetstream) return false;
+  const cluster::Snapshot alone{{{sample.node, sample}}};
+  std::map<std::string, bool> is_forming;  // by path
+  for (const auto& [key, group] : cluster::raft_groups(alone))
+    is_forming[group.path()] = group.is_forming();
+  // /jsz is polled less often. What it lacks is newer, unless the server missed it then, too.
+  const auto& earlier = sample.jetstream->healthz;
+  return std::ranges::all_of(assets, [&](const std::string& asset) {
+    if (const auto at = is_forming.find(asset); at != is_forming.end()) return at->second;
+    return earlier && !base::contains(find_unhealthy_assets(*earlier), asset);
+  });
 }
 
 std::string repair_of(const std::string& asset) {

@@ -57,13 +57,13 @@ template <class V, Is<ConsumerDetail> T>
 void describe_fields(V& v, T& x) {
   v.always("stream_name", x.stream_name);
   v.always("name", x.name);
+  v.omit_empty("created", x.created);
   v.always("config", x.config);
   v.always("delivered", x.delivered);
   v.always("ack_floor", x.ack_floor);
   v.always("num_ack_pending", x.num_ack_pending);
-  v.always("num_waiting", x.num_waiting);
+  v.always("num_redelivered", x.num_redelivered);
   v.always("num_pending", x.num_pending);
-  v.omit_empty("push_bound", x.push_bound);
   v.always("cluster", x.cluster);
 }
 
@@ -196,6 +196,10 @@ int replicas_of(const ConsumerSettings& consumer, const StreamSettings& stream) 
   const bool is_legacy_ephemeral =
       consumer.durable_name.empty() && consumer.num_replicas == 0 && stream.retention == "limits";
   return is_legacy_ephemeral ? 1 : stream.num_replicas;
+}
+
+bool is_internal(const StreamDetail& stream) {
+  return stream.name.starts_with("$MQTT_");
 }
 
 bool removes_oldest_only(const StreamSettings& stream) {

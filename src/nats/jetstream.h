@@ -77,14 +77,13 @@ struct ConsumerSettings {
 struct ConsumerDetail {
   std::string stream_name = {};
   std::string name = {};
+  std::string created = {};  // see StreamDetail::created
   ConsumerSettings config = {};
   SequencePair delivered = {};
   SequencePair ack_floor = {};
   std::uint64_t num_ack_pending = 0;
-  std::uint64_t num_waiting = 0;  // pending pull requests
+  std::uint64_t num_redelivered = 0;  // includes the messages that have reached max_deliver
   std::uint64_t num_pending = 0;
-  // the deliver subject has a subscriber; reported reliably only by the leader
-  bool push_bound = false;
   std::optional<RaftGroup> cluster = {};  // absent if the server is not clustered
 };
 
@@ -137,7 +136,8 @@ struct StreamState {
 
 struct StreamDetail {
   std::string name = {};
-  // as formatted by the server, in nanoseconds; identical on every replica
+  // As formatted by the server. After a restart, a server may report when it created its own
+  // replica, which is later.
   std::string created = {};
   StreamSettings config = {};
   StreamState state = {};
@@ -202,6 +202,9 @@ int required_level(const base::Json& metadata);
 // which have one replica.
 // Source: nats-server server/consumer.go, ConsumerConfig.replicas.
 int replicas_of(const ConsumerSettings& consumer, const StreamSettings& stream);
+
+// Returns whether the server has created the stream for itself, as for MQTT sessions.
+bool is_internal(const StreamDetail& stream);
 
 // Returns whether the limits of the stream, if any, remove messages only at its start.
 bool removes_oldest_only(const StreamSettings& stream);

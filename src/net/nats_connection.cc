@@ -6,6 +6,7 @@
 #include "base/wait.h"
 #include "nats/nkey.h"
 #include "nats/url.h"
+#include "net/certificate_authority.h"
 #include "net/host_names.h"
 #include "net/nats_connection_error.h"
 #include "net/secret.h"
@@ -80,7 +81,7 @@ Result<void> log_in(natsOptions* options, const ConnectSettings& settings, std::
   const auto auth = TRY(plan::with_context(settings.auth));
   if (!auth.user.empty()) {
     const auto password =
-        auth.password.empty() ? settings.password : TRY(read_secret(auth.password));
+        auth.password.empty() ? settings.generated.password : TRY(read_secret(auth.password));
     TRY(check(natsOptions_SetUserInfo(options, auth.user.c_str(), password.c_str()), "user"));
   }
   if (!auth.token.empty()) {
@@ -96,6 +97,11 @@ Result<void> log_in(natsOptions* options, const ConnectSettings& settings, std::
     seed = TRY(nats::seed_in(text));
     const auto key = TRY(nats::public_nkey(seed));
     TRY(check(natsOptions_SetNKey(options, key.c_str(), sign, &seed), "nkey"));
+  }
+  if (const auto& authority = settings.generated.authority; !authority.empty()) {
+    TRY(check(natsOptions_SetSecure(options, true), "TLS"));
+    TRY(check(natsOptions_SetCATrustedCertificates(options, authority.c_str()), "TLS"));
+    TRY(check(natsOptions_SetExpectedHostname(options, CertificateAuthority::kHost), "TLS"));
   }
   if (!auth.ca.empty() || !auth.cert.empty()) {
     TRY(check(natsOptions_SetSecure(options, true), "TLS"));

@@ -29,6 +29,12 @@ struct ConnectionEvents {
   std::function<void()> closed = [] {};  // permanently closed
 };
 
+// What natsctl has generated for a server of its own.
+struct GeneratedLogin {
+  std::string password = {};   // of ConnectSettings::auth.user
+  std::string authority = {};  // PEM of a CertificateAuthority; empty: the server has no TLS
+};
+
 struct ConnectSettings {
   // none: the connection is closed with its server; library: the library's defaults (60 attempts, 2
   // s apart); forever: unlimited attempts.
@@ -37,7 +43,7 @@ struct ConnectSettings {
   std::vector<std::string> servers;  // "nats://127.0.0.1:4222"
   std::string name;                  // shown in /connz
   plan::Auth auth;
-  std::string password = {};  // of auth.user, if natsctl has generated it; else empty
+  GeneratedLogin generated = {};
   Reconnect reconnect = Reconnect::library;
   base::nanoseconds timeout = std::chrono::seconds(2);  // connect timeout
   ConnectionEvents events;

@@ -112,6 +112,8 @@ std::string jetstream_summary(const RunResult& result) {
     const auto at = now.streams.find(name);
     if (at == now.streams.end()) {
       changed.push_back("stream " + name + " no longer exists");
+    } else if (at->second.created > before.taken) {
+      changed.push_back("stream " + name + " was created again");
     } else if (at->second.last_seq < stream.last_seq) {
       changed.push_back(fmt::format(
           "stream {}: last sequence was {}, now {}", name, stream.last_seq, at->second.last_seq));
@@ -122,7 +124,9 @@ std::string jetstream_summary(const RunResult& result) {
   for (const auto& [name, consumer] : before.consumers) {
     const auto at = now.consumers.find(name);
     if (at == now.consumers.end()) {
-      if (!consumer.is_ephemeral) changed.push_back("consumer " + name + " no longer exists");
+      changed.push_back("consumer " + name + " no longer exists");
+    } else if (at->second.created > before.taken) {
+      changed.push_back("consumer " + name + " was created again");
     } else if (at->second.ack_floor < consumer.ack_floor) {
       changed.push_back("consumer " + name + " lost acknowledgments");
     }

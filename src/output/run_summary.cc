@@ -53,7 +53,8 @@ bool is_damage_accepted(const run::RunState& state, const std::string& stream) {
   const std::array risks = {&cluster::kStreamLost,
                             &cluster::kStoreLost,
                             &cluster::kStreamUnhealthy,
-                            &cluster::kStreamDamaged};
+                            &cluster::kStreamDamaged,
+                            &cluster::kAcknowledgedMessages};
   return std::ranges::any_of(
       risks, [&](const auto* risk) { return state.accepted.covers(risk->id, stream); });
 }

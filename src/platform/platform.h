@@ -33,8 +33,6 @@ struct Traits {
   bool is_supervised = false;
   // The server is started with the plan's `config` and `args`. Otherwise it keeps its own arguments.
   bool takes_plan_arguments = false;
-  // A systemd unit starts the server.
-  bool has_unit = false;
   // The node takes its release from the member that it copies, because it has nothing to inspect yet.
   bool inherits_release = false;
   // What an upgrade changes on the host, for the screen before the confirmation.

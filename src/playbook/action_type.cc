@@ -21,9 +21,11 @@ const std::vector<ActionType>& action_types() {
        .duration = 1s},
       {.name = "add-temp-node",
        .meaning = "starts the temporary node, which has routes to all members: with the users of a "
-                  "member, or only for natsctl's access to the system account",
+                  "member, or only for natsctl's access to every account; with `only_for: "
+                  "system-account` it never takes clients",
        .effect = starts_server,
        .scope = temp_node,
+       .arguments = {"only_for"},
        .duration = 1s},
       {.name = "backup-streams",
        .meaning = "writes every stream with its consumers to `policy.jetstream.backup` and "
@@ -99,7 +101,8 @@ const std::vector<ActionType>& action_types() {
       {.name = "remove-temp-node",
        .meaning = "drains the temporary node, stops it and deletes its configuration",
        .effect = drains_server,
-       .scope = temp_node},
+       .scope = temp_node,
+       .arguments = {"only_for"}},
       {.name = "run-command",
        .meaning = "runs a shell command on this host, with the name of the node in NATSCTL_NODE",
        .effect = runs_command,

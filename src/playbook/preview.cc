@@ -8,13 +8,14 @@ namespace playbook {
 
 namespace {
 
-bool has_temp_steps(const Playbook& playbook) {
+// Returns the first step of the temporary node; nullptr if there is none.
+const StepTemplate* find_temp_step(const Playbook& playbook) {
   for (const auto& phase : playbook.phases) {
     for (const auto& step : phase.steps) {
-      if (step.type().concerns_temp_node()) return true;
+      if (step.type().concerns_temp_node()) return &step;
     }
   }
-  return false;
+  return nullptr;
 }
 
 // Returns why the last member is last; empty: no specific reason. The meta leader is last because
@@ -33,11 +34,12 @@ Preview make_preview(const plan::Plan& plan,
                      const Playbook& playbook,
                      const plan::ClusterView& view) {
   Preview result;
-  const bool access_only = has_temp_steps(playbook) && only_gives_access(plan, view);
+  const auto* temp_step = find_temp_step(playbook);
+  const bool access_only = temp_step && only_gives_access(plan, view);
   result.steps = compile(plan, playbook, view, access_only ? Temp::access_only : Temp::without);
   result.last = explain_last_node(result.steps, view);
   result.chosen = forecast(plan, result.steps, view);
-  if (!has_temp_steps(playbook)) return result;
+  if (!temp_step || (temp_step->args.contains(kOnlyFor) && !access_only)) return result;
   if (!plan.temp_node) {
     result.steps.temp_node = "no temporary node in the plan";
     return result;
@@ -49,6 +51,7 @@ Preview make_preview(const plan::Plan& plan,
                              " takes no clients; it gives natsctl access to the system account";
     return result;
   }
+  if (temp_step->args.contains(kOnlyFor)) return result;
   auto with = compile(plan, playbook, view, Temp::with);
   auto with_temp = forecast(plan, with, view);
   const auto choice =

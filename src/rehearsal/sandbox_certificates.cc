@@ -3,7 +3,7 @@
 
 #include "base/files.h"
 #include "config/config_editor.h"
-#include "rehearsal/certificate_authority.h"
+#include "net/certificate_authority.h"
 
 #include <map>
 
@@ -17,10 +17,10 @@ using base::Result;
 // Issues one certificate for each original, however often it is named.
 class Replacements {
  public:
-  Replacements(fs::path directory, CertificateAuthority authority)
+  Replacements(fs::path directory, net::CertificateAuthority authority)
       : directory_(std::move(directory)), authority_(std::move(authority)) {}
 
-  fs::path authority_file() const { return authority_.file(); }
+  fs::path authority_file() const { return directory_ / "ca.pem"; }
 
   // Returns the path of the new certificate without its extension. `owner`: the node or client that
   // uses it, since paths are those of different hosts.
@@ -29,13 +29,17 @@ class Replacements {
                                const std::string& owner) {
     const auto [at, is_new] = issued_.try_emplace({path, owner}, issued_.size());
     const auto file = std::to_string(at->second);
-    if (is_new) TRY(authority_.issue(pem, owner, file));
+    if (is_new) {
+      const auto issued = TRY(authority_.issue(pem, owner));
+      TRY(base::write_file(directory_ / (file + ".pem"), issued.certificate));
+      TRY(base::write_file(directory_ / (file + ".key"), issued.key, base::FileMode::secret));
+    }
     return directory_ / file;
   }
 
  private:
   fs::path directory_;
-  CertificateAuthority authority_;
+  net::CertificateAuthority authority_;
   std::map<std::pair<std::string, std::string>, std::size_t> issued_;
 };
 
@@ -69,8 +73,10 @@ Result<plan::Auth> replace_certificates(std::vector<SandboxServer>& servers,
                                         const fs::path& directory) {
   const auto files = directory / "certificates";
   TRY(base::create_directory(files));
-  auto authority = TRY(CertificateAuthority::create(files));
+  auto authority = TRY(net::CertificateAuthority::create());
+  const auto own_certificate = authority.certificate();
   Replacements replacements(files, std::move(authority));
+  TRY(base::write_file(replacements.authority_file(), own_certificate));
   for (auto& server : servers)
     TRY(replace_in(server, replacements));
   TRY(replace_in(plan.auth, replacements));

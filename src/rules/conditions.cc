@@ -54,17 +54,6 @@ Matches names_with_blanks(const ConditionInput& input) {
   return make_result({matches.begin(), matches.end()});
 }
 
-// Includes servers for which it is unknown.
-Matches has_unit(const ConditionInput& input) {
-  std::vector<std::string> matches;
-  bool known = true;
-  for (const auto& server : input.facts.servers) {
-    known = known && server.has_unit.has_value();
-    if (server.has_unit.value_or(false)) matches.push_back(server.name);
-  }
-  return known ? make_result(std::move(matches)) : Matches{Status::unknown, {}};
-}
-
 // ---- configs
 
 // Paths like "jetstream.limits.default_max_consumers"; also through lists,
@@ -160,13 +149,19 @@ Matches requires_newer_api(const ConditionInput& input) {
 }
 
 Matches asset_uses(const ConditionInput& input) {
-  return match_assets(input, [&](const AssetFacts& asset) {
+  auto result = match_assets(input, [&](const AssetFacts& asset) {
     std::vector<std::string> used;
     for (const auto& key : input.arguments) {
       if (asset.uses.contains(key)) used.push_back(key);
     }
     return base::join(used, ", ");
   });
+  // The text of the rule already names a single key.
+  if (input.arguments.size() == 1) {
+    for (auto& name : result.names)
+      name.erase(name.rfind(" ("));
+  }
+  return result;
 }
 
 Matches replicated_mirror(const ConditionInput& input) {
@@ -233,7 +228,6 @@ const std::vector<Condition>& conditions() {
       {"names",
        "with-blanks: the name of a server or the cluster contains a space",
        names_with_blanks},
-      {"unit", "systemd: a systemd unit runs a server", has_unit},
       {"conf", "a server's config has one of these keys", config_has},
       {"conf_test", "refused: the release's own -t rejects a server's config", config_test},
       {"flag_not_off", "not every config disables this feature flag", flag_not_off},

@@ -26,7 +26,7 @@ struct Transition {
   Version to;
 };
 
-constexpr std::size_t kMaxMatches = 5;  // max number of names reported for a condition
+constexpr std::size_t kMaxMatches = 3;  // max number of names reported for a condition
 
 // An unresponsive server has no release, and a finding of another check.
 std::set<Version> running_releases(const Facts& facts) {
@@ -141,13 +141,14 @@ findings::Findings evaluate_rules(const Rules& rules, const Facts& facts) {
   for (const auto& own : rules.incompatibilities) {
     for (const auto& rule : own.rules) {
       for (const auto& transition : transitions) {
+        const bool is_rollback = transition.direction == Direction::rollback;
+        if (is_rollback && own.description.severity == Severity::note) continue;
         if (!releases_match(rule, transition)) continue;
         const auto matches = find_matches(rules, rule, facts, transition);
         if (!matches) continue;
         const auto& reported = *rules.find(reported_id(own.description, rule, facts, transition));
         const bool has_own_remedy = &reported == &own && !rule.remedy.empty();
-        const std::string prefix =
-            transition.direction == Direction::rollback ? "In a rollback, " : "";
+        const std::string prefix = is_rollback ? "In a rollback, " : "";
         auto& finding = finding_in(found, reported.description);
         add_sentence(finding.what, prefix + expand(rule.what, transition, *matches));
         add_sentence(finding.remedy,

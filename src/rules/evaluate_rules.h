@@ -8,7 +8,7 @@
 namespace rules {
 
 // Compares each running release with the target, and returns at most one finding for each ID. Its
-// texts have a sentence for each rule that applies. Pure.
+// texts have a sentence for each rule that applies. Notes about a rollback are left to its own checks. Pure.
 //
 // Some errors and risks are reported under another ID, because they weigh less in their situation:
 //

@@ -18,7 +18,6 @@ struct ServerFacts {
   std::string cluster = {};
   std::string version = {};  // the running release; empty if unknown
   std::optional<bool> jetstream = {};
-  std::optional<bool> has_unit = {};  // managed by systemd
   std::optional<int> pool_size = {};  // of its routes; absent in 2.9
   std::optional<nats::ConfigValue> config = {};
   // Errors of a release's own config test (-t), by release.

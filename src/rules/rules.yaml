@@ -148,6 +148,23 @@ incompatibilities:
         when: { jetstream: clustered, asset_uses: publishers }
         what: "{from} and {to} disagree on duplicates. These streams have publishers: {matches}."
 
+  - id: mqtt-retained
+    severity: risk
+    why: While both releases run, 2.9 acknowledges retained messages and drops them.
+    remedy: Publish them again afterwards, and do not pause the run or use a canary.
+    explanation: >-
+      The first MQTT client of a 2.10 server converts the stream of retained messages to one subject per
+      topic. The 2.9 servers still publish to the old subject, which the stream no longer stores. Messages
+      that were retained before the upgrade are kept, and so are sessions. To lose nothing, stop the
+      publishers of retained messages during the upgrade.
+    source: nats-server server/mqtt.go, PR 4199; seen with 2.9.10 and 2.10.27
+    rules:
+      - kind: mixed-mesh
+        from: "<2.10"
+        to: ">=2.10"
+        when: { jetstream: clustered, asset_uses: mqtt_retained }
+        what: "{from} and {to} store retained MQTT messages differently: {matches}."
+
   - id: stream-full
     severity: risk
     why: Replicas can diverge, exceed the limit or lose acknowledged messages.
@@ -188,21 +205,6 @@ incompatibilities:
         when: { jetstream: clustered, asset_uses: discard_new }
         what: "These streams reject messages when they are full: {matches}."
 
-  - id: acknowledged-messages
-    severity: note
-    why: An upgraded replica keeps acknowledged messages while its leader is older.
-    remedy: In accounts for which natsctl has no user, the run pauses and prints the commands.
-    explanation: >-
-      Before 2.11, each replica of a work queue or interest stream removes an acknowledged message by
-      itself. Since then it waits for an order of its leader, which an older leader does not send.
-    source: nats-server server/stream.go, ackMsg, of 2.10.29 and 2.11.0; seen with 2.10.27 and 2.15.1
-    rules:
-      - kind: mixed-mesh
-        from: "<2.11"
-        to: ">=2.11"
-        when: { jetstream: clustered, asset_uses: retention }
-        what: "natsctl makes the first upgraded server the leader of these streams: {matches}."
-
   - id: memory-stream-catch-up
     severity: note
     why: The run then pauses.
@@ -217,21 +219,6 @@ incompatibilities:
         to: ">=2.10"
         when: { jetstream: clustered, asset_uses: max_msgs_in_memory }
         what: "Upgraded replicas of these streams may never catch up with a 2.9 leader: {matches}."
-
-  - id: single-routes
-    severity: note
-    why: Later releases log a warning about the account $SYS while such a server is in the cluster.
-    remedy: In your monitoring, count remote servers instead of routes.
-    explanation: >-
-      Since 2.10, two servers have a pool of routes and a route for the system account. With a 2.9 server
-      they fall back to one route, and log "Not possible to have a dedicated route for account $SYS".
-      This is harmless.
-    source: seen with 2.9.10, 2.10.27 and 2.15.1
-    rules:
-      - kind: mixed-mesh
-        from: "<2.10"
-        to: ">=2.10"
-        what: A 2.9 server has a single route to each other server.
 
   # ---- Upgrades
 
@@ -301,18 +288,6 @@ incompatibilities:
         when: { asset_uses: num_replicas }
         what: "{to} does not allow the replica count of these consumers: {matches}."
 
-  - id: lame-duck-takes-streams
-    severity: note
-    why: They go offline with it a moment later.
-    remedy: Do not create streams during the upgrade.
-    explanation: Since 2.9.22, the meta leader leaves out servers in lame duck mode when it places a stream.
-    source: nats-server PR 4002, release 2.9.22; seen with 2.9.10
-    rules:
-      - kind: upgrade
-        from: "<2.9.22"
-        when: { jetstream: clustered }
-        what: A server that runs {from} may be assigned new streams and leaders while it drains.
-
   - id: lame-duck-counts-twice
     severity: note
     why: Near the limit, the other servers reject these clients.
@@ -338,57 +313,6 @@ incompatibilities:
         from: "<2.10.28"
         when: { conf: gateway }
         what: "{from} may lose queue interest across gateways when a server restarts."
-
-  - id: exit-code-of-sigterm
-    severity: note
-    why: Restart=on-failure no longer restarts a server that was terminated.
-    remedy: Check the supervisors of your servers, and alerts on their exit code.
-    explanation: Since 2.11, nats-server treats SIGTERM as a request for an orderly shutdown.
-    source: nats-server release 2.11.0; seen with 2.9.10, 2.10.27 and 2.15.1
-    rules:
-      - kind: upgrade
-        from: "<2.11"
-        to: ">=2.11"
-        what: After SIGTERM, {from} exits with code 1 and {to} with code 0.
-
-  - id: packaged-unit-without-lame-duck
-    severity: note
-    why: "`systemctl stop` disconnects all clients at once."
-    remedy: Use the unit of 2.11.2 or later.
-    explanation: >-
-      Since 2.11.2, the unit that comes with nats-server stops it with SIGUSR2, and waits 150 seconds
-      for it. natsctl itself drains the server with any unit.
-    source: nats-server util/nats-server.service
-    rules:
-      - kind: upgrade
-        from: "<2.11.2"
-        when: { unit: systemd }
-        what: The systemd unit that comes with {from} stops the server without lame duck mode.
-
-  - id: healthz-in-lame-duck
-    severity: note
-    why: A load balancer that expects one status may keep sending clients to a draining server.
-    remedy: Make probes and load balancers treat every 5xx as unhealthy.
-    explanation: In lame duck mode, 2.9 answers with 503 and plain text, and later releases with 500 and JSON.
-    source: seen with 2.9.10, 2.10.27 and 2.15.1
-    rules:
-      - kind: upgrade
-        from: "<2.10"
-        to: ">=2.10"
-        what: In lame duck mode, /healthz of {from} returns 503 and that of {to} returns 500.
-
-  - id: healthz-js-server-only
-    severity: note
-    why: A rolling restart that waits for it may continue too early.
-    remedy: Use /healthz without parameters where a rolling restart waits for it.
-    explanation: Before 2.11, this check succeeds only when the server is in contact with the meta leader.
-    source: seen with 2.10.27 and 2.15.1
-    rules:
-      - kind: upgrade
-        from: "<2.11"
-        to: ">=2.11"
-        when: { jetstream: clustered }
-        what: /healthz?js-server-only=true of {to} returns ok as soon as the server has started.
 
   - id: insecure-cipher-suites
     severity: note
@@ -493,81 +417,6 @@ incompatibilities:
         to: ">=2.9.17 <2.10.25"
         when: { jetstream: clustered }
         what: /healthz of {to} may recreate streams and consumers that it considers missing.
-
-  - id: healthz-resets-raft
-    severity: note
-    why: A health check can make a slow replica start over.
-    remedy: Use 2.11.5 or later.
-    explanation: From 2.10.25 to 2.11.4, a request to /healthz also tries to repair Raft groups.
-    source: nats-server PR 7001
-    rules:
-      - kind: bad-release
-        to: ">=2.10.25 <2.11.5"
-        when: { jetstream: clustered }
-        what: /healthz of {to} may reset Raft groups that it considers stuck.
-
-  - id: removed-peers-come-back
-    severity: note
-    why: A new leader may restore the removed peer.
-    remedy: Do not remove peers while a server is down, or use 2.11.12, 2.12.3 or later.
-    explanation: natsctl removes no peers, so this concerns only your own administration of the cluster.
-    source: nats-server PR 7581, PR 7602
-    rules:
-      - kind: bad-release
-        to: "<2.11.12 or >=2.12 <2.12.3"
-        when: { jetstream: clustered }
-        what: "{to} confirms the removal of a peer without a quorum."
-
-  - id: removed-peer-stays-out
-    severity: note
-    why: The server reports that it is healthy, but gets no streams.
-    remedy: Use 2.10.28, 2.11.2 or later.
-    explanation: >-
-      To detect it, compare the size of the meta group with the number of servers. natsctl does so at
-      every gate.
-    source: nats-server PR 6815
-    rules:
-      - kind: bad-release
-        to: "<2.10.28 or >=2.11 <2.11.2"
-        when: { jetstream: clustered }
-        what: With {to}, a server that was removed from the meta group is not added again when it returns.
-
-  - id: mute-after-start
-    severity: note
-    why: Its peers consider it offline until it is restarted.
-    remedy: natsctl restarts it if this happens.
-    explanation: >-
-      This race occurs on busy hosts. In a manual upgrade, restart the server that has no contact with
-      the leader of the meta group.
-    source: nats-server sendq.go, internalLoop; seen with 2.10.27 on a busy host
-    rules:
-      - kind: bad-release
-        to: ">=2.10.23 <2.11"
-        when: { jetstream: clustered }
-        what: After a start, a server that runs {to} may not respond to its JetStream peers.
-
-  - id: stream-peers-come-back
-    severity: note
-    why: The stream then has a replica too many.
-    remedy: Use 2.12.10, 2.14.2 or later.
-    explanation: To detect it, compare the peers of each stream before and after the upgrade.
-    source: nats-server PR 8258
-    rules:
-      - kind: bad-release
-        to: ">=2.10 <2.12.10 or >=2.14 <2.14.2"
-        when: { jetstream: clustered }
-        what: "{to} may restore a peer of a stream after the stream was moved off it."
-
-  - id: route-missing-after-reconnect
-    severity: note
-    why: Messages between the two servers are lost until one of them restarts.
-    remedy: If a gate reports a missing route, restart the server that lacks it.
-    explanation: This race was fixed in 2.12.15 and 2.14.5. The gates check the routes between all servers.
-    source: nats-server PR 8454
-    rules:
-      - kind: bad-release
-        to: ">=2.10 <2.12.15 or >=2.14 <2.14.5"
-        what: A route of {to} may remain missing after a reconnect.
 
   # ---- Downgrades. Each `what` must also read well after "In a rollback, ".
 

@@ -9,6 +9,14 @@ namespace {
 
 using base::Json;
 
+Json to_json(base::WallTime time) {
+  return std::int64_t{time.time_since_epoch().count()};
+}
+
+base::WallTime time_from_json(const Json& json) {
+  return base::WallTime(base::nanoseconds(json.integer()));
+}
+
 Json to_json(const cluster::JetStreamBaseline& jetstream) {
   auto streams = Json::object();
   for (const auto& [name, stream] : jetstream.streams)
@@ -16,63 +24,56 @@ Json to_json(const cluster::JetStreamBaseline& jetstream) {
                 Json::Array{stream.messages,
                             stream.first_seq,
                             stream.last_seq,
-                            stream.first_ts,
-                            stream.last_ts,
-                            stream.subjects,
-                            static_cast<int>(stream.storage)});
+                            to_json(stream.last_time),
+                            stream.delivered,
+                            to_json(stream.created),
+                            static_cast<int>(stream.storage),
+                            stream.standalone});
   auto consumers = Json::object();
   for (const auto& [name, consumer] : jetstream.consumers)
     consumers.set(name,
-                  Json::Array{consumer.delivered,
-                              consumer.ack_floor,
-                              consumer.served,
-                              consumer.is_ephemeral,
+                  Json::Array{consumer.ack_floor,
+                              consumer.acknowledged,
+                              to_json(consumer.created),
                               static_cast<int>(consumer.storage)});
   auto peers = Json::object();
   for (const auto& [id, name] : jetstream.peers)
     peers.set(id, name);
-  const std::vector<std::string> silent(jetstream.silent.begin(), jetstream.silent.end());
-  auto json = Json::object({{"peers", std::move(peers)}});
+  const std::vector<std::string> followed(jetstream.followed.begin(), jetstream.followed.end());
+  auto json = Json::object({{"taken", to_json(jetstream.taken)}, {"peers", std::move(peers)}});
   json.set("streams", std::move(streams));
   json.set("consumers", std::move(consumers));
-  if (!silent.empty()) json.set("silent", Json(silent));
+  if (!followed.empty()) json.set("followed", Json(followed));
   return json;
 }
 
-std::uint64_t number(const Json& list, std::size_t index) {
-  return index < list.items().size() ? list.items()[index].unsigned_integer() : 0;
-}
-
-std::string text(const Json& list, std::size_t index) {
-  return index < list.items().size() ? list.items()[index].text() : std::string();
-}
-
-bool flag(const Json& list, std::size_t index) {
-  return index < list.items().size() && list.items()[index].boolean();
+// Returns null if the list is too short.
+Json item(const Json& list, std::size_t index) {
+  return index < list.items().size() ? list.items()[index] : Json();
 }
 
 cluster::JetStreamBaseline jetstream_from_json(const Json& json) {
-  cluster::JetStreamBaseline jetstream;
+  cluster::JetStreamBaseline jetstream{.taken = time_from_json(json["taken"])};
   for (const auto& [id, name] : json["peers"].fields())
     jetstream.peers[id] = name.text();
   for (const auto& [name, list] : json["streams"].fields()) {
-    jetstream.streams[name] = {.messages = number(list, 0),
-                               .first_seq = number(list, 1),
-                               .last_seq = number(list, 2),
-                               .first_ts = text(list, 3),
-                               .last_ts = text(list, 4),
-                               .subjects = number(list, 5),
-                               .storage = static_cast<cluster::Storage>(number(list, 6))};
+    jetstream.streams[name] = {.messages = item(list, 0).unsigned_integer(),
+                               .first_seq = item(list, 1).unsigned_integer(),
+                               .last_seq = item(list, 2).unsigned_integer(),
+                               .last_time = time_from_json(item(list, 3)),
+                               .delivered = item(list, 4).unsigned_integer(),
+                               .created = time_from_json(item(list, 5)),
+                               .storage = static_cast<cluster::Storage>(item(list, 6).integer()),
+                               .standalone = item(list, 7).text()};
   }
   for (const auto& [name, list] : json["consumers"].fields()) {
-    jetstream.consumers[name] = {.delivered = number(list, 0),
-                                 .ack_floor = number(list, 1),
-                                 .served = flag(list, 2),
-                                 .is_ephemeral = flag(list, 3),
-                                 .storage = static_cast<cluster::Storage>(number(list, 4))};
+    jetstream.consumers[name] = {.ack_floor = item(list, 0).unsigned_integer(),
+                                 .acknowledged = item(list, 1).unsigned_integer(),
+                                 .created = time_from_json(item(list, 2)),
+                                 .storage = static_cast<cluster::Storage>(item(list, 3).integer())};
   }
-  for (const auto& source : json["silent"].texts())
-    jetstream.silent.insert(source);
+  for (const auto& source : json["followed"].texts())
+    jetstream.followed.insert(source);
   return jetstream;
 }
 
@@ -130,16 +131,6 @@ cluster::Baseline baseline_from_json(const Json& json) {
   for (const auto& [node, fields] : json.fields())
     baseline[node] = node_baseline_from_json(fields);
   return baseline;
-}
-
-cluster::NodeBaseline limit_to_current(cluster::NodeBaseline recorded,
-                                       const cluster::NodeBaseline& now) {
-  if (!recorded.jetstream || !now.jetstream) return recorded;
-  for (auto& [name, consumer] : recorded.jetstream->consumers) {
-    const auto current = now.jetstream->consumers.find(name);
-    consumer.served &= current != now.jetstream->consumers.end() && current->second.served;
-  }
-  return recorded;
 }
 
 }  // namespace run

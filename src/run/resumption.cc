@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/resumption.h"
 
-#include "cluster/snapshot_summary.h"
-#include "run/baseline.h"
 #include "run/rollback_steps.h"
 
 namespace run {
@@ -27,7 +25,6 @@ Result<EarlyOutcome> Resumption::prepare() {
     if (was_killed) return EarlyOutcome(TRY(incidents_.pause_or_roll_back({.error = cause})));
   }
   if (auto early = TRY(restart_node_upgrade())) return early;
-  if (!was_killed) TRY(lower_client_baseline());
   return restart_stopped_nodes();
 }
 
@@ -75,18 +72,6 @@ Result<EarlyOutcome> Resumption::restart_stopped_nodes() {
     if (auto early = TRY(incidents_.repeat(step))) return early;
   }
   return EarlyOutcome();
-}
-
-// Consumers whose clients disconnected during a pause are not expected to be served again.
-Result<void> Resumption::lower_client_baseline() {
-  const auto node = run_.state().node_in_progress();
-  const auto recorded = run_.state().before.find(node);
-  if (node.empty() || recorded == run_.state().before.end()) return {};
-  const auto now = cluster::node_baseline(node, run_.context.poller.poll_now());
-  const auto lowered = limit_to_current(recorded->second, now);
-  if (lowered == recorded->second) return {};
-  return run_.recorder.record(
-      {.node = node, .data = BaselineRecorded{cluster::Baseline{{node, lowered}}}});
 }
 
 }  // namespace run

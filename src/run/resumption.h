@@ -19,7 +19,6 @@ class Resumption {
   base::Result<EarlyOutcome> complete_recovery();
   base::Result<EarlyOutcome> restart_node_upgrade();
   base::Result<EarlyOutcome> restart_stopped_nodes();
-  base::Result<void> lower_client_baseline();
 
   Execution& run_;
   Recovery& recovery_;

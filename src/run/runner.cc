@@ -300,15 +300,9 @@ Result<Outcome> Runner::final_outcome() {
   if (options.find_outdated_servers && state().command == kUpgrade) {
     if (auto servers = options.find_outdated_servers(); !servers.empty())
       return Outcome::paused(Reason::outdated_servers, std::move(servers));
-    const auto rule = checks::find_late_incompatibility(
+    const auto notes = checks::find_late_incompatibilities(
         run_.context.plan, state().steps, run_.context.poller.poll_now(), state().before);
-    if (!rule.empty()) {
-      return Outcome::finished(
-          Reason::streams_unverified,
-          fmt::format("{}, but a known incompatibility began to apply during the run: {}",
-                      state().verified,
-                      rule));
-    }
+    if (!notes.empty()) TRY(run_.recorder.record({.data = FindingsRecorded{notes}}));
   }
   const auto found = actions::find_missing_clients(run_.context.poller, run_.recorder.directory());
   if (!found.empty()) TRY(run_.recorder.record({.data = FindingsRecorded{found}}));

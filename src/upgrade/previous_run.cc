@@ -43,9 +43,7 @@ checks::PreviousRun describe_for_checks(const run::RunState& previous, const pla
   return {.id = previous.run,
           .pending_work = run::pending_work(previous),
           .node_in_progress = previous.node_in_progress(),
-          .is_repeated = !previous.succeeded() && previous.release == plan.release.version,
-          .before = previous.before,
-          .accepted = previous.accepted};
+          .is_repeated = !previous.succeeded() && previous.release == plan.release.version};
 }
 
 base::Result<void> abandon_run(const Session& session,

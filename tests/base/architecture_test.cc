@@ -65,7 +65,7 @@ const std::vector<LibraryUsers>& library_users() {
         "src/base/ed25519.cc",
         "src/net/download.cc",
         "src/net/certificate.cc",
-        "src/rehearsal/certificate_authority.cc",
+        "src/net/certificate_authority.cc",
         "broker/net/tls_"}},
       {"libsodium", std::regex("sodium\\.h"), {"src/base/base64.cc", "src/base/box.cc"}},
       {"Boost.Process", std::regex("boost/process.*"), {"src/base/process.cc"}},

@@ -25,7 +25,7 @@ struct CheckFixture {
   support::FakeCluster cluster{{"A", "B"}, "C"};
   support::FakeClock clock;
   plan::Plan plan = cluster.plan();
-  playbook::Steps steps;
+  playbook::Steps steps{.list = {make_step("add-temp-node", "C"), make_step("stop-node", "A")}};
   playbook::ReleaseChange release_change = playbook::ReleaseChange::any;
   platform::Executors executors;
   std::shared_ptr<std::vector<std::string>> calls = std::make_shared<std::vector<std::string>>();
@@ -43,6 +43,10 @@ struct CheckFixture {
       executors[node.name] = std::move(executor);
     }
     executors["C"] = std::make_unique<support::FakeExecutor>("C", calls);
+  }
+
+  static playbook::Step make_step(const std::string& action, const std::string& node) {
+    return {.id = node + "/" + action, .action = action, .node = node, .args = {}, .gate = {}};
   }
 
   // Returns the config that the server has loaded.

@@ -54,6 +54,17 @@ TEST_SUITE("checks: JetStream") {
     CHECK(finds(found_by(checks::check_jetstream), "replicas-behind", "B"));
   }
 
+  TEST_CASE_FIXTURE(JetStreamPair, "replicas that differ before the run are a risk") {
+    const auto shifted = [](const std::string& node, nats::Jsz& jsz) {
+      auto& state = jsz.account_details[0].stream_detail[0].state;
+      state.last_ts = "2026-01-01T00:00:00Z";
+      if (node == "B") ++state.last_seq;
+    };
+    jetstream.show(cluster, shifted);
+    jetstream.show(cluster, shifted);
+    CHECK(finds(findings(checks::check_jetstream), "stream-damaged", "APP/PAIR"));
+  }
+
   TEST_CASE_FIXTURE(JetStreamPair, "a server whose JetStream state is unknown is an error") {
     const auto found = found_by([](const checks::Input& input) {
       auto now = input.now;
@@ -101,6 +112,22 @@ TEST_SUITE("checks: streams") {
     CHECK(found_by(checks::check_streams).empty());
     release_change = playbook::ReleaseChange::none;
     CHECK(finds(found_by(checks::check_streams), "stream-lost", "APP/SINGLE"));
+    steps.list = {make_step("reload-config", "B")};
+    CHECK(found_by(checks::check_streams).empty());
+  }
+
+  TEST_CASE_FIXTURE(JetStreamPair,
+                    "a work queue whose leader cannot be moved is a risk across 2.11") {
+    jetstream.streams[0].retention = "workqueue";
+    jetstream.streams[0].consumers = {{}};
+    const auto is_risk = [&] {
+      return finds(found_by(checks::check_streams), "acknowledged-messages", "APP/PAIR");
+    };
+    CHECK_FALSE(is_risk());
+    plan.release.version = "2.15.1";
+    CHECK(is_risk());
+    playbook::make_access_only(steps.list.front());
+    CHECK_FALSE(is_risk());
   }
 
   TEST_CASE_FIXTURE(JetStreamPair, "every stream is reported, so that each can be accepted") {

@@ -62,6 +62,20 @@ TEST_SUITE("checks: versions") {
     CHECK(finds(findings(checks::check_versions), "raft-delete-range"));
   }
 
+  TEST_CASE_FIXTURE(CheckFixture, "the server's own streams count only for retained messages") {
+    plan.release.version = "2.15.1";
+    nats::Jsz jsz;
+    jsz.account_details = {
+        {.name = "APP",
+         .stream_detail = {{.name = "$MQTT_qos2in", .config = {.discard_new_per_subject = true}},
+                           {.name = "$MQTT_rmsgs"}}}};
+    enable_jetstream(*this, jsz);
+    CHECK(problem_ids(findings(checks::check_versions)) == Ids{"no-rollback", "skip-releases"});
+    jsz.account_details[0].stream_detail[1].state.last_seq = 1;
+    enable_jetstream(*this, jsz);
+    CHECK(finds(findings(checks::check_versions), "mqtt-retained"));
+  }
+
   TEST_CASE_FIXTURE(CheckFixture, "on_failure: rollback requires that a rollback is possible") {
     enable_jetstream(*this);
     CHECK(problem_ids(findings(checks::check_versions)) == Ids{"no-rollback"});

@@ -151,7 +151,7 @@ TEST_SUITE("checks: hosts") {
     const support::WireListener busy;
     before.plan.temp_node->node.client.port = busy.port();
     CHECK(support::finds(before.findings(checks::check_temp_node), "port-in-use", "C"));
-    before.plan.temp_node->use = plan::TempNode::Use::never;
+    before.steps.list.clear();
     CHECK(before.findings(checks::check_temp_node).empty());
   }
 }

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/temp_node_config.h"
 
+#include "cluster/system_account.h"
 #include "config/access.h"
 #include "nats/config_parser.h"
+#include "tests/support/certificates.h"
+#include "tests/support/ports.h"
 #include "tests/support/server_process.h"
 #include "tests/support/temp_dir.h"
 
@@ -175,6 +178,33 @@ TEST_SUITE("config: temporary node config") {
         CHECK(outcome->ok());
       }
     }
+  }
+
+  TEST_CASE("natsctl needs neither the authority nor a client certificate of the members") {
+    const support::Authority authority;
+    const auto member = authority.tls_block(authority.issue("server", "A"), "verify_and_map: true");
+    Derivation derive;
+    derive.configs(member, member);
+    auto& temp = *derive.plan.temp_node;
+    temp.node.executor.dir = derive.dir / "";
+    temp.node.monitor = {};
+    for (auto* address : {&temp.node.client,
+                          &temp.node.route,
+                          &derive.plan.nodes[0].route,
+                          &derive.plan.nodes[1].route})
+      address->port = support::free_port();
+    const auto text =
+        config::write_access_config(derive.plan, config::read_server_configs(derive.plan));
+    REQUIRE(text);
+    derive.dir.file("C.conf", *text);
+    derive.dir.file("C.pem", *config::issue_access_certificate(temp));
+    const support::ServerProcess server({.release = support::Release::real("2.10"),
+                                         .name = "C",
+                                         .config = *text,
+                                         .port = temp.node.client.port});
+    CHECK(cluster::SystemAccount(*cluster::system_settings(derive.plan)).verify());
+    derive.dir.file("C.pem", *config::issue_access_certificate(temp));  // not that of the server
+    CHECK_FALSE(cluster::SystemAccount(*cluster::system_settings(derive.plan)).verify());
   }
 
   TEST_CASE("an access-only node is rejected in operator mode, with an alternative") {

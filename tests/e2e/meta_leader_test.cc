@@ -147,7 +147,7 @@ TEST_SUITE("e2e: meta leader") {
       clients.push_back(*std::move(opened));
     }
     e2e::JetStreamClient(base::split(testbed.urls(), ',')).make_stream("ORDERS", 3);
-    CHECK(support::finds(testbed.natsctl({"check", testbed.plan()}).text, "temp-node-access", "C"));
+    CHECK(testbed.natsctl({"check", testbed.plan()}).exit_code == 0);
 
     Password password;
     bool killed = false;

@@ -189,8 +189,6 @@ TEST_CASE("a client that does not reconnect is reported, and a drained server ke
   cluster.testbed.accept({"missing-clients:batch-*"});
   for (int i = 0; i < 18; ++i)
     cluster.connect("app", cluster.testbed.urls(), net::ConnectSettings::Reconnect::forever);
-  const auto checked = cluster.testbed.natsctl({"check", cluster.testbed.plan()});
-  CHECK(support::finds(checked.text, "monitoring-path", "n1"));
 
   const auto drained = cluster.testbed.natsctl({"drain", "n2", cluster.testbed.plan()});
   CAPTURE(drained.text);

@@ -324,8 +324,7 @@ TEST_SUITE("e2e: streams, slow" * doctest::skip()) {
     CHECK(shop.testbed.natsctl({"report"}).has("50 messages of 1 stream are identical"));
     shop.client->api("STREAM.MSG.DELETE.ORDERS", Json::object({{"seq", 7}}));
     REQUIRE(shop.client->publish("ORDERS.more"));
-    CHECK(shop.expect(run::Reason::step_failed, {"resume"})
-              .has("ORDERS: lacks 1 message that it had before"));
+    CHECK(shop.expect(run::Reason::step_failed, {"resume"}).has("deleted-messages"));
   }
 
   TEST_CASE("streams stay online during the rollback of a finished upgrade") {

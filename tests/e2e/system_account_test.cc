@@ -36,8 +36,6 @@ TEST_CASE("a cluster without any HTTP port is upgraded end to end, without a los
     const auto checked = testbed.natsctl({"check", testbed.plan()});
     CAPTURE(checked.text);
     CHECK(checked.exit_code == 0);
-    CHECK(support::finds(checked.text, "monitoring-path", "B"));
-    CHECK(checked.has("monitored through the system account"));
     const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
     CAPTURE(result.text);
     CHECK(result.exit_code == 0);

@@ -3,6 +3,7 @@
 
 #include "tests/support/fake_clock.h"
 #include "tests/support/fake_cluster.h"
+#include "tests/support/fake_jetstream.h"
 
 #include <doctest/doctest.h>
 
@@ -61,6 +62,19 @@ TEST_SUITE("gates: waiter") {
     CHECK(waited.end == End::passed);
     CHECK(waited.took == 15s);
     CHECK(gate.reported == std::vector<std::string>{"red", "green"});
+  }
+
+  TEST_CASE("a gate does not wait for its timeout if only the operator can help") {
+    Gate gate(10s, 5min);
+    gate.step.gate->conditions = {"loss-accepted"};
+    support::FakeJetStream jetstream{
+        .servers = {"A"}, .streams = {{.copies = {"A"}, .replicas = 1, .storage = "memory"}}};
+    jetstream.show(gate.cluster);
+    const auto waited = gate.wait();
+    CHECK(waited.end == End::failed);
+    CHECK(waited.took == gates::kPatience);
+    CHECK(waited.status(*gate.step.gate).error().risks ==
+          std::vector<std::string>{"stream-lost:APP/ORDERS"});
   }
 
   TEST_CASE("one bad sample restarts the stable period") {

@@ -257,7 +257,6 @@ TEST_SUITE("gates: jetstream") {
     CHECK(has(fixture.unmet("raft-groups-have-leader"),
               "stream APP > ORDERS has no leader: A reports none, B reports none, D reports none"));
     CHECK_FALSE(fixture.is_met({"raft-quorum-without-node"}));
-    CHECK(has(fixture.unmet("no-stream-data-lost"), "is not available on any server"));
   }
 
   TEST_CASE("a stopped leader counts as no leader") {

@@ -5,6 +5,32 @@
 
 using namespace jetstream_fixture;
 
+namespace {
+
+using Risks = std::vector<std::string>;
+
+// The servers' clocks are at 12:00 for the baseline, and at 12:01 afterwards.
+struct DuringRun : JetStreamFixture {
+  static constexpr const char* kBefore = "2026-01-01T11:00:00Z";
+  static constexpr const char* kDuring = "2026-01-01T12:00:30Z";
+  static constexpr const char* kJustNow = "2026-01-01T12:00:59Z";
+
+  explicit DuringRun(FakeStream first = {.consumers = {{.created = kBefore}}})
+      : JetStreamFixture(std::move(first)) {
+    stream().created = kBefore;
+    jetstream.now = *base::parse_time("2026-01-01T12:00:00Z");
+    show();
+    before = support::make_baseline(plan, now());
+    jetstream.now += std::chrono::minutes(1);
+  }
+};
+
+nats::StreamDetail& first_stream(nats::Jsz& jsz) {
+  return jsz.account_details.at(0).stream_detail.at(0);
+}
+
+}  // namespace
+
 TEST_SUITE("gates: jetstream data and quorum") {
   TEST_CASE("a lagging replica is unhealthy although the leader reports it as current") {
     JetStreamFixture fixture;
@@ -117,23 +143,170 @@ TEST_SUITE("gates: jetstream data and quorum") {
   }
 
   TEST_CASE("a stream that is empty after a restart has lost its messages") {
-    JetStreamFixture fixture(
-        FakeStream{.name = "SINGLE", .copies = {"D"}, .leader = "D", .replicas = 1});
+    DuringRun fixture({.name = "SINGLE", .copies = {"D"}, .leader = "D", .replicas = 1});
     fixture.stream().first = fixture.stream().last = fixture.stream().messages = 0;
+    fixture.show();
+    CHECK(fixture.risks("no-stream-data-lost") == Risks{"stream-damaged:APP/SINGLE"});
+    CHECK_FALSE(fixture.is_damaged("no-stream-data-lost"));
+    fixture.show();
+    CHECK(fixture.is_damaged("no-stream-data-lost"));
+  }
+
+  TEST_CASE("such a stream is found although publishers have refilled it") {
+    DuringRun fixture;
+    fixture.before[cluster::kWholeCluster].jetstream->streams["APP > ORDERS"].last_time =
+        *base::parse_time(DuringRun::kBefore);
+    fixture.stream().last = 300;
+    const auto is_met_with = [&](std::uint64_t first, const char* time) {
+      fixture.stream().first = first;
+      fixture.stream().messages = 301 - first;
+      fixture.show_twice([&](const auto&, auto& jsz) { first_stream(jsz).state.first_ts = time; });
+      return fixture.is_met({"no-stream-data-lost"});
+    };
+    CHECK(is_met_with(1, DuringRun::kBefore));
+    CHECK(is_met_with(101, DuringRun::kDuring));  // purged
+    CHECK_FALSE(is_met_with(1, DuringRun::kDuring));
+  }
+
+  TEST_CASE("applications may purge, delete and recreate streams and consumers") {
+    DuringRun fixture;
+    auto& stream = fixture.stream();
+    SUBCASE("a purge") {
+      stream.first = 101;
+      stream.messages = 0;
+    }
+    SUBCASE("deleted messages") {
+      stream.messages = 70;
+    }
+    SUBCASE("a deleted consumer") {
+      stream.consumers.clear();
+    }
+    SUBCASE("a recreated consumer") {
+      stream.consumers = {{.delivered = 0, .ack_floor = 0, .created = DuringRun::kDuring}};
+    }
+    SUBCASE("a deleted stream") {
+      fixture.jetstream.streams.clear();
+    }
+    SUBCASE("a recreated stream") {
+      stream = {.last = 3, .messages = 3, .created = DuringRun::kDuring};
+    }
     fixture.show_twice();
-    CHECK(has(fixture.unmet("no-stream-data-lost"),
-              "stream APP > SINGLE ended at sequence 100 and now ends at 0"));
-    fixture.stream().first = fixture.stream().last = 150;
-    fixture.stream().messages = 1;
+    CHECK(sentences(fixture.evaluate(kBack)) == "");
+    CHECK(sentences(fixture.evaluate(kStop)) == "");
+  }
+
+  TEST_CASE("a replica with a later creation time does not make its stream another one") {
+    DuringRun fixture;
+    fixture.stream().last = fixture.stream().messages = 50;
+    fixture.show_twice([](const auto& node, auto& jsz) {
+      if (node == "A") first_stream(jsz).created = DuringRun::kDuring;
+    });
+    CHECK(fixture.is_damaged("no-stream-data-lost"));
+  }
+
+  TEST_CASE("a stream may lack a leader while it is created or deleted") {
+    DuringRun fixture;
+    const auto is_met = [&] { return fixture.is_met(kBack) && fixture.is_met(kStop); };
+    fixture.jetstream.streams.push_back(
+        {.name = "JOB", .leader = "", .created = DuringRun::kJustNow});
+    auto& job = fixture.jetstream.streams.back();
     fixture.show_twice();
-    CHECK(has(fixture.unmet("no-stream-data-lost"), "had 100 messages and now has 1"));
-    fixture.stream().last = 349;  // publishers have refilled it
-    fixture.stream().messages = 200;
+    CHECK(is_met());
+    job.created = DuringRun::kDuring;
     fixture.show_twice();
-    CHECK(has(fixture.unmet("no-stream-data-lost"), "started at sequence 1 and now starts at 150"));
+    CHECK_FALSE(is_met());
+    job.copies = {"D"};
+    fixture.show();
+    CHECK(is_met());
+    fixture.show();
+    CHECK_FALSE(is_met());
+  }
+
+  TEST_CASE("a consumer makes its server unhealthy only after its first election") {
+    DuringRun fixture;
+    fixture.cluster.change("D", [](auto& d) {
+      d.healthy = false;
+      d.health_error = "JetStream consumer 'APP > ORDERS > DUR' is not current";
+    });
+    fixture.show();
+    CHECK_FALSE(fixture.is_met({"healthz-ok"}));
+    fixture.stream().consumers[0].created = DuringRun::kJustNow;
+    fixture.show();
+    CHECK(fixture.is_met({"healthz-ok"}));
+  }
+
+  TEST_CASE("a consumer that no server runs is unhealthy, unless it is newer than /jsz") {
+    JetStreamFixture fixture;
+    const nats::Healthz missing{.status = "unavailable",
+                                .error = "JetStream consumer 'APP > ORDERS > C' is not current"};
+    const auto is_met_after = [&](const nats::Healthz& earlier) {
+      auto seen = fixture.now();
+      auto& d = seen.nodes.at("D");
+      auto jetstream = *d.jetstream;
+      jetstream.healthz = earlier;
+      d.jetstream = std::make_shared<const cluster::JetStreamSample>(jetstream);
+      d.healthz = missing;
+      return gates::all_met(gates::evaluate(
+          {"healthz-ok"},
+          {fixture.plan, fixture.step, seen, fixture.before, fixture.clock.now(), false}));
+    };
+    CHECK(is_met_after({.status = "ok"}));
+    CHECK_FALSE(is_met_after(missing));
+  }
+
+  TEST_CASE("a replica of an interest stream may keep a message of a deleted consumer") {
+    DuringRun fixture({.retention = "interest", .messages = 0, .consumers = {{.delivered = 100}}});
+    const auto stray = [](const auto& node, auto& jsz) {
+      if (node == "D") first_stream(jsz).state.messages = 1;
+    };
+    fixture.show_twice(stray);
+    CHECK_FALSE(fixture.is_met({"streams-caught-up"}));
+    fixture.stream().consumers.clear();
+    fixture.show_twice(stray);
+    CHECK(fixture.is_met({"streams-caught-up"}));
+  }
+
+  TEST_CASE("the consumers of the server's own streams come and go") {
+    DuringRun fixture({.name = "$MQTT_msgs", .consumers = {{.name = "a"}, {.name = "b"}}});
+    fixture.stream().consumers = {{.name = "a", .ack_floor = 0},
+                                  {.name = "c", .leader = "D", .replicas = 1, .in_memory = true}};
+    fixture.show_twice();
+    CHECK(sentences(fixture.evaluate(kBack)) == "");
+    CHECK(sentences(fixture.evaluate(kStop)) == "");
+  }
+
+  TEST_CASE("what is created during the run needs no acceptance, unless messages would be lost") {
+    DuringRun fixture;
+    fixture.jetstream.streams.push_back({.name = "JOB",
+                                         .copies = {"D"},
+                                         .leader = "D",
+                                         .replicas = 1,
+                                         .created = DuringRun::kDuring});
+    fixture.show_twice();
+    CHECK(fixture.is_met(kStop));
+    fixture.jetstream.streams.back().storage = "memory";
+    fixture.show_twice();
+    CHECK(fixture.risks("loss-accepted") == Risks{"stream-lost:APP/JOB"});
+    CHECK(fixture.evaluate({"loss-accepted"}).front().is_lasting);
+    fixture.jetstream.streams.back().messages = 0;
+    fixture.show_twice();
+    CHECK(fixture.is_met(kStop));
+  }
+
+  TEST_CASE("a standalone server has lost its store if all of its streams are gone") {
+    const FakeStream single{.name = "ONE", .copies = {"D"}, .leader = "D", .replicas = 1};
+    JetStreamFixture fixture({single, single});
+    fixture.jetstream.streams.back().name = "TWO";
+    const auto standalone = [](const auto&, nats::Jsz& jsz) { jsz.meta_cluster.reset(); };
+    fixture.show(standalone);
+    fixture.before = support::make_baseline(fixture.plan, fixture.now());
+    fixture.jetstream.streams.pop_back();
+    fixture.show_twice(standalone);
+    CHECK(fixture.is_met({"no-stream-data-lost"}));
     fixture.jetstream.streams.clear();
-    fixture.show_twice();
-    CHECK(has(fixture.unmet("no-stream-data-lost"), "is not available on any server"));
+    fixture.show_twice(standalone);
+    CHECK(fixture.risks("no-stream-data-lost") ==
+          Risks{"store-lost:APP/ONE", "store-lost:APP/TWO"});
   }
 
   TEST_CASE("acknowledged messages that reappear are detected") {
@@ -162,9 +335,6 @@ TEST_SUITE("gates: jetstream data and quorum") {
       jsz.account_details[0].stream_detail[0].config.max_msgs = 100;
     };
     fixture.stream().first = 31;
-    fixture.stream().messages = 80;
-    fixture.show_twice(limited);
-    CHECK(has(fixture.unmet("no-stream-data-lost"), "had 100 messages and now has 80"));
     fixture.stream().last = 130;
     fixture.stream().messages = 100;
     fixture.show_twice(limited);
@@ -188,49 +358,6 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK(fixture.is_met({"no-stream-data-lost"}));
     show_with(101);
     CHECK(has(fixture.unmet("no-stream-data-lost"), "D: stream APP > ORDERS exceeds its limit"));
-  }
-
-  TEST_CASE("limits that are far from being reached do not explain missing messages") {
-    JetStreamFixture fixture;
-    for (auto& [node, before] : fixture.before) {
-      if (before.jetstream)
-        before.jetstream->streams["APP > ORDERS"].first_ts = "2026-01-01T00:00:00Z";
-    }
-    fixture.stream().first = 51;
-    fixture.stream().messages = 50;
-    const auto is_explained_at = [&](const std::string& time) {
-      fixture.show_twice([&](const std::string&, nats::Jsz& jsz) {
-        auto& config = jsz.account_details[0].stream_detail[0].config;
-        config.max_msgs = config.max_bytes = 1'000'000'000;
-        config.max_age = std::chrono::hours(24);
-        jsz.now = *base::parse_time(time);
-      });
-      return fixture.is_met({"no-stream-data-lost"});
-    };
-    CHECK_FALSE(is_explained_at("2026-01-01T12:00:00Z"));
-    CHECK(is_explained_at("2026-01-02T00:00:00Z"));
-  }
-
-  TEST_CASE("limits explain neither a gap nor the loss of recent messages") {
-    JetStreamFixture fixture;
-    for (auto& [node, before] : fixture.before) {
-      if (!before.jetstream) continue;
-      before.jetstream->streams["APP > ORDERS"].first_ts = "2026-01-01T00:00:00Z";
-      before.jetstream->streams["APP > ORDERS"].last_ts = "2026-01-02T00:00:00Z";
-    }
-    const auto unmet_with = [&](std::uint64_t first, std::uint64_t messages) {
-      fixture.stream().first = first;
-      fixture.stream().last = 150;
-      fixture.stream().messages = messages;
-      fixture.show_twice([&](const std::string&, nats::Jsz& jsz) {
-        jsz.account_details[0].stream_detail[0].config.max_age = std::chrono::hours(24);
-        jsz.now = *base::parse_time("2026-01-02T01:00:00Z");
-      });
-      return fixture.unmet("no-stream-data-lost");
-    };
-    CHECK(unmet_with(11, 140) == "");
-    CHECK(has(unmet_with(11, 139), "lacks 1 message between its first and its last one"));
-    CHECK(has(unmet_with(101, 50), "no longer has its recent message 100"));
   }
 
   TEST_CASE("a replica has the oldest messages of its leader, also under load") {
@@ -267,29 +394,12 @@ TEST_SUITE("gates: jetstream data and quorum") {
     };
     CHECK(is_met_with("2026-01-01T00:00:00.2Z"));  // it was asked later
     CHECK_FALSE(is_met_with("2026-01-01T00:00:00.1Z"));
-  }
-
-  TEST_CASE("a work queue or interest stream keeps the messages that no consumer has received") {
-    for (const std::string retention : {"workqueue", "interest"}) {
-      CAPTURE(retention);
-      JetStreamFixture fixture(FakeStream{.retention = retention, .consumers = {{}}});
-      const auto unmet_with = [&](std::uint64_t delivered, std::uint64_t messages) {
-        fixture.stream().consumers[0].delivered = delivered;
-        fixture.stream().first = fixture.stream().last + 1 - messages;
-        fixture.stream().messages = messages;
-        fixture.show_twice();
-        return fixture.unmet("no-stream-data-lost");
-      };
-      CHECK(unmet_with(40, 60) == "");
-      CHECK(has(unmet_with(40, 59), "lacks 1 message that no consumer has received"));
-      fixture.stream().last = 150;
-      CHECK(unmet_with(150, 0) == "");
-      // The new messages may have matched no consumer.
-      CHECK((unmet_with(100, 0) == "") == (retention == "interest"));
-      fixture.stream().consumers.clear();  // it may have received them before it was deleted
-      fixture.show_twice();
-      CHECK(fixture.is_met({"no-stream-data-lost"}));
-    }
+    CHECK_FALSE(fixture.is_damaged("streams-caught-up"));
+    fixture.step.node = "A";  // the leader
+    CHECK_FALSE(is_met_with("2026-01-01T00:00:00.1Z"));
+    CHECK(fixture.is_damaged("streams-caught-up"));
+    fixture.plan.policy.accept = {fixture.risks("streams-caught-up")};
+    CHECK(fixture.is_met({"streams-caught-up"}));
   }
 
   TEST_CASE("a replica of a work queue removes what its leader has removed, also under load") {
@@ -306,61 +416,42 @@ TEST_SUITE("gates: jetstream data and quorum") {
       }
       return fixture.unmet("streams-caught-up");
     };
-    CHECK(has(unmet_with(true), "keeps its message 1, which its leader A has removed"));
+    CHECK(has(unmet_with(true), "from sequence 1, its leader A"));
     CHECK(unmet_with(false) == "");
   }
 
-  TEST_CASE("replicas may differ in messages that have reached max_deliver, but not in new ones") {
-    JetStreamFixture fixture(FakeStream{.retention = "workqueue", .consumers = {{}}});
-    const auto is_met_with = [&](std::int64_t max_deliver, std::uint64_t first_on_d) {
-      fixture.show_twice([&](const std::string& node, nats::Jsz& jsz) {
-        auto& stream = jsz.account_details[0].stream_detail[0];
-        stream.consumer_detail[0].config.max_deliver = max_deliver;
-        if (node == "D") stream.state.first_seq = first_on_d;
-        stream.state.messages = 101 - stream.state.first_seq;
-      });
+  TEST_CASE("replicas may differ in messages that have reached max_deliver, but not in others") {
+    JetStreamFixture fixture(
+        FakeStream{.retention = "workqueue", .messages = 0, .consumers = {{.delivered = 100}}});
+    const auto is_met_with = [&](std::int64_t max_deliver, std::uint64_t on_d, std::uint64_t rate) {
+      for (int sample = 0; sample < 2; ++sample) {
+        fixture.stream().consumers[0].delivered = fixture.stream().last += rate;
+        fixture.show([&](const std::string& node, nats::Jsz& jsz) {
+          auto& stream = first_stream(jsz);
+          stream.consumer_detail[0].config.max_deliver = max_deliver;
+          stream.consumer_detail[0].num_redelivered = 5;
+          stream.consumer_detail[0].num_ack_pending = 0;
+          stream.state.messages = node == "D" ? on_d : 1;
+        });
+      }
       return fixture.is_met({"streams-caught-up"});
     };
-    CHECK(is_met_with(2, 11));  // ten were delivered
-    CHECK_FALSE(is_met_with(2, 12));
-    CHECK_FALSE(is_met_with(-1, 11));
+    CHECK(is_met_with(2, 6, 0));
+    CHECK_FALSE(is_met_with(2, 7, 0));
+    CHECK_FALSE(is_met_with(-1, 6, 0));
+    CHECK(is_met_with(2, 6, 10));
+    CHECK_FALSE(is_met_with(2, 60, 10));
+    fixture.before[cluster::kWholeCluster].jetstream->streams["APP > ORDERS"].delivered = 60;
+    CHECK(is_met_with(2, 60, 10));  // they may be from before the run
   }
 
-  TEST_CASE("a bucket keeps its keys unless they expire") {
-    JetStreamFixture fixture(FakeStream{.name = "KV_CONFIG"});
-    for (auto& [node, before] : fixture.before) {
-      if (before.jetstream) before.jetstream->streams["APP > KV_CONFIG"].subjects = 20;
-    }
-    const auto unmet_with = [&](std::uint64_t keys, base::nanoseconds max_age) {
-      fixture.show_twice([&](const std::string&, nats::Jsz& jsz) {
-        auto& stream = jsz.account_details[0].stream_detail[0];
-        stream.config.max_msgs_per_subject = 5;
-        stream.config.max_age = max_age;
-        stream.state.num_subjects = keys;
-      });
-      return fixture.unmet("no-stream-data-lost");
-    };
-    CHECK(unmet_with(20, {}) == "");
-    CHECK(has(unmet_with(19, {}), "had 20 keys and now has 19"));
-    CHECK(unmet_with(19, std::chrono::seconds(1)) == "");
-  }
-
-  TEST_CASE("small limits do not explain the loss of a few recent messages") {
+  TEST_CASE("replicas of an idle stream may expire their messages at different times") {
     JetStreamFixture fixture;
-    for (auto& [node, before] : fixture.before) {
-      if (before.jetstream)
-        before.jetstream->streams["APP > ORDERS"].first_ts = "2026-01-01T00:00:00Z";
-    }
-    fixture.stream().first = 101;
-    fixture.stream().last = 300;
-    fixture.stream().messages = 200;
-    fixture.show_twice([&](const std::string&, nats::Jsz& jsz) {
-      auto& config = jsz.account_details[0].stream_detail[0].config;
-      config.max_bytes = 10'000'000;
-      config.max_age = std::chrono::minutes(5);
-      jsz.now = *base::parse_time("2026-01-01T00:01:00Z");
+    fixture.show_twice([](const auto& node, auto& jsz) {
+      first_stream(jsz).config.max_age = std::chrono::seconds(5);
+      if (node == "D") first_stream(jsz).state = {.messages = 99, .first_seq = 2, .last_seq = 100};
     });
-    CHECK(has(fixture.unmet("no-stream-data-lost"), "now starts at 101"));
+    CHECK(fixture.is_met({"streams-caught-up"}));
   }
 
   TEST_CASE("a durable consumer keeps its acknowledgments") {
@@ -369,9 +460,11 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.show_twice();
     CHECK(has(fixture.unmet("no-consumer-state-lost"),
               "consumer APP > ORDERS > DUR had acknowledgments up to 5 and now has them up to 4"));
-    fixture.stream().consumers.clear();
-    fixture.show_twice();
-    CHECK(has(fixture.unmet("no-consumer-state-lost"), "is not available on any server"));
+    fixture.stream().consumers[0].ack_floor = 0;
+    fixture.show_twice([](const auto&, auto& jsz) {
+      first_stream(jsz).consumer_detail[0].num_ack_pending = 1;  // it holds the floor down
+    });
+    CHECK(fixture.is_met({"no-consumer-state-lost"}));
   }
 
   TEST_CASE("a replica that a server does not report is not to be recreated from others") {
@@ -443,7 +536,8 @@ TEST_SUITE("gates: jetstream data and quorum") {
          {.name = "ELSEWHERE", .copies = {"B"}, .leader = "B", .replicas = 1}});
     const auto unmet = fixture.unmet("offline-accepted");
     CHECK(has(unmet, "stream APP > SINGLE has its only replica there"));
-    CHECK(has(unmet, "--accept stream-offline:APP/SINGLE"));
+    CHECK(fixture.risks("offline-accepted") ==
+          Risks{"stream-offline:APP/PAIR", "stream-offline:APP/SINGLE"});
     CHECK(has(unmet, "stream APP > PAIR has two replicas"));
     CHECK_FALSE(has(unmet, "ELSEWHERE"));
     CHECK(fixture.is_met({"raft-quorum-without-node", "loss-accepted"}));
@@ -489,7 +583,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     const auto unmet = fixture.unmet("loss-accepted");
     CHECK(has(unmet,
               "consumer APP > ORDERS > ONE keeps its acknowledgments only in the memory of D"));
-    CHECK(has(unmet, "--accept stream-lost:APP/ORDERS/ONE"));
+    CHECK(fixture.risks("loss-accepted") == Risks{"stream-lost:APP/ORDERS/ONE"});
     CHECK_FALSE(has(unmet, "THREE"));
     CHECK_FALSE(has(unmet, "FILE"));
     fixture.plan.policy.accept.add("stream-lost:APP/ORDERS/ONE");
@@ -498,6 +592,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     // The stream has three replicas; its consumers are now in memory as well.
     fixture.stream().storage = "memory";
     fixture.show_twice();
+    fixture.before = support::make_baseline(fixture.plan, fixture.now());
     CHECK(has(fixture.unmet("loss-accepted"), "consumer APP > ORDERS > FILE keeps"));
   }
 
@@ -515,7 +610,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     with_policy("explicit");
     CHECK(fixture.is_met({"offline-accepted"}));
     CHECK(has(fixture.unmet("loss-accepted"), "consumer APP > ORDERS > R4nd0m keeps"));
-    CHECK(has(fixture.unmet("loss-accepted"), "--accept 'stream-lost:APP/ORDERS/*'"));
+    CHECK(fixture.risks("loss-accepted") == Risks{"stream-lost:APP/ORDERS/*"});
     fixture.before = support::make_baseline(fixture.plan, fixture.now());
     fixture.stream().consumers[0].ack_floor = 0;
     with_policy("explicit");
@@ -524,7 +619,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK(fixture.is_met(kStop));
     fixture.stream().consumers.clear();  // its client has left
     fixture.show_twice();
-    CHECK(fixture.is_met({"no-consumer-state-lost", "consumers-served"}));
+    CHECK(fixture.is_met({"no-consumer-state-lost"}));
   }
 
   TEST_CASE("accepting a consumer reset does not accept the loss of its stream") {
@@ -541,7 +636,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     JetStreamFixture fixture;
     fixture.jetstream.peers = {"A", "D"};
     fixture.show_twice();
-    CHECK(has(fixture.unmet("meta-quorum-without-node"), "--accept jetstream-api-offline"));
+    CHECK(fixture.risks("meta-quorum-without-node") == Risks{"jetstream-api-offline"});
     fixture.plan.policy.accept = {{"jetstream-api-offline"}};
     CHECK(fixture.is_met({"meta-quorum-without-node"}));
   }
@@ -563,23 +658,6 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.show_twice();
     CHECK_FALSE(fixture.is_met({"no-stream-data-lost"}));
     CHECK_FALSE(fixture.is_met({"no-consumer-state-lost"}));
-  }
-
-  TEST_CASE("accepting deleted messages does not hide a sequence that goes backwards") {
-    JetStreamFixture fixture;
-    const auto hints = [&] {
-      return gates::collect_hints(fixture.evaluate({"no-stream-data-lost"}));
-    };
-    fixture.stream().first = 51;
-    fixture.stream().messages = 50;
-    fixture.show_twice();
-    CHECK(has(hints(), "--accept deleted-messages:APP/ORDERS"));
-    fixture.plan.policy.accept = {{"deleted-messages:APP/ORDERS"}};
-    CHECK(fixture.is_met({"no-stream-data-lost"}));
-    fixture.stream().first = 1;
-    fixture.stream().last = 50;
-    fixture.show_twice();
-    CHECK(has(hints(), "--accept stream-damaged:APP/ORDERS"));
   }
 
   TEST_CASE("many unhealthy groups are shortened to a few names and a count") {

@@ -12,6 +12,7 @@ TEST_SUITE("gates: jetstream flow") {
       jsz.account_details[0].stream_detail[1].mirror = {.name = "ORDERS"};
     };
     fixture.show_twice(mirror);
+    fixture.before = support::make_baseline(fixture.plan, fixture.now());
     CHECK(fixture.is_met({"sources-followed"}));
     fixture.stream().last = 120;
     fixture.show_twice(mirror);
@@ -23,42 +24,23 @@ TEST_SUITE("gates: jetstream flow") {
     CHECK(fixture.is_met({"sources-followed"}));
   }
 
-  TEST_CASE("a stream without contact to its source is unhealthy, also without new messages") {
-    JetStreamFixture fixture;
-    const auto silent = [](const auto&, nats::Jsz& jsz) {
-      jsz.account_details[0].stream_detail[0].sources = {
-          {.name = "ELSEWHERE",
-           .active = std::chrono::seconds(5),
-           .external = *base::Json::parse(R"({"api":"$JS.hub.API"})")}};
-    };
-    fixture.show_twice(silent);
-    CHECK(has(fixture.unmet("sources-followed"), ": no contact"));
-    fixture.before = support::make_baseline(fixture.plan, fixture.now());
-    CHECK(fixture.is_met({"sources-followed"}));  // the source was already inactive before
-  }
-
-  TEST_CASE("a consumer that had a client has one again, or has no pending messages") {
-    JetStreamFixture fixture(FakeStream{.consumers = {{}}});
-    const auto show = [&](std::uint64_t waiting, std::uint64_t pending) {
-      fixture.show_twice([=](const auto&, nats::Jsz& jsz) {
-        auto& consumer = jsz.account_details[0].stream_detail[0].consumer_detail[0];
-        consumer.num_waiting = waiting;
-        consumer.num_pending = pending;
+  TEST_CASE("a source without contact is unhealthy if it had contact, and its origin is here") {
+    JetStreamFixture fixture({FakeStream{}, FakeStream{.name = "ORIGIN"}});
+    const auto show = [&](int seconds) {
+      fixture.show_twice([&](const auto&, nats::Jsz& jsz) {
+        jsz.account_details[0].stream_detail[0].sources = {
+            {.name = "ORIGIN", .active = std::chrono::seconds(seconds)}};
       });
     };
-    show(0, 9);
-    CHECK(fixture.is_met({"consumers-served"}));  // it had no clients before
-    show(1, 0);
+    show(5);
+    CHECK(fixture.is_met({"sources-followed"}));
+    show(1);
     fixture.before = support::make_baseline(fixture.plan, fixture.now());
-    show(0, 0);
-    CHECK(fixture.is_met({"consumers-served"}));
-    show(0, 9);
-    CHECK(has(fixture.unmet("consumers-served"), "lost its subscribers: 9 pending"));
-    fixture.stream().consumers[0].delivered = 12;
-    fixture.show([=](const auto&, nats::Jsz& jsz) {
-      jsz.account_details[0].stream_detail[0].consumer_detail[0].num_pending = 7;
-    });
-    CHECK(fixture.is_met({"consumers-served"}));  // some messages were delivered
+    show(5);
+    CHECK_FALSE(fixture.is_met({"sources-followed"}));
+    fixture.jetstream.streams.pop_back();  // deleted, or on a leaf node that has gone offline
+    show(5);
+    CHECK(fixture.is_met({"sources-followed"}));
   }
 
   TEST_CASE("only the assets that the plan accepts as unhealthy are ignored") {

@@ -6,7 +6,7 @@
 using namespace jetstream_fixture;
 
 TEST_SUITE("gates: settled") {
-  TEST_CASE("up to 2.9.16 a single 'not current' of a healthy server under load is tolerated") {
+  TEST_CASE("a single 'not current' of a healthy server is tolerated") {
     JetStreamFixture fixture;
     const auto evaluate = [&](const std::string& version, const std::string& error, bool healthy) {
       auto seen = fixture.now();
@@ -22,7 +22,7 @@ TEST_SUITE("gates: settled") {
     const std::string flap = "JetStream stream 'APP > ORDERS' is not current";
     CHECK(evaluate("2.9.10", flap, true));
     CHECK_FALSE(evaluate("2.9.10", flap, false));
-    CHECK_FALSE(evaluate("2.10.27", flap, true));
+    CHECK(evaluate("2.10.27", flap, true));
     CHECK_FALSE(evaluate("2.9.10", "failed to be ready for connections after 1ms: server", true));
   }
 }

@@ -259,7 +259,7 @@ TEST_CASE("a report states whether JetStream data was preserved") {
   auto& held = baseline[cluster::kWholeCluster].jetstream.emplace();
   held.peers = {{"1", "A"}, {"2", "B"}, {"3", "D"}};
   held.streams["APP > ORDERS"] = {.messages = 90, .first_seq = 1, .last_seq = 90};
-  held.consumers["APP > ORDERS > DUR"] = {.delivered = 10, .ack_floor = 9};
+  held.consumers["APP > ORDERS > DUR"] = {.ack_floor = 9};
   events.insert(events.begin() + 1, run::Event{.data = run::BaselineRecorded{baseline}});
   held.streams["APP > ORDERS"] = {.messages = 120, .first_seq = 1, .last_seq = 120};
   final_ending(events).jetstream = baseline;

@@ -120,6 +120,21 @@ TEST_SUITE("playbook: compiler") {
     CHECK_FALSE(gives_access());
   }
 
+  TEST_CASE("every playbook that restarts servers gets that access, and no more") {
+    for (const auto* name : {"canary", "config", "downgrade", "restart", "rolling"}) {
+      CAPTURE(name);
+      Cluster cluster({{"A", 30}, {"B", 30}, {"D", 30}});
+      const auto temp_steps = [&] {
+        auto list = cluster.make_preview(name).steps.list;
+        std::erase_if(list, [](const auto& step) { return !step.type().concerns_temp_node(); });
+        return list;
+      };
+      CHECK(std::ranges::count_if(temp_steps(), playbook::is_access_only) == 2);
+      cluster.plan.temp_node->use = plan::TempNode::Use::always;
+      CHECK(temp_steps().empty());
+    }
+  }
+
   TEST_CASE("a gate without durations uses those of the plan") {
     Cluster cluster({{"A", 1}, {"B", 1}});
     cluster.plan.policy.gates = {.stable_for = 7s, .timeout = 70s};

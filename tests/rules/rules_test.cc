@@ -102,10 +102,10 @@ TEST_CASE("a config that the running release rejects is a risk of its own") {
 }
 
 TEST_CASE("all running releases and all rules of an ID yield one finding") {
-  auto facts = core("2.9.10", "2.15.1");
+  auto facts = cluster("2.9.10", "2.15.1");
   facts.servers[2].version = "2.10.27";
-  CHECK(names(facts, "exit-code-of-sigterm", "2.9.10"));
-  CHECK(names(facts, "exit-code-of-sigterm", "2.10.27"));
+  CHECK(names(facts, "strict-api", "2.9.10"));
+  CHECK(names(facts, "strict-api", "2.10.27"));
   CHECK(names(cluster("2.10.27", "2.15.1"), "skip-releases", "last 2.12"));
   CHECK(names(cluster("2.10.27", "2.15.1"), "skip-releases", "last 2.14"));
 }
@@ -118,7 +118,7 @@ TEST_CASE("no rule blocks the same release or a patch upgrade") {
 
 // Scripts outside this repository accept exactly these.
 TEST_CASE("an ordinary cluster with publishers has only the risks that follow from its releases") {
-  const AssetFacts busy{.name = "APP/ORDERS", .uses = {"publishers", "discard_new", "retention"}};
+  const AssetFacts busy{.name = "APP/ORDERS", .uses = {"publishers", "discard_new"}};
   CHECK(problems(with(cluster("2.9.10", "2.10.27"), busy)) ==
         Ids{"duplicate-messages", "no-rollback"});
   CHECK(problems(with(cluster("2.10.27", "2.15.1"), busy)) == Ids{"skip-releases"});

@@ -88,8 +88,7 @@ TEST_CASE("a downgrade reports the store index, the minor version and unfinished
   CHECK(verdict(cluster("2.15.1", "2.14.8"), "store-index") == "");
   CHECK(verdict(cluster("2.15.1", "2.14.8"), "desired-state") == "");
   CHECK(verdict(cluster("2.12.5", "2.12.4"), "vendor-policy") == "");
-  CHECK(verdict(cluster("2.10.27", "2.15.1"), "store-index") == "note");
-  CHECK(verdict(core("2.10.27", "2.15.1"), "vendor-policy") == "note");
+  CHECK(verdict(cluster("2.10.27", "2.15.1"), "store-index") == "");  // only a rollback would
 }
 
 TEST_CASE("going up to 2.12 and 2.15 changes what clients may do") {
@@ -167,49 +166,33 @@ TEST_CASE("names with blanks are refused from 2.11 on") {
   CHECK(verdict(facts, "names-with-blanks") == "");
 }
 
-TEST_CASE("requirements for /healthz and peers differ by release") {
+TEST_CASE("/healthz of some releases has side effects") {
   CHECK(verdict(cluster("2.10.18", "2.10.23"), "healthz-cancels-catchup") == "note");
   CHECK(verdict(cluster("2.10.18", "2.10.24"), "healthz-cancels-catchup") == "");
   CHECK(verdict(cluster("2.9.10", "2.9.17"), "healthz-recreates-assets") == "note");
   CHECK(verdict(cluster("2.10.18", "2.10.25"), "healthz-recreates-assets") == "");
-  CHECK(verdict(cluster("2.10.18", "2.11.4"), "healthz-resets-raft") == "note");
-  CHECK(verdict(cluster("2.10.18", "2.11.5"), "healthz-resets-raft") == "");
-  CHECK(verdict(cluster("2.10.18", "2.12.2"), "removed-peers-come-back") == "note");
-  CHECK(verdict(cluster("2.10.18", "2.11.12"), "removed-peers-come-back") == "");
-  CHECK(verdict(cluster("2.10.18", "2.10.27"), "mute-after-start") == "note");
-  CHECK(verdict(cluster("2.10.18", "2.11.0"), "mute-after-start") == "");
-  CHECK(verdict(cluster("2.10.18", "2.10.27"), "removed-peer-stays-out") == "note");
-  CHECK(verdict(cluster("2.10.18", "2.10.28"), "removed-peer-stays-out") == "");
-  CHECK(verdict(cluster("2.10.18", "2.12.9"), "stream-peers-come-back") == "note");
-  CHECK(verdict(cluster("2.10.18", "2.12.10"), "stream-peers-come-back") == "");
-  CHECK(verdict(core("2.10.18", "2.14.4"), "route-missing-after-reconnect") == "note");
-  CHECK(verdict(core("2.10.18", "2.14.5"), "route-missing-after-reconnect") == "");
 }
 
-TEST_CASE("exit codes and /healthz responses differ by release") {
-  CHECK(verdict(core("2.10.27", "2.15.1"), "exit-code-of-sigterm") == "note");
-  CHECK(verdict(core("2.11.1", "2.15.1"), "exit-code-of-sigterm") == "");
-  CHECK(verdict(core("2.9.10", "2.10.27"), "healthz-in-lame-duck") == "note");
-  CHECK(verdict(core("2.10.1", "2.10.27"), "healthz-in-lame-duck") == "");
-  CHECK(verdict(cluster("2.10.27", "2.11.9"), "healthz-js-server-only") == "note");
-  CHECK(verdict(core("2.10.27", "2.11.9"), "healthz-js-server-only") == "");
-  CHECK(verdict(core("2.11.1", "2.12.4"), "packaged-unit-without-lame-duck") == "note");
-  CHECK(verdict(core("2.11.2", "2.12.4"), "packaged-unit-without-lame-duck") == "");
-  auto processes = core("2.11.1", "2.12.4");
-  for (auto& server : processes.servers)
-    server.has_unit = false;
-  CHECK(verdict(processes, "packaged-unit-without-lame-duck") == "");
-  CHECK(verdict(cluster("2.9.21", "2.10.27"), "lame-duck-takes-streams") == "note");
-  CHECK(verdict(cluster("2.9.22", "2.10.27"), "lame-duck-takes-streams") == "");
+TEST_CASE("an ordinary cluster gets only notes that may need action") {
+  const AssetFacts busy{.name = "APP/ORDERS", .uses = {"publishers"}};
+  CHECK(evaluate(core("2.9.10", "2.15.1")).empty());
+  CHECK(evaluate(with(cluster("2.9.10", "2.10.27"), busy)).size() == 2);  // both are risks
+}
+
+TEST_CASE("retained MQTT messages are at risk while 2.9 runs with a later release") {
+  const AssetFacts retained{.name = "APP/$MQTT_rmsgs", .uses = {"mqtt_retained"}};
+  CHECK(verdict(with(cluster("2.9.25", "2.10.27"), retained), "mqtt-retained") == "risk");
+  CHECK(verdict(with(cluster("2.10.27", "2.15.1"), retained), "mqtt-retained") == "");
+  CHECK(verdict(cluster("2.9.25", "2.10.27"), "mqtt-retained") == "");
+}
+
+TEST_CASE("a draining server counts twice only against a connection limit") {
   const std::string limits = "accounts { APP { limits { max_conn: 100 } } }\n";
   CHECK(verdict(with_config(core("2.10.27", "2.12.4"), limits), "lame-duck-counts-twice") ==
         "note");
   CHECK(verdict(with_config(core("2.11.11", "2.12.4"), limits), "lame-duck-counts-twice") == "");
   // Not affected without a limit.
   CHECK(verdict(core("2.10.27", "2.12.4"), "lame-duck-counts-twice") == "");
-  CHECK(verdict(core("2.9.10", "2.15.1"), "single-routes") == "note");
-  CHECK(verdict(core("2.10.27", "2.9.10"), "single-routes") == "note");
-  CHECK(verdict(core("2.10.27", "2.15.1"), "single-routes") == "");
 }
 
 TEST_CASE("queue interest over gateways and cipher suites matter to configs that have them") {

@@ -169,10 +169,16 @@ TEST_CASE("the JetStream baseline is journaled, with numbers above 2^53") {
   baseline["A"].up = std::chrono::hours(1);
   auto& held = baseline[cluster::kWholeCluster].jetstream.emplace();
   held.peers = {{"fjFyEjc1", "A"}, {"44jzkV9D", "B"}};
-  held.silent = {"APP > COPY < ORDERS"};
-  held.streams["APP > ORDERS"] = {
-      .messages = 3, .first_seq = 1, .last_seq = 18446744073709551615ULL};
-  held.consumers["APP > ORDERS > DUR"] = {.delivered = 3, .ack_floor = 2, .served = true};
+  held.taken = base::WallTime(std::chrono::hours(500'000));
+  held.followed = {"APP > COPY < ORDERS"};
+  held.streams["APP > ORDERS"] = {.messages = 3,
+                                  .first_seq = 1,
+                                  .last_seq = 18446744073709551615ULL,
+                                  .last_time = held.taken,
+                                  .delivered = 2,
+                                  .storage = cluster::Storage::one_disk,
+                                  .standalone = "A"};
+  held.consumers["APP > ORDERS > DUR"] = {.ack_floor = 3, .acknowledged = 2, .created = held.taken};
   const auto stored = base::Json::parse(run::to_json(baseline).dump());
   REQUIRE(stored);
   CHECK(run::baseline_from_json(*stored) == baseline);

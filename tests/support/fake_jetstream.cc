@@ -33,11 +33,13 @@ nats::ConsumerDetail consumer_of(const FakeStream& stream,
   nats::ConsumerDetail detail;
   detail.stream_name = stream.name;
   detail.name = consumer.name;
+  detail.created = consumer.created;
   detail.config = {.durable_name = consumer.name,
                    .num_replicas = consumer.replicas,
                    .mem_storage = consumer.in_memory};
   detail.delivered = {.consumer_seq = consumer.delivered, .stream_seq = consumer.delivered};
   detail.ack_floor = {.consumer_seq = consumer.ack_floor, .stream_seq = consumer.ack_floor};
+  detail.num_ack_pending = consumer.delivered - consumer.ack_floor;
   detail.cluster = nats::RaftGroup{.leader = leader};
   if (consumer.replicas != 1) detail.cluster->replicas = peers_of(stream.copies, node, leader);
   return detail;
@@ -46,6 +48,7 @@ nats::ConsumerDetail consumer_of(const FakeStream& stream,
 nats::StreamDetail stream_of(const FakeStream& stream, const std::string& node) {
   nats::StreamDetail detail;
   detail.name = stream.name;
+  detail.created = stream.created;
   detail.config.retention = stream.retention;
   detail.config.storage = stream.storage;
   detail.config.num_replicas = stream.replicas;
@@ -75,6 +78,7 @@ RaftPeer& find(std::vector<RaftPeer>& peers, const std::string& name) {
 
 nats::Jsz FakeJetStream::reported_by(const std::string& node) const {
   nats::Jsz jsz;
+  jsz.now = now;
   jsz.meta_cluster = nats::MetaCluster{.name = "demo", .leader = meta_leader};
   jsz.meta_cluster->cluster_size = static_cast<int>(peers.size());
   if (node == meta_leader) jsz.meta_cluster->replicas = peers_of(peers, node, meta_leader);

@@ -18,6 +18,7 @@ struct FakeConsumer {
   std::uint64_t ack_floor = 5;
   int replicas = 0;
   bool in_memory = false;
+  std::string created = {};
 };
 
 struct FakeStream {
@@ -33,6 +34,7 @@ struct FakeStream {
   // Last sequence of replicas that differ from the leader.
   std::map<std::string, std::uint64_t> ends_at = {};
   std::vector<FakeConsumer> consumers = {};
+  std::string created = {};
 };
 
 // JetStream of a FakeCluster, with all streams in account APP. The test sets the fields; show()
@@ -42,6 +44,7 @@ struct FakeJetStream {
   std::vector<std::string> peers = {"A", "B", "D"};  // of the meta group
   std::string meta_leader = "A";
   std::vector<FakeStream> streams = {{}};
+  base::WallTime now{};
 
   nats::Jsz reported_by(const std::string& node) const;
 

@@ -7,6 +7,7 @@
 #include "tests/support/fake_jetstream.h"
 #include "tests/support/make_baseline.h"
 
+#include <algorithm>
 #include <functional>
 #include <string>
 #include <utility>
@@ -29,8 +30,7 @@ inline const std::vector<std::string> kBack = {"jetstream-enabled",
                                                "streams-caught-up",
                                                "no-stream-data-lost",
                                                "no-consumer-state-lost",
-                                               "sources-followed",
-                                               "consumers-served"};
+                                               "sources-followed"};
 inline const std::vector<std::string> kStop = {
     "meta-quorum-without-node", "raft-quorum-without-node", "offline-accepted", "loss-accepted"};
 
@@ -85,6 +85,18 @@ struct JetStreamFixture {
   }
 
   std::string unmet(const std::string& condition) { return sentences(evaluate({condition})); }
+
+  // Returns the entries for --accept that the condition offers.
+  std::vector<std::string> risks(const std::string& condition) {
+    std::vector<std::string> all;
+    for (const auto& result : evaluate({condition}))
+      all.insert(all.end(), result.risks.begin(), result.risks.end());
+    return all;
+  }
+
+  bool is_damaged(const std::string& condition) {
+    return std::ranges::any_of(evaluate({condition}), &gates::ConditionResult::is_damage);
+  }
 };
 
 inline bool has(const std::string& text, const std::string& part) {

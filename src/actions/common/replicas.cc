@@ -68,6 +68,11 @@ Result<cluster::Snapshot> poll_all_streams(Context& context) {
   return now;
 }
 
+bool is_deleted(Context& context, const std::string& key) {
+  const auto now = poll_all_streams(context);
+  return now && !cluster::raft_groups(*now).contains(key);
+}
+
 Result<void> retry(Context& context,
                    base::nanoseconds timeout,
                    const std::function<Result<void>()>& attempt) {
@@ -90,8 +95,8 @@ Result<void> wait_for_replicas(Context& context,
   return retry(context, timeout, [&]() -> Result<void> {
     const auto jetstream = TRY(complete_jetstream_state(context));
     for (const auto& [key, group] : jetstream.groups) {
-      const bool is_ignored =
-          group.is_ephemeral() || cluster::is_known_unhealthy(context.plan, group);
+      const bool is_ignored = group.is_ephemeral() || group.may_be_recreated() ||
+                              cluster::is_known_unhealthy(context.plan, group);
       if (!is_ignored && (keys.contains(key) || keys.contains(group.stream_key())))
         TRY(check_replicas_current(jetstream, key));
     }

@@ -16,6 +16,9 @@ namespace actions {
 // Polls until every JetStream server has reported its state, so that no stream is missing.
 base::Result<cluster::Snapshot> poll_all_streams(Context& context);
 
+// Returns whether no server has the group anymore, which excuses a request that has failed.
+bool is_deleted(Context& context, const std::string& key);
+
 // Repeats `attempt` until it succeeds, and reports its errors as progress. Returns the last error
 // after `timeout`; ErrorCode::canceled if the run is stopped.
 base::Result<void> retry(Context& context,

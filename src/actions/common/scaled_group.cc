@@ -16,7 +16,7 @@ base::Json scaled_groups_to_json(const ScaledGroups& scaled) {
                                  {"account", group.account},
                                  {"stream", group.stream},
                                  {"consumer", group.consumer},
-                                 {"created", original.created},
+                                 {"recorded", base::format_time(original.recorded)},
                                  {"replicas", original.replicas},
                                  {"leader", original.leader}}));
   }
@@ -31,7 +31,7 @@ ScaledGroups scaled_groups_from_json(const base::Json& json) {
     original.group.account = fields["account"].text();
     original.group.stream = fields["stream"].text();
     original.group.consumer = fields["consumer"].text();
-    original.created = fields["created"].text();
+    if (const auto time = base::parse_time(fields["recorded"].text())) original.recorded = *time;
     original.replicas = static_cast<int>(fields["replicas"].integer());
     original.leader = fields["leader"].text();
   }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/json.h"
+#include "base/units.h"
 #include "cluster/raft_groups.h"
 
 #include <map>
@@ -13,7 +14,8 @@ namespace actions {
 // the change (I16).
 struct ScaledGroup {
   cluster::RaftGroupView group;  // only its names
-  std::string created;           // of the stream; differs if that was deleted and created again
+  // When it was recorded, by the clocks of the servers. A stream that was created later is another one.
+  base::WallTime recorded{};
   int replicas = 1;
   std::string leader;
 };

@@ -25,7 +25,6 @@ Traits container_traits(const plan::ExecutorSpec& spec) {
           .has_foreign_paths = true,
           .has_own_network = true,
           .is_supervised = true,
-          .has_unit = !spec.service.empty(),
           .release_change = "the containers are recreated with the new image"};
 }
 

@@ -22,7 +22,6 @@ Traits host_traits(const plan::ExecutorSpec& spec) {
           .has_foreign_paths = spec.is_remote(),
           .is_supervised = !spec.service.empty() || !spec.start.empty(),
           .takes_plan_arguments = spec.start.empty(),
-          .has_unit = !spec.service.empty(),
           .release_change = spec.service.empty()
                                 ? "the servers restart from natsctl's copy of the new binary"
                                 : "a drop-in makes " + spec.service + " start the new binary"};

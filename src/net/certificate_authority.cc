@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rehearsal/certificate_authority.h"
-
-#include "base/files.h"
+#include "net/certificate_authority.h"
 
 #include <random>
 
@@ -10,7 +8,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
-namespace rehearsal {
+namespace net {
 
 namespace {
 
@@ -18,7 +16,7 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-constexpr long kValidity = 24L * 60 * 60;
+constexpr long kValidity = 365L * 24 * 60 * 60;
 constexpr long kClockDifference = 60L * 60;
 
 template <class T, auto release>
@@ -70,7 +68,7 @@ void add_names(X509* certificate, const X509* original) {
                                   : nullptr);
   if (!names) names.reset(GENERAL_NAMES_new());
   for (const auto& [kind, value] :
-       {std::pair(GEN_DNS, "localhost"), std::pair(GEN_IPADD, "127.0.0.1")})
+       {std::pair(GEN_DNS, CertificateAuthority::kHost), std::pair(GEN_IPADD, "127.0.0.1")})
     sk_GENERAL_NAME_push(names.get(), a2i_GENERAL_NAME(nullptr, nullptr, nullptr, kind, value, 0));
   X509_add1_ext_i2d(certificate, NID_subject_alt_name, names.get(), 0, X509V3_ADD_REPLACE);
 }
@@ -87,10 +85,10 @@ Certificate new_certificate(EVP_PKEY* key) {
   return certificate;
 }
 
-Result<void> write_certificate(X509* certificate, const std::filesystem::path& file) {
+std::string pem_of(X509* certificate) {
   const Memory memory(BIO_new(BIO_s_mem()));
   PEM_write_bio_X509(memory.get(), certificate);
-  return base::write_file(file, text_of(memory));
+  return text_of(memory);
 }
 
 }  // namespace
@@ -100,32 +98,31 @@ struct CertificateAuthority::Keys {
   Certificate certificate;
 };
 
-CertificateAuthority::CertificateAuthority(std::filesystem::path directory,
-                                           std::unique_ptr<Keys> keys)
-    : directory_(std::move(directory)), keys_(std::move(keys)) {}
+CertificateAuthority::CertificateAuthority(std::unique_ptr<Keys> keys) : keys_(std::move(keys)) {}
 
 CertificateAuthority::~CertificateAuthority() = default;
 CertificateAuthority::CertificateAuthority(CertificateAuthority&&) noexcept = default;
 
-Result<CertificateAuthority> CertificateAuthority::create(std::filesystem::path directory) {
+Result<CertificateAuthority> CertificateAuthority::create() {
   auto keys = std::make_unique<Keys>();
   keys->key.reset(EVP_EC_gen("P-256"));
   if (!keys->key) return Error(ErrorCode::io, "cannot generate a private key");
   keys->certificate = new_certificate(keys->key.get());
   auto* own = keys->certificate.get();
-  set_subject(own, "natsctl rehearse");
+  set_subject(own, "natsctl authority");
   X509_set_issuer_name(own, X509_get_subject_name(own));
   add_extension(own, NID_basic_constraints, "critical,CA:TRUE");
   add_extension(own, NID_subject_key_identifier, "hash");
   X509_sign(own, keys->key.get(), EVP_sha256());
-  CertificateAuthority authority(std::move(directory), std::move(keys));
-  TRY(write_certificate(own, authority.file()));
-  return authority;
+  return CertificateAuthority(std::move(keys));
 }
 
-Result<void> CertificateAuthority::issue(const std::string& original,
-                                         const std::string& name,
-                                         const std::string& file) const {
+std::string CertificateAuthority::certificate() const {
+  return pem_of(keys_->certificate.get());
+}
+
+Result<CertificateAuthority::Issued> CertificateAuthority::issue(const std::string& original,
+                                                                 const std::string& name) const {
   const Key key(EVP_EC_gen("P-256"));
   if (!key) return Error(ErrorCode::io, "cannot generate a private key");
   const auto certificate = new_certificate(key.get());
@@ -138,10 +135,9 @@ Result<void> CertificateAuthority::issue(const std::string& original,
   add_extension(certificate.get(), NID_ext_key_usage, "serverAuth,clientAuth");
   add_names(certificate.get(), model.get());
   X509_sign(certificate.get(), keys_->key.get(), EVP_sha256());
-  TRY(write_certificate(certificate.get(), directory_ / (file + ".pem")));
   const Memory memory(BIO_new(BIO_s_mem()));
   PEM_write_bio_PrivateKey(memory.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr);
-  return base::write_file(directory_ / (file + ".key"), text_of(memory), base::FileMode::secret);
+  return Issued{pem_of(certificate.get()), text_of(memory)};
 }
 
-}  // namespace rehearsal
+}  // namespace net

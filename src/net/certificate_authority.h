@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/result.h"
+
+#include <memory>
+#include <string>
+
+namespace net {
+
+// A certificate authority for natsctl's own servers: those of a sandbox, and the temporary node. Its
+// key exists only in memory. Its certificates are valid for a year, for servers and clients.
+class CertificateAuthority {
+ public:
+  // Every certificate is valid for this name, and for 127.0.0.1.
+  static constexpr const char* kHost = "localhost";
+
+  struct Issued {
+    std::string certificate;  // PEM
+    std::string key;          // PEM
+  };
+
+  static base::Result<CertificateAuthority> create();
+  ~CertificateAuthority();
+  CertificateAuthority(CertificateAuthority&&) noexcept;
+
+  std::string certificate() const;  // its own, as PEM
+
+  // Issues a certificate with the subject and the alternative names of `original` (PEM). If
+  // `original` has no certificate, `name` is the subject.
+  base::Result<Issued> issue(const std::string& original, const std::string& name) const;
+
+ private:
+  struct Keys;
+  explicit CertificateAuthority(std::unique_ptr<Keys> keys);
+
+  std::unique_ptr<Keys> keys_;
+};
+
+}  // namespace net
