@@ -36,9 +36,7 @@ bool can_roll_back(const RunState& state) {
 // A finished run cannot be resumed, but its command can be repeated.
 bool is_worth_repeating(const RunState& state) {
   // After these, all steps are done. A repeated command verifies their result again.
-  if (state.reason == Reason::clients_missing || state.reason == Reason::streams_unverified ||
-      state.reason == Reason::drill_failed)
-    return true;
+  if (state.reason == Reason::clients_missing || state.reason == Reason::drill_failed) return true;
   return !state.remaining_steps().empty() && state.reason != Reason::rolled_back &&
          state.reason != Reason::superseded;
 }
