@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(natsctl VERSION 0.1.0 LANGUAGES CXX)
+project(natsctl VERSION 0.1.0 LANGUAGES C CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -9,53 +9,67 @@ if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release CACHE STRING "" FORCE)
 endif()
 # -O2 builds faster than CMake's -O3. When optimizing, GCC 12 reports false warnings in basic_string (stringop-*, restrict, array-bounds); the debug build keeps these warnings.
-set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG -Wno-stringop-overflow -Wno-restrict -Wno-array-bounds -Wno-stringop-overread")
+set(CMAKE_C_FLAGS_RELEASE "-O2 -DNDEBUG")
+set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG")
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  string(APPEND CMAKE_CXX_FLAGS_RELEASE " -Wno-stringop-overflow -Wno-restrict -Wno-array-bounds -Wno-stringop-overread")
+endif()
 set(SANITIZE "" CACHE STRING "address,undefined or thread")
-# Unity builds (all presets but `debug`) halve the time of a clean build. They require that names are unique within a directory,
+# Unity builds (all builds but the preset `debug`) halve the time of a clean build. They require that names are unique within a directory,
 # also in anonymous namespaces.
-option(UNITY "compile the files of a directory as one translation unit" OFF)
+option(UNITY "compile the files of a directory as one translation unit" ON)
+option(BUILD_TESTING "build the tests" OFF)
+option(STATIC_PROGRAMS "link both programs statically, as `make dist` does" OFF)
+option(PORTABLE_BROKER "link nats-broker with no shared library but the C library, for the hosts and containers of tests" OFF)
 
 # The nats-server release whose behavior the bundled broker follows, and a second version number to upgrade to.
 set(BROKER_VERSION 2.10.27)
 set(BROKER_NEXT_VERSION 2.10.28)
 
-# Uses a compiler cache and a fast linker if they are installed.
-find_program(CCACHE ccache)
+# Uses a compiler cache and a fast linker if they are installed. The static programs are published, so they depend on neither.
+if(NOT STATIC_PROGRAMS)
+  find_program(CCACHE ccache)
+  find_program(MOLD mold)
+endif()
 if(CCACHE)
   # Relative paths let clones share the cache. GCC's precompiled headers are not reproducible, so precompiled() provides a
   # checksum. Clang gets the header's absolute path as a separate argument, which that checksum makes redundant.
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros
       CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1
       CCACHE_IGNOREOPTIONS=${CMAKE_SOURCE_DIR}/* ${CCACHE})
+  set(CMAKE_C_COMPILER_LAUNCHER ${CMAKE_CXX_COMPILER_LAUNCHER})
 endif()
 execute_process(COMMAND ${CMAKE_CXX_COMPILER} --version OUTPUT_VARIABLE COMPILER_RELEASE)
-find_program(MOLD mold)
 if(MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
 
-# Libraries, all from Debian 12. httplib and libnats are found by pkg-config: the first has no CMake files, and those of the
-# second name a static library that the package lacks.
+if(STATIC_PROGRAMS)
+  set(OPENSSL_USE_STATIC_LIBS ON)
+  # The paths of this build must not reach the programs, so that every build gives the same files.
+  add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}/= -ffile-prefix-map=${CMAKE_BINARY_DIR}/=
+                      $<$<BOOL:${CMAKE_SYSROOT}>:-ffile-prefix-map=${CMAKE_SYSROOT}=>)
+endif()
+
+# The libraries of the system. Of fmt and spdlog only the headers are used: Debian has no static archives of them, so they are
+# compiled with src/base.
 find_package(Boost 1.81 REQUIRED)
-find_package(OpenSSL REQUIRED)
-set(ZLIB_USE_STATIC_LIBS ON)
-find_package(ZLIB REQUIRED)
+find_package(OpenSSL 3 REQUIRED)
 find_package(Threads REQUIRED)
-find_package(fmt REQUIRED)
+find_package(fmt 9 REQUIRED)
 find_package(spdlog REQUIRED)
 find_package(CLI11 REQUIRED)
-find_package(doctest REQUIRED)
-find_package(PkgConfig REQUIRED)
-pkg_check_modules(httplib REQUIRED IMPORTED_TARGET cpp-httplib)
-pkg_check_modules(nats REQUIRED IMPORTED_TARGET libnats)
-# Static linking where possible: fewer dependencies on hosts, and a faster start. Debian has fmt and spdlog only as shared
-# libraries, so they are compiled with src/base.
-foreach(library yaml-cpp sodium crypt ssl crypto)
-  find_library(STATIC_${library} lib${library}.a REQUIRED)
+find_package(yaml-cpp REQUIRED)
+# Static archives are preferred: fewer dependencies on hosts, and a faster start.
+foreach(library yaml-cpp sodium crypt z)
+  find_library(LIBRARY_${library} NAMES lib${library}.a ${library} REQUIRED)
 endforeach()
+set(ZLIB_LIBRARY ${LIBRARY_z})
+find_package(ZLIB REQUIRED)
 if(SANITIZE)  # intercepts crypt_r() and finds the real one only in a shared library
-  set(STATIC_crypt crypt)
+  set(LIBRARY_crypt crypt)
 endif()
+include(cmake/fetched_libraries.cmake)
 
 add_library(project_settings INTERFACE)
 target_include_directories(project_settings INTERFACE ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/src
@@ -137,7 +151,13 @@ function(module name)
   endif()
 endfunction()
 
-enable_testing()
+# What both programs are linked with.
+add_library(program_settings INTERFACE)
+if(STATIC_PROGRAMS)
+  target_sources(program_settings INTERFACE ${CMAKE_SOURCE_DIR}/packaging/static_runtime.cc)
+  target_link_options(program_settings INTERFACE -static-pie -s LINKER:--gc-sections,-z,relro,-z,now
+                      LINKER:--wrap=X509_get_default_cert_file,--wrap=X509_get_default_cert_dir)
+endif()
 
 # Libraries of both programs.
 add_subdirectory(src/base)
@@ -153,13 +173,9 @@ foreach(directory findings rules plan playbook net platform cluster probe releas
   add_subdirectory(src/${directory})
 endforeach()
 
-add_subdirectory(tests)
+add_subdirectory(packaging)
 
-# What `cmake --install`, and so every package, contains. natsctl finds the brokers next to its own binary.
-install(TARGETS natsctl DESTINATION lib/natsctl)
-install(DIRECTORY ${CMAKE_BINARY_DIR}/releases DESTINATION lib/natsctl USE_SOURCE_PERMISSIONS)
-file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/links)
-file(CREATE_LINK ../lib/natsctl/natsctl ${CMAKE_BINARY_DIR}/links/natsctl SYMBOLIC)
-file(CREATE_LINK ../lib/natsctl/releases/${BROKER_VERSION}/nats-broker ${CMAKE_BINARY_DIR}/links/nats-broker SYMBOLIC)
-install(DIRECTORY ${CMAKE_BINARY_DIR}/links/ DESTINATION bin)
-install(FILES LICENSE /usr/share/common-licenses/Apache-2.0 DESTINATION share/doc/natsctl)
+if(BUILD_TESTING)
+  enable_testing()
+  add_subdirectory(tests)
+endif()

@@ -1,13 +1,26 @@
 # Entry points for developers. CMake (CMakePresets.json) does the work.
-.PHONY: all demo test test-streams test-faults test-seeds test-lab test-containers test-kubernetes sweep bench bench-disruption bench-rehearsal sanitize docs lint format clean
+.PHONY: all with-tests dist image demo test test-dist test-streams test-faults test-seeds test-lab test-containers test-kubernetes sweep bench bench-disruption bench-rehearsal sanitize docs lint format clean
 
 # Both programs, in build/: natsctl, and releases/VERSION/nats-broker.
 all: build/build.ninja
+	@cmake --build --preset release --target brokers installed_files
+
+# The same, and the tests.
+with-tests: build/build.ninja
 	@cmake --build --preset release
 
 build/build.ninja: CMakeLists.txt CMakePresets.json
 	@.ci/install-packages build
 	@cmake --preset release >/dev/null
+
+# The static programs as archives, .deb and .rpm, in dist/. ARCHITECTURES=amd64 builds only one of the two.
+dist:
+	@.ci/install-packages dist
+	@packaging/dist
+
+# The same, and the container images.
+image: dist
+	@packaging/image
 
 # The tutorial: two servers, a subscriber, traffic, an upgrade through a temporary third server.
 demo: build/build.ninja
@@ -15,13 +28,19 @@ demo: build/build.ninja
 	@examples/two-nodes-local/demo
 
 # All tests that need no root. Four run per processor, since they mostly wait for servers.
-test: all
+test: with-tests
 	@.ci/install-packages test
 	@tests/support/get-nats-servers
 	@ctest --preset release -j $$((4 * $$(nproc))) -LE 'lab|containers|kubernetes'
 
+# Installs and uses the files in dist/ on fresh systems, and builds them again. Needs root. CHECKS='rpm image' selects checks.
+test-dist: image
+	@.ci/install-packages test-dist lab containers
+	@tests/support/get-nats-servers
+	@tests/dist/run $(CHECKS)
+
 # Upgrades and failures of systemd hosts behind ssh. Needs root. ONLY='some|cases' selects tests, here and below.
-test-lab: all
+test-lab: with-tests
 	@.ci/install-packages test lab
 	@tests/support/get-nats-servers
 	@tests/lab/lab sweep
@@ -30,7 +49,7 @@ test-lab: all
 	@ctest --preset release -L lab $(if $(ONLY),-R '$(ONLY)') --no-tests=error
 
 # Upgrades and failures of containers in a private Docker and Podman. Needs root.
-test-containers: all
+test-containers: with-tests
 	@.ci/install-packages test containers lab
 	@tests/support/get-nats-servers
 	@tests/lab/lab sweep
@@ -38,7 +57,7 @@ test-containers: all
 	@ctest --preset release -L containers $(if $(ONLY),-R '$(ONLY)') --no-tests=error
 
 # Upgrades and failures of a StatefulSet in a private Kubernetes, which is built once (five minutes). Needs root.
-test-kubernetes: all
+test-kubernetes: with-tests
 	@.ci/install-packages test kubernetes
 	@tests/support/get-nats-servers
 	@tests/kubernetes/build >/dev/null
@@ -46,14 +65,14 @@ test-kubernetes: all
 	@ctest --preset release -L kubernetes --no-tests=error
 
 # Upgrades with faults: natsctl keeps its invariants, and planted defects are detected. It takes eight minutes.
-test-faults: all
+test-faults: with-tests
 	@.ci/install-packages test
 	@tests/support/get-nats-servers
 	@cmake --build --preset release --target defects_tests
 	@build/tests/faults/defects_tests
 
 # 500 upgrades with faults on nats-broker and 50 on real servers. It takes about 50 minutes.
-test-seeds: all
+test-seeds: with-tests
 	@.ci/install-packages test
 	@tests/support/get-nats-servers
 	@tests/faults/seeds build broker 1 250
@@ -69,13 +88,13 @@ bench-rehearsal: build/build.ninja
 	@SIZES='$(SIZES)' DEADLINE='$(DEADLINE)' build/tests/e2e/rehearsal_scale
 
 # Streams stay online through upgrades from 2.9 to the newest release, rollbacks and aborts. It takes six minutes.
-test-streams: all
+test-streams: with-tests
 	@.ci/install-packages test
 	@tests/support/get-nats-servers
 	@build/tests/e2e/e2e_tests --no-skip -ts='e2e: streams*'
 
 # Kills natsctl at every journal event, each in a separate upgrade. It takes half an hour.
-sweep: all
+sweep: with-tests
 	@.ci/install-packages test
 	@tests/support/get-nats-servers
 	@cmake --build --preset release --target kill_sweep
@@ -113,4 +132,4 @@ format:
 	@git ls-files -co --exclude-standard '*.h' '*.cc' | xargs clang-format-14 -i
 
 clean:
-	@rm -rf build build-*
+	@rm -rf build build-* dist

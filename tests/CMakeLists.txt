@@ -1,3 +1,4 @@
+find_package(doctest REQUIRED)
 include(doctest)
 
 # The precompiled header of all tests. Tests mostly wait, so they are not optimized.
@@ -57,6 +58,6 @@ foreach(directory base nats findings rules plan playbook net platform cluster pr
 endforeach()
 
 # Tests of whole programs.
-foreach(directory docs fuzz protocol faults e2e bench lab containers kubernetes)
+foreach(directory docs install fuzz protocol faults e2e bench lab containers kubernetes)
   add_subdirectory(${directory})
 endforeach()

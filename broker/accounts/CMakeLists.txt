@@ -1,1 +1,1 @@
-module(broker_accounts DEPENDS base nats broker_log broker_subjects broker_claims ${STATIC_crypt})
+module(broker_accounts DEPENDS base nats broker_log broker_subjects broker_claims ${LIBRARY_crypt})

@@ -1,12 +1,13 @@
 # .gitlab-ci.yml: rehearses the upgrade of nats/plan.yaml whenever it changes.
 rehearse:
-  image: registry.example.com/natsctl:0.1.0  # an image with natsctl and both nats-server releases
-  variables: { NATS_SERVERS: /opt/nats }     # contains VERSION/nats-server
+  image:
+    name: registry.example.com/natsctl:0.1.0  # the image of `make image`, in your registry
+    entrypoint: [""]
   timeout: 10 minutes
   rules:
     - changes: [nats/**/*]
   script:
-    - natsctl rehearse nats/plan.yaml --snapshot nats/cluster.json --from-binary $NATS_SERVERS/2.10.27/nats-server --junit rehearsal.xml
+    - natsctl rehearse nats/plan.yaml --snapshot nats/cluster.json --junit rehearsal.xml
   artifacts:
     when: always
     reports: { junit: rehearsal.xml }

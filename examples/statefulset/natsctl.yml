@@ -1,5 +1,5 @@
-# Runs natsctl inside the cluster, where names and addresses of Pods are reachable. ./Dockerfile builds the image. The journal is on
-# a volume, so that a run can be resumed after this Pod was rescheduled.
+# Runs natsctl inside the cluster, where names and addresses of Pods are reachable. The journal is on a volume,
+# so that a run can be resumed after this Pod was rescheduled.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: { name: natsctl }
@@ -11,10 +11,12 @@ metadata: { name: natsctl }
 spec:
   serviceAccountName: natsctl          # ./rbac.yml
   restartPolicy: Always
+  securityContext: { runAsNonRoot: true, fsGroup: 1000, seccompProfile: { type: RuntimeDefault } }
   containers:
   - name: natsctl
-    image: REGISTRY/natsctl            # your registry
+    image: REGISTRY/natsctl:0.1.0      # the image of `make image`, in your registry
     command: [sleep, infinity]
+    securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
     workingDir: /state
     env: [{ name: XDG_STATE_HOME, value: /state }]
     volumeMounts: [{ name: state, mountPath: /state }]

@@ -13,10 +13,10 @@ template auto dragonbox::to_decimal(double x) noexcept -> dragonbox::decimal_fp<
 template auto thousands_sep_impl(locale_ref) -> thousands_sep_result<char>;
 template auto decimal_point_impl(locale_ref) -> char;
 template void buffer<char>::append(const char*, const char*);
-template void vformat_to(buffer<char>&,
-                         string_view,
-                         basic_format_args<FMT_BUFFER_CONTEXT(char)>,
-                         locale_ref);
+template void vformat_to<char>(buffer<char>&, string_view, format_args, locale_ref);
+#if FMT_VERSION >= 100000
+template locale_ref::locale_ref(const std::locale&);
+#endif
 
 }  // namespace detail
 

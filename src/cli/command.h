@@ -16,8 +16,8 @@ namespace CLI {  // NOLINT(readability-identifier-naming): the library's own
 class App;
 }
 
-// The command table of natsctl. Help, shell completion and dispatch are generated from it. Each row
-// has a function that registers the options and returns the action to run.
+// The command table of natsctl. Help, man pages, shell completion and dispatch are generated from it.
+// Each row has a function that registers the options and returns the action to run.
 namespace cli {
 
 using Globals = upgrade::Settings;  // the values of the global options
@@ -68,6 +68,7 @@ Command pub_command();
 Command request_command();
 Command schema_command();
 Command completion_command();
+Command man_pages_command();
 Command version_command();
 
 // Returns a check for CLI11 that accepts only these values.

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "cli/completion.h"
 #include "upgrade/acceptance.h"
 
 #include <map>
@@ -222,6 +223,10 @@ int run_command_line(int argc, char** argv) {
     auto* sub = app.add_subcommand(command.name, command.summary)->footer("");
     handlers[sub] = command.define(*sub);
     if (command.has_accept_option) add_accept_option(*sub, accept_lists);
+  }
+  if (argc > 1 && argv[1] == kCompleteCommand) {
+    print_completions(app, {argv + 2, argv + argc});
+    return run::kSuccess;
   }
   try {
     std::vector<const char*> words(argv, argv + argc);

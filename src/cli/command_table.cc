@@ -47,6 +47,7 @@ const std::vector<Command>& command_table() {
       request_command(),
       schema_command(),
       completion_command(),
+      man_pages_command(),
       version_command(),
   };
   return kTable;

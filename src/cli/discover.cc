@@ -5,6 +5,7 @@
 #include "cli/command.h"
 #include "discover/discover_cluster.h"
 #include "plan/plan_writer.h"
+#include "platform/required_programs.h"
 #include "rehearsal/cluster_snapshot.h"
 #include "upgrade/session.h"
 
@@ -45,6 +46,8 @@ int discover_cluster(const Globals& globals, const DiscoverOptions& options) {
     const auto session = Session::open(globals, request.urls.front());
     return session ? write_snapshot(*session, options.snapshot) : run::kUsageError;
   }
+  if (const auto found = platform::find_required_programs(request.search); !found)
+    return fail(found.error(), run::kUsageError);
   const auto file = run::fs::absolute(options.out.empty() ? "plan.yaml" : options.out);
   request.file = file;
   request.auth = globals.auth;

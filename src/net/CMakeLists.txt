@@ -1,2 +1,3 @@
-module(net DEPENDS base nats plan Boost::headers PkgConfig::httplib PkgConfig::nats OpenSSL::SSL
+module(net DEPENDS base nats plan Boost::headers OpenSSL::SSL
        NO_UNITY download.cc http_client.cc)
+target_link_libraries(net PRIVATE httplib libnats)

@@ -29,8 +29,8 @@ struct Download {
 // the rules of curl. Fails after 30 s without data, and after 15 minutes. The WaitContext of the
 // thread cancels it. Thread-safe.
 //
-// It uses Boost.Beast, because cpp-httplib 0.11 decodes the Location header, which breaks the signed
-// URLs of GitHub. That library also deadlocks if a proxy refuses a tunnel and closes the connection.
+// It uses Boost.Beast, because cpp-httplib decodes the address of a redirect, which breaks the
+// signed URLs of GitHub.
 base::Result<Download> download(const DownloadRequest& request);
 
 }  // namespace net

@@ -6,11 +6,13 @@
 #include "base/wait.h"
 #include "nats/nkey.h"
 #include "nats/url.h"
+#include "net/certificate.h"
 #include "net/host_names.h"
 #include "net/nats_connection_error.h"
 #include "net/secret.h"
 #include "plan/nats_context.h"
 
+#include <atomic>
 #include <condition_variable>
 #include <map>
 #include <mutex>
@@ -68,8 +70,6 @@ Result<void> check(natsStatus status, const std::string& operation) {
   return {};
 }
 
-constexpr int kMaxLoginRetries = 2;
-
 natsStatus sign(char**, unsigned char** signature, int* length, const char* nonce, void* seed) {
   return nats_Sign(static_cast<const std::string*>(seed)->c_str(), nonce, signature, length);
 }
@@ -110,6 +110,15 @@ Result<void> log_in(natsOptions* options, const ConnectSettings& settings, std::
   return {};
 }
 
+// Returns whether a failed attempt may be due to the wrong order of INFO and the TLS handshake.
+bool may_need_other_handshake(natsStatus status, Handshake tried, std::size_t server_count) {
+  // Of several servers, libnats reports only the last one, which may be down.
+  if (status == NATS_NO_SERVER) return server_count > 1;
+  if (status == NATS_SSL_ERROR) return tried == Handshake::first && !has_rejected_certificate();
+  // The server waits for the handshake, and then closes the connection.
+  return status == NATS_TIMEOUT || status == NATS_CONNECTION_CLOSED || status == NATS_IO_ERROR;
+}
+
 }  // namespace
 
 struct NatsConnection::State {
@@ -134,10 +143,8 @@ struct NatsConnection::State {
   int active_subscriptions = 0;  // subscriptions that may still invoke handlers; protected by mutex
   std::vector<std::unique_ptr<Handler>> handlers;  // protected by mutex
 
-  // All requests share one subscription that lives as long as the
-  // connection. With one subscription per request, libnats 3.4.1 crashes if a response arrives
-  // while the subscription is destroyed: about once in some thousand requests that did not wait for
-  // their last responses.
+  // All requests share one subscription that lives as long as the connection, so that a late
+  // response never meets a subscription that is being destroyed.
   std::mutex inbox_mutex;
   std::string inbox;  // "_INBOX.x" once subscribed; protected by inbox_mutex
   std::map<std::string, PendingRequest> pending_requests;  // by reply subject; protected by mutex
@@ -241,6 +248,17 @@ struct NatsConnection::State {
     }
     return log_in(options, settings, seed);
   }
+
+  // Makes one attempt at each server. Fails only if the settings are invalid.
+  Result<natsStatus> connect(const ConnectSettings& settings, Handshake handshake) {
+    natsOptions* created = nullptr;
+    TRY(check(natsOptions_Create(&created), "connection options"));
+    const Options options(created, natsOptions_Destroy);
+    TRY(set_up(options.get(), settings));
+    if (handshake == Handshake::first)
+      TRY(check(natsOptions_TLSHandshakeFirst(options.get()), "TLS"));
+    return natsConnection_Connect(&connection, options.get());
+  }
 };
 
 NatsConnection::NatsConnection(std::unique_ptr<State> state) : state_(std::move(state)) {}
@@ -250,25 +268,26 @@ NatsConnection::~NatsConnection() = default;
 Result<std::unique_ptr<NatsConnection>> NatsConnection::open(const ConnectSettings& settings) {
   TRY(base::check_canceled());
   base::log::debug("nats connect to {} as {}", redacted(settings.servers), settings.name);
-  natsOptions* created = nullptr;
-  TRY(check(natsOptions_Create(&created), "connection options"));
-  const Options options(created, natsOptions_Destroy);
   auto state = std::make_unique<State>();
   state->events = settings.events;
-  TRY(state->set_up(options.get(), settings));
-  natsConnection* connection = nullptr;
-  auto status = natsConnection_Connect(&connection, options.get());
-  // With libnats 3.4.1 about one in three hundred nkey logins is refused, by nats-server 2.9.10 and
-  // by nats-broker, regardless of the signing code. Retry: the next attempt signs another nonce.
-  const auto auth = plan::with_context(settings.auth);
-  const bool signs = !state->seed.empty() || (auth && !auth->creds.empty());
-  for (int retries = 0;
-       signs && retries < kMaxLoginRetries && status == NATS_CONNECTION_AUTH_FAILED;
-       ++retries) {
-    status = natsConnection_Connect(&connection, options.get());
+  // The servers of a cluster mostly agree, so only the first connection waits for an INFO in vain.
+  static std::atomic<Handshake> last_working = Handshake::after_info;
+  const auto usual = last_working.load();
+  const auto status = TRY(state->connect(settings, usual));
+  if (status != NATS_OK) {
+    auto error = not_connected(status, settings.auth, redacted(settings.servers));
+    if (!may_need_other_handshake(status, usual, settings.servers.size())) return error;
+    TRY(base::check_canceled());
+    const auto other = usual == Handshake::first ? Handshake::after_info : Handshake::first;
+    const auto second = TRY(state->connect(settings, other));
+    if (second != NATS_OK) {
+      const bool has_answered = second == NATS_CONNECTION_AUTH_FAILED ||
+                                (second == NATS_SSL_ERROR && has_rejected_certificate());
+      return has_answered ? not_connected(second, settings.auth, redacted(settings.servers))
+                          : error;
+    }
+    last_working = other;
   }
-  if (status != NATS_OK) return not_connected(status, settings.auth, redacted(settings.servers));
-  state->connection = connection;
   return std::unique_ptr<NatsConnection>(new NatsConnection(std::move(state)));
 }
 

@@ -49,6 +49,8 @@ struct ConnectSettings {
 // Thread-safe. The WaitContext of the thread cancels a request.
 class NatsConnection {
  public:
+  // Finds out by itself whether the servers have `handshake_first`. Therefore a server that does not
+  // respond takes twice the timeout.
   static base::Result<std::unique_ptr<NatsConnection>> open(const ConnectSettings& settings);
   ~NatsConnection();
   NatsConnection(const NatsConnection&) = delete;

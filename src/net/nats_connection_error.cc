@@ -26,6 +26,10 @@ bool has_login(const plan::Auth& auth) {
 
 }  // namespace
 
+bool has_rejected_certificate() {
+  return last_libnats_error().find(":cert=") != std::string::npos;
+}
+
 Error not_connected(int status, const plan::Auth& auth, const std::string& servers) {
   const auto error = [&](ErrorCode code, const std::string& what) {
     return Error(code, servers + ": " + what);

@@ -12,4 +12,7 @@ namespace net {
 // latest call. ErrorCode::refused if a server is reachable but rejects the credentials.
 base::Error not_connected(int status, const plan::Auth& auth, const std::string& servers);
 
+// Returns whether the last error of libnats in this thread is about the server's certificate.
+bool has_rejected_certificate();
+
 }  // namespace net

@@ -1,1 +1,1 @@
-module(probe DEPENDS base plan net cluster PkgConfig::nats)
+module(probe DEPENDS base plan net cluster)

@@ -62,6 +62,7 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
   }
   auto plan = load_plan_of_run(store, state);
   if (!plan || !add_acceptances_of_file(*plan, state)) return run::kUsageError;
+  if (!has_required_programs(*plan)) return run::kUsageError;
   Session session(settings, *std::move(plan));
   session.complete_releases();  // if this fails, the releases that are staged already suffice
   return resume(session, *run, options.run_options).exit_code();
@@ -85,6 +86,7 @@ int send_or_execute(const Settings& settings,
   if (is_running) return send_request(store, *run, request);
   auto plan = load_plan_of_run(store, state);
   if (!plan || !add_acceptances_of_file(*plan, state)) return run::kUsageError;
+  if (!has_required_programs(*plan)) return run::kUsageError;
   Session session(settings, *std::move(plan));
   session.complete_releases();  // needed only if the temporary node was removed
   return handle_idle_run(session, *run, request, options.run_options).exit_code();

@@ -9,7 +9,7 @@
 namespace upgrade {
 
 int show_runbook(const Settings& settings, const PlanFiles& files) {
-  const auto session = Session::open(settings, files.plan);
+  const auto session = Session::open(settings, files.plan, Session::Needs::monitoring);
   const auto playbook = session ? load_playbook(session->plan, files.playbook) : std::nullopt;
   if (!playbook) return run::kUsageError;
   const auto manual_commands = [](const plan::Plan& plan, const playbook::Step& step) {

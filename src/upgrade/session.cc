@@ -6,6 +6,7 @@
 #include "output/console.h"
 #include "plan/plan_reader.h"
 #include "platform/platform.h"
+#include "platform/required_programs.h"
 #include "playbook/playbook_reader.h"
 #include "release/complete_releases.h"
 #include "upgrade/acceptance.h"
@@ -84,7 +85,9 @@ std::vector<std::string> Session::servers() const {
   return names;
 }
 
-std::unique_ptr<Session> Session::open(const Settings& settings, const std::string& plan_file) {
+std::unique_ptr<Session> Session::open(const Settings& settings,
+                                       const std::string& plan_file,
+                                       Needs needs) {
   base::Problems problems;
   auto plan = plan::read_plan(plan_file, problems);
   if (!plan) {
@@ -92,7 +95,14 @@ std::unique_ptr<Session> Session::open(const Settings& settings, const std::stri
     return nullptr;
   }
   if (!has_known_ids(plan->policy.accept, plan_file + ": policy.accept")) return nullptr;
+  if (needs == Needs::executors && !has_required_programs(*plan)) return nullptr;
   return std::make_unique<Session>(settings, *std::move(plan));
+}
+
+bool has_required_programs(const plan::Plan& plan) {
+  const auto found = platform::find_required_programs(plan);
+  if (!found) output::print_error(found.error().what);
+  return static_cast<bool>(found);
 }
 
 std::optional<playbook::Playbook> load_playbook(const plan::Plan& plan,

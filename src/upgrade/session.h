@@ -42,9 +42,17 @@ struct Session {
   // Returns the names of the members in plan order, then the temporary node.
   std::vector<std::string> servers() const;
 
+  enum class Needs { executors, monitoring };
+
   // Reads the plan. If it has errors, prints all of them and returns null; the exit code is then 2.
-  static std::unique_ptr<Session> open(const Settings& settings, const std::string& plan_file);
+  // The same happens if the command needs the executors, and they lack ssh or kubectl.
+  static std::unique_ptr<Session> open(const Settings& settings,
+                                       const std::string& plan_file,
+                                       Needs needs = Needs::executors);
 };
+
+// Returns whether this host has ssh and kubectl, as far as the plan needs them. Prints the error.
+bool has_required_programs(const plan::Plan& plan);
 
 // Loads the playbook `name_override`, or by default the one that the plan names. Prints all errors.
 std::optional<playbook::Playbook> load_playbook(const plan::Plan& plan,

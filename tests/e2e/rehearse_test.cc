@@ -196,8 +196,10 @@ TEST_SUITE("e2e: rehearse") {
     REQUIRE(snapshot);
     CHECK(snapshot->find("sesame") == std::string::npos);  // a password
     CHECK(command_in("github.yml") == command_in("gitlab.yml"));
+    // The job downloads the running release, which a test cannot.
+    const auto command = command_in("github.yml") + " --from-binary " + setup.from.binary.string();
     const auto result = base::run_command(
-        {.argv = {"env", "-C", *dir / "", "sh", "-c", command_in("github.yml")},
+        {.argv = {"env", "-C", *dir / "", "sh", "-c", command},
          .timeout = std::chrono::minutes(2),
          .environment = {{"PATH", support::in_build("") + ":" + ::getenv("PATH")},
                          {"NATS_SERVERS", setup.from.binary.parent_path().parent_path()},

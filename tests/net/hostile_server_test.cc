@@ -69,6 +69,12 @@ TEST_SUITE("net: hostile servers") {
     }
   }
 
+  TEST_CASE("a long status line does not overflow the stack") {
+    const HostileServer server("HTTP/1.1 200 " + std::string(200'000, 'x') + "\r\n\r\n", "", 20ms);
+    net::HttpClient client({.host = "127.0.0.1", .port = server.address().port});
+    CHECK(client.request({.path = "/"}).failure != net::HttpResponse::Failure::none);
+  }
+
   TEST_CASE("a response that arrives byte by byte times out") {
     const HostileServer server(std::string(kHead) + "Content-Length: 100000\r\n\r\n", " ", 20ms);
     const auto started = std::chrono::steady_clock::now();

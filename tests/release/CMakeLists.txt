@@ -1,1 +1,1 @@
-tests(release_tests DEPENDS release test_support)
+tests(release_tests DEPENDS release test_support httplib)

@@ -1,4 +1,4 @@
 module(test_support DEPENDS base nats plan platform cluster)
-target_link_libraries(test_support PUBLIC project_paths doctest::doctest OpenSSL::SSL ZLIB::ZLIB PkgConfig::httplib)
+target_link_libraries(test_support PUBLIC project_paths doctest::doctest OpenSSL::SSL ZLIB::ZLIB PRIVATE httplib)
 target_compile_definitions(test_support PRIVATE
   BROKER_VERSION="${BROKER_VERSION}" BROKER_NEXT_VERSION="${BROKER_NEXT_VERSION}")

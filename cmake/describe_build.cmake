@@ -1,0 +1,18 @@
+# Runs at every build: writes OUTPUT from src/cli/build.cc.in, with the commit and LIBRARIES. An unchanged file keeps its time.
+cmake_minimum_required(VERSION 3.25)
+cmake_path(GET CMAKE_CURRENT_LIST_DIR PARENT_PATH root)
+set(COMMIT "$Format:%H$")  # `git archive` fills this in
+if(EXISTS ${root}/.git)
+  set(git git -C ${root} --no-optional-locks)
+  execute_process(COMMAND ${git} rev-parse HEAD OUTPUT_VARIABLE COMMIT ERROR_QUIET)
+  execute_process(COMMAND ${git} status --porcelain --untracked-files=no OUTPUT_VARIABLE changes ERROR_QUIET)
+endif()
+if(COMMIT MATCHES "^[0-9a-f]+")
+  string(SUBSTRING ${COMMIT} 0 12 COMMIT)
+else()
+  set(COMMIT unknown)
+endif()
+if(changes)
+  string(APPEND COMMIT -modified)
+endif()
+configure_file(${root}/src/cli/build.cc.in ${OUTPUT} @ONLY)

@@ -1,0 +1,103 @@
+# libnats and cpp-httplib are compiled from pinned sources, so that every build has the same releases. Distributions have old ones,
+# or no static archives. The sources are unpacked into the build directory, and their warnings are not shown.
+include(${CMAKE_CURRENT_LIST_DIR}/fetch_source.cmake)
+
+set(LIBNATS_VERSION 3.10.1)
+set(libnats_sum 1765533bbc1270ab7c89e3481b4778db7d1e7b4db2fa906b6602cd5c02846222)
+fetch_source(libnats_archive
+  DEBIAN pool/main/n/nats.c/nats.c_${LIBNATS_VERSION}.orig.tar.gz ${libnats_sum}
+  UPSTREAM https://github.com/nats-io/nats.c/archive/refs/tags/v${LIBNATS_VERSION}.tar.gz ${libnats_sum} nats.c-${LIBNATS_VERSION}.tar.gz)
+
+set(HTTPLIB_VERSION 0.18.7)
+fetch_source(httplib_source
+  DEBIAN pool/main/c/cpp-httplib/cpp-httplib_${HTTPLIB_VERSION}.orig.tar.xz c88f6495da71e778c82c22995b547a92ceb41cc4016f9028df67106a24b9210d
+  UPSTREAM https://raw.githubusercontent.com/yhirose/cpp-httplib/v${HTTPLIB_VERSION}/httplib.h
+           4770f8ea3d3fcd27b0b713c783d9b53bce3baddbd5adad13714011df96142526 httplib-${HTTPLIB_VERSION}.h)
+
+set(FETCHED ${CMAKE_BINARY_DIR}/fetched)
+
+# replace_in(<variable> <old> <new>): patches a text.
+function(replace_in variable old new)
+  string(FIND "${${variable}}" "${old}" at)
+  if(at LESS 0)
+    message(FATAL_ERROR "A patch does not apply any more, because this text is missing: ${old}")
+  endif()
+  string(REPLACE "${old}" "${new}" patched "${${variable}}")
+  set(${variable} "${patched}" PARENT_SCOPE)
+endfunction()
+
+# write_if_changed(<file> <text>): an unchanged file keeps its time, so that nothing is compiled again.
+function(write_if_changed file text)
+  file(WRITE ${file}.new "${text}")
+  file(COPY_FILE ${file}.new ${file} ONLY_IF_DIFFERENT)
+  file(REMOVE ${file}.new)
+endfunction()
+
+block()
+  file(ARCHIVE_EXTRACT INPUT ${libnats_archive} DESTINATION ${FETCHED} PATTERNS */src/* */LICENSE)
+  set(source ${FETCHED}/nats.c-${LIBNATS_VERSION}/src)
+  file(COPY ${source}/nats.h ${source}/status.h ${source}/version.h DESTINATION ${FETCHED}/include/nats)
+
+  # libnats waits for a TLS handshake without a time limit, so a frozen server would block natsctl for good. With this patch, the
+  # handshake ends at the deadline of the connection attempt.
+  file(READ ${source}/conn.c text)
+  replace_in(text [[
+    s = natsSock_SetBlocking(nc->sockCtx.fd, true);
+    if (s == NATS_OK)
+    {
+        ssl = SSL_new(]] [[
+    s = natsSock_SetBlocking(nc->sockCtx.fd, false);
+    if (s == NATS_OK)
+    {
+        ssl = SSL_new(]])
+  replace_in(text "    if ((s == NATS_OK) && (SSL_do_handshake(ssl) != 1))" [[
+    int result = 0;
+    ERR_clear_error();
+    while ((s == NATS_OK) && ((result = SSL_do_handshake(ssl)) != 1))
+    {
+        int error = SSL_get_error(ssl, result);
+        if ((error != SSL_ERROR_WANT_READ) && (error != SSL_ERROR_WANT_WRITE))
+            break;
+        s = natsSock_WaitReady(error == SSL_ERROR_WANT_READ ? WAIT_FOR_READ : WAIT_FOR_WRITE, &nc->sockCtx);
+    }
+    if ((s == NATS_OK) && (result != 1))]])
+  write_if_changed(${FETCHED}/conn.c "${text}")
+
+  file(GLOB sources ${source}/*.c ${source}/glib/*.c ${source}/unix/*.c)
+  list(REMOVE_ITEM sources ${source}/conn.c)
+  add_library(libnats STATIC ${sources} ${FETCHED}/conn.c)
+  target_include_directories(libnats PRIVATE ${source} ${source}/include ${source}/glib ${source}/unix)
+  target_include_directories(libnats SYSTEM INTERFACE ${FETCHED}/include)
+  target_compile_definitions(libnats PRIVATE LINUX _GNU_SOURCE _REENTRANT NATS_STATIC NATS_HAS_TLS NATS_USE_OPENSSL_1_1
+                                             NATS_FORCE_HOST_VERIFICATION NATS_USE_LIBSODIUM)
+  target_compile_options(libnats PRIVATE -std=c99 -w)
+  target_link_libraries(libnats PRIVATE OpenSSL::SSL ${LIBRARY_sodium} Threads::Threads)
+endblock()
+
+block()
+  if(httplib_source MATCHES "\\.xz$")
+    file(ARCHIVE_EXTRACT INPUT ${httplib_source} DESTINATION ${FETCHED}/httplib-${HTTPLIB_VERSION} PATTERNS */httplib.h)
+    file(GLOB httplib_source ${FETCHED}/httplib-${HTTPLIB_VERSION}/*/httplib.h)
+  endif()
+  file(READ ${httplib_source} text)
+  # std::regex recurses for each character, so a long status line would overflow the stack.
+  replace_in(text [[(\\d{3})(?: (.*?))?]] [[(\\d{3})(?: (.{0,256}))?]])
+
+  # Like the library's split.py: the implementation between the two borders is compiled only once.
+  string(REPEAT - 76 border)
+  string(FIND "${text}" "// ${border}" begin)
+  string(FIND "${text}" "// ${border}" end REVERSE)
+  math(EXPR length "${end} - ${begin}")
+  string(SUBSTRING "${text}" 0 ${begin} head)
+  string(SUBSTRING "${text}" ${begin} ${length} implementation)
+  string(SUBSTRING "${text}" ${end} -1 tail)
+  replace_in(implementation "inline " "")
+  write_if_changed(${FETCHED}/include/httplib.h "${head}${tail}")
+  write_if_changed(${FETCHED}/httplib.cc "#include <httplib.h>\nnamespace httplib {\n${implementation}}\n")
+
+  add_library(httplib STATIC ${FETCHED}/httplib.cc)
+  target_include_directories(httplib SYSTEM PUBLIC ${FETCHED}/include)
+  target_compile_definitions(httplib PUBLIC CPPHTTPLIB_OPENSSL_SUPPORT)
+  target_compile_options(httplib PRIVATE -w)
+  target_link_libraries(httplib PRIVATE OpenSSL::SSL Threads::Threads)
+endblock()

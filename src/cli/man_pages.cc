@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The man-pages command: writes a man page for natsctl and one for each row of the command table.
+// Source: groff_man(7).
+#include "base/build_info.h"
+#include "base/files.h"
+#include "base/text.h"
+#include "cli/command.h"
+
+#include <cctype>
+#include <map>
+#include <memory>
+
+#include <CLI/CLI.hpp>
+#include <fmt/format.h>
+
+namespace cli {
+
+namespace {
+
+// Escapes one line of text.
+std::string roff(const std::string& text) {
+  static const std::map<char, std::string> kEscapes = {
+      {'\\', "\\e"}, {'-', "\\-"}, {'\'', "\\(aq"}, {'`', "\\(ga"}, {'~', "\\(ti"}};
+  std::string escaped = text.starts_with(".") ? "\\&" : "";
+  for (const char letter : text)
+    escaped += kEscapes.contains(letter) ? kEscapes.at(letter) : std::string(1, letter);
+  return escaped;
+}
+
+std::string man_item(const std::string& term, const std::string& description) {
+  return fmt::format(".TP\n\\fB{}\\fR\n{}\n", roff(term), roff(description));
+}
+
+std::string man_header(const std::string& name,
+                       const std::string& summary,
+                       const std::string& synopsis) {
+  return fmt::format(
+      ".TH {} 1 \"\" \"natsctl {}\" \"natsctl manual\"\n.nh\n.ad l\n"
+      ".SH NAME\n{} \\- {}\n.SH SYNOPSIS\n{}\n",
+      roff(name),
+      base::kNatsctlVersion,
+      roff(name),
+      roff(summary),
+      roff(synopsis));
+}
+
+// Returns the arguments, and a section for each group of options.
+std::string man_options(const CLI::App& app) {
+  std::map<std::string, std::string> sections;
+  for (const auto* option : app.get_options()) {
+    if (option->get_group().empty()) continue;  // hidden
+    auto term = option->get_name(option->get_positional(), !option->get_positional());
+    if (option->get_items_expected_min() > 0) term += " " + option->get_type_name();
+    auto description = option->get_description();
+    if (!option->get_envname().empty()) description += "; default $" + option->get_envname();
+    auto title = option->get_positional() ? "Arguments" : option->get_group();
+    for (auto& letter : title)
+      letter = static_cast<char>(std::toupper(letter));
+    sections[title] += man_item(std::string(base::trim(term)), description);
+  }
+  std::string text;
+  for (const auto& [title, items] : sections)
+    text += fmt::format(".SH {}\n{}", title, items);
+  return text;
+}
+
+std::string command_man_page(const CLI::App& command) {
+  auto synopsis = "natsctl " + command.get_name() + " [OPTIONS]";
+  for (const auto* option : command.get_options()) {
+    if (!option->get_positional()) continue;
+    synopsis += option->get_required() ? " " + option->get_name() : " [" + option->get_name() + "]";
+  }
+  return man_header("natsctl-" + command.get_name(), command.get_description(), synopsis) +
+         man_options(command) +
+         ".SH SEE ALSO\n.BR natsctl (1)\ndescribes the global options and the exit status.\n";
+}
+
+std::string main_man_page(const CLI::App& app) {
+  auto text = man_header("natsctl", "upgrade NATS clusters", "natsctl [OPTIONS] COMMAND ...");
+  text += ".SH DESCRIPTION\n" + roff(app.get_description()) + "\n.PP\n.nf\n";
+  for (const auto& line : base::split(app.get_footer(), '\n'))
+    text += roff(line) + "\n";
+  text += ".fi\n.SH COMMANDS\n";
+  for (const auto& command : command_table())
+    text += man_item("natsctl-" + command.name + "(1)", command.summary);
+  text += man_options(app) + ".SH EXIT STATUS\n";
+  for (int code = 0; const auto& meaning : run::kExitCodeMeanings)
+    text += man_item(std::to_string(code++), std::string(meaning));
+  return text;
+}
+
+base::Result<void> write_man_pages(const CLI::App& app, const run::fs::path& directory) {
+  TRY(base::create_directory(directory));
+  TRY(base::write_file(directory / "natsctl.1", main_man_page(app)));
+  for (const auto* command : app.get_subcommands({})) {
+    const auto file = directory / ("natsctl-" + command->get_name() + ".1");
+    TRY(base::write_file(file, command_man_page(*command)));
+  }
+  return {};
+}
+
+}  // namespace
+
+Command man_pages_command() {
+  return {"man-pages", "Write the man pages into a directory", [](CLI::App& app) -> Run {
+            auto directory = std::make_shared<std::string>();
+            app.add_option("DIR", *directory, "Directory, such as ~/.local/share/man/man1")
+                ->required()
+                ->type_name("");
+            return [&app, directory](const Globals&) {
+              const auto written = write_man_pages(*app.get_parent(), *directory);
+              return written ? run::kSuccess : fail(written.error(), run::kInternalError);
+            };
+          }};
+}
+
+}  // namespace cli

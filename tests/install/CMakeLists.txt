@@ -1,0 +1,2 @@
+tests(install_tests DEPENDS base test_support)
+add_dependencies(install_tests natsctl)
