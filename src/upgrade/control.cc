@@ -99,6 +99,7 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
   }
   auto plan = load_plan_of_run(store, state);
   if (!plan || !add_acceptances_of_file(*plan, state)) return run::kUsageError;
+  if (!has_required_programs(*plan)) return run::kUsageError;
   Session session(settings, *std::move(plan));
   session.complete_releases();  // if this fails, the releases that are staged already suffice
   return resume(session, *run, options.run_options).exit_code();
@@ -123,6 +124,7 @@ int send_or_execute(const Settings& settings,
   if (is_running && !is_rollback) return send_request(store, state, request);
   auto plan = load_plan_of_run(store, state);
   if (!plan || !add_acceptances_of_file(*plan, state)) return run::kUsageError;
+  if (!has_required_programs(*plan)) return run::kUsageError;
   Session session(settings, *std::move(plan));
   if (is_rollback) {
     if (const auto exit_code = review_rollback(session, state, options, is_running))
