@@ -6,11 +6,14 @@
 
 #include <fmt/core.h>
 
-// rebalance-leaders: distributes JetStream leaders evenly, since after a rolling upgrade the member
+// rebalance-leaders: distributes the leaders of streams evenly, since after a rolling upgrade the member
 // restarted first leads most groups. Moves leaders from the server with the most to the one with
 // the fewest until they differ by at most one. Where servers choose the next leader themselves,
 // moves only those that exceed the average by more than one. Best effort: leaders that cannot be
 // moved stay and are not an error.
+//
+// Consumers keep their leaders. A change loses their waiting pull requests, after which a client may
+// receive nothing for 30 s (observed with nats.js 3.4.0).
 namespace actions {
 
 namespace {
@@ -30,6 +33,8 @@ std::map<std::string, std::vector<std::string>> by_leader(const Context& context
     if (sample && cluster::has_jetstream(*sample) && cluster::domain_of(*sample) == domain)
       led[node.name] = leaders.led_by(node.name);
   }
+  for (auto& [node, keys] : led)
+    std::erase_if(keys, [&](const auto& key) { return !leaders.groups.at(key).consumer.empty(); });
   return led;
 }
 

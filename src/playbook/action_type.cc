@@ -112,8 +112,7 @@ const std::vector<ActionType>& action_types() {
        .meaning = "waits for the duration `for`, so that problems of the change can show",
        .arguments = {"for"}},
       {.name = "rebalance-leaders",
-       .meaning = "distributes the leaders of JetStream streams and consumers evenly, in the "
-                  "accounts that "
+       .meaning = "distributes the leaders of JetStream streams evenly, in the accounts that "
                   "natsctl has access to",
        .effect = moves_leaders},
       {.name = "lead-work-queues",

@@ -55,7 +55,7 @@ std::int64_t ack_floor(JetStreamClient& client,
       .integer(-1);
 }
 
-// Parses the number of streams and consumers that each server leads after an upgrade: "JetStream
+// Parses the number of streams that each server leads after an upgrade: "JetStream
 // leaders: A 2, B 3, D 2".
 std::vector<int> leads(const std::string& result) {
   constexpr std::string_view kWords = "JetStream leaders: ";
