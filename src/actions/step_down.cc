@@ -4,9 +4,12 @@
 #include "actions/common/meta_leader.h"
 #include "actions/common/replicas.h"
 #include "actions/common/server.h"
+#include "base/contains.h"
 #include "cluster/leaders.h"
 #include "cluster/restart_risks.h"
 #include "nats/version.h"
+
+#include <algorithm>
 
 #include <fmt/core.h>
 
@@ -132,31 +135,55 @@ bool is_before(const std::string& text, const nats::Version& limit) {
 // Servers before 2.10.10 grant their votes with the previous term, and servers from 2.10.12 on
 // ignore such votes. So the first upgraded replica of a group cannot win an election, and a
 // step-down that picks it leaves the group without a leader for 5 to 10 s (observed with 2.9.10 and
-// 2.10.27). Before that, the replica that is upgraded last becomes the leader. Best effort.
-// Source: nats-server server/raft.go, processVoteRequest and runAsCandidate.
-Result<void> move_old_leaders_to_last_node(Context& context, const std::string& node) {
+// 2.10.27). Source: nats-server server/raft.go, processVoteRequest and runAsCandidate.
+std::ptrdiff_t count_old_voters(const Context& context,
+                                const cluster::Snapshot& now,
+                                const cluster::RaftGroupView& group) {
+  if (is_before(context.plan.release.version, {2, 10, 12})) return 0;
+  return std::ranges::count_if(group.replicas, [&](const auto& replica) {
+    const auto& varz = now.nodes.at(replica.node).varz;
+    return varz && is_before(varz->version, {2, 10, 10});
+  });
+}
+
+// Returns the node that should lead the group before `node` stops; empty: any other.
+//
+// A group of old voters goes to the replica that is upgraded last.
+//
+// A consumer's new leader does not know the pending pull requests, and nats.js pulls again only after
+// 30 s. Two moves in successive nodes can add up to a minute. So a consumer with such requests goes to
+// a replica that has already restarted, or else to the last one.
+std::string preferred_leader(const Context& context,
+                             const cluster::Snapshot& now,
+                             const cluster::RaftGroupView& group,
+                             const std::string& node) {
+  auto order = playbook::members_of(*context.steps);
+  std::erase_if(order, [&](const auto& member) { return !group.replica_on(member); });
+  if (order.size() < 3 || order.back() == node || !group.replica_on(node)) return {};
+  const auto old_voters = count_old_voters(context, now, group);
+  if (old_voters == std::ssize(group.replicas)) return order.back();
+  const auto* leader = group.leader();
+  if (!leader || leader->node != node || !leader->consumer || leader->consumer->num_waiting == 0 ||
+      group.is_ephemeral())
+    return {};
+  return order.front() == node || old_voters > 0 ? order.back() : order.front();
+}
+
+// Best effort. A rollback has another order than the steps of the run.
+Result<void> move_to_preferred_leaders(Context& context, const std::string& node) {
   constexpr auto kTransferTimeout = std::chrono::seconds(30);
-  if (!context.steps || is_before(context.plan.release.version, {2, 10, 12})) return {};
+  if (!context.steps || !base::contains(context.steps->list, context.step)) return {};
   const auto now = context.poller.latest();
   cluster::StreamAccess access(context.plan, context.poller);
   std::map<std::string, std::string> node_by_key;
   for (const auto& [key, group] : cluster::raft_groups(now)) {
-    const bool is_old =
-        std::all_of(group.replicas.begin(), group.replicas.end(), [&](const auto& replica) {
-          const auto& varz = now.nodes.at(replica.node).varz;
-          return varz && is_before(varz->version, {2, 10, 10});
-        });
-    if (!is_old || group.replicas.size() < 3 || !group.replica_on(node) || !access.check(group))
-      continue;
-    for (const auto& step : context.steps->list) {
-      if (step.node != node && group.replica_on(step.node)) node_by_key[key] = step.node;
-    }
+    auto leader = preferred_leader(context, now, group, node);
+    if (!leader.empty() && access.check(group)) node_by_key[key] = std::move(leader);
   }
   if (node_by_key.empty()) return {};
   auto moved = transfer_leaders(context, access, node_by_key, kTransferTimeout);
   if (moved || moved.error().code == ErrorCode::canceled) return moved;
-  context.add_note(moved.error().what +
-                   "; it may have no leader for some seconds later in the run");
+  context.add_note(moved.error().what + "; its clients may pause later in the run");
   return {};
 }
 
@@ -176,7 +203,7 @@ void note_unprotected_streams(const Context& context, const std::string& node) {
 Result<void> apply(Context& context) {
   const auto* node = TRY(node_of(context));
   note_unprotected_streams(context, node->name);
-  TRY(move_old_leaders_to_last_node(context, node->name));
+  TRY(move_to_preferred_leaders(context, node->name));
   auto leaders = cluster::find_leaders(context.poller);
   if (leaders.led_by(node->name).empty()) {
     context.report_progress(node->name + ": no JetStream leaders to transfer");

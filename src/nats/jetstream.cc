@@ -63,6 +63,7 @@ void describe_fields(V& v, T& x) {
   v.always("ack_floor", x.ack_floor);
   v.always("num_ack_pending", x.num_ack_pending);
   v.always("num_redelivered", x.num_redelivered);
+  v.always("num_waiting", x.num_waiting);
   v.always("num_pending", x.num_pending);
   v.always("cluster", x.cluster);
 }

@@ -83,6 +83,7 @@ struct ConsumerDetail {
   SequencePair ack_floor = {};
   std::uint64_t num_ack_pending = 0;
   std::uint64_t num_redelivered = 0;  // includes the messages that have reached max_deliver
+  std::uint64_t num_waiting = 0;      // pending pull requests
   std::uint64_t num_pending = 0;
   std::optional<RaftGroup> cluster = {};  // absent if the server is not clustered
 };
