@@ -14,6 +14,17 @@ base::Command test_command(const plan::Node& node, const plan::fs::path& binary)
   return {{binary.string(), "-t", "-c", node.config.string()}, std::chrono::seconds(10)};
 }
 
+// Returns the words that run a command in the server's directory. The env of BusyBox has no -C, but
+// a shell may drop variables with names such as `a.b`.
+std::vector<std::string> change_directory(const platform::ServerContext& context) {
+  constexpr auto kPlain = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_0123456789";
+  for (const auto& variable : context.environment) {
+    if (variable.first.find_first_not_of(kPlain) != std::string::npos)
+      return {"env", "-C", context.directory.string()};
+  }
+  return {"/bin/sh", "-c", R"(cd "$0" && exec "$@")", context.directory.string()};
+}
+
 // Tests the config in the same way as the node's server reads it. On this host the test does not
 // run as the server's user, which may have no access to the plan's binary.
 base::Result<base::CommandResult> test_config(platform::Executor& executor,
@@ -24,8 +35,10 @@ base::Result<base::CommandResult> test_config(platform::Executor& executor,
   if (command.as_server) return executor.run(command);
   const auto context = TRY(executor.context());
   command.environment.assign(context.environment.begin(), context.environment.end());
-  if (!context.directory.empty())
-    command.argv.insert(command.argv.begin(), {"env", "-C", context.directory.string()});
+  if (!context.directory.empty()) {
+    const auto prefix = change_directory(context);
+    command.argv.insert(command.argv.begin(), prefix.begin(), prefix.end());
+  }
   return base::run_command(command);
 }
 
