@@ -50,7 +50,8 @@ if [[ $funcstack[1] == _natsctl ]]; then _natsctl; else compdef _natsctl natsctl
 constexpr std::string_view kFishScript = R"sh(function __natsctl_complete
     set -l words (commandline -opc)
     set -l current (commandline -ct)
-    for line in (command (string replace -r '^~' $HOME -- $words[1]) __complete $words[2..] "$current" 2>/dev/null)
+    set -l program (string replace -r -- '^~' $HOME $words[1])
+    for line in ($program __complete $words[2..] "$current" 2>/dev/null)
         if test "$line" = :files
             __fish_complete_path "$current"
         else
