@@ -10,11 +10,11 @@ add_custom_command(OUTPUT ${share}/described DEPENDS natsctl ${broker} describe_
           -DVERSION=${PROJECT_VERSION} -DSHARE=${share} -P ${CMAKE_CURRENT_SOURCE_DIR}/describe_programs.cmake)
 add_custom_target(installed_files ALL DEPENDS ${share}/described)
 
-# The licenses of the libraries in the programs. Debian has one file for each package.
+# The licenses of the libraries in the programs. Debian has one file for each package. That of Boost demands no notice.
 set(licenses ${FETCHED}/nats.c-${LIBNATS_VERSION}/LICENSE ${CMAKE_CURRENT_SOURCE_DIR}/cpp-httplib.license)
 set(names libnats cpp-httplib)
 if(CMAKE_SYSROOT)
-  foreach(package libc6 gcc-12-base libboost1.81-dev libcli11-dev libcrypt1 libfmt9 libsodium23 libspdlog1.10 libssl3 libyaml-cpp0.7 zlib1g)
+  foreach(package libc6 gcc-12-base libcli11-dev libcrypt1 libfmt9 libsodium23 libspdlog1.10 libssl3 libyaml-cpp0.7 zlib1g)
     list(APPEND licenses ${CMAKE_SYSROOT}/usr/share/doc/${package}/copyright)
     list(APPEND names ${package})
   endforeach()

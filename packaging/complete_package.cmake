@@ -1,19 +1,25 @@
 # CPack runs this before it packs. It adds what only packages have, and follows the conventions of Debian in a .deb.
 set(here ${CMAKE_CURRENT_LIST_DIR})
+
+function(add_file source destination)
+  file(READ ${here}/${source} text)
+  file(WRITE ${destination} "${text}")
+endfunction()
+
 foreach(program natsctl nats-broker)
   set(root ${CPACK_TEMPORARY_DIRECTORY}/${program})
   set(share ${root}/usr/share)
   file(GLOB compressed ${share}/man/man1/*.1)
 
   if(program STREQUAL nats-broker)
-    file(INSTALL ${here}/nats-broker/nats-broker.service DESTINATION ${root}/usr/lib/systemd/system)
-    file(INSTALL ${here}/nats-broker/nats-broker.conf DESTINATION ${root}/etc)
+    add_file(nats-broker/nats-broker.service ${root}/usr/lib/systemd/system/nats-broker.service)
+    add_file(nats-broker/nats-broker.conf ${root}/etc/nats-broker.conf)
   endif()
 
   if(CPACK_GENERATOR STREQUAL DEB)
     file(RENAME ${share}/zsh/site-functions ${share}/zsh/vendor-completions)
-    file(INSTALL ${here}/copyright DESTINATION ${share}/doc/${program})
-    file(INSTALL ${here}/lintian-overrides DESTINATION ${share}/lintian/overrides RENAME ${program})
+    add_file(copyright ${share}/doc/${program}/copyright)
+    add_file(lintian-overrides ${share}/lintian/overrides/${program})
     string(TIMESTAMP date "%a, %d %b %Y %H:%M:%S +0000" UTC)  # of $SOURCE_DATE_EPOCH
     file(WRITE ${share}/doc/${program}/changelog
          "${program} (${CPACK_PACKAGE_VERSION}) unstable; urgency=medium\n\n  * See CHANGELOG.md in the source.\n\n"
