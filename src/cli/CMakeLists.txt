@@ -15,7 +15,7 @@ string(JOIN , libraries "libnats ${LIBNATS_VERSION}" "OpenSSL ${OPENSSL_VERSION}
        "Boost ${Boost_VERSION}" "CLI11 ${CLI11_VERSION}" "fmt ${fmt_VERSION}" "libsodium ${sodium_VERSION}" "spdlog ${spdlog_VERSION}"
        "yaml-cpp ${yaml-cpp_VERSION}" "zlib ${ZLIB_VERSION_STRING}")
 set(description ${CMAKE_BINARY_DIR}/generated/cli/build.cc)
-add_custom_target(describe_build BYPRODUCTS ${description} VERBATIM
+add_custom_target(describe_build BYPRODUCTS ${description} COMMENT "Reading the commit" VERBATIM
   COMMAND ${CMAKE_COMMAND} -DOUTPUT=${description} -DLIBRARIES=${libraries} -P ${CMAKE_SOURCE_DIR}/cmake/describe_build.cmake)
 target_sources(cli PRIVATE ${description})
 add_dependencies(cli describe_build)
