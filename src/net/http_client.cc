@@ -95,7 +95,11 @@ class Watchdog {
 
   void check() {
     if (failure_ == Failure::none) failure_ = find_failure();
-    if (failure_ != Failure::none && socket_) ::shutdown(*socket_, SHUT_RDWR);
+    if (failure_ == Failure::none || !socket_) return;
+    // Without a reset, a server that is still sending would wait for minutes.
+    const linger reset{.l_onoff = 1, .l_linger = 0};
+    ::setsockopt(*socket_, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
+    ::shutdown(*socket_, SHUT_RDWR);
   }
 
   Failure find_failure() {

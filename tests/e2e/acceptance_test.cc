@@ -165,13 +165,15 @@ TEST_SUITE("e2e: accepting risks") {
         {"upgrade", "--yes", "--accept", "skip-releases,no-rollback", testbed.plan()});
     REQUIRE_MESSAGE(killed.exit_code == 128 + SIGKILL, killed.text);
     testbed.kill_at("");
-    e2e::JetStreamClient(base::split(testbed.urls(), ','))
-        .make_stream("CACHE", 1, R"({"storage":"memory"})");
+    {
+      e2e::JetStreamClient client(base::split(testbed.urls(), ','));
+      client.make_stream("CACHE", 1, R"({"storage":"memory"})");
+      REQUIRE(client.publish("CACHE.a"));
+    }
     const auto paused = testbed.natsctl({"resume"});
     CAPTURE(paused.text);
     REQUIRE(paused.exit_code == 5);
-    CHECK(paused.has("--accept"));
-    CHECK(paused.has("stream-lost"));
+    CHECK(paused.has("--accept 'stream-lost:$G/CACHE'"));
 
     testbed.change_plan("policy: {", "policy: { accept: ['stream-lost:CACHE'], rebalance: false,");
     const auto resumed = testbed.natsctl({"resume"});
