@@ -53,7 +53,7 @@ endif()
 
 # The libraries of the system. Of fmt and spdlog only the headers are used: Debian has no static archives of them, so they are
 # compiled with src/base.
-find_package(Boost 1.81 REQUIRED)
+find_package(Boost 1.81 CONFIG REQUIRED)
 find_package(OpenSSL 3 REQUIRED)
 find_package(Threads REQUIRED)
 find_package(fmt 9 REQUIRED)
