@@ -49,6 +49,7 @@ if(STATIC_PROGRAMS)
   # The paths of this build must not reach the programs, so that every build gives the same files.
   add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}/= -ffile-prefix-map=${CMAKE_BINARY_DIR}/=
                       $<$<BOOL:${CMAKE_SYSROOT}>:-ffile-prefix-map=${CMAKE_SYSROOT}=>)
+  add_compile_definitions(BOOST_DISABLE_CURRENT_LOCATION)  # Clang names lambdas by their unmapped paths
 endif()
 
 # The libraries of the system. Of fmt and spdlog only the headers are used: Debian has no static archives of them, so they are
