@@ -37,7 +37,7 @@ const findings::Kind kConfigInvalid(
 const findings::Kind kConfigRejected(
     {.id = "config-rejected",
      .severity = findings::Severity::error,
-     .why = "The new release would not start.",
+     .why = "The server would not start with that release.",
      .explanation =
          "natsctl runs `nats-server -t` with the plan's release on each config. The "
          "running release must accept the config too, so that a rollback can start it."});

@@ -165,7 +165,7 @@ findings::Findings check_jetstream(const Input& input) {
               input);
   const bool restarts_a_node = std::ranges::any_of(
       input.nodes, [&](const plan::Node* node) { return is_restarted(input, node->name); });
-  if (restarts_a_node && is_pair(input.now))
+  if (restarts_a_node && are_all_servers_seen(input) && is_pair(input.now))
     found.push_back(
         cluster::kJetStreamApiOffline.at("",
                                          "The JetStream meta group has only two servers.",

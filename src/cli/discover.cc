@@ -7,6 +7,7 @@
 #include "plan/plan_writer.h"
 #include "platform/required_programs.h"
 #include "rehearsal/cluster_snapshot.h"
+#include "release/binary_version.h"
 #include "upgrade/session.h"
 
 #include <CLI/CLI.hpp>
@@ -50,6 +51,10 @@ int discover_cluster(const Globals& globals, const DiscoverOptions& options) {
     return fail(found.error(), run::kUsageError);
   const auto file = run::fs::absolute(options.out.empty() ? "plan.yaml" : options.out);
   request.file = file;
+  if (request.version.empty() && !request.binary.empty()) {
+    // The binary may be for another processor.
+    if (const auto version = release::version_of(request.binary)) request.version = *version;
+  }
   request.auth = globals.auth;
   request.system_auth = globals.system;
   auto discovered = discover::discover_cluster(request);

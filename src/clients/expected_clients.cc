@@ -38,6 +38,7 @@ constexpr const char* kLeafNodes = "leaf nodes";
 constexpr std::string_view kUnnamedPrefix = "unnamed@";
 // A subscriber that leaves within this time has reacted to the lame duck notification.
 constexpr auto kMaxReaction = std::chrono::seconds(3);
+constexpr std::size_t kMaxTopics = 64;
 constexpr auto kMinServiceAge = std::chrono::seconds(10);
 
 std::pair<std::string, std::string> key_of(const nats::ConnInfo& client) {
@@ -77,17 +78,35 @@ bool ExpectedClients::Group::is_gone(const Key& key) const {
   return needs_every_instance || (!was_seen && successor.empty());
 }
 
+void ExpectedClients::Group::note_topics(const nats::ConnInfo& client) {
+  for (const auto& subject : client.subscriptions_list) {
+    if (topics.size() < kMaxTopics) topics.insert(subject.substr(0, subject.find('.')));
+  }
+  // Every requester has an inbox, so that says something only if it has nothing else.
+  if (topics.size() > 1) topics.erase("_INBOX");
+}
+
+bool ExpectedClients::Group::may_be_replaced_by(const Group& other) const {
+  if (other.account != account || (other.present.subscribers > 0) != (expected.subscribers > 0))
+    return false;
+  return topics.empty() || other.topics.empty() ||
+         std::ranges::any_of(topics,
+                             [&](const auto& topic) { return other.topics.contains(topic); });
+}
+
 void ExpectedClients::add(const Clients& leaving,
                           const Clients& all,
                           base::WallTime time,
                           Demand demand) {
-  const bool is_first = groups_.empty();
+  const bool is_first =
+      std::ranges::none_of(groups_, [](const auto& at) { return at.second.initial > 0; });
   std::map<Key, Presence> current;
   for (const auto& client : all) {
     if (!is_tracked(client)) continue;
     const auto key = key_of(client);
     current[key].add(client.subscriptions > 0);
     groups_[key].account = client.account;
+    groups_[key].note_topics(client);
     if (is_first) ++groups_[key].initial;
   }
   for (const auto& client : leaving) {
@@ -152,6 +171,7 @@ void ExpectedClients::update(const Clients& connections) {
     }
     auto& group = groups_[key_of(client)];
     group.account = client.account;
+    group.note_topics(client);
     group.present.add(client.subscriptions > 0);
     group.was_seen = true;
   }
@@ -164,7 +184,7 @@ void ExpectedClients::update(const Clients& connections) {
   find_successors();
 }
 
-// A replaced instance may have a name that shares nothing with the old one. An unnamed client may
+// A replaced instance may have a name that shares nothing with the old one, but it has its subjects. An unnamed client may
 // reach its next server from another address.
 void ExpectedClients::find_successors() {
   std::map<Key, int> newcomers;
@@ -177,9 +197,9 @@ void ExpectedClients::find_successors() {
     if (!group.is_gone(key) || group.present.connections > 0) continue;
     for (auto& [other_key, unused] : newcomers) {
       const auto& other = groups_.at(other_key);
-      const bool is_alike = other_key.second == key.second && other.account == group.account &&
+      const bool is_alike = other_key.second == key.second &&
                             is_unnamed(other_key.first) == is_unnamed(key.first) &&
-                            (other.present.subscribers > 0) == (group.expected.subscribers > 0);
+                            group.may_be_replaced_by(other);
       if (!is_alike || unused == 0) continue;
       --unused;
       group.successor = other_key.first;
@@ -218,6 +238,13 @@ void ExpectedClients::give_up(const Clients& excused) {
     for (const auto& client : excused)
       group.was_seen |= may_belong_to(key, group.account, client);
   }
+}
+
+void ExpectedClients::keep_only_gone() {
+  give_up();
+  std::erase_if(groups_, [](const auto& at) { return !at.second.is_gone(at.first); });
+  for (auto& [key, group] : groups_)
+    group.initial = 0;
 }
 
 findings::Findings ExpectedClients::findings() const {
@@ -262,18 +289,20 @@ std::size_t ExpectedClients::count_by_state(State state) const {
 base::Json ExpectedClients::to_json() const {
   auto applications = base::Json::array();
   for (const auto& [key, group] : groups_) {
-    applications.push(base::Json::object({{"name", key.first},
-                                          {"lang", key.second},
-                                          {"account", group.account},
-                                          {"state", static_cast<int>(group.state)},
-                                          {"initial", group.initial},
-                                          {"connections", group.expected.connections},
-                                          {"subscribers", group.expected.subscribers},
-                                          {"since", base::format_time(group.since)},
-                                          {"young", group.is_young},
-                                          {"every_instance", group.needs_every_instance},
-                                          {"seen", group.was_seen},
-                                          {"successor", group.successor}}));
+    applications.push(
+        base::Json::object({{"name", key.first},
+                            {"lang", key.second},
+                            {"account", group.account},
+                            {"state", static_cast<int>(group.state)},
+                            {"initial", group.initial},
+                            {"connections", group.expected.connections},
+                            {"subscribers", group.expected.subscribers},
+                            {"since", base::format_time(group.since)},
+                            {"young", group.is_young},
+                            {"every_instance", group.needs_every_instance},
+                            {"seen", group.was_seen},
+                            {"successor", group.successor},
+                            {"topics", std::vector(group.topics.begin(), group.topics.end())}}));
   }
   return base::Json::object(
       {{"applications", std::move(applications)},
@@ -285,6 +314,7 @@ ExpectedClients ExpectedClients::from_json(const base::Json& json) {
   for (const auto& item : json["applications"].items()) {
     const auto number = [&](const char* key) { return static_cast<int>(item[key].integer()); };
     const auto since = base::parse_time(item["since"].text());
+    const auto topics = item["topics"].texts();
     expected.groups_[{item["name"].text(), item["lang"].text()}] = {
         .account = item["account"].text(),
         .state = static_cast<State>(number("state")),
@@ -294,7 +324,8 @@ ExpectedClients ExpectedClients::from_json(const base::Json& json) {
         .is_young = item["young"].boolean(),
         .needs_every_instance = item["every_instance"].boolean(),
         .was_seen = item["seen"].boolean(),
-        .successor = item["successor"].text()};
+        .successor = item["successor"].text(),
+        .topics = {topics.begin(), topics.end()}};
   }
   for (const auto& node : json["unlisted_nodes"].texts())
     expected.add_unlisted(node);

@@ -63,6 +63,9 @@ class ExpectedClients {
   // Ends the wait for all applications. Those of the `excused` connections can no longer be gone.
   void give_up(const Clients& excused = {});
 
+  // Forgets all applications that are not gone, so that a later run expects only the others.
+  void keep_only_gone();
+
   // Returns kMissingClients for each application that is gone, and a note for each one that has
   // fewer instances than at the start of the run.
   findings::Findings findings() const;
@@ -109,7 +112,11 @@ class ExpectedClients {
     bool was_seen = false;  // since it was disconnected
     Presence present = {};
     std::string successor = {};  // the application that has taken its place
+    // The first tokens of the subjects to which it has subscribed; empty if they are not listed.
+    std::set<std::string> topics = {};
 
+    void note_topics(const nats::ConnInfo& client);
+    bool may_be_replaced_by(const Group& other) const;
     bool is_gone(const Key& key) const;
   };
 

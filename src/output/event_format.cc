@@ -80,7 +80,7 @@ struct EventText {
   }
 
   std::string operator()(const run::RecoveryStarted&) const {
-    return terminal.paint(Color::yellow, event.node + ": recovery started");
+    return terminal.paint(Color::yellow, event.node + ": undoing its changes");
   }
 
   std::string operator()(const run::RecoveryFinished& finished) const {

@@ -2,6 +2,7 @@
 #include "output/progress_state.h"
 
 #include "base/text.h"
+#include "run/control_request.h"
 
 #include <algorithm>
 
@@ -39,14 +40,16 @@ std::string bar(std::size_t done, std::size_t all, std::size_t width) {
 
 std::string head_line(const ProgressState& progress, const Terminal& terminal) {
   const auto& state = progress.state;
+  const auto* direction = state.request == run::ControlRequest::rollback ? "back from" : "to";
   return fmt::format(
       "{}  {}",
-      terminal.paint(Color::bold, fmt::format("{} to {}", state.cluster, state.release)),
+      terminal.paint(Color::bold, fmt::format("{} {} {}", state.cluster, direction, state.release)),
       terminal.paint(Color::dim, "run " + state.run));
 }
 
 std::string time_line(const ProgressState& progress, base::WallTime now, const Terminal& terminal) {
   const auto& state = progress.state;
+  if (state.request) return name_of(*state.request) + " in progress";  // it has no forecast
   const auto all = state.steps.list.size();
   const auto done = all - state.remaining_steps().size();
   const auto spent = base::format_duration(whole_seconds(now - state.started));

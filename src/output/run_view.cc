@@ -74,7 +74,8 @@ void RunView::print_text(const run::Event& event) {
                  deserves_line(event) ? format_event(event, terminal) : std::nullopt) {
     last_line_ = event.time;
     // The summary has the whole cause of a failure.
-    const bool is_repeated = event.is<run::StepFailed>() && !terminal.verbose;
+    const bool is_repeated =
+        event.is<run::StepFailed>() && !terminal.verbose && !progress_.state.request;
     const auto time = line->substr(0, line->find("  ") + 2);
     text = is_repeated ? clip(line->substr(0, line->find('\n')), terminal.width) + "\n"
                        : wrap_after(time, line->substr(time.size()), terminal.width);

@@ -67,7 +67,7 @@ incompatibilities:
 
   - id: skip-releases
     severity: risk
-    why: Monitoring does not show whether your applications do this during the upgrade.
+    why: This upgrade skips releases, and monitoring does not show whether your applications do that.
     remedy: Upgrade in several steps.
     explanation: >-
       Releases that are far apart disagree on some JetStream operations while they run in one cluster.
@@ -84,13 +84,13 @@ incompatibilities:
         to: ">=2.14"
         when: { jetstream: clustered }
         what: Replicas diverge if a publisher sends a wrong Nats-Expected-Last-Sequence.
-        remedy: Go through the last 2.12 release.
+        remedy: Upgrade to the last 2.12 first.
       - kind: mixed-mesh
         from: "<2.14"
         to: ">=2.15"
         when: { jetstream: clustered, replicated_mirror: none, flag_not_off: js_raft_delete_range }
         what: Servers before 2.14 crash if a client creates a replicated mirror.
-        remedy: Go through the last 2.14 release.
+        remedy: Upgrade to the last 2.14 before 2.15.
 
   - id: raft-delete-range
     severity: error

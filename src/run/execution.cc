@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/execution.h"
 
+#include "actions/common/reconnects.h"
 #include "base/contains.h"
+#include "base/first_few.h"
 #include "base/wait.h"
 #include "cluster/snapshot_summary.h"
 #include "gates/conditions.h"
@@ -32,6 +34,20 @@ std::map<std::string, std::uint64_t> find_server_pids(RunnerContext& context,
       pids[node.name] = static_cast<std::uint64_t>(facts->running->id.pid);
   });
   return pids;
+}
+
+// Returns a suffix for the result that names the applications of these findings.
+std::string describe_missing(const findings::Findings& missing) {
+  constexpr std::size_t kMaxNames = 5;
+  if (missing.empty()) return {};
+  std::vector<std::string> names;
+  for (const auto& finding : missing) {
+    if (!finding.subject.empty()) names.push_back(finding.subject);
+  }
+  if (names.empty())
+    return ", but it is unknown whether all clients are back: " + missing.front().what;
+  return ", but disconnected clients have not returned: " + base::first_few(names, kMaxNames) +
+         "; check their logs and restart them";
 }
 
 }  // namespace
@@ -114,6 +130,18 @@ base::Result<void> Execution::record_baseline(const cluster::Snapshot& snapshot,
     if (state().before.empty()) baseline[node].jetstream.reset();
   }
   return recorder.record({.data = BaselineRecorded{std::move(baseline)}});
+}
+
+base::Result<Outcome> Execution::finish_unless_clients_missing(Reason reason,
+                                                               const std::string& text) {
+  const auto found = actions::find_missing_clients(context.poller, recorder.directory());
+  if (!found.empty()) TRY(recorder.record({.data = FindingsRecorded{found}}));
+  const auto missing = findings::blocking(found, context.plan.policy.accept);
+  if (missing.empty()) return Outcome::finished(reason, text);
+  auto outcome = Outcome::finished(Reason::clients_missing, text + describe_missing(missing));
+  for (const auto& finding : missing)
+    outcome.risks.push_back(findings::entry_for(finding));
+  return outcome;
 }
 
 base::Result<void> Execution::remove_temp_node_files() {

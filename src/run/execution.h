@@ -69,6 +69,10 @@ struct Execution {
                                      const std::vector<std::string>& nodes,
                                      const std::string& version = {});
 
+  // Returns the outcome of a run whose steps are done: the given one, unless an application that the
+  // run has disconnected is gone.
+  base::Result<Outcome> finish_unless_clients_missing(Reason reason, const std::string& text);
+
   // Removes the files of the temporary node, unless it is present or not of this run.
   base::Result<void> remove_temp_node_files();
 

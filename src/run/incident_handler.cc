@@ -141,7 +141,14 @@ Result<Outcome> IncidentHandler::execute_request(ControlRequest request) {
     return Outcome::paused(run_.missing_lease_reason(), leased.error().what);
   if (request == ControlRequest::abort) return abort();
   if (auto early = TRY(roll_back_nodes("rollback requested"))) return *std::move(early);
-  return Outcome::finished(
+  const auto& steps = run_.state().steps.list;
+  if (const auto found = std::ranges::find(steps, "wait-for-reconnects", &Step::action);
+      found != steps.end()) {
+    const Step wait{.id = "recover/cluster/" + found->action, .action = found->action, .node = {}};
+    // A client that stays away shows in the outcome.
+    if (run_.steps.execute(wait, run_.options.immediate).canceled()) return interrupt();
+  }
+  return run_.finish_unless_clients_missing(
       run_.state().request_is_from_elsewhere ? Reason::rolled_back_elsewhere : Reason::rolled_back,
       "the run was rolled back");
 }
@@ -194,7 +201,13 @@ Result<StepOutcome> IncidentHandler::keep_on_new_release(const std::string& node
 Result<EarlyOutcome> IncidentHandler::clean_up(const std::string& cause) {
   const auto& state = run_.state();
   const auto* restore = state.find(playbook::Effect::restores_replicas);
-  if (restore != nullptr && !state.scaled.empty()) {
+  // While a member is down, its replicas cannot become current.
+  const auto now = run_.context.poller.poll_now();
+  const bool is_one_down = std::ranges::any_of(run_.context.plan.nodes, [&](const auto& node) {
+    const auto* sample = now.find(node.name);
+    return sample != nullptr && sample->refused;
+  });
+  if (restore != nullptr && !state.scaled.empty() && !is_one_down) {
     if (auto early = TRY(restore_temp_node(true))) return early;
     const auto outcome = run_.steps.execute(*restore, run_.options.immediate);
     if (outcome.canceled()) return EarlyOutcome(TRY(interrupt()));

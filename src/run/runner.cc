@@ -25,24 +25,6 @@ using base::ErrorCode;
 using base::Result;
 using playbook::Step;
 
-namespace {
-
-// Returns a suffix for the result that names the applications of these findings.
-std::string describe_missing(const findings::Findings& missing) {
-  constexpr std::size_t kMaxNames = 5;
-  if (missing.empty()) return {};
-  std::vector<std::string> names;
-  for (const auto& finding : missing) {
-    if (!finding.subject.empty()) names.push_back(finding.subject);
-  }
-  if (names.empty())
-    return ", but it is unknown whether all clients are back: " + missing.front().what;
-  return ", but disconnected clients have not returned: " + base::first_few(names, kMaxNames) +
-         "; check their logs and restart them";
-}
-
-}  // namespace
-
 // The command whose result applies to the whole cluster.
 constexpr std::string_view kUpgrade = "upgrade";
 
@@ -256,9 +238,28 @@ std::optional<std::string> Runner::find_lost_messages() const {
       base::count_of(static_cast<std::size_t>(state().lost_messages), "confirmed message"));
 }
 
+// The journal cannot know that a server has failed by itself. The node in progress may be starting.
+std::vector<std::string> Runner::describe_silent_servers(const Outcome& outcome) const {
+  constexpr std::size_t kMaxNames = 5;
+  std::vector<std::string> names;
+  const auto now = run_.context.poller.latest();
+  for (const auto& node : run_.context.plan.nodes) {
+    const auto* sample = now.find(node.name);
+    if (sample != nullptr && !sample->varz && node.name != state().node_in_progress() &&
+        node.name != state().recovering)
+      names.push_back(node.name);
+  }
+  if (names.empty() || outcome.reason == Reason::succeeded || outcome.reason == Reason::locked)
+    return {};
+  return {fmt::format("{} {} not respond. Start or repair {} before you go on.",
+                      base::first_few(names, kMaxNames),
+                      names.size() == 1 ? "does" : "do",
+                      names.size() == 1 ? "it" : "them")};
+}
+
 // Removes what a finished run no longer needs. Returns what remains for the operator (I16).
 std::vector<std::string> Runner::tidy_up(const Outcome& outcome) {
-  std::vector<std::string> left;
+  auto left = describe_silent_servers(outcome);
   if (!outcome.is_final) {
     if (!state().scaled.empty())
       left.emplace_back("Streams keep their additional replicas until the run ends.");
@@ -304,14 +305,7 @@ Result<Outcome> Runner::final_outcome() {
         run_.context.plan, state().steps, run_.context.poller.poll_now(), state().before);
     if (!notes.empty()) TRY(run_.recorder.record({.data = FindingsRecorded{notes}}));
   }
-  const auto found = actions::find_missing_clients(run_.context.poller, run_.recorder.directory());
-  if (!found.empty()) TRY(run_.recorder.record({.data = FindingsRecorded{found}}));
-  const auto missing = findings::blocking(found, run_.context.plan.policy.accept);
-  auto outcome = Outcome::finished(missing.empty() ? Reason::succeeded : Reason::clients_missing,
-                                   state().verified + describe_missing(missing));
-  for (const auto& finding : missing)
-    outcome.risks.push_back(findings::entry_for(finding));
-  return outcome;
+  return run_.finish_unless_clients_missing(Reason::succeeded, state().verified);
 }
 
 // Records the outcome, with the traffic ledger and the final state of JetStream.

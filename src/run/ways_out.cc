@@ -35,9 +35,11 @@ bool can_roll_back(const RunState& state) {
 
 // A finished run cannot be resumed, but its command can be repeated.
 bool is_worth_repeating(const RunState& state) {
-  // After these, all steps are done. A repeated command verifies their result again.
-  if (state.reason == Reason::clients_missing || state.reason == Reason::drill_failed) return true;
-  return !state.remaining_steps().empty() && state.reason != Reason::rolled_back &&
+  // A repeated command verifies these results again. Steps remain only if they were rolled back.
+  const bool are_steps_done = state.remaining_steps().empty();
+  if (state.reason == Reason::clients_missing || state.reason == Reason::drill_failed)
+    return are_steps_done;
+  return !are_steps_done && state.reason != Reason::rolled_back &&
          state.reason != Reason::superseded;
 }
 
@@ -95,7 +97,7 @@ std::vector<WayOut> ways_out(const RunState& state) {
   const Arguments roll_back = {"rollback", state.run};
   const bool can_go_on = !is_finished || is_worth_repeating(state);
   if (can_go_on) add(purpose_of_going_on(state), go_on);
-  if (!state.open_risks.empty()) {
+  if (can_go_on && !state.open_risks.empty()) {
     // Only a refused rollback pauses a run for its findings.
     add(state.open_risks.size() == 1 ? "To accept the risk" : "To accept the risks",
         with(state.reason == Reason::findings ? roll_back : go_on,

@@ -54,6 +54,25 @@ Names verdict(ExpectedClients expected, const ConnectionList& now) {
 }  // namespace
 
 TEST_SUITE("clients: expected clients") {
+  TEST_CASE("a new application takes the place only of one with whose subjects it deals") {
+    const auto subscriber = [](const std::string& name, const std::string& subject) {
+      auto client = go_client(name);
+      client.subscriptions_list = {"_INBOX.a.*", subject};
+      return client;
+    };
+    const auto expected = expecting({subscriber("billing", "bill.paid")});
+    CHECK(verdict(expected, {subscriber("invoices", "bill.*")}) == Names{"fewer-clients:billing"});
+    CHECK(verdict(expected, {subscriber("web", "pages.get")}) == Names{"missing-clients:billing"});
+  }
+
+  TEST_CASE("a later run inherits only the applications that are gone") {
+    auto expected = expecting({go_client("billing"), go_client("admin")});
+    expected.update({go_client("admin")});
+    expected.keep_only_gone();
+    CHECK(verdict(expected, {}) == Names{"missing-clients:billing"});
+    CHECK(expected.count().expected == 1);
+  }
+
   TEST_CASE("an application that is gone altogether is a risk, and other ones do not replace it") {
     const auto other = go_client("other");
     auto expected = expecting({go_client("orders")}, {other});

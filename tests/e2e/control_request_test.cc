@@ -4,6 +4,7 @@
 #include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 #include "tests/support/findings.h"
+#include "tests/support/wire.h"
 
 #include <algorithm>
 #include <csignal>
@@ -198,6 +199,21 @@ TEST_CASE("a rollback stops no server whose config only the previous binary can 
   CHECK(result.exit_code == run::kRefused);
   CHECK(support::finds(result.text, "config-rejected", "A"));
   CHECK(testbed.server_ids() == ids);
+}
+
+TEST_CASE("a rollback does not exit with 0 if an application that it has disconnected is gone") {
+  const TestbedOptions setup;
+  Testbed testbed(setup);
+  testbed.up();
+  REQUIRE(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 0);
+  const auto never_reconnects =
+      support::Wire::client(testbed.client_port("A"), R"({"verbose":false,"name":"billing"})");
+  const auto result = testbed.natsctl({"rollback", "--yes"});
+  CAPTURE(result.text);
+  CHECK(support::ended_with(result, run::Reason::clients_missing));
+  CHECK(result.has("have not returned: billing"));
+  CHECK_FALSE(result.has("natsctl upgrade"));
+  check_as_before(testbed, setup);
 }
 
 TEST_SUITE_END();

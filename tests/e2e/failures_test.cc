@@ -123,6 +123,7 @@ TEST_CASE("another node dies: the node in progress serves, and the run can be re
   CAPTURE(result.text);
   CHECK(support::ended_with(result, run::Reason::step_failed));
   CHECK(testbed.is_reported(result, "D: no response: connection refused"));
+  CHECK(testbed.is_reported(result, "D does not respond"));
   // A is not restarted for a failure of another node.
   CHECK(testbed.version("A") == options.to.version);
   CHECK(testbed.starts("A", options.to.version) == 1);

@@ -148,7 +148,9 @@ class ClientDrain {
   }
 
   static Result<void> check_all_moved(const clients::Arrivals& arrivals) {
-    if (arrivals.returned > 0) return Error(ErrorCode::refused, "a client came back to the server");
+    if (arrivals.returned > 0)
+      return Error(ErrorCode::refused,
+                   "that is gentler for clients that try the same server first");
     if (arrivals.missing.empty()) return {};
     return Error(ErrorCode::timeout,
                  "no reconnect yet of " + clients::describe_applications(arrivals.missing));

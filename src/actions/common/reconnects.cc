@@ -26,6 +26,7 @@ constexpr base::nanoseconds kReconnectTimeout = std::chrono::seconds(30);
 constexpr base::nanoseconds kPollInterval = std::chrono::seconds(1);
 constexpr const char* kRecordFile = "expected-clients.json";
 constexpr int kListAttempts = 3;
+constexpr int kMaxListedSubjects = 20'000;  // of a server whose clients are listed every second
 constexpr std::size_t kMaxNamedApplications = 5;
 
 std::vector<std::string> find_responsive_servers(const cluster::Poller& poller) {
@@ -59,9 +60,12 @@ Result<void> save_record(const base::fs::path& run_directory,
 Result<Connections> list_open_clients(const cluster::Poller& poller,
                                       const cluster::Snapshot& snapshot,
                                       const std::string& server) {
-  auto clients = TRY(poller.clients(server));
+  using Subjects = cluster::Poller::Subjects;
+  const auto* sample = snapshot.find(server);
+  const bool is_small = sample && sample->varz && sample->varz->subscriptions <= kMaxListedSubjects;
+  auto clients = TRY(poller.clients(server, is_small ? Subjects::list : Subjects::omit));
   std::erase_if(clients, cluster::is_leaf_node);
-  if (const auto* sample = snapshot.find(server); sample && sample->leafz) {
+  if (sample && sample->leafz) {
     for (const auto& leaf : sample->leafz->leafs)
       clients.push_back({.kind = "Leafnode", .name = "leaf node", .account = leaf.account});
   }
@@ -265,8 +269,8 @@ Result<void> wait_for_reconnects(const Context& context) {
 Result<void> inherit_expected_clients(const std::filesystem::path& previous_run,
                                       const std::filesystem::path& run_directory) {
   auto expected = TRY(load_record(previous_run));
+  expected.keep_only_gone();
   if (expected.empty() && expected.unlisted_nodes().empty()) return {};
-  expected.give_up();
   return save_record(run_directory, expected);
 }
 
