@@ -193,7 +193,7 @@ TEST_CASE("after one client has come back to the server, lame duck mode moves th
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CHECK_MESSAGE(result.exit_code == 0, result.text);
   const auto journal = testbed.natsctl({"journal"});
-  CHECK_MESSAGE(journal.has("by lame duck mode: a client came back"), journal.text);
+  CHECK_MESSAGE(journal.has("by lame duck mode: that is gentler"), journal.text);
 }
 
 TEST_CASE("a server whose advertised address is blocked is reported") {
