@@ -108,7 +108,7 @@ NodeBaseline node_baseline(const std::string& node, const Snapshot& snapshot) {
   }
   baseline.is_leaf_of_member =
       sample->leafz && std::ranges::any_of(sample->leafz->leafs, [&](const auto& leaf) {
-        return leaf.is_spoke == true && snapshot.find(leaf.name) != nullptr;
+        return leaf.is_spoke.value_or(false) && snapshot.find(leaf.name) != nullptr;
       });
   baseline.has_jetstream = has_jetstream(*sample);
   if (sample->gatewayz) {
