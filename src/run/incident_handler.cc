@@ -178,7 +178,7 @@ Result<StepOutcome> IncidentHandler::keep_on_new_release(const std::string& node
     return step.node == node && step.type().starts_member() && state.touched.contains(step.id);
   });
   if (found == state.steps.list.end()) return state.is_changed(node) ? StepOutcome() : not_kept;
-  const auto start = *found;
+  const auto& start = *found;
   const auto& stop = run_.options.immediate;
   // A host that cannot be reached is no reason to touch its server.
   const auto status = run_.steps.probe(start, stop);
