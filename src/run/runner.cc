@@ -18,6 +18,8 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 namespace run {
 
 using base::Error;

@@ -115,8 +115,9 @@ class ClientDrain {
       auto clients = busiest_first(all);
       if (clients.empty()) return {};
       // Those that have come back are first: nats.js tries the same server once before the next.
-      std::ranges::stable_partition(
-          clients, [&](const auto& client) { return client.cid > newest_notified; });
+      std::stable_partition(clients.begin(), clients.end(), [&](const auto& client) {
+        return client.cid > newest_notified;
+      });
       if (stalled == kMaxStalledBatches) {
         return Error(ErrorCode::refused,
                      "they reconnect to this server or not at all: " +
