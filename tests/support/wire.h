@@ -35,11 +35,7 @@ struct TlsOptions {
 //   CHECK(alice.line() == "MSG greetings 1 5");
 class Wire {
  public:
-#ifdef SANITIZED  // the thread sanitizer slows a server down more than tenfold
-  static constexpr std::chrono::milliseconds kWaitTimeout = std::chrono::seconds(30);
-#else
   static constexpr std::chrono::milliseconds kWaitTimeout = std::chrono::seconds(10);
-#endif
 
   explicit Wire(int port);
 
