@@ -146,7 +146,7 @@ Result<ActionStatus> probe_balanced(Context& context) {
 
 // An unbalanced cluster does not fail the upgrade; the reason is added as a note.
 Result<void> rebalance_cluster(const Context& context, const std::string& cluster) {
-  const auto balanced = Rebalance(context, cluster).run();
+  auto balanced = Rebalance(context, cluster).run();
   if (!balanced && balanced.error().code == ErrorCode::canceled) return balanced;
   const auto load = clients::clients_by_node(context.poller, context.plan, cluster);
   auto note = context.plan.clusters().size() > 1 ? "clients of " + cluster : "clients";
