@@ -77,6 +77,9 @@ std::function<std::string(const std::string&)> one_of(std::vector<std::string> v
 // Adds the argument PLAN and --playbook.
 void add_plan_options(CLI::App& app, upgrade::PlanFiles& files);
 
+// Adds the options of a command that executes or resumes a run.
+void add_run_options(CLI::App& app, upgrade::RunOptions& options);
+
 // Adds --take-over to a command that changes nodes.
 void add_take_over_option(CLI::App& app, upgrade::RunOptions& options);
 

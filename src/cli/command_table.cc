@@ -67,6 +67,15 @@ void add_plan_options(CLI::App& app, upgrade::PlanFiles& files) {
       ->type_name("NAME");
 }
 
+void add_run_options(CLI::App& app, upgrade::RunOptions& options) {
+  app.add_option(
+         "--deadline", options.deadline, "Pause the run after this duration, for example 30m")
+      ->type_name("DURATION");
+  app.add_option("--report", options.html, "Additional file for the HTML report")
+      ->type_name("FILE");
+  add_take_over_option(app, options);
+}
+
 void add_take_over_option(CLI::App& app, upgrade::RunOptions& options) {
   app.add_flag("--take-over",
                options.take_over,

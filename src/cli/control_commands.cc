@@ -39,20 +39,15 @@ Command control_command(const std::string& name,
 }  // namespace
 
 Command resume_command() {
-  return {
-      "resume",
-      "Resume a run that was paused, halted, interrupted or killed",
-      [](CLI::App& app) -> Run {
-        auto options = add_run_argument(app);
-        add_take_over_option(app, options->run_options);
-        app.add_option("--deadline",
-                       options->run_options.deadline,
-                       "Pause the run after this duration, for example 30m")
-            ->type_name("DURATION");
-        app.add_option("--report", options->run_options.html, "Additional file for the HTML report")
-            ->type_name("FILE");
-        return [options](const Globals& globals) { return upgrade::resume_run(globals, *options); };
-      }};
+  return {"resume",
+          "Resume a run that was paused, halted, interrupted or killed",
+          [](CLI::App& app) -> Run {
+            auto options = add_run_argument(app);
+            add_run_options(app, options->run_options);
+            return [options](const Globals& globals) {
+              return upgrade::resume_run(globals, *options);
+            };
+          }};
 }
 
 Command pause_command() {

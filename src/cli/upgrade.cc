@@ -16,13 +16,7 @@ Command upgrade_command() {
     app.add_flag("-y,--yes", options->yes, "Skip the confirmation; this accepts no risk");
     auto dry_run = std::make_shared<bool>(false);
     app.add_flag("--dry-run", *dry_run, "Only show what would happen, like natsctl plan");
-    app.add_option("--deadline",
-                   options->run_options.deadline,
-                   "Pause the run after this duration, for example 30m")
-        ->type_name("DURATION");
-    app.add_option("--report", options->run_options.html, "Additional file for the HTML report")
-        ->type_name("FILE");
-    add_take_over_option(app, options->run_options);
+    add_run_options(app, options->run_options);
     return [options, dry_run](const Globals& globals) {
       return *dry_run ? upgrade::show_plan(globals, options->files)
                       : upgrade::upgrade_cluster(globals, *options);

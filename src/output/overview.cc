@@ -6,7 +6,6 @@
 #include "base/text.h"
 #include "cluster/raft_groups.h"
 #include "cluster/snapshot_summary.h"
-#include "platform/platform.h"
 #include "playbook/table.h"
 #include "run/rollback_steps.h"
 
@@ -22,6 +21,7 @@ using Texts = std::vector<std::string>;
 
 constexpr std::size_t kMaxOrderedNodes = 9;
 constexpr std::size_t kMaxListed = 3;
+constexpr std::size_t kMaxHostChanges = 5;
 
 void add_once(Texts& texts, const std::string& text) {
   if (!text.empty() && !base::contains(texts, text)) texts.push_back(text);
@@ -75,14 +75,15 @@ std::string temporary_changes(const plan::Plan& plan, const playbook::Preview& p
   return base::join(changes, "; ");
 }
 
-std::string changes_on_hosts(const plan::Plan& plan, const playbook::Steps& steps) {
-  Texts changes;
-  for (const auto& step : steps.list) {
-    if (step.type().effect == playbook::Effect::selects_release)
-      add_once(changes, platform::traits_of(plan.find(step.node)->executor).release_change);
+std::string host_rows(Texts changes, const Terminal& terminal) {
+  if (const auto count = changes.size(); count > kMaxHostChanges && !terminal.verbose) {
+    changes.resize(kMaxHostChanges - 1);
+    changes.push_back(fmt::format("and {} more (-v shows them)", count - changes.size()));
   }
-  changes.resize(std::min(changes.size(), kMaxListed));
-  return base::join(changes, "; ");
+  std::string text;
+  for (const auto& change : changes)
+    text += row(text.empty() ? "hosts" : "", change, terminal);
+  return text;
 }
 
 }  // namespace
@@ -100,6 +101,7 @@ std::string other_releases(const plan::Plan& plan, const cluster::Snapshot& now)
 std::string overview_of_run(const plan::Plan& plan,
                             const playbook::Preview& preview,
                             const cluster::Snapshot& now,
+                            const Texts& host_changes,
                             const Terminal& terminal) {
   const auto view = cluster::observe(plan, now);
   const auto nodes = playbook::members_of(preview.steps);
@@ -116,7 +118,7 @@ std::string overview_of_run(const plan::Plan& plan,
          row("order", order_of(nodes, view), terminal) +
          row("skipped", base::first_few(skipped, kMaxListed), terminal) +
          row("during", temporary_changes(plan, preview), terminal) +
-         row("hosts", changes_on_hosts(plan, preview.steps), terminal);
+         host_rows(host_changes, terminal);
 }
 
 std::string overview_of_rollback(const run::RunState& state, const Terminal& terminal) {

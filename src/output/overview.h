@@ -8,18 +8,20 @@
 #include "run/run_state.h"
 
 #include <string>
+#include <vector>
 
 // The first lines of the screen before a confirmation. They say what is about to happen. Pure.
 //
 //   prod  2.9.10 → 2.10.27   3 servers, 6 clients, 3 streams, about 1m15s
 //     order    nats3, nats2, nats1 (meta leader)
 //     during   a temporary server joins on h1; APP/LOGS gets three replicas
-//     hosts    a drop-in makes nats.service start the new binary
+//     hosts    apt installs nats-server 2.10.27-1
 namespace output {
 
 std::string overview_of_run(const plan::Plan& plan,
                             const playbook::Preview& preview,
                             const cluster::Snapshot& now,
+                            const std::vector<std::string>& host_changes,
                             const Terminal& terminal);
 
 std::string overview_of_rollback(const run::RunState& state, const Terminal& terminal);

@@ -119,6 +119,10 @@ class Executor {
     return findings::Findings();
   }
 
+  // Returns what a change to this release does on the host, for the screen before the confirmation.
+  // Each entry is a phrase that does not name the node, so that equal ones are shown once. Read-only.
+  virtual std::vector<std::string> describe_change(const plan::Release& /*release*/) { return {}; }
+
   // Installs a release next to the active one and verifies its sha256. Does not affect the active
   // release. Idempotent.
   virtual base::Result<void> stage(const plan::Release& release) = 0;

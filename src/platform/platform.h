@@ -35,8 +35,6 @@ struct Traits {
   bool takes_plan_arguments = false;
   // The node takes its release from the member that it copies, because it has nothing to inspect yet.
   bool inherits_release = false;
-  // What an upgrade changes on the host, for the screen before the confirmation.
-  std::string release_change = {};
 };
 
 Traits traits_of(const plan::ExecutorSpec& spec);

@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "upgrade/review.h"
 
+#include "base/contains.h"
 #include "base/text.h"
 #include "checks/check_table.h"
 #include "cluster/snapshot_summary.h"
 #include "output/findings_text.h"
 #include "output/overview.h"
+#include "platform/for_each_node_parallel.h"
 #include "playbook/render.h"
+#include "playbook/table.h"
 #include "run/ways_out.h"
 #include "upgrade/previous_run.h"
 
 #include <functional>
+#include <map>
 
 #include <fmt/format.h>
 
@@ -76,6 +80,28 @@ std::string verdict_on(const findings::Findings& blocking, const Settings& setti
                      run::command_line(settings.state_dir_option(), arguments));
 }
 
+// Returns the distinct changes on the hosts of the nodes that get another release.
+std::vector<std::string> host_changes(const Session& session, const playbook::Steps& steps) {
+  std::vector<const plan::Node*> nodes;
+  std::map<std::string, std::vector<std::string>> by_node;
+  for (const auto& step : steps.list) {
+    if (step.type().effect == playbook::Effect::selects_release &&
+        by_node.try_emplace(step.node).second)
+      nodes.push_back(session.plan.find(step.node));
+  }
+  platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
+    by_node.at(node.name) =
+        session.executors.at(node.name)->describe_change(session.plan.release_of(node));
+  });
+  std::vector<std::string> changes;
+  for (const auto& [node, of_node] : by_node) {
+    for (const auto& change : of_node) {
+      if (!base::contains(changes, change)) changes.push_back(change);
+    }
+  }
+  return changes;
+}
+
 // Reviews the cluster of a plan, prints the overview if the output is text, and calls `finish`.
 int with_review(const Settings& settings,
                 const PlanFiles& files,
@@ -115,7 +141,11 @@ Review review_cluster(Session& session, const playbook::Playbook& playbook) {
 std::string overview_text(const Session& session, const Review& review) {
   const auto& settings = session.settings;
   return (settings.verbose ? playbook::to_text(session.plan, review.preview) + "\n" : "") +
-         output::overview_of_run(session.plan, review.preview, review.now, settings.terminal());
+         output::overview_of_run(session.plan,
+                                 review.preview,
+                                 review.now,
+                                 host_changes(session, review.preview.steps),
+                                 settings.terminal());
 }
 
 int print_verdict(const Settings& settings,

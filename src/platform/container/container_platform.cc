@@ -24,8 +24,7 @@ Traits container_traits(const plan::ExecutorSpec& spec) {
           .is_behind_ssh = spec.is_remote(),
           .has_foreign_paths = true,
           .has_own_network = true,
-          .is_supervised = true,
-          .release_change = "the containers are recreated with the new image"};
+          .is_supervised = true};
 }
 
 std::unique_ptr<Executor> make_container_executor(const plan::Node& node) {

@@ -21,10 +21,7 @@ Traits host_traits(const plan::ExecutorSpec& spec) {
   return {.is_behind_ssh = spec.is_remote(),
           .has_foreign_paths = spec.is_remote(),
           .is_supervised = !spec.service.empty() || !spec.start.empty(),
-          .takes_plan_arguments = spec.start.empty(),
-          .release_change = spec.service.empty()
-                                ? "the servers restart from natsctl's copy of the new binary"
-                                : "a drop-in makes " + spec.service + " start the new binary"};
+          .takes_plan_arguments = spec.start.empty()};
 }
 
 std::unique_ptr<Executor> make_host_executor(const plan::Node& node) {

@@ -26,6 +26,11 @@ class ProcessExecutor final : public Executor {
   base::Result<Facts> facts() override;
   base::Result<ServerContext> context() override;
   base::Result<findings::Findings> audit(const ConfigSummary& config) override;
+
+  std::vector<std::string> describe_change(const plan::Release& /*release*/) override {
+    return {"the servers restart from natsctl's copy of the new binary"};
+  }
+
   base::Result<void> stage(const plan::Release& release) override;
   base::Result<void> adopt(const std::string& running_version) override;
   base::Result<void> activate(const std::string& version) override;

@@ -21,8 +21,7 @@ Traits pod_traits(const plan::ExecutorSpec& spec) {
           .has_ephemeral_address = true,
           .has_read_only_directory = spec.is_temporary_pod(),
           .is_supervised = true,
-          .inherits_release = spec.is_temporary_pod(),
-          .release_change = "the StatefulSet gets the new image, and its Pods are recreated"};
+          .inherits_release = spec.is_temporary_pod()};
 }
 
 std::unique_ptr<Executor> make_pod_executor(const plan::Node& node) {
