@@ -15,6 +15,7 @@ namespace {
 [[gnu::constructor]] void use_only_built_in_modules() {
   ::__nss_configure_lookup("hosts", "files dns");
   ::__nss_configure_lookup("services", "files");
+  ::__nss_configure_lookup("passwd", "files");
   ::OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr);
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/control_request.h"
 
+#include "run/journal.h"
 #include "run/rollback_steps.h"
 #include "run/ways_out.h"
 
@@ -16,10 +17,31 @@ namespace {
 constexpr std::array kRequestNames = {
     std::pair{ControlRequest::pause, std::string_view("pause")},
     std::pair{ControlRequest::abort, std::string_view("abort")},
-    std::pair{ControlRequest::rollback, std::string_view("rollback")}};
+    std::pair{ControlRequest::rollback, std::string_view("rollback")},
+    std::pair{ControlRequest::approve, std::string_view("approve")}};
 
-std::optional<std::string> reject_pause(const RunState& state, bool is_active) {
-  if (is_active) return std::nullopt;
+constexpr std::array kApproveNames = {
+    std::pair{Approve::never, std::string_view("never")},
+    std::pair{Approve::first_node, std::string_view("first-node")},
+    std::pair{Approve::each_node, std::string_view("each-node")}};
+
+template <class Names, class Value>
+std::string name_in(const Names& names, Value value) {
+  for (const auto& [known, name] : names) {
+    if (known == value) return std::string(name);
+  }
+  return {};
+}
+
+template <class Value, class Names>
+std::optional<Value> value_in(const Names& names, std::string_view name) {
+  for (const auto& [value, known] : names) {
+    if (known == name) return value;
+  }
+  return std::nullopt;
+}
+
+std::string describe_idle_run(const RunState& state) {
   const auto resume = command_line(state.state_dir, {"resume", state.run});
   if (state.phase == Phase::running) {
     return fmt::format(
@@ -41,17 +63,19 @@ std::optional<std::string> reject_rollback(const RunState& state, bool is_active
 }  // namespace
 
 std::string name_of(ControlRequest request) {
-  for (const auto& [known, name] : kRequestNames) {
-    if (known == request) return std::string(name);
-  }
-  return {};
+  return name_in(kRequestNames, request);
 }
 
 std::optional<ControlRequest> parse_control_request(std::string_view name) {
-  for (const auto& [request, known] : kRequestNames) {
-    if (known == name) return request;
-  }
-  return std::nullopt;
+  return value_in<ControlRequest>(kRequestNames, name);
+}
+
+std::string name_of(Approve approve) {
+  return name_in(kApproveNames, approve);
+}
+
+std::optional<Approve> parse_approve(std::string_view name) {
+  return value_in<Approve>(kApproveNames, name);
 }
 
 std::optional<std::string> rejection_reason(ControlRequest request,
@@ -60,7 +84,28 @@ std::optional<std::string> rejection_reason(ControlRequest request,
   if (request == ControlRequest::rollback) return reject_rollback(state, is_active);
   if (state.phase == Phase::finished)
     return fmt::format("run {} has already finished: {}", state.run, state.message);
-  return request == ControlRequest::pause ? reject_pause(state, is_active) : std::nullopt;
+  if (request != ControlRequest::abort && !is_active) return describe_idle_run(state);
+  if (request == ControlRequest::approve && !state.question)
+    return fmt::format("run {} does not wait for an approval", state.run);
+  return std::nullopt;
+}
+
+base::Result<void> send_request(const RunStore& store,
+                                const std::string& run,
+                                ControlRequest request,
+                                const std::string& by) {
+  const auto state = fold(TRY(load_journal(store.journal_of(run))));
+  const bool is_active = store.is_active(run);
+  if (const auto rejection = rejection_reason(request, state, is_active))
+    return base::Error(base::ErrorCode::refused, *rejection);
+  if (!is_active) {
+    return base::Error(base::ErrorCode::refused,
+                       fmt::format("no natsctl executes run {}; use: {}",
+                                   run,
+                                   command_line(state.state_dir, {name_of(request), run})));
+  }
+  if (request == ControlRequest::approve) return store.write_approval(run, state.question->seq, by);
+  return store.write_request(run, request, by);
 }
 
 }  // namespace run

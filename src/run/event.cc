@@ -20,12 +20,20 @@ using base::Json;
 template <class Data>
 void map_fields(Data&, auto&&) requires std::is_empty_v<Data> {}
 
+void map_fields(Oversight& data, auto&& field) {
+  field("approve", data.approve);
+  field("hold_while", data.hold_while);
+  field("hold_directory", data.hold_directory);
+  field("notify_file", data.notify_file);
+}
+
 void map_fields(RunStarted& data, auto&& field) {
   field("natsctl", data.natsctl);
   field("command", data.command);
   field("arguments", data.arguments);
   field("state_dir", data.state_dir);
   field("host", data.host);
+  field("user", data.user);
   field("cluster", data.cluster);
   field("release", data.release);
   field("playbook", data.playbook);
@@ -36,6 +44,7 @@ void map_fields(RunStarted& data, auto&& field) {
   field("verified", data.verified);
   field("forecast", data.forecast);
   field("steps", data.steps);
+  field("oversight", data.oversight);
 }
 
 void map_fields(FindingsRecorded& data, auto&& field) {
@@ -104,6 +113,16 @@ void map_fields(RecoveryFinished& data, auto&& field) {
 void map_fields(RequestReceived& data, auto&& field) {
   field("request", data.request);
   field("from_elsewhere", data.from_elsewhere);
+  field("by", data.by);
+}
+
+void map_fields(ApprovalGiven& data, auto&& field) {
+  field("by", data.by);
+}
+
+void map_fields(RunResumed& data, auto&& field) {
+  field("by", data.by);
+  field("oversight", data.oversight);
 }
 
 void map_fields(ApplicationCount& data, auto&& field) {
@@ -142,6 +161,8 @@ struct JsonWriter {
   static Json write(Reason value) { return id_of(value); }
 
   static Json write(ControlRequest value) { return name_of(value); }
+
+  static Json write(Approve value) { return name_of(value); }
 
   static Json write(const playbook::Steps& value) { return playbook::to_json(value); }
 
@@ -220,6 +241,10 @@ struct JsonReader {
     const auto request = parse_control_request(json.text());
     if (!request) error = fmt::format("unknown request '{}'", json.text());
     value = request.value_or(value);
+  }
+
+  static void read(const Json& json, Approve& value) {
+    value = parse_approve(json.text()).value_or(Approve::never);
   }
 
   void read(const Json& json, playbook::Steps& value) {

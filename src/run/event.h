@@ -26,6 +26,17 @@
 // A new kind of event is a struct here, an alternative of EventData, and a map_fields() in event.cc.
 namespace run {
 
+// After which nodes a run waits for a yes.
+enum class Approve { never, first_node, each_node };
+
+// How people and their tools oversee a run. It stays in force until `natsctl resume` changes it.
+struct Oversight {
+  Approve approve = Approve::never;
+  std::string hold_while = {};      // a shell command; empty: none
+  std::string hold_directory = {};  // in which that command runs
+  std::string notify_file = {};     // absolute path of the file with the webhook's URL; empty: none
+};
+
 // The first event.
 struct RunStarted {
   static constexpr std::string_view kName = "run_started";
@@ -35,6 +46,7 @@ struct RunStarted {
   std::vector<std::string> arguments = {};
   std::string state_dir = {};  // empty: the default one
   std::string host = {};
+  std::string user = {};  // who started it: "alice@laptop"
   std::string cluster = {};
   std::string release = {};
   std::string playbook = {};
@@ -45,6 +57,7 @@ struct RunStarted {
   std::string verified = {};  // the result if all steps succeed: "prod runs 2.10.28 (was 2.10.27)"
   std::map<std::string, base::milliseconds> forecast = {};  // by step
   playbook::Steps steps = {};
+  Oversight oversight = {};
 };
 
 // What the checks found before the run, or what a step has noticed. Each event adds to the others.
@@ -132,13 +145,36 @@ struct RecoveryFinished {
 };
 
 // Requests of the operator to a started run.
-enum class ControlRequest { pause, abort, rollback };
+enum class ControlRequest { pause, abort, rollback, approve };
 
-// An abort or a rollback begins.
+// An abort or a rollback begins, or the run is about to pause on request.
 struct RequestReceived {
   static constexpr std::string_view kName = "request_received";
   ControlRequest request = ControlRequest::abort;
   bool from_elsewhere = false;  // another terminal sent it to the process that executed the run
+  std::string by = {};          // "alice@laptop", "the web page (127.0.0.1)"
+};
+
+// The run waits between two nodes for a yes. Event::node is the node that is done, and Event::text
+// is the question. The wait ends with ApprovalGiven, a request, or the end of the process.
+struct ApprovalRequested {
+  static constexpr std::string_view kName = "approval_requested";
+};
+
+// Event::node is that of the question.
+struct ApprovalGiven {
+  static constexpr std::string_view kName = "approval_given";
+  std::string by = {};
+};
+
+// The command of --hold-while holds the run before Event::node. Event::text says why. The event is
+// repeated when the reason changes.
+struct HoldStarted {
+  static constexpr std::string_view kName = "hold_started";
+};
+
+struct HoldEnded {
+  static constexpr std::string_view kName = "hold_ended";
 };
 
 // The applications that had a connection to a server that the run has restarted.
@@ -165,6 +201,8 @@ struct RunPaused {
 
 struct RunResumed {
   static constexpr std::string_view kName = "run_resumed";
+  std::string by = {};
+  Oversight oversight = {};  // from now on
 };
 
 // Only a rollback can follow.
@@ -189,6 +227,10 @@ using EventData = std::variant<RunStarted,
                                RecoveryStarted,
                                RecoveryFinished,
                                RequestReceived,
+                               ApprovalRequested,
+                               ApprovalGiven,
+                               HoldStarted,
+                               HoldEnded,
                                RunPaused,
                                RunResumed,
                                RunFinished>;

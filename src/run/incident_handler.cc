@@ -90,8 +90,8 @@ Result<Outcome> IncidentHandler::interrupt() {
   const auto node = run_.state().node_in_progress();
   const auto request = options.pending_request ? options.pending_request() : std::nullopt;
   if (request && node.empty() && !is_late && !options.signal.stop_requested()) {
-    if (*request != ControlRequest::pause)
-      return handle_request({.request = *request, .from_elsewhere = true});
+    if (request->request != ControlRequest::pause) return handle_request(*request);
+    TRY(record(*request));
     return Outcome::paused(Reason::paused, "paused on request");
   }
   const auto where =
@@ -124,9 +124,15 @@ Result<Outcome> IncidentHandler::handle_request(const RequestReceived& received)
           .unless_accepted(checked.error().risks);
     }
   }
-  TRY(run_.recorder.record({.text = name_of(request) + " requested", .data = received}));
+  TRY(record(received));
   TRY(run_.record_acceptances());
   return execute_request(request);
+}
+
+Result<void> IncidentHandler::record(const RequestReceived& received) {
+  auto text = name_of(received.request) + " requested";
+  if (!received.by.empty()) text += " by " + received.by;
+  return run_.recorder.record({.text = std::move(text), .data = received});
 }
 
 // Rejects a request before any change. A finished run keeps its result.
@@ -313,11 +319,10 @@ Result<EarlyOutcome> IncidentHandler::pause_if_requested() {
         Outcome::paused(Reason::interrupted, "rollback interrupted at a safe point"));
   }
   const auto request = options.pending_request ? options.pending_request() : std::nullopt;
-  if (request == ControlRequest::pause)
-    return EarlyOutcome(Outcome::paused(Reason::paused, "rollback paused on request"));
-  if (request == ControlRequest::abort)
-    return EarlyOutcome(TRY(handle_request({.request = *request, .from_elsewhere = true})));
-  return EarlyOutcome();
+  if (!request || request->request == ControlRequest::rollback) return EarlyOutcome();
+  if (request->request == ControlRequest::abort) return EarlyOutcome(TRY(handle_request(*request)));
+  TRY(record(*request));
+  return EarlyOutcome(Outcome::paused(Reason::paused, "rollback paused on request"));
 }
 
 Result<EarlyOutcome> IncidentHandler::stop_on_drift() {

@@ -58,6 +58,7 @@ class IncidentHandler {
   base::Result<EarlyOutcome> prepare_rollback(const playbook::Step& first,
                                               const std::string& cause);
   base::Result<EarlyOutcome> pause_if_requested();
+  base::Result<void> record(const RequestReceived& received);
   Outcome reject(Reason reason, std::string cause);
   std::string next_to_roll_back(const std::vector<std::string>& nodes) const;
   checks::LiveCluster live_cluster() const;

@@ -26,6 +26,8 @@ struct Transition {
     state.plan_file = started.plan_file;
     state.arguments = started.arguments;
     state.state_dir = started.state_dir;
+    state.user = started.user;
+    state.oversight = started.oversight;
     state.steps = started.steps;
     state.started = event.time;
   }
@@ -111,6 +113,8 @@ struct Transition {
   }
 
   void operator()(const RequestReceived& received) const {
+    end_waiting();
+    if (received.request == ControlRequest::pause) return;  // RunPaused follows
     state.request = received.request;
     state.request_is_from_elsewhere = received.from_elsewhere;
     state.phase = Phase::running;
@@ -118,9 +122,24 @@ struct Transition {
     state.failed.reset();  // handled by the operator's request
   }
 
+  void operator()(const ApprovalRequested&) const {
+    state.question = {.seq = event.seq, .node = event.node, .text = event.text};
+  }
+
+  void operator()(const ApprovalGiven&) const {
+    state.question.reset();
+    state.approved.insert(event.node);
+  }
+
+  void operator()(const HoldStarted&) const { state.hold = event.text; }
+
+  void operator()(const HoldEnded&) const { state.hold.reset(); }
+
   void operator()(const RunPaused& paused) const { stop(Phase::paused, paused.ending); }
 
-  void operator()(const RunResumed&) const {
+  void operator()(const RunResumed& resumed) const {
+    end_waiting();
+    state.oversight = resumed.oversight;
     if (!state.failed) state.lost_messages += state.newly_lost_messages;
     state.newly_lost_messages = 0;
     // If natsctl was killed, the failure is not handled yet. After a pause, the operator has handled
@@ -147,7 +166,13 @@ struct Transition {
            });
   }
 
+  void end_waiting() const {
+    state.question.reset();
+    state.hold.reset();
+  }
+
   void stop(Phase phase, const Ending& ending) const {
+    end_waiting();
     state.phase = phase;
     state.reason = ending.reason;
     state.message = event.text;

@@ -8,6 +8,7 @@
 #include "run/event.h"
 #include "run/exit_code.h"
 
+#include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
@@ -19,6 +20,13 @@ namespace run {
 
 enum class Phase { running, paused, finished };
 
+// The question of an ApprovalRequested.
+struct Question {
+  std::uint64_t seq = 0;  // of the event
+  std::string node = {};
+  std::string text = {};
+};
+
 struct RunState {
   std::string run;
   std::string cluster;
@@ -29,6 +37,8 @@ struct RunState {
   std::string plan_file;  // path as specified; the text is stored next to the journal
   std::vector<std::string> arguments;  // see RunStarted
   std::string state_dir;
+  std::string user;  // who started it
+  Oversight oversight;
   playbook::Steps steps;
   cluster::Baseline before;
   Phase phase = Phase::running;
@@ -55,6 +65,10 @@ struct RunState {
   // that ended with a failure: a failed server takes the messages in flight with it (I12).
   std::int64_t lost_messages = 0;
   std::int64_t newly_lost_messages = 0;  // since the run was started or resumed
+
+  std::optional<Question> question;  // the run waits for its approval
+  std::optional<std::string> hold;   // why --hold-while holds the run
+  std::set<std::string> approved;    // the nodes whose upgrade somebody has approved
 
   base::WallTime started;
   base::WallTime ended;  // time of the last event

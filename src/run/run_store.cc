@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <random>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -49,11 +50,17 @@ std::string random_suffix() {
   return fmt::format("{:06x}", random() & 0xffffff);
 }
 
-RunStore::Holder read_holder(const fs::path& directory) {
-  const auto text = base::read_file(directory / "lock.run");
+// A missing line or file counts as empty.
+std::pair<std::string, std::string> read_two_lines(const fs::path& file) {
+  const auto text = base::read_file(file);
   if (!text) return {};
   const auto lines = base::split(*text, '\n');
-  return {.description = lines[0], .run = lines.size() > 1 ? lines[1] : ""};
+  return {lines[0], lines.size() > 1 ? lines[1] : ""};
+}
+
+RunStore::Holder read_holder(const fs::path& directory) {
+  const auto [description, run] = read_two_lines(directory / "lock.run");
+  return {.description = description, .run = run};
 }
 
 }  // namespace
@@ -144,18 +151,43 @@ std::optional<RunStore::Holder> RunStore::holder() const {
   return read_holder(directory_);
 }
 
-Result<void> RunStore::send_request(const std::string& run, ControlRequest request) const {
-  return base::write_file(run_directory(run) / "request", name_of(request), base::FileMode::secret);
+bool RunStore::is_active(const std::string& run) const {
+  const auto held_by = holder();
+  return held_by && held_by->run == run;
 }
 
-std::optional<ControlRequest> RunStore::pending_request(const std::string& run) const {
-  const auto text = base::read_file(run_directory(run) / "request");
-  return text ? parse_control_request(*text) : std::nullopt;
+Result<void> RunStore::write_request(const std::string& run,
+                                     ControlRequest request,
+                                     const std::string& by) const {
+  return base::write_file(
+      run_directory(run) / "request", name_of(request) + "\n" + by, base::FileMode::secret);
+}
+
+Result<void> RunStore::write_approval(const std::string& run,
+                                      std::uint64_t question,
+                                      const std::string& by) const {
+  return base::write_file(
+      run_directory(run) / "approval", fmt::format("{}\n{}", question, by), base::FileMode::secret);
+}
+
+std::optional<RequestReceived> RunStore::pending_request(const std::string& run) const {
+  const auto [name, by] = read_two_lines(run_directory(run) / "request");
+  const auto request = parse_control_request(name);
+  if (!request) return std::nullopt;
+  return RequestReceived{.request = *request, .from_elsewhere = true, .by = by};
+}
+
+std::optional<ApprovalGiven> RunStore::pending_approval(const std::string& run,
+                                                        std::uint64_t question) const {
+  const auto [answered, by] = read_two_lines(run_directory(run) / "approval");
+  if (answered != std::to_string(question)) return std::nullopt;
+  return ApprovalGiven{by};
 }
 
 void RunStore::clear_request(const std::string& run) const {
   std::error_code failure;
   fs::remove(run_directory(run) / "request", failure);
+  fs::remove(run_directory(run) / "approval", failure);
 }
 
 }  // namespace run

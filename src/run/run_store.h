@@ -6,6 +6,7 @@
 #include "base/result.h"
 #include "run/run_state.h"
 
+#include <cstdint>
 #include <filesystem>
 #include <optional>
 #include <string>
@@ -21,6 +22,7 @@
 //           plan.yaml      the plan at the start of the run
 //           report.html    written at the end
 //           request        pending request of `natsctl pause`, `abort` or `rollback`
+//           approval       answer to the question of --approve
 namespace run {
 
 namespace fs = std::filesystem;
@@ -67,10 +69,22 @@ class RunStore {
   // Returns the current holder of the state lock; nothing if it is free.
   std::optional<Holder> holder() const;
 
-  // Stores a control request for a run that another process executes. Replaces an earlier request.
-  base::Result<void> send_request(const std::string& run, ControlRequest request) const;
-  std::optional<ControlRequest> pending_request(const std::string& run) const;
-  void clear_request(const std::string& run) const;
+  // Returns whether a natsctl process is executing the run.
+  bool is_active(const std::string& run) const;
+
+  // The mailbox of a run that a process executes; see send_request(). A request replaces an earlier
+  // one. An approval has its own file, so that it cannot replace a request to stop. `question` is
+  // the number of the event that has asked for it.
+  base::Result<void> write_request(const std::string& run,
+                                   ControlRequest request,
+                                   const std::string& by) const;
+  base::Result<void> write_approval(const std::string& run,
+                                    std::uint64_t question,
+                                    const std::string& by) const;
+  std::optional<RequestReceived> pending_request(const std::string& run) const;
+  std::optional<ApprovalGiven> pending_approval(const std::string& run,
+                                                std::uint64_t question) const;
+  void clear_request(const std::string& run) const;  // and the approval
 
  private:
   fs::path directory_;

@@ -46,7 +46,8 @@ Result<Outcome> Runner::resume() {
 }
 
 Result<Outcome> Runner::handle_request(ControlRequest request) {
-  return run_to_end([&] { return incidents_.handle_request({.request = request}); });
+  return run_to_end(
+      [&] { return incidents_.handle_request({.request = request, .by = run_.options.user}); });
 }
 
 // Only an immediate stop cancels commands and the waits of executors. A graceful one lets them

@@ -43,6 +43,7 @@ struct RunnerOptions {
   std::stop_token immediate;  // stop at once
   std::optional<base::Time> deadline;
   std::string host;
+  std::string user = {};  // of this process: "alice@laptop"
   // Identifies this process in its leases, to distinguish them from those of dead processes.
   std::string process = {};
   NodeLeases::OwnerState lease_owner_state;  // returns the state of a lease owner on this host
@@ -54,7 +55,7 @@ struct RunnerOptions {
   std::function<probe::ProbeResult()> traffic;  // current results of the traffic probe
   std::stop_token signal;  // the first signal only, without deadline and control requests
   // Returns the pending control request from another terminal.
-  std::function<std::optional<ControlRequest>()> pending_request;
+  std::function<std::optional<RequestReceived>()> pending_request;
 };
 
 }  // namespace run

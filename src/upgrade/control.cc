@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "upgrade/control.h"
 
+#include "base/user_name.h"
 #include "output/console.h"
 #include "output/overview.h"
 #include "plan/plan_reader.h"
@@ -22,12 +23,14 @@ namespace upgrade {
 namespace {
 
 // Sends a control request to the natsctl process that executes the run.
-int send_request(const run::RunStore& store,
-                 const run::RunState& state,
-                 run::ControlRequest request) {
+int send_and_confirm(const run::RunStore& store,
+                     const run::RunState& state,
+                     run::ControlRequest request) {
   const auto& run = state.run;
-  if (auto sent = store.send_request(run, request); !sent)
-    return output::fail(sent.error(), run::kInternalError);
+  if (auto sent = run::send_request(store, run, request, base::user_at_host()); !sent) {
+    const bool is_refused = sent.error().code == base::ErrorCode::refused;
+    return output::fail(sent.error(), is_refused ? run::kUsageError : run::kInternalError);
+  }
   switch (request) {
     case run::ControlRequest::pause:
       output::print_line(fmt::format("run {} will pause before the next node; resume it with: {}",
@@ -40,6 +43,9 @@ int send_request(const run::RunStore& store,
     case run::ControlRequest::rollback:
       output::print_line(fmt::format(
           "run {} will roll back all upgraded nodes before it changes another one", run));
+      break;
+    case run::ControlRequest::approve:
+      output::print_line(fmt::format("approved: run {} continues where it was started", run));
       break;
   }
   return run::kSuccess;
@@ -115,13 +121,12 @@ int send_or_execute(const Settings& settings,
   if (!events)
     return output::fail(settings.output, run::Reason::journal_failed, events.error().what);
   const auto state = run::fold(*events);
-  const auto holder = store.holder();
-  const bool is_running = holder && holder->run == *run;
+  const bool is_running = store.is_active(*run);
   auto rejection = run::rejection_reason(request, state, is_running);
   if (events->empty()) rejection = fmt::format("run {} stopped before its first step", *run);
   if (rejection) return output::fail(settings.output, run::Reason::usage_error, *rejection);
   const bool is_rollback = request == run::ControlRequest::rollback;
-  if (is_running && !is_rollback) return send_request(store, state, request);
+  if (is_running && !is_rollback) return send_and_confirm(store, state, request);
   auto plan = load_plan_of_run(store, state);
   if (!plan || !add_acceptances_of_file(*plan, state)) return run::kUsageError;
   if (!has_required_programs(*plan)) return run::kUsageError;
@@ -131,7 +136,7 @@ int send_or_execute(const Settings& settings,
       return *exit_code;
   }
   // The run may have stopped while the operator was reading.
-  if (is_running && store.holder()) return send_request(store, state, request);
+  if (is_running && store.holder()) return send_and_confirm(store, state, request);
   session.complete_releases();  // needed only if the temporary node was removed
   return handle_idle_run(session, *run, request, options.run_options).exit_code();
 }

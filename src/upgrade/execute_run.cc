@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/proc.h"
 #include "base/text.h"
+#include "base/user_name.h"
 #include "base/wait.h"
 #include "checks/failed_logins.h"
 #include "checks/other_releases.h"
@@ -51,6 +52,7 @@ run::RunStarted first_event(const Session& session,
                           .arguments = session.settings.arguments,
                           .state_dir = session.settings.state_dir_option(),
                           .host = base::host_name(),
+                          .user = base::user_at_host(),
                           .cluster = plan.cluster.empty() ? "cluster" : plan.cluster,
                           .release = plan.release.version,
                           .playbook = new_run.playbook,
@@ -128,6 +130,7 @@ run::RunnerOptions runner_options(Session& session,
   result.immediate = options.keeps_run ? interrupt.immediate() : interrupt.graceful();
   result.deadline = stops.deadline();
   result.host = base::host_name();
+  result.user = base::user_at_host();
   result.process = this_process();
   result.take_over = options.take_over;
   result.lease_owner_state = lease_owner_state(active_run.store);
@@ -305,7 +308,10 @@ RunSummary run_steps(Session& session,
                              .wait_at_gate = std::move(wait_at_gate)};
 
   auto runner_settings = runner_options(session, active_run, stops, **traffic, options);
-  if (lacks_probe) runner_settings.pending_request = [] { return run::ControlRequest::pause; };
+  if (lacks_probe)
+    runner_settings.pending_request = [] {
+      return run::RequestReceived{.request = run::ControlRequest::pause, .by = "natsctl"};
+    };
   run::Runner runner(context, std::move(runner_settings), journal);
   auto view = start_view(session, journal, options);
   const auto outcome = [&] {

@@ -29,10 +29,11 @@ run::RunState stopped_run(run::Phase phase) {
 // Sends a control request from another process while `step` waits at its gate.
 void request_during(RunnerFixture& fixture, const std::string& step, ControlRequest request) {
   fixture.options.pending_request =
-      [&fixture, step, request, started = false]() mutable -> std::optional<ControlRequest> {
+      [&fixture, step, request, started = false]() mutable -> std::optional<run::RequestReceived> {
     const auto steps = fixture.started_steps();
     started = started || std::find(steps.begin(), steps.end(), step) != steps.end();
-    return started ? std::optional(request) : std::nullopt;
+    if (!started) return std::nullopt;
+    return run::RequestReceived{request, true, "bob@desk"};
   };
 }
 

@@ -66,10 +66,14 @@ TEST_CASE_FIXTURE(StoreFixture, "the state lock is exclusive, and the error name
 TEST_CASE_FIXTURE(StoreFixture, "a control request is stored, read and cleared") {
   const auto run = add("demo");
   CHECK_FALSE(store_.pending_request(run));
-  REQUIRE(store_.send_request(run, run::ControlRequest::pause));
-  CHECK(store_.pending_request(run) == run::ControlRequest::pause);
-  REQUIRE(store_.send_request(run, run::ControlRequest::rollback));
-  CHECK(store_.pending_request(run) == run::ControlRequest::rollback);
+  REQUIRE(store_.write_request(run, run::ControlRequest::pause, "alice@laptop"));
+  CHECK(store_.pending_request(run).value().request == run::ControlRequest::pause);
+  REQUIRE(store_.write_request(run, run::ControlRequest::rollback, "bob@desk"));
+  REQUIRE(store_.write_approval(run, 17, "carol@home"));
+  CHECK(store_.pending_request(run).value().request == run::ControlRequest::rollback);
+  CHECK(store_.pending_request(run).value().by == "bob@desk");
+  CHECK(store_.pending_approval(run, 17).value().by == "carol@home");
+  CHECK_FALSE(store_.pending_approval(run, 18));
   store_.clear_request(run);
   CHECK_FALSE(store_.pending_request(run));
 }

@@ -42,9 +42,9 @@ std::function<void(RunnerFixture&)> upgrade_with(std::function<void(RunnerFixtur
 }
 
 void request_after_a(RunnerFixture& fixture, ControlRequest request) {
-  fixture.options.pending_request = [&fixture, request]() -> std::optional<ControlRequest> {
+  fixture.options.pending_request = [&fixture, request]() -> std::optional<run::RequestReceived> {
     if (!base::contains(fixture.started_steps(), "A/start-node")) return std::nullopt;
-    return request;
+    return run::RequestReceived{request, true, "bob@desk"};
   };
 }
 
