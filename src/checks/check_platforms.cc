@@ -12,14 +12,17 @@ findings::Findings check_platforms(const Input& input) {
     if (const auto& config = input.configs.at(node.name))
       summary = {config->lame_duck().duration, config->jetstream().enabled};
     auto found = executor.audit(summary);
-    if (!found) return findings::Findings{host_unreachable(node.name, found.error())};
+    return found ? *found : findings::Findings{host_unreachable(node.name, found.error())};
+  });
+}
+
+findings::Findings check_staging(const Input& input) {
+  return for_each_host(input, [&](const plan::Node& node, const platform::Facts& /*facts*/) {
     const auto& release = input.plan.release_of(node);
-    if (!release::is_complete(release, node)) return *found;  // complete_releases() reports it
-    const auto staging = executor.audit_release(release);
-    findings::append(
-        *found,
-        staging ? *staging : findings::Findings{host_unreachable(node.name, staging.error())});
-    return *found;
+    // complete_releases() reports an incomplete one.
+    if (!release::is_complete(release, node)) return findings::Findings();
+    auto found = input.executors.at(node.name)->audit_release(release);
+    return found ? *found : findings::Findings{host_unreachable(node.name, found.error())};
   });
 }
 

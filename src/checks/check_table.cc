@@ -43,7 +43,9 @@ const std::vector<Check>& check_table() {
       // Configs
       {check_configs, snapshot, {before_run, before_node, before_rollback}},
       {check_users, snapshot, {before_run}},
-      {check_release_accepts_configs, live_cluster, {before_run, before_node, before_rollback}},
+      {check_release_accepts_configs,
+       live_cluster,
+       {before_run, before_path, before_node, before_rollback}},
       {check_edited_configs, live_cluster, {before_run, before_node, before_rollback}},
       {check_config_changes, live_cluster, {before_run, before_node, before_rollback}},
       {check_certificates, live_cluster, {before_run, before_node, before_rollback}},
@@ -58,7 +60,8 @@ const std::vector<Check>& check_table() {
       {check_platforms, live_cluster, {before_run}},
       {check_drain_time, live_cluster, {before_run}},
       {check_new_addresses, live_cluster, {before_run}},
-      {check_binary, live_cluster, {before_run}},
+      {check_binary, live_cluster, {before_run, before_path}},
+      {check_staging, live_cluster, {before_run, before_path}},
       {check_temp_node, live_cluster, {before_run}},
 
       // Earlier runs
@@ -121,6 +124,13 @@ findings::Findings check_live_cluster(const CheckRequest& request, const LiveClu
                      .previous_run = live.previous_run});
 }
 
+std::vector<const plan::Node*> all_members(const plan::Plan& plan) {
+  std::vector<const plan::Node*> members;
+  for (const auto& node : plan.nodes)
+    members.push_back(&node);
+  return members;
+}
+
 }  // namespace
 
 findings::Findings check_before_run(plan::Plan& plan,
@@ -129,11 +139,20 @@ findings::Findings check_before_run(plan::Plan& plan,
                                     const LiveCluster& live,
                                     const release::DownloadOptions& download) {
   auto found = release::complete_releases(plan, now, live.executors, download);
-  std::vector<const plan::Node*> members;
-  for (const auto& node : plan.nodes)
-    members.push_back(&node);
-  findings::append(found,
-                   check_live_cluster({Occasion::before_run, plan, steps, members, now, {}}, live));
+  findings::append(
+      found,
+      check_live_cluster({Occasion::before_run, plan, steps, all_members(plan), now, {}}, live));
+  return found;
+}
+
+findings::Findings check_release_on_path(plan::Plan plan,
+                                         const LiveCluster& live,
+                                         const release::DownloadOptions& download) {
+  const auto now = live.poller.latest();
+  auto found = release::complete_releases(plan, now, live.executors, download);
+  findings::append(
+      found,
+      check_live_cluster({Occasion::before_path, plan, {}, all_members(plan), now, {}}, live));
   return found;
 }
 

@@ -45,6 +45,12 @@ findings::Findings check_before_run(plan::Plan& plan,
                                     const LiveCluster& live,
                                     const release::DownloadOptions& download = {});
 
+// Checks that the nodes could get and start the plan's release, which an upgrade reaches only after
+// another one. May download it.
+findings::Findings check_release_on_path(plan::Plan plan,
+                                         const LiveCluster& live,
+                                         const release::DownloadOptions& download = {});
+
 // Runs the checks for the nodes that a run is about to change or to roll back.
 findings::Findings check_nodes(Occasion occasion,
                                const plan::Plan& plan,

@@ -5,7 +5,7 @@
 #include "config/read_config.h"
 #include "nats/version.h"
 #include "platform/for_each_node_parallel.h"
-#include "rules/evaluate_rules.h"
+#include "rules/release_path.h"
 #include "rules/rule_reader.h"
 
 #include <algorithm>
@@ -71,7 +71,7 @@ findings::Findings check_versions(const Input& input) {
   } else {
     found = test_running_binaries(input, facts);
   }
-  findings::append(found, rules::evaluate_rules(rules::built_in_rules(), facts));
+  findings::append(found, rules::evaluate_upgrade(rules::built_in_rules(), facts));
   return found;
 }
 

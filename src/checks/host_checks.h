@@ -25,8 +25,11 @@ findings::Findings check_commands(const Input& input);
 // Checks that natsctl's directory for each node is writable and has room for the releases.
 findings::Findings check_disk_space(const Input& input);
 
-// Runs the audits of each node's platform: how its server is run, and whether the release can be staged.
+// Runs the audits of each node's platform: how its server is run.
 findings::Findings check_platforms(const Input& input);
+
+// The release can be staged on each host (Executor::audit_release()).
+findings::Findings check_staging(const Input& input);
 
 // Reports servers whose lame duck mode takes longer than the plan assumes.
 findings::Findings check_drain_time(const Input& input);

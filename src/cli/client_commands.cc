@@ -11,31 +11,31 @@
 namespace cli {
 
 Command drain_command() {
-  return {
-      "drain",
-      "Move the clients of a node to other servers without stopping it",
-      [](CLI::App& app) -> Run {
-        auto options = std::make_shared<upgrade::MoveOptions>();
-        app.add_option("NODE", options->node, "Name of the node")->required()->type_name("");
-        app.add_option("PLAN", options->plan, "Path of the plan file")->required()->type_name("");
-        return [options](const Globals& globals) { return upgrade::drain_node(globals, *options); };
-      }};
+  return {"drain",
+          "Move the clients of a node to other servers without stopping it",
+          [](CLI::App& app) -> Run {
+            auto options = std::make_shared<upgrade::MoveOptions>();
+            app.add_option("NODE", options->node, "Name of the node")->required()->type_name("");
+            add_cluster_options(app, options->source);
+            return [options](const Globals& globals) {
+              return upgrade::drain_node(globals, *options);
+            };
+          }};
 }
 
 Command rebalance_command() {
-  return {
-      "rebalance", "Distribute the clients evenly over the servers", [](CLI::App& app) -> Run {
-        auto options = std::make_shared<upgrade::MoveOptions>();
-        app.add_option("PLAN", options->plan, "Path of the plan file")->required()->type_name("");
-        app.add_option("--max-over-mean",
-                       options->max_over_mean,
-                       "Maximum clients of a server relative to the mean; default 1.2")
-            ->check(CLI::Range(1.0, 100.0).description(""))
-            ->type_name("RATIO");
-        return [options](const Globals& globals) {
-          return upgrade::rebalance_clients(globals, *options);
-        };
-      }};
+  return {"rebalance", "Distribute the clients evenly over the servers", [](CLI::App& app) -> Run {
+            auto options = std::make_shared<upgrade::MoveOptions>();
+            add_cluster_options(app, options->source);
+            app.add_option("--max-over-mean",
+                           options->max_over_mean,
+                           "Maximum clients of a server relative to the mean; default 1.2")
+                ->check(CLI::Range(1.0, 100.0).description(""))
+                ->type_name("RATIO");
+            return [options](const Globals& globals) {
+              return upgrade::rebalance_clients(globals, *options);
+            };
+          }};
 }
 
 }  // namespace cli

@@ -46,6 +46,7 @@ Command explain_command();
 Command plan_command();
 Command runbook_command();
 Command upgrade_command();
+Command restart_command();
 Command rehearse_command();
 Command drill_command();
 Command resume_command();
@@ -74,8 +75,11 @@ Command version_command();
 // Returns a check for CLI11 that accepts only these values.
 std::function<std::string(const std::string&)> one_of(std::vector<std::string> values);
 
-// Adds the argument PLAN and --playbook.
-void add_plan_options(CLI::App& app, upgrade::PlanFiles& files);
+// Adds the arguments that name a cluster and a release.
+void add_cluster_options(CLI::App& app, upgrade::PlanSource& source);
+
+// Adds these and --playbook.
+void add_plan_options(CLI::App& app, upgrade::PlanSource& source);
 
 // Adds the options of a command that executes or resumes a run.
 void add_run_options(CLI::App& app, upgrade::RunOptions& options);

@@ -130,15 +130,17 @@ void set_password_source(plan::Auth& auth, const char* variable) {
   if (!auth.user.empty() && auth.password.file.empty()) auth.password.variable = variable;
 }
 
-// Returns the arguments with which a later command repeats this one. That adds its own --state-dir.
+// Returns the arguments with which a later command repeats this one. That adds its own --state-dir,
+// and finds the plan saved.
 std::vector<std::string> repeatable_arguments(int argc, char** argv) {
   std::vector<std::string> arguments;
   for (int i = 1; i < argc; ++i) {
     const std::string_view word = argv[i];
-    if (word == "--state-dir") {
-      ++i;
-    } else if (!word.starts_with("--state-dir=")) {
+    const auto option = word.substr(0, word.find('='));
+    if (option != "--state-dir" && option != "--save") {
       arguments.emplace_back(word);
+    } else if (option == word) {
+      ++i;
     }
   }
   return arguments;
@@ -177,7 +179,7 @@ bool read_acceptances(Globals& globals, const std::vector<std::string>& lists) {
   return add_acceptances(globals, lists, "--accept") && is_variable_valid;
 }
 
-// Returns "natsctl drain NODE PLAN".
+// Returns "natsctl drain NODE CLUSTER".
 std::string usage_of(const CLI::App& command) {
   auto usage = "natsctl " + command.get_name();
   const auto arguments =
@@ -224,9 +226,10 @@ int run_command_line(int argc, char** argv) {
   app.set_version_flag("--version", std::string(base::kNatsctlVersion));
   app.footer(
       "Examples:\n"
-      "  natsctl discover http://127.0.0.1:8222 --release 2.10.27 -o plan.yaml\n"
-      "  natsctl check plan.yaml\n"
-      "  natsctl rehearse plan.yaml\n"
+      "  natsctl upgrade --to 2.14.7 --ssh h1,h2,h3 --sudo\n"
+      "  natsctl upgrade --to 2.14.7 --statefulset nats --namespace shop\n"
+      "  natsctl upgrade --to 2.14.7 --compose shop\n"
+      "  natsctl upgrade --to latest http://10.0.0.1:8222\n"
       "  natsctl upgrade plan.yaml");
   app.require_subcommand(1);
   app.fallthrough();

@@ -20,13 +20,14 @@ Command with_accept(Command command) {
 const std::vector<Command>& command_table() {
   // In the order in which help lists them.
   static const std::vector<Command> kTable = {
-      discover_command(),
+      with_accept(upgrade_command()),
+      with_accept(restart_command()),
       with_accept(check_command()),
       explain_command(),
       with_accept(plan_command()),
       with_accept(rehearse_command()),
       with_accept(drill_command()),
-      with_accept(upgrade_command()),
+      discover_command(),
       status_command(),
       pause_command(),
       with_accept(resume_command()),
@@ -60,10 +61,48 @@ std::function<std::string(const std::string&)> one_of(std::vector<std::string> v
   };
 }
 
-void add_plan_options(CLI::App& app, upgrade::PlanFiles& files) {
-  app.add_option("PLAN", files.plan, "Path of the plan file")->required()->type_name("");
+void add_cluster_options(CLI::App& app, upgrade::PlanSource& source) {
+  app.add_option("CLUSTER",
+                 source.locations,
+                 "A plan file, or the URL of a server: http://HOST:8222, or nats://HOST:4222 with "
+                 "a login of the system account")
+      ->type_name("");
+  const char* group = "Release";
+  const auto add = [&](const char* name, auto& value, const char* type, const char* description) {
+    return app.add_option(name, value, description)->type_name(type)->group(group);
+  };
+  const auto add_list =
+      [&](const char* name, auto& value, const char* type, const char* description) {
+        add(name, value, type, description)->delimiter(',')->allow_extra_args(false);
+      };
+  add("--to,--release", source.to, "VERSION", "Target release: 2.14.7, 2.14 or latest");
+  add("--binary", source.binary, "FILE", "Its binary; default: the official one");
+  add("--image", source.image, "IMAGE", "Its image; default: the running one, with that version");
+  add_list("--via",
+           source.via,
+           "VERSION,…",
+           "Releases to go through, or none; default: the safest path");
+
+  group = "Cluster, instead of a plan file";
+  auto& search = source.search;
+  add_list("--ssh", search.hosts, "HOST,…", "Hosts of the servers or their containers: h1,user@h2");
+  add("--ssh-config", search.ssh_config, "FILE", "ssh config file; default ~/.ssh/config");
+  app.add_flag("--sudo", search.sudo, "Use sudo on the hosts")->group(group);
+  add("--compose", search.project, "PROJECT", "Compose project of the servers");
+  add_list("--container", search.containers, "NAME,…", "Containers that run the servers");
+  app.add_flag("--podman", search.podman, "Use Podman instead of Docker")->group(group);
+  add("--socket", search.socket, "FILE", "Socket of the container engine");
+  add("--statefulset", search.stateful_set, "NAME", "StatefulSet of the servers");
+  add("--namespace", search.kubernetes.name_space, "NAME", "Namespace of the StatefulSet");
+  add("--kube-context", search.kubernetes.context, "NAME", "Context of the kubeconfig file");
+  add("--kubeconfig", search.kubernetes.kubeconfig, "FILE", "Path of the kubeconfig file");
+  add("--save", source.save, "FILE", "Also write the plan to this new file");
+}
+
+void add_plan_options(CLI::App& app, upgrade::PlanSource& source) {
+  add_cluster_options(app, source);
   app.add_option(
-         "--playbook", files.playbook, "Name of a built-in playbook, or path of a playbook file")
+         "--playbook", source.playbook, "Name of a built-in playbook, or path of a playbook file")
       ->type_name("NAME");
 }
 

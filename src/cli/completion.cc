@@ -118,8 +118,8 @@ std::vector<std::string> allowed_values(CLI::Option& option) {
 Completions values_of(CLI::Option& option, const TypedWords& typed) {
   const auto name = option.get_name();
   const auto type = option.get_type_name();
-  Completions found{.has_files =
-                        type == "FILE" || type == "DIR" || name == "DIR" || name == "PLAN"};
+  Completions found{.has_files = type == "FILE" || type == "DIR" || name == "DIR" ||
+                                 name == "PLAN" || name == "CLUSTER"};
   if (name == "--playbook") {
     found.has_files = true;
     for (const auto& playbook : playbook::built_in_playbooks())

@@ -17,7 +17,7 @@ Command drill_command() {
       "Disconnect one connection of each application and report how it reconnects",
       [](CLI::App& app) -> Run {
         auto options = std::make_shared<upgrade::DrillOptions>();
-        app.add_option("PLAN", options->plan, "Path of the plan file")->required()->type_name("");
+        add_cluster_options(app, options->source);
         app.add_option("--exclude", options->exclude, "Applications to skip, such as 'APP/bill*'")
             ->allow_extra_args(false)
             ->type_name("PATTERN");

@@ -11,13 +11,14 @@ namespace cli {
 
 namespace {
 
-using PlanFunction = int (*)(const Globals&, const upgrade::PlanFiles&);
+using PlanFunction = int (*)(const Globals&, const upgrade::PlanSource&);
 
 Command command_for_plan(std::string name, std::string summary, PlanFunction function) {
   return {std::move(name), std::move(summary), [function](CLI::App& app) -> Run {
-            auto files = std::make_shared<upgrade::PlanFiles>();
-            add_plan_options(app, *files);
-            return [function, files](const Globals& globals) { return function(globals, *files); };
+            auto source = std::make_shared<upgrade::PlanSource>();
+            add_plan_options(app, *source);
+            return
+                [function, source](const Globals& globals) { return function(globals, *source); };
           }};
 }
 

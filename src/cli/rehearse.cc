@@ -15,13 +15,7 @@ Command rehearse_command() {
       "Run the same steps on a local sandbox cluster under traffic",
       [](CLI::App& app) -> Run {
         auto options = std::make_shared<rehearsal::Options>();
-        app.add_option("PLAN", options->files.plan, "Path of the plan file")
-            ->required()
-            ->type_name("");
-        app.add_option("--playbook",
-                       options->files.playbook,
-                       "Name of a built-in playbook, or path of a playbook file")
-            ->type_name("NAME");
+        add_plan_options(app, options->source);
         app.add_option("--from-binary",
                        options->from_binary,
                        "nats-server binary of the running release; default: that of the nodes")

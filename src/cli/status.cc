@@ -17,7 +17,7 @@ Command status_command() {
       "Show the status of every node; exit with code 3 if one is unhealthy",
       [](CLI::App& app) -> Run {
         auto options = std::make_shared<upgrade::StatusOptions>();
-        app.add_option("PLAN", options->plan, "Path of the plan file")->required()->type_name("");
+        add_cluster_options(app, options->source);
         app.add_flag("-w,--watch", options->watch, "Refresh until interrupted");
         app.add_option("--interval", options->interval, "Refresh interval")->type_name("DURATION");
         return

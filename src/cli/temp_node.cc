@@ -14,15 +14,14 @@ namespace cli {
 namespace {
 
 Command command(const std::string& name, const std::string& summary, bool add) {
-  return {
-      name, summary, [add](CLI::App& app) -> Run {
-        auto options = std::make_shared<upgrade::TempNodeOptions>();
-        app.add_option("PLAN", options->plan, "Path of the plan file")->required()->type_name("");
-        add_take_over_option(app, options->run_options);
-        return [options, add](const Globals& globals) {
-          return upgrade::change_temp_node(globals, *options, add);
-        };
-      }};
+  return {name, summary, [add](CLI::App& app) -> Run {
+            auto options = std::make_shared<upgrade::TempNodeOptions>();
+            add_cluster_options(app, options->source);
+            add_take_over_option(app, options->run_options);
+            return [options, add](const Globals& globals) {
+              return upgrade::change_temp_node(globals, *options, add);
+            };
+          }};
 }
 
 }  // namespace

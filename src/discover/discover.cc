@@ -4,7 +4,6 @@
 #include "base/first_few.h"
 #include "base/text.h"
 #include "config/server_args.h"
-#include "plan/image_reference.h"
 #include "plan/secret_arguments.h"
 #include "platform/platform.h"
 
@@ -154,40 +153,14 @@ class Discovery {
                 "the official release is then downloaded."
               : "The running release. Change it to the target version and its image.";
     }
-    if (image != servers_.end()) choose_image(**image);
     has_processes_ = program != servers_.end();
-    if (has_processes_) {
-      choose_binary(**program);
-    } else {
-      release.binary = options_.binary;
-    }
-  }
-
-  void choose_image(const DiscoveredServer& first) {
-    auto& release = result_.plan.release;
-    release.image = !options_.image.empty() ? options_.image
-                    : options_.version.empty()
-                        ? first.installation.image
-                        : plan::image_with_version(first.installation.image, release.version);
-    if (options_.image.empty() && !options_.version.empty())
-      result_.comments["release.image"] =
-          fmt::format("The server runs {}. Correct this if the target image has a different name.",
-                      first.installation.image);
-  }
-
-  // The official binary of a target version needs no path, because it is downloaded.
-  void choose_binary(const DiscoveredServer& first) {
-    auto& release = result_.plan.release;
-    const auto program = first.installation.binary.filename();
     release.binary = options_.binary;
-    if (!release.binary.empty()) return;
-    if (options_.version.empty()) {
-      if (!platform::traits_of(first.installation.executor).is_behind_ssh)
-        release.binary = first.installation.binary;
-    } else if (!program.empty() && program != "nats-server") {
-      release.binary = options_.file.parent_path() / "releases" / release.version / program;
-      result_.comments["release.binary"] = "Copy the binary to this path, or change the path.";
-    }
+    release.image = options_.image;
+    // The binary and the image of another version follow from it: see release/complete_releases.h.
+    if (!options_.version.empty()) return;
+    if (image != servers_.end()) release.image = (*image)->installation.image;
+    if (has_processes_ && !platform::traits_of((*program)->installation.executor).is_behind_ssh)
+      release.binary = (*program)->installation.binary;
   }
 
   bool is_used_by_plan(int port) const {

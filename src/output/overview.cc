@@ -75,6 +75,12 @@ std::string temporary_changes(const plan::Plan& plan, const playbook::Preview& p
   return base::join(changes, "; ");
 }
 
+std::string path_text(const std::string& from, const Outlook& outlook) {
+  if (!outlook.why_direct.empty()) return "direct, " + outlook.why_direct;
+  if (outlook.releases.size() == 1) return {};
+  return fmt::format("{} → {}, one run each", from, base::join(outlook.releases, " → "));
+}
+
 std::string host_rows(Texts changes, const Terminal& terminal) {
   if (const auto count = changes.size(); count > kMaxHostChanges && !terminal.verbose) {
     changes.resize(kMaxHostChanges - 1);
@@ -101,24 +107,25 @@ std::string other_releases(const plan::Plan& plan, const cluster::Snapshot& now)
 std::string overview_of_run(const plan::Plan& plan,
                             const playbook::Preview& preview,
                             const cluster::Snapshot& now,
-                            const Texts& host_changes,
+                            const Outlook& outlook,
                             const Terminal& terminal) {
   const auto view = cluster::observe(plan, now);
   const auto nodes = playbook::members_of(preview.steps);
   auto facts = size_of_cluster(plan, view, now);
-  facts.push_back("about " + playbook::about(preview.chosen.total));
+  facts.push_back("about " + playbook::about(preview.chosen.total * outlook.releases.size()));
   const auto from = other_releases(plan, now);
   Texts skipped;
   for (const auto& node : preview.steps.skipped)
     skipped.push_back(node.reason);
   return first_line(plan.cluster,
-                    (from.empty() ? "" : from + " → ") + plan.release.version,
+                    (from.empty() ? "" : from + " → ") + outlook.releases.back(),
                     facts,
                     terminal) +
+         row("path", path_text(from, outlook), terminal) +
          row("order", order_of(nodes, view), terminal) +
          row("skipped", base::first_few(skipped, kMaxListed), terminal) +
          row("during", temporary_changes(plan, preview), terminal) +
-         host_rows(host_changes, terminal);
+         host_rows(outlook.host_changes, terminal);
 }
 
 std::string overview_of_rollback(const run::RunState& state, const Terminal& terminal) {

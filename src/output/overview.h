@@ -18,10 +18,17 @@
 //     hosts    apt installs nats-server 2.10.27-1
 namespace output {
 
+// What the steps of a run do not show.
+struct Outlook {
+  std::vector<std::string> releases;  // that of this run, then those of the runs that follow it
+  std::string why_direct;             // see upgrade::ReleasePath
+  std::vector<std::string> host_changes;
+};
+
 std::string overview_of_run(const plan::Plan& plan,
                             const playbook::Preview& preview,
                             const cluster::Snapshot& now,
-                            const std::vector<std::string>& host_changes,
+                            const Outlook& outlook,
                             const Terminal& terminal);
 
 std::string overview_of_rollback(const run::RunState& state, const Terminal& terminal);

@@ -1,16 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plan/image_reference.h"
 
+#include "nats/version.h"
+
 #include <algorithm>
 
 namespace plan {
 
-std::string image_with_version(const std::string& image, const std::string& version) {
+namespace {
+
+struct ImageName {
+  std::string repository;
+  std::string tag;
+};
+
+ImageName split_image(const std::string& image) {
   const auto named = image.substr(0, image.find('@'));  // without a digest
   const auto slash = named.rfind('/');
   const auto colon = named.find(':', slash == std::string::npos ? 0 : slash);
-  const auto repository = named.substr(0, colon);
-  const auto tag = colon == std::string::npos ? std::string() : named.substr(colon + 1);
+  return {named.substr(0, colon), colon == std::string::npos ? "" : named.substr(colon + 1)};
+}
+
+}  // namespace
+
+std::string version_of_image(const std::string& image) {
+  const auto tag = split_image(image).tag;
+  const auto version = nats::Version::parse(tag.substr(0, tag.find('-')));
+  return version ? version->text() : std::string();
+}
+
+std::string image_with_version(const std::string& image, const std::string& version) {
+  const auto [repository, tag] = split_image(image);
   const auto number = std::min(tag.find_first_not_of("0123456789."), tag.size());
   const auto variant = tag.substr(number);  // "-alpine3.17", "alpine", "latest"
   if (repository.empty()) return {};

@@ -11,4 +11,8 @@ namespace plan {
 // Source: the tags of the official image, github.com/nats-io/nats-docker.
 std::string image_with_version(const std::string& image, const std::string& version);
 
+// Returns the version in the tag of an image: "2.14.7" for "nats:2.14.7-alpine". Empty if the tag
+// does not begin with all three numbers.
+std::string version_of_image(const std::string& image);
+
 }  // namespace plan

@@ -42,6 +42,12 @@ fs::path TempNode::config_file() const {
   return node.executor.dir / (node.name + ".conf");
 }
 
+std::string resolve_playbook(const std::string& name_or_file, const fs::path& directory) {
+  const bool is_file = name_or_file.find('/') != std::string::npos ||
+                       name_or_file.ends_with(".yaml") || name_or_file.ends_with(".yml");
+  return is_file ? (directory / name_or_file).lexically_normal().string() : name_or_file;
+}
+
 bool Policy::accepts_config_change(const std::string& key) const {
   return accept.covers(kConfigChangeRisk, key);
 }

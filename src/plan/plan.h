@@ -47,6 +47,8 @@ struct Release {
   // Archive from `docker save`; empty: use the engine's image or pull it.
   fs::path image_archive = {};
   std::string mirror = {};  // base URL of a mirror of the official releases; empty: the default
+  // The releases to run on the way to this one, oldest first. Absent: natsctl chooses them.
+  std::optional<std::vector<std::string>> via = {};
 
   bool operator==(const Release&) const = default;
 };
@@ -224,6 +226,9 @@ struct Policy {
 
   bool operator==(const Policy&) const = default;
 };
+
+// Returns the value of Policy::playbook for a name, or for a file that is relative to `directory`.
+std::string resolve_playbook(const std::string& name_or_file, const fs::path& directory);
 
 // Returns whether a pattern matches the stream, including its consumers ("ORDERS", "APP/ORDERS",
 // "APP/*", "*"), or one consumer ("APP/ORDERS/DUR", "ORDERS/DUR").

@@ -10,17 +10,31 @@ namespace plan {
 
 namespace {
 
+std::string read_version(const base::Yaml& yaml, Source& source) {
+  auto version = source.text(yaml);
+  if (version.starts_with('v')) version.erase(0, 1);
+  if (yaml.kind() == base::Yaml::Kind::scalar && !nats::Version::parse(version)) {
+    yaml.add_problem(fmt::format("invalid server version '{}'", version),
+                     "expected a version like 2.10.27");
+  }
+  return version;
+}
+
 // Defines the variable {release.version}.
 Codec<std::string> version_value() {
   auto codec = text_value();
   codec.read = [](std::string& value, const base::Yaml& yaml, Source& source) {
-    value = source.text(yaml);
-    if (value.starts_with('v')) value.erase(0, 1);
-    if (yaml.kind() == base::Yaml::Kind::scalar && !nats::Version::parse(value)) {
-      yaml.add_problem(fmt::format("invalid server version '{}'", value),
-                       "expected a version like 2.10.27");
-    }
+    value = read_version(yaml, source);
     source.variables.values["release.version"] = value;
+  };
+  return codec;
+}
+
+Codec<std::vector<std::string>> versions_value() {
+  auto codec = texts_value();
+  codec.read = [](std::vector<std::string>& versions, const base::Yaml& yaml, Source& source) {
+    for (const auto& item : yaml.items())
+      versions.push_back(read_version(item, source));
   };
   return codec;
 }
@@ -122,6 +136,11 @@ const MapSchema<Release>& release_map() {
                    url_value(),
                    "Mirror of https://github.com/nats-io/nats-server/releases/download for "
                    "downloads; default: $NATSCTL_RELEASE_MIRROR"),
+      key<Release>("via",
+                   &Release::via,
+                   optional_value(versions_value()),
+                   "Versions to run on the way to this one; [] upgrades directly; default: the "
+                   "path that avoids known incompatibilities"),
   };
   return shape;
 }

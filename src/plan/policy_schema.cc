@@ -112,10 +112,7 @@ const MapSchema<Policy::JetStream>& jetstream_map() {
 Codec<std::string> playbook_value() {
   auto codec = text_value();
   codec.read = [](std::string& value, const base::Yaml& yaml, Source& source) {
-    value = source.text(yaml);
-    const bool is_file =
-        value.find('/') != std::string::npos || value.ends_with(".yaml") || value.ends_with(".yml");
-    if (is_file) value = (source.directory / value).lexically_normal().string();
+    value = resolve_playbook(source.text(yaml), source.directory);
   };
   return codec;
 }

@@ -323,7 +323,7 @@ std::optional<Playbook> load_playbook(const std::string& name_or_file,
   }
   const auto text = base::read_file(name_or_file);
   if (!text) {
-    problems.push_back({"", 0, 0, text.error().what, "specified by policy.playbook"});
+    problems.push_back({"", 0, 0, text.error().what, "specified by --playbook or policy.playbook"});
     return std::nullopt;
   }
   return parse_playbook(name_or_file, *text, conditions, problems);

@@ -215,13 +215,17 @@ Result<void> down(LocalCluster& cluster) {
 }
 
 int start_local_cluster(const upgrade::Settings& settings, const std::string& plan_file) {
-  const auto session = upgrade::Session::open(settings, plan_file);
+  const auto session =
+      upgrade::open_session(settings, {.locations = {std::filesystem::absolute(plan_file)}})
+          .session;
   if (!session) return run::kUsageError;
   return session->complete_releases() ? run_locked(*session, up) : run::kRefused;
 }
 
 int stop_local_cluster(const upgrade::Settings& settings, const std::string& plan_file) {
-  const auto session = upgrade::Session::open(settings, plan_file);
+  const auto session =
+      upgrade::open_session(settings, {.locations = {std::filesystem::absolute(plan_file)}})
+          .session;
   return session ? run_locked(*session, down) : run::kUsageError;
 }
 

@@ -6,11 +6,9 @@
 #include "cluster/snapshot_summary.h"
 #include "output/console.h"
 #include "output/reports.h"
-#include "plan/plan_reader.h"
 #include "playbook/render.h"
 #include "rehearsal/snapshot_checks.h"
 #include "run/exit_code.h"
-#include "upgrade/acceptance.h"
 #include "upgrade/execute_run.h"
 
 #include <algorithm>
@@ -171,6 +169,32 @@ void report_untested_reload(Verdict& verdict) {
   if (verdict.run.reason == run::Reason::succeeded) verdict.run.reason = run::Reason::not_rehearsed;
 }
 
+// Upgrades the sandbox to each release of the path. Returns the last run.
+upgrade::RunSummary run_path(upgrade::Session& session,
+                             const Options& options,
+                             const Model& model,
+                             const std::vector<std::string>& omitted) {
+  upgrade::RunOptions run_options;
+  run_options.deadline = options.deadline;
+  run_options.html = options.html;
+  run_options.keeps_run = false;
+  findings::Findings omissions;
+  for (const auto& part : omitted)
+    omissions.push_back(kPartNotRehearsed.at({}, "The rehearsal does not exercise " + part + "."));
+  upgrade::RunSummary last;
+  for (const auto& release : model.releases.path) {
+    session.plan = upgrade::with_release(session.plan, release);
+    const auto preview = playbook::make_preview(session.plan, model.playbook, session.view());
+    if (session.settings.output == output::Output::text && session.settings.verbose)
+      output::print(playbook::to_text(session.plan, preview));
+    last = upgrade::execute_run(
+        session, make_run(session.plan, model.playbook, preview, omissions), run_options);
+    if (last.reason != run::Reason::succeeded) break;
+    if (last.time_left) run_options.deadline = base::format_duration(*last.time_left);
+  }
+  return last;
+}
+
 int rehearse_in_sandbox(const upgrade::Settings& settings,
                         const Options& options,
                         const Model& model) {
@@ -194,19 +218,8 @@ int rehearse_in_sandbox(const upgrade::Settings& settings,
   auto in_sandbox = settings;
   in_sandbox.state_dir = running.directory->path() / "natsctl";
   upgrade::Session session(in_sandbox, plan);
-  const auto preview = playbook::make_preview(session.plan, model.playbook, session.view());
-  if (settings.output == output::Output::text && settings.verbose)
-    output::print(playbook::to_text(session.plan, preview));
-  upgrade::RunOptions run_options;
-  run_options.deadline = options.deadline;
-  run_options.html = options.html;
-  run_options.keeps_run = false;
   const auto omitted = omitted_parts(model, running.sandbox);
-  findings::Findings omissions;
-  for (const auto& part : omitted)
-    omissions.push_back(kPartNotRehearsed.at({}, "The rehearsal does not exercise " + part + "."));
-  const auto new_run = make_run(plan, model.playbook, preview, std::move(omissions));
-  Verdict verdict{.run = upgrade::execute_run(session, new_run, run_options)};
+  Verdict verdict{.run = run_path(session, options, model, omitted)};
 
   // Otherwise the run says nothing about the data.
   if (running.load && verdict.run.reason != run::Reason::interrupted &&
@@ -222,6 +235,7 @@ struct Input {
   std::unique_ptr<upgrade::Session> session = {};  // nullptr with a snapshot
   plan::Plan plan = {};
   playbook::Playbook playbook = {};
+  std::vector<plan::Release> path = {};
   ClusterSnapshot cluster = {};
   int failed = run::kSuccess;
 };
@@ -240,15 +254,16 @@ int report_findings(const upgrade::Settings& settings,
 }
 
 Input read_running_cluster(const upgrade::Settings& settings, const Options& options) {
-  Input input{.failed = run::kUsageError};
-  input.session = upgrade::Session::open(settings, options.files.plan);
-  if (!input.session) return input;
+  auto opened = upgrade::open_session(settings, options.source);
+  if (!opened.session) return {.failed = opened.exit_code};
+  Input input{.session = std::move(opened.session), .failed = run::kUsageError};
   auto& session = *input.session;
   input.plan = session.plan;
-  auto playbook = upgrade::load_playbook(session.plan, options.files.playbook);
+  auto playbook = upgrade::load_playbook(session.plan);
   if (!playbook) return input;
   input.playbook = *std::move(playbook);
   const auto review = upgrade::review_cluster(session, input.playbook);
+  input.path = review.path.releases;
   input.failed = output::fail_if_interrupted(settings.output);
   if (input.failed != run::kSuccess) return input;
   input.failed = report_findings(settings, options, session.plan, review.findings);
@@ -265,26 +280,28 @@ Input read_running_cluster(const upgrade::Settings& settings, const Options& opt
 // The plan may name files that only the host of the upgrade has.
 Input read_recorded_cluster(const upgrade::Settings& settings, const Options& options) {
   Input input{.failed = run::kUsageError};
-  const auto text = base::read_file(options.files.plan);
-  auto cluster = read_snapshot(options.snapshot);
-  for (const auto* error : {text ? nullptr : &text.error(), cluster ? nullptr : &cluster.error()}) {
-    if (error) output::print_error(error->what);
-  }
-  if (!text || !cluster) return input;
-  base::Problems problems;
-  auto plan = plan::parse_plan(options.files.plan, *text, problems);
-  for (const auto& problem : problems)
-    output::print_error(problem.text());
-  if (!plan || !upgrade::has_known_ids(plan->policy.accept, options.files.plan + ": policy.accept"))
+  if (!options.source.is_file()) {
+    output::print_error("--snapshot needs the plan file with which it was taken");
     return input;
-  auto playbook = upgrade::load_playbook(*plan, options.files.playbook);
+  }
+  auto plan = upgrade::load_plan(settings, options.source, upgrade::NamedFiles::unchecked).plan;
+  auto cluster = read_snapshot(options.snapshot);
+  if (!cluster) output::print_error(cluster.error().what);
+  if (!plan || !cluster) return input;
+  auto playbook = upgrade::load_playbook(*plan);
   if (!playbook) return input;
   input.plan = *std::move(plan);
   for (const auto& entry : settings.accept.entries)
     input.plan.policy.accept.add(entry);
   input.playbook = *std::move(playbook);
   input.cluster = *std::move(cluster);
-  const auto findings = check_snapshot(input.plan, input.cluster, input.playbook);
+  auto path = path_of_snapshot(input.plan, input.cluster, input.playbook);
+  input.path = path.releases;
+  auto findings = std::move(path.findings);
+  findings::append(
+      findings,
+      check_snapshot(
+          upgrade::with_release(input.plan, input.path.front()), input.cluster, input.playbook));
   input.failed = report_findings(settings, options, input.plan, findings);
   if (input.failed == run::kSuccess && settings.output == output::Output::text)
     output::print_line(to_line(findings.back()));
@@ -303,6 +320,7 @@ int prepare_and_rehearse(const upgrade::Settings& settings, const Options& optio
   if (!binaries) return fail_to_begin(options, input.plan, binaries.error());
   const platform::Executors none = {};
   const auto releases = find_releases(input.plan,
+                                      input.path,
                                       input.cluster,
                                       {.given = options.from_binary,
                                        .executors = input.session ? input.session->executors : none,

@@ -119,6 +119,7 @@ Result<plan::Release> find_release(const plan::Plan& plan,
 }  // namespace
 
 Result<Releases> find_releases(const plan::Plan& plan,
+                               const std::vector<plan::Release>& path,
                                const ClusterSnapshot& cluster,
                                const BinarySources& sources) {
   std::map<std::string, std::vector<const plan::Node*>> nodes;  // by version
@@ -139,10 +140,12 @@ Result<Releases> find_releases(const plan::Plan& plan,
                                nodes.begin()->first));
     }
   }
-  Releases releases{.before = {}, .after = plan.release};
-  auto& binary = releases.after.binary;
-  if (binary.empty()) binary = TRY(download(plan.release.version, plan, sources.download));
-  TRY(release_in(binary, plan.release.version));
+  Releases releases{.before = {}, .path = path};
+  for (auto& release : releases.path) {
+    if (release.binary.empty())
+      release.binary = TRY(download(release.version, plan, sources.download));
+    TRY(release_in(release.binary, release.version));
+  }
   for (const auto& [version, its_nodes] : nodes) {
     const auto release = TRY(find_release(plan, version, its_nodes, sources));
     for (const auto* node : its_nodes)

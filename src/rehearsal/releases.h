@@ -8,13 +8,14 @@
 #include <filesystem>
 #include <map>
 #include <string>
+#include <vector>
 
 // Finds the binaries of a rehearsal, which must run on this host.
 namespace rehearsal {
 
 struct Releases {
   std::map<std::string, plan::Release> before;  // of each node, by name
-  plan::Release after;
+  std::vector<plan::Release> path;              // that the sandbox runs afterwards, in this order
 };
 
 // Where the binary of a running release comes from, in this order.
@@ -25,10 +26,11 @@ struct BinarySources {
   std::filesystem::path directory;       // for copies
 };
 
-// Returns the releases that the nodes run according to `cluster`, and the plan's, which is
-// downloaded if the plan names no binary. The error names the version, why there is no binary, and
+// Returns the releases that the nodes run according to `cluster`, and those of `path`, which
+// are downloaded if they name no binary. The error names the version, why there is no binary, and
 // the remedy.
 base::Result<Releases> find_releases(const plan::Plan& plan,
+                                     const std::vector<plan::Release>& path,
                                      const ClusterSnapshot& cluster,
                                      const BinarySources& sources);
 

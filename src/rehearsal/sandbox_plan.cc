@@ -147,7 +147,7 @@ Result<Sandbox> make_sandbox(const SandboxSource& source, const fs::path& direct
   sandbox.ports = std::move(ports);
   auto& plan = sandbox.plan;
   plan.file = directory / "plan.yaml";
-  plan.release = source.releases.after;
+  plan.release = source.releases.path.front();
   if (auto& backup = plan.policy.jetstream.backup; !backup.empty()) backup = directory / "backup";
   plan.excluded_servers.clear();
   plan.excluded_nodes.clear();

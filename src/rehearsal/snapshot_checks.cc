@@ -2,6 +2,7 @@
 #include "rehearsal/snapshot_checks.h"
 
 #include "checks/check_table.h"
+#include "checks/version_facts.h"
 #include "cluster/snapshot_summary.h"
 #include "playbook/preview.h"
 
@@ -68,6 +69,21 @@ findings::Findings check_snapshot(const plan::Plan& plan,
       fmt::format("The checks saw only the snapshot of {}.", base::format_time(snapshot.taken)),
       "Run natsctl check before the upgrade."));
   return found;
+}
+
+upgrade::ReleasePath path_of_snapshot(const plan::Plan& plan,
+                                      const ClusterSnapshot& snapshot,
+                                      const playbook::Playbook& playbook) {
+  if (playbook.release != playbook::ReleaseChange::any) return {.releases = {plan.release}};
+  config::ServerConfigs configs;
+  for (const auto& node : plan.nodes) {
+    if (const auto* recorded = snapshot.find(node.name))
+      configs.emplace(node.name, recorded->config);
+  }
+  // The sandbox gets the releases by itself.
+  return upgrade::choose_path(plan,
+                              checks::version_facts(plan, monitoring_of(snapshot), configs),
+                              [](const plan::Release&) { return findings::Findings(); });
 }
 
 }  // namespace rehearsal

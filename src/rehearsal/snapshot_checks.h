@@ -4,6 +4,7 @@
 #include "findings/finding.h"
 #include "playbook/playbook.h"
 #include "rehearsal/cluster_snapshot.h"
+#include "upgrade/release_path.h"
 
 namespace rehearsal {
 
@@ -12,5 +13,10 @@ namespace rehearsal {
 findings::Findings check_snapshot(const plan::Plan& plan,
                                   const ClusterSnapshot& snapshot,
                                   const playbook::Playbook& playbook);
+
+// Returns the path that an upgrade of the recorded cluster would take.
+upgrade::ReleasePath path_of_snapshot(const plan::Plan& plan,
+                                      const ClusterSnapshot& snapshot,
+                                      const playbook::Playbook& playbook);
 
 }  // namespace rehearsal

@@ -13,12 +13,6 @@
 
 namespace release {
 
-namespace {
-
-using base::Error;
-using base::ErrorCode;
-using base::Result;
-
 const findings::Kind kReleaseUnavailable(
     {.id = "release-unavailable",
      .severity = findings::Severity::error,
@@ -28,6 +22,12 @@ const findings::Kind kReleaseUnavailable(
          "for each host's platform. release.mirror names another place to download it from. If the "
          "plan has no release.image, natsctl replaces the version in the name of the running "
          "image."});
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
 
 // Returns all nodes, including the temporary node if it runs the plan's release.
 std::vector<plan::Node*> nodes_with_release(plan::Plan& plan) {
@@ -52,7 +52,7 @@ void complete_image(plan::Node& node,
     found.push_back(
         kReleaseUnavailable.at(node.name,
                                fmt::format("The name of the image {} contains no version.", image),
-                               "Set release.image to the image of the new release."));
+                               "Name the image of the new release with --image or release.image."));
     return;
   }
   node.release = std::move(release);

@@ -9,6 +9,8 @@
 
 namespace release {
 
+extern const findings::Kind kReleaseUnavailable;
+
 // Determines what a plan leaves open about the release, and sets Node::release accordingly:
 // - without release.binary, the official binary of the version for each host's platform, downloaded
 //   if it is not in the cache yet;

@@ -16,6 +16,7 @@
 #include <algorithm>
 #include <cctype>
 #include <mutex>
+#include <set>
 
 #include <fmt/core.h>
 #include <sys/utsname.h>
@@ -32,6 +33,11 @@ using base::ErrorCode;
 using base::Result;
 
 constexpr const char* kChecksums = "SHA256SUMS";
+// Git's list of the tags. Unlike GitHub's API, it has no pages and no rate limit.
+// Source: gitprotocol-http(5).
+constexpr const char* kOfficialTags =
+    "https://github.com/nats-io/nats-server.git/info/refs?service=git-upload-pack";
+constexpr std::size_t kMaxList = 32 * 1024 * 1024;
 constexpr std::size_t kMaxArchive = 256 * 1024 * 1024;  // nats-server 2.14: 7 MB, unpacked 20 MB
 constexpr std::chrono::seconds kProgressInterval(5);
 
@@ -109,25 +115,49 @@ Result<std::string> gunzip(const fs::path& file) {
   return text;
 }
 
+// Returns the base URL of the releases, without a final slash.
+Result<std::string> base_url_of(const DownloadOptions& options) {
+  auto url = options.mirror.empty() ? base::environment_variable("NATSCTL_RELEASE_MIRROR")
+                                    : options.mirror;
+  if (url.empty()) url = kOfficialReleases;
+  while (url.ends_with('/'))
+    url.pop_back();
+  if (url.substr(0, url.find('/', url.find("://") + 3)).find('@') != std::string::npos)
+    return Error(ErrorCode::invalid, "the URL of a mirror must not contain a password");
+  return url;
+}
+
+// Returns the versions of all words like v2.14.7.
+std::vector<nats::Version> tags_in(const std::string& text) {
+  const auto is_in_word = [](unsigned char letter) {
+    return std::isalnum(letter) != 0 || letter == '.' || letter == '-' || letter == '+';
+  };
+  std::set<nats::Version> versions;
+  for (auto at = text.begin(); at != text.end();) {
+    const auto end = std::find_if_not(at, text.end(), is_in_word);
+    if (*at == 'v') {
+      const auto version = nats::Version::parse(std::string(at, end));
+      if (version && version->suffix.empty()) versions.insert(*version);
+    }
+    at = std::find_if(end, text.end(), is_in_word);
+  }
+  return {versions.begin(), versions.end()};
+}
+
 // Fetches one version for one platform into the cache.
 class Fetch {
  public:
-  Fetch(std::string version, const Platform& platform, const DownloadOptions& options)
+  Fetch(std::string version,
+        const Platform& platform,
+        std::string base_url,
+        const DownloadOptions& options)
       : version_(std::move(version)),
         platform_(platform),
         options_(options),
         files_(version_, platform),
-        base_url_(options.mirror.empty() ? base::environment_variable("NATSCTL_RELEASE_MIRROR")
-                                         : options.mirror) {
-    if (base_url_.empty()) base_url_ = kOfficialReleases;
-    while (base_url_.ends_with('/'))
-      base_url_.pop_back();
-  }
+        base_url_(std::move(base_url)) {}
 
   Result<ReleaseBinary> run() const {
-    const auto authority = base_url_.substr(0, base_url_.find('/', base_url_.find("://") + 3));
-    if (authority.find('@') != std::string::npos)
-      return download_error(ErrorCode::invalid, "the URL of a mirror must not contain a password");
     if (!is_archive_cached()) TRY(download_archive());
     return unpack();
   }
@@ -135,8 +165,9 @@ class Fetch {
  private:
   Error download_error(ErrorCode code, const std::string& reason) const {
     return {code,
-            fmt::format("nats-server {} for {}: {}; alternatives: the path of the binary in "
-                        "release.binary, a mirror in release.mirror, or {} and {} in {}",
+            fmt::format("nats-server {} for {}: {}; alternatives: its binary (--binary, "
+                        "release.binary), a mirror ($NATSCTL_RELEASE_MIRROR, release.mirror), or "
+                        "{} and {} in {}",
                         version_,
                         platform_.text(),
                         reason,
@@ -180,7 +211,7 @@ class Fetch {
     auto& response = *fetched;
     if (response.status == 404) {
       return download_error(ErrorCode::not_found,
-                            url(file) + " does not exist (404); correct release.version");
+                            url(file) + " does not exist (404); correct the version");
     }
     if (response.status != 200) {
       return download_error(ErrorCode::io,
@@ -261,7 +292,7 @@ class Fetch {
   const Platform platform_;
   const DownloadOptions& options_;
   const ReleaseFiles files_;
-  std::string base_url_;
+  const std::string base_url_;
 };
 
 }  // namespace
@@ -270,6 +301,41 @@ Platform this_platform() {
   utsname system{};
   ::uname(&system);
   return {base::lower(system.sysname), platform::go_arch(system.machine)};
+}
+
+Result<std::vector<nats::Version>> list_releases(const DownloadOptions& options) {
+  const auto base_url = TRY(base_url_of(options));
+  const auto url = base_url == kOfficialReleases ? kOfficialTags : base_url + "/";
+  if (options.on_progress)
+    options.on_progress("looking up the releases at " + url.substr(0, url.find(".git/")));
+  const auto list = net::download({.url = url, .max_bytes = kMaxList});
+  if (!list) {
+    const bool is_canceled = list.error().code == ErrorCode::canceled;
+    return Error(is_canceled ? ErrorCode::canceled : ErrorCode::io,
+                 "the list of releases cannot be downloaded: " + list.error().what);
+  }
+  auto versions = list->status == 200 ? tags_in(list->body) : std::vector<nats::Version>();
+  if (versions.empty())
+    return Error(ErrorCode::io, fmt::format("{} lists no releases (status {})", url, list->status));
+  return versions;
+}
+
+Result<std::string> resolve_version(const std::string& name, const DownloadOptions& options) {
+  if (const auto version = nats::Version::parse(name)) return version->text();
+  const auto series = nats::Version::parse(name + ".0");
+  if (!series && name != "latest") {
+    return Error(
+        ErrorCode::invalid,
+        fmt::format("'{}' is not a version; expected one like 2.14.7, 2.14 or latest", name));
+  }
+  const auto available = TRY(list_releases(options));
+  const auto last = std::find_if(available.rbegin(), available.rend(), [&](const auto& version) {
+    return !series || (version.major == series->major && version.minor == series->minor);
+  });
+  if (last != available.rend()) return last->text();
+  return Error(
+      ErrorCode::not_found,
+      fmt::format("there is no release {}.x; the newest is {}", name, available.back().text()));
 }
 
 std::optional<ReleaseBinary> cached_release(const std::string& version, const Platform& platform) {
@@ -290,7 +356,7 @@ Result<ReleaseBinary> fetch_release(const std::string& version,
   static std::mutex mutex;  // threads would otherwise download the same archive twice
   const std::lock_guard guard(mutex);
   if (auto cached = cached_release(version, platform)) return *std::move(cached);
-  return Fetch(version, platform, options).run();
+  return Fetch(version, platform, TRY(base_url_of(options)), options).run();
 }
 
 }  // namespace release

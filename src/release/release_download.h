@@ -2,11 +2,13 @@
 #pragma once
 
 #include "base/result.h"
+#include "nats/version.h"
 
 #include <filesystem>
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 // Downloads official nats-server releases and keeps them in the user's cache directory, which has
 // the same layout as the download page:
@@ -62,6 +64,17 @@ struct ReleaseBinary {
 // Thread-safe. Concurrent calls wait for each other.
 base::Result<ReleaseBinary> fetch_release(const std::string& version,
                                           const Platform& platform,
+                                          const DownloadOptions& options = {});
+
+// Returns the final releases that the mirror offers, oldest first. A mirror must list them at its
+// base URL, in any text format that has names like v2.14.7, as the index of a directory does.
+// ErrorCode::io if there is no such list.
+base::Result<std::vector<nats::Version>> list_releases(const DownloadOptions& options = {});
+
+// Returns the version that `name` stands for: the newest release for "latest", the last patch release
+// for "2.12", and the version itself for "2.12.5", which needs no list. ErrorCode::invalid for another
+// name, ErrorCode::not_found for a series without releases.
+base::Result<std::string> resolve_version(const std::string& name,
                                           const DownloadOptions& options = {});
 
 // Returns the binary if it is in the cache and undamaged. Does not use the network.

@@ -28,15 +28,6 @@ struct Transition {
 
 constexpr std::size_t kMaxMatches = 3;  // max number of names reported for a condition
 
-// An unresponsive server has no release, and a finding of another check.
-std::set<Version> running_releases(const Facts& facts) {
-  std::set<Version> releases;
-  for (const auto& server : facts.servers) {
-    if (const auto version = Version::parse(server.version)) releases.insert(*version);
-  }
-  return releases;
-}
-
 std::vector<Transition> transitions_of(const Facts& facts, const Version& target) {
   std::vector<Transition> transitions;
   for (const auto& running : running_releases(facts)) {
@@ -132,6 +123,14 @@ findings::Finding& finding_in(findings::Findings& found, const findings::Descrip
 }
 
 }  // namespace
+
+std::set<Version> running_releases(const Facts& facts) {
+  std::set<Version> releases;
+  for (const auto& server : facts.servers) {
+    if (const auto version = Version::parse(server.version)) releases.insert(*version);
+  }
+  return releases;
+}
 
 findings::Findings evaluate_rules(const Rules& rules, const Facts& facts) {
   findings::Findings found;

@@ -5,7 +5,12 @@
 #include "rules/facts.h"
 #include "rules/rule.h"
 
+#include <set>
+
 namespace rules {
+
+// An unresponsive server has no release, and a finding of another check.
+std::set<nats::Version> running_releases(const Facts& facts);
 
 // Compares each running release with the target, and returns at most one finding for each ID. Its
 // texts have a sentence for each rule that applies. Notes about a rollback are left to its own checks. Pure.

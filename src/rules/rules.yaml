@@ -8,6 +8,7 @@
 # or its rollback. In a mixed-mesh rule they are the two releases in either order. In a bad-release
 # and a config-key rule, `to` is the release itself. In `what` and `remedy`, {from} and {to} are the
 # two releases, and {matches} is the list of servers or assets that satisfy the conditions.
+# In the remedy of a mixed-mesh rule, {path} is the path that avoids it (release_path.h).
 
 # Versions introduced by a release, valid until the next row: the version of the store's index.db,
 # and the JetStream API level (/varz and /jsz: api.level). Source: nats-server server/filestore.go
@@ -31,7 +32,7 @@ incompatibilities:
       The new release stores JetStream data in a form that the old one cannot read, or reads only in
       part. natsctl therefore does not start the old release on such a store, neither after a failure
       nor on request. If the upgrade fails, you have to repair the cause and continue. From an early
-      2.9 release, you can avoid this by upgrading to 2.9.22 or a later 2.9 release first.
+      2.9 release, a path through 2.9.22 or a later 2.9 release avoids this.
     source: nats-server release 2.10.0, downgrade note; ADR-44
 
   - id: no-automatic-rollback
@@ -68,14 +69,16 @@ incompatibilities:
   - id: skip-releases
     severity: risk
     why: This upgrade skips releases, and monitoring does not show whether your applications do that.
-    remedy: Upgrade in several steps.
+    remedy: "Take the path {path}."
     explanation: >-
       Releases that are far apart disagree on some JetStream operations while they run in one cluster.
       A leader before 2.12 rejects a message whose header Nats-Expected-Last-Sequence does not match, but
       a replica with 2.14 or later stores it, so that the replicas differ. 2.15 writes delete ranges to
       the Raft log when a replicated stream mirrors a stream with gaps, and servers before 2.14 panic on
-      them. Going through 2.12 and 2.14 avoids both. You can skip these releases if no publisher uses
-      that header, and nobody creates a replicated mirror during the upgrade.
+      them. Going through 2.12 and 2.14 avoids both. natsctl does so by itself if it can get these
+      releases, unless you give it a binary or an image. With --via, you name the releases to go through.
+      You can skip them if no publisher uses that header, and nobody creates a replicated mirror during
+      the upgrade.
     source: >-
       nats-server server/stream.go, processJetStreamMsg; PR 8045, PR 8520; seen with 2.10.27 and 2.15.1
     rules:
@@ -84,18 +87,16 @@ incompatibilities:
         to: ">=2.14"
         when: { jetstream: clustered }
         what: Replicas diverge if a publisher sends a wrong Nats-Expected-Last-Sequence.
-        remedy: Upgrade to the last 2.12 first.
       - kind: mixed-mesh
         from: "<2.14"
         to: ">=2.15"
         when: { jetstream: clustered, replicated_mirror: none, flag_not_off: js_raft_delete_range }
         what: Servers before 2.14 crash if a client creates a replicated mirror.
-        remedy: Upgrade to the last 2.14 before 2.15.
 
   - id: raft-delete-range
     severity: error
     why: Servers before 2.14 panic on these entries, again at every start.
-    remedy: Go through the last 2.14 release.
+    remedy: "Take the path {path}."
     explanation: >-
       A replicated mirror of a stream with gaps writes delete ranges to its Raft log. 2.15 does so by
       default, and 2.14 if the feature flag js_raft_delete_range is on. Instead of going through 2.14,

@@ -20,6 +20,7 @@
 //   STATE/runs/20261123-071530-demo-5c0f1e/
 //           journal.jsonl
 //           plan.yaml      the plan at the start of the run
+//           next-plan.yaml the plan that follows, if the run is a hop on a path between releases
 //           report.html    written at the end
 //           request        pending request of `natsctl pause`, `abort` or `rollback`
 //           approval       answer to the question of --approve
@@ -51,6 +52,10 @@ class RunStore {
   fs::path journal_of(const std::string& run) const { return run_directory(run) / "journal.jsonl"; }
 
   fs::path plan_of(const std::string& run) const { return run_directory(run) / "plan.yaml"; }
+
+  fs::path next_plan_of(const std::string& run) const {
+    return run_directory(run) / "next-plan.yaml";
+  }
 
   fs::path report_of(const std::string& run) const { return run_directory(run) / "report.html"; }
 

@@ -13,6 +13,7 @@
 #include "upgrade/acceptance.h"
 #include "upgrade/execute_run.h"
 #include "upgrade/review.h"
+#include "upgrade/upgrade.h"
 
 #include <optional>
 
@@ -98,6 +99,11 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
         fmt::format("run {} stopped before its first step; start a new one with: natsctl upgrade",
                     *run));
   }
+  if (has_next_hop(settings, state)) {
+    return follow_path(settings,
+                       {.reason = run::Reason::succeeded, .run = *run, .events = *events},
+                       options.run_options);
+  }
   if (state.phase == run::Phase::finished) {
     return output::fail(settings.output,
                         state.succeeded() ? run::Reason::succeeded : run::Reason::usage_error,
@@ -106,9 +112,11 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
   auto plan = load_plan_of_run(store, state);
   if (!plan || !add_acceptances_of_file(*plan, state)) return run::kUsageError;
   if (!has_required_programs(*plan)) return run::kUsageError;
-  Session session(settings, *std::move(plan));
-  session.complete_releases();  // if this fails, the releases that are staged already suffice
-  return resume(session, *run, options.run_options).exit_code();
+  auto session = std::make_unique<Session>(settings, *std::move(plan));
+  session->complete_releases();  // if this fails, the releases that are staged already suffice
+  auto summary = resume(*session, *run, options.run_options);
+  session.reset();  // stops its polling
+  return follow_path(settings, std::move(summary), options.run_options);
 }
 
 int send_or_execute(const Settings& settings,

@@ -127,8 +127,8 @@ int run_drill(const Settings& settings, const DrillOptions& options) {
   if (!duration_option("--interval", options.interval) ||
       !duration_option("--timeout", options.timeout))
     return run::kUsageError;
-  const auto session = Session::open(settings, options.plan);
-  if (!session) return run::kUsageError;
+  const auto [session, failure] = open_session(settings, options.source);
+  if (!session) return failure;
   session->plan.probe.reset();  // no server is stopped
   const auto obstacles = find_drill_obstacles(*session, session->view());
   for (const auto& obstacle : obstacles)

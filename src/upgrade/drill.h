@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "upgrade/plan_source.h"
 #include "upgrade/settings.h"
 
 #include <string>
@@ -10,7 +11,7 @@
 namespace upgrade {
 
 struct DrillOptions {
-  std::string plan;
+  PlanSource source;
   std::vector<std::string> exclude;
   std::string interval = "1s";
   std::string timeout = "30s";

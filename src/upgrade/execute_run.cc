@@ -25,9 +25,11 @@
 #include "run/cluster_sampler.h"
 #include "run/control_request.h"
 #include "run/runner.h"
+#include "upgrade/release_path.h"
 #include "upgrade/stop_conditions.h"
 #include "upgrade/traffic.h"
 
+#include <algorithm>
 #include <array>
 #include <csignal>
 #include <thread>
@@ -247,6 +249,12 @@ RunSummary fail_to_start(const Settings& settings, run::Reason reason, const std
   return {.reason = reason};
 }
 
+std::optional<base::nanoseconds> time_until(std::optional<base::Time> deadline,
+                                            const base::Clock& clock) {
+  if (!deadline) return std::nullopt;
+  return std::max<base::nanoseconds>(*deadline - clock.now(), std::chrono::milliseconds(1));
+}
+
 using Start = std::function<Result<run::Outcome>(run::Runner&)>;
 
 // Steps, and the operation of the runner that executes them.
@@ -319,6 +327,7 @@ RunSummary run_steps(Session& session,
         journal, *session.clock, [&] { return session.poller->latest(); });
     return execution.start(runner);
   }();
+  const bool has_request = active_run.store.pending_request(active_run.run).has_value();
   active_run.store.clear_request(active_run.run);
   active_run.lock.reset();  // the view may have to wait for its reader
   write_report(active_run, journal.events(), options.html);
@@ -326,7 +335,9 @@ RunSummary run_steps(Session& session,
   view.join();
   return {.reason = report_outcome(session, active_run, runner.state(), outcome, options),
           .run = active_run.run,
-          .events = journal.events()};
+          .events = journal.events(),
+          .is_asked_to_stop = has_request || stops.graceful().stop_requested(),
+          .time_left = time_until(stops.deadline(), *session.clock)};
 }
 
 Result<ActiveRun> acquire_state_lock(const Settings& settings, const std::string& command) {
@@ -393,6 +404,15 @@ RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions
   const auto create_journal = [&]() -> Result<run::Journal> {
     active_run->run = TRY(active_run->store.add(session.plan.cluster, session.clock->wall()));
     TRY(base::write_file(active_run->store.plan_of(active_run->run), text, base::FileMode::secret));
+    if (new_run.target) {
+      TRY(base::write_file(active_run->store.next_plan_of(active_run->run),
+                           plan::write_plan(with_release(session.plan, *new_run.target)),
+                           base::FileMode::secret));
+    }
+    if (!session.has_plan_file) {  // the last lines of a run may name it in a command
+      TRY(base::create_directory(session.plan.file.parent_path()));
+      TRY(base::write_file(session.plan.file, text, base::FileMode::secret));
+    }
     if (const auto& store = active_run->store; !new_run.repeats.empty())
       TRY(actions::inherit_expected_clients(store.run_directory(new_run.repeats),
                                             store.run_directory(active_run->run)));

@@ -21,6 +21,7 @@ struct NewRun {
   std::string repeats = {};  // ID of a failed run, whose missing clients this one expects, too
   findings::Findings findings =
       {};  // of the checks before the run, for the journal and the reports
+  std::optional<plan::Release> target = {};  // if this run is a hop on the path to that release
 };
 
 // Options of commands that execute steps.
@@ -41,6 +42,8 @@ struct RunSummary {
   run::Reason reason = run::Reason::internal_error;
   std::string run = {};                 // run ID; empty if the run did not start
   std::vector<run::Event> events = {};  // of the run, without the samples
+  bool is_asked_to_stop = false;        // also if the request came too late for this run
+  std::optional<base::nanoseconds> time_left = {};  // until the deadline
 
   int exit_code() const { return exit_code_of(reason); }
 };

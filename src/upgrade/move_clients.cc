@@ -33,12 +33,11 @@ bool has_system_account(Session& session) {
 }  // namespace
 
 int drain_node(const Settings& settings, const MoveOptions& options) {
-  const auto session = Session::open(settings, options.plan);
-  if (!session) return run::kUsageError;
+  const auto [session, failure] = open_session(settings, options.source);
+  if (!session) return failure;
   if (!session->plan.find(options.node)) {
-    output::print_error(fmt::format("node '{}' not found in {}; known nodes: {}",
+    output::print_error(fmt::format("node '{}' not found; known nodes: {}",
                                     options.node,
-                                    options.plan,
                                     base::join(session->servers(), ", ")));
     return run::kUsageError;
   }
@@ -53,8 +52,8 @@ int drain_node(const Settings& settings, const MoveOptions& options) {
 }
 
 int rebalance_clients(const Settings& settings, const MoveOptions& options) {
-  const auto session = Session::open(settings, options.plan);
-  if (!session) return run::kUsageError;
+  const auto [session, failure] = open_session(settings, options.source);
+  if (!session) return failure;
   if (!has_system_account(*session)) return run::kRefused;
   playbook::Step step{.id = "cluster/rebalance-clients",
                       .action = "rebalance-clients",

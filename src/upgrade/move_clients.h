@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "upgrade/plan_source.h"
 #include "upgrade/settings.h"
 
 #include <string>
@@ -10,7 +11,7 @@ namespace upgrade {
 
 struct MoveOptions {
   std::string node;
-  std::string plan;
+  PlanSource source;
   double max_over_mean = 1.2;
 };
 

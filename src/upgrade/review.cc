@@ -4,12 +4,16 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "checks/check_table.h"
+#include "checks/version_facts.h"
 #include "cluster/snapshot_summary.h"
+#include "config/read_config.h"
 #include "output/findings_text.h"
 #include "output/overview.h"
 #include "platform/for_each_node_parallel.h"
 #include "playbook/render.h"
 #include "playbook/table.h"
+#include "release/complete_releases.h"
+#include "rules/rule_reader.h"
 #include "run/ways_out.h"
 #include "upgrade/previous_run.h"
 
@@ -102,12 +106,41 @@ std::vector<std::string> host_changes(const Session& session, const playbook::St
   return changes;
 }
 
+ReleasePath path_of(Session& session,
+                    const playbook::Playbook& playbook,
+                    const cluster::Snapshot& now) {
+  const auto& plan = session.plan;
+  if (playbook.release != playbook::ReleaseChange::any) return {.releases = {plan.release}};
+  std::vector<const plan::Node*> members;
+  for (const auto& node : plan.nodes)
+    members.push_back(&node);
+  const auto facts = checks::version_facts(plan, now, config::read_server_configs(members));
+  return choose_path(plan, facts, [&](const plan::Release& release) {
+    return checks::check_release_on_path(
+        with_release(plan, release), {session.executors, *session.poller}, download_options());
+  });
+}
+
+// Adds the findings of the later hops. What the rules say about a release that natsctl cannot get
+// would only distract.
+void add_findings_of_path(Review& review) {
+  auto& found = review.findings;
+  for (const auto& finding : review.path.findings) {
+    if (!base::contains(found, finding)) found.push_back(finding);
+  }
+  if (findings::with_id(found, release::kReleaseUnavailable.id).empty()) return;
+  std::erase_if(found, [](const auto& finding) {
+    return rules::built_in_rules().find(finding.id) != nullptr;
+  });
+}
+
 // Reviews the cluster of a plan, prints the overview if the output is text, and calls `finish`.
 int with_review(const Settings& settings,
-                const PlanFiles& files,
+                const PlanSource& source,
                 const std::function<int(const Session&, const Review&)>& finish) {
-  const auto session = Session::open(settings, files.plan);
-  const auto playbook = session ? load_playbook(session->plan, files.playbook) : std::nullopt;
+  const auto [session, failure] = open_session(settings, source);
+  if (!session) return failure;
+  const auto playbook = load_playbook(session->plan);
   if (!playbook) return run::kUsageError;
   const auto review = review_cluster(*session, *playbook);
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
@@ -122,10 +155,14 @@ Review review_cluster(Session& session, const playbook::Playbook& playbook) {
   auto& poller = *session.poller;
   poller.poll_now();
   session.clock->wait(kTimeBetweenSamples, session.settings.graceful());
-  const auto now = poller.poll_now();
+  auto path = path_of(session, playbook, poller.poll_now());
+  session.plan.release = path.releases.front();
+  // Downloads take time.
+  const auto now = path.releases.size() == 1 ? poller.latest() : poller.poll_now();
   Review review{.now = now,
                 .preview = playbook::make_preview(
                     session.plan, playbook, cluster::observe(session.plan, now)),
+                .path = std::move(path),
                 .findings = {},
                 .previous_run = find_previous_run(session.settings.store(), session.plan)};
   std::optional<checks::PreviousRun> previous;
@@ -135,17 +172,18 @@ Review review_cluster(Session& session, const playbook::Playbook& playbook) {
                                              now,
                                              {session.executors, poller, std::move(previous)},
                                              download_options());
+  add_findings_of_path(review);
   return review;
 }
 
 std::string overview_text(const Session& session, const Review& review) {
   const auto& settings = session.settings;
+  const output::Outlook outlook{.releases = versions_of(review.path),
+                                .why_direct = review.path.why_direct,
+                                .host_changes = host_changes(session, review.preview.steps)};
   return (settings.verbose ? playbook::to_text(session.plan, review.preview) + "\n" : "") +
-         output::overview_of_run(session.plan,
-                                 review.preview,
-                                 review.now,
-                                 host_changes(session, review.preview.steps),
-                                 settings.terminal());
+         output::overview_of_run(
+             session.plan, review.preview, review.now, outlook, settings.terminal());
 }
 
 int print_verdict(const Settings& settings,
@@ -186,14 +224,14 @@ int confirm(Session& session, const Confirmation& confirmation) {
   return run::kSuccess;
 }
 
-int check_plan(const Settings& settings, const PlanFiles& files) {
-  return with_review(settings, files, [&](const Session& session, const Review& review) {
+int check_plan(const Settings& settings, const PlanSource& source) {
+  return with_review(settings, source, [&](const Session& session, const Review& review) {
     return print_verdict(settings, review.findings, session.plan.policy.accept);
   });
 }
 
-int show_plan(const Settings& settings, const PlanFiles& files) {
-  return with_review(settings, files, [&](const Session& session, const Review& review) {
+int show_plan(const Settings& settings, const PlanSource& source) {
+  return with_review(settings, source, [&](const Session& session, const Review& review) {
     const auto& plan = session.plan;
     if (settings.output == output::Output::text) {
       if (!settings.verbose) {
@@ -203,6 +241,7 @@ int show_plan(const Settings& settings, const PlanFiles& files) {
       print_verdict(settings, review.findings, plan.policy.accept);
     } else {
       auto json = playbook::to_json(plan, review.preview);
+      json.set("path", versions_of(review.path));
       json.set("findings", output::findings_json(review.findings, plan.policy.accept));
       output::print_line(json.dump_pretty());
     }

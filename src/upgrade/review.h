@@ -4,6 +4,7 @@
 #include "findings/acceptances.h"
 #include "playbook/preview.h"
 #include "run/run_state.h"
+#include "upgrade/release_path.h"
 #include "upgrade/session.h"
 
 #include <optional>
@@ -16,12 +17,13 @@ namespace upgrade {
 struct Review {
   cluster::Snapshot now;
   playbook::Preview preview;
-  findings::Findings findings;
+  ReleasePath path;                           // the preview is that of its first release
+  findings::Findings findings;                // of the whole path
   std::optional<run::RunState> previous_run;  // the last upgrade that changed these servers
 };
 
-// Polls the cluster and runs the checks. Completes the session's plan with the binary or image of
-// each node. Changes nothing but the cache of downloaded releases.
+// Polls the cluster and runs the checks. Gives the session's plan the first release of the path,
+// with the binary or image of each node. Changes nothing but the cache of downloaded releases.
 Review review_cluster(Session& session, const playbook::Playbook& playbook);
 
 // Prints the findings and a verdict, as text or as JSON. Returns the exit code: success unless
@@ -45,17 +47,11 @@ struct Confirmation {
 
 int confirm(Session& session, const Confirmation& confirmation);
 
-// The files that a command is given.
-struct PlanFiles {
-  std::string plan;
-  std::string playbook;  // a built-in playbook or a file; empty: that of the plan
-};
-
 // `natsctl check`. Returns the exit code.
-int check_plan(const Settings& settings, const PlanFiles& files);
+int check_plan(const Settings& settings, const PlanSource& source);
 
 // `natsctl plan`: as `check`, and with the steps in JSON output. Returns the exit code, which does
 // not depend on the findings.
-int show_plan(const Settings& settings, const PlanFiles& files);
+int show_plan(const Settings& settings, const PlanSource& source);
 
 }  // namespace upgrade

@@ -8,9 +8,10 @@
 
 namespace upgrade {
 
-int show_runbook(const Settings& settings, const PlanFiles& files) {
-  const auto session = Session::open(settings, files.plan, Session::Needs::monitoring);
-  const auto playbook = session ? load_playbook(session->plan, files.playbook) : std::nullopt;
+int show_runbook(const Settings& settings, const PlanSource& source) {
+  const auto [session, failure] = open_session(settings, source, Needs::monitoring);
+  if (!session) return failure;
+  const auto playbook = load_playbook(session->plan);
   if (!playbook) return run::kUsageError;
   const auto manual_commands = [](const plan::Plan& plan, const playbook::Step& step) {
     const auto* action = actions::find_action(step.action);

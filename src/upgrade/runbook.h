@@ -7,6 +7,6 @@ namespace upgrade {
 
 // `natsctl runbook`: prints the steps with the commands that an operator would type. Returns the
 // exit code.
-int show_runbook(const Settings& settings, const PlanFiles& files);
+int show_runbook(const Settings& settings, const PlanSource& source);
 
 }  // namespace upgrade

@@ -4,21 +4,14 @@
 #include "cluster/snapshot_summary.h"
 #include "gates/conditions.h"
 #include "output/console.h"
-#include "plan/plan_reader.h"
 #include "platform/platform.h"
 #include "platform/required_programs.h"
 #include "playbook/playbook_reader.h"
 #include "release/complete_releases.h"
-#include "upgrade/acceptance.h"
 
 namespace upgrade {
 
 namespace {
-
-void print_problems(const base::Problems& problems) {
-  for (const auto& problem : problems)
-    std::fprintf(stderr, "%s\n", output::for_terminal(problem.text()).c_str());
-}
 
 // Command line options override the plan. A login method replaces the plan's method; the two are
 // never combined.
@@ -85,18 +78,14 @@ std::vector<std::string> Session::servers() const {
   return names;
 }
 
-std::unique_ptr<Session> Session::open(const Settings& settings,
-                                       const std::string& plan_file,
-                                       Needs needs) {
-  base::Problems problems;
-  auto plan = plan::read_plan(plan_file, problems);
-  if (!plan) {
-    print_problems(problems);
-    return nullptr;
-  }
-  if (!has_known_ids(plan->policy.accept, plan_file + ": policy.accept")) return nullptr;
-  if (needs == Needs::executors && !has_required_programs(*plan)) return nullptr;
-  return std::make_unique<Session>(settings, *std::move(plan));
+OpenedSession open_session(const Settings& settings, const PlanSource& source, Needs needs) {
+  auto loaded = load_plan(settings, source);
+  if (!loaded.plan) return {.exit_code = loaded.exit_code};
+  if (needs == Needs::executors && !has_required_programs(*loaded.plan))
+    return {.exit_code = run::kUsageError};
+  auto session = std::make_unique<Session>(settings, *std::move(loaded.plan));
+  session->has_plan_file = source.is_file() || !source.save.empty();
+  return {.session = std::move(session)};
 }
 
 bool has_required_programs(const plan::Plan& plan) {
@@ -105,13 +94,9 @@ bool has_required_programs(const plan::Plan& plan) {
   return static_cast<bool>(found);
 }
 
-std::optional<playbook::Playbook> load_playbook(const plan::Plan& plan,
-                                                const std::string& name_override) {
+std::optional<playbook::Playbook> load_playbook(const plan::Plan& plan) {
   base::Problems problems;
-  auto playbook =
-      playbook::load_playbook(name_override.empty() ? plan.policy.playbook : name_override,
-                              gates::condition_words(),
-                              problems);
+  auto playbook = playbook::load_playbook(plan.policy.playbook, gates::condition_words(), problems);
   if (!playbook) print_problems(problems);
   return playbook;
 }

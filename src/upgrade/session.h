@@ -8,6 +8,7 @@
 #include "playbook/preview.h"
 #include "release/release_download.h"
 #include "run/runner_context.h"
+#include "upgrade/plan_source.h"
 #include "upgrade/settings.h"
 
 #include <map>
@@ -29,6 +30,7 @@ struct Session {
   std::map<std::string, std::unique_ptr<platform::Executor>>
       executors;                            // members and the temporary node
   std::unique_ptr<cluster::Poller> poller;  // polls all of them
+  bool has_plan_file = true;                // false: the plan was discovered, and is not saved
 
   Session(const Settings& options, plan::Plan initial_plan);
 
@@ -41,21 +43,24 @@ struct Session {
 
   // Returns the names of the members in plan order, then the temporary node.
   std::vector<std::string> servers() const;
-
-  enum class Needs { executors, monitoring };
-
-  // Reads the plan. If it has errors, prints all of them and returns null; the exit code is then 2.
-  // The same happens if the command needs the executors, and they lack ssh or kubectl.
-  static std::unique_ptr<Session> open(const Settings& settings,
-                                       const std::string& plan_file,
-                                       Needs needs = Needs::executors);
 };
+
+struct OpenedSession {
+  std::unique_ptr<Session> session = {};  // null after an error, which has been printed
+  int exit_code = run::kSuccess;
+};
+
+// What a command uses. Executors may need ssh or kubectl on this host.
+enum class Needs { executors, monitoring };
+
+OpenedSession open_session(const Settings& settings,
+                           const PlanSource& source,
+                           Needs needs = Needs::executors);
 
 // Returns whether this host has ssh and kubectl, as far as the plan needs them. Prints the error.
 bool has_required_programs(const plan::Plan& plan);
 
-// Loads the playbook `name_override`, or by default the one that the plan names. Prints all errors.
-std::optional<playbook::Playbook> load_playbook(const plan::Plan& plan,
-                                                const std::string& name_override);
+// Loads the playbook that the plan names. Prints all errors.
+std::optional<playbook::Playbook> load_playbook(const plan::Plan& plan);
 
 }  // namespace upgrade

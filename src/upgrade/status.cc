@@ -122,8 +122,8 @@ int show_status(const Settings& settings, const StatusOptions& options) {
   const auto interval = base::parse_duration(options.interval);
   if (!interval)
     return output::fail(base::Error(interval.error()).in("--interval"), run::kUsageError);
-  const auto session = Session::open(settings, options.plan, Session::Needs::monitoring);
-  if (!session) return run::kUsageError;
+  const auto [session, failure] = open_session(settings, options.source, Needs::monitoring);
+  if (!session) return failure;
   return options.watch ? watch_status(*session, *interval) : print_status(*session);
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "upgrade/plan_source.h"
 #include "upgrade/settings.h"
 
 #include <string>
@@ -9,7 +10,7 @@
 namespace upgrade {
 
 struct StatusOptions {
-  std::string plan;
+  PlanSource source;
   bool watch = false;
   std::string interval = "1s";
 };

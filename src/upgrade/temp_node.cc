@@ -50,11 +50,14 @@ playbook::Steps addition_steps(const plan::Plan& plan) {
 }  // namespace
 
 int change_temp_node(const Settings& settings, const TempNodeOptions& options, bool add) {
-  const auto session = Session::open(settings, options.plan);
-  if (!session) return run::kUsageError;
+  const auto [session, failure] = open_session(settings, options.source);
+  if (!session) return failure;
   const auto& plan = session->plan;
   if (!plan.temp_node) {
-    output::print_error(fmt::format("{}: no `temp_node` in the plan", options.plan));
+    output::print_error(
+        options.source.is_file()
+            ? options.source.locations.front() + ": no `temp_node` in the plan"
+            : "this cluster has no place for a temporary node; add `temp_node` to a plan file");
     return run::kUsageError;
   }
   if (add && !session->complete_releases()) return run::kRefused;

@@ -4,6 +4,7 @@
 #include "plan/plan.h"
 #include "playbook/step.h"
 #include "upgrade/execute_run.h"
+#include "upgrade/plan_source.h"
 #include "upgrade/settings.h"
 
 #include <string>
@@ -13,7 +14,7 @@
 namespace upgrade {
 
 struct TempNodeOptions {
-  std::string plan;
+  PlanSource source;
   RunOptions run_options;
 };
 

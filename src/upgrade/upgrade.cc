@@ -3,10 +3,12 @@
 
 #include "base/text.h"
 #include "output/overview.h"
+#include "plan/plan_reader.h"
 #include "run/ways_out.h"
 #include "upgrade/previous_run.h"
 
 #include <algorithm>
+#include <variant>
 
 #include <fmt/format.h>
 
@@ -33,20 +35,22 @@ std::string action_of(const playbook::Playbook& playbook, const playbook::Steps&
   return "Upgrade";
 }
 
-std::string success_message(const plan::Plan& plan, const cluster::Snapshot& before) {
+std::string success_message(const plan::Plan& plan, const Review& review) {
   auto text = fmt::format(
       "{} runs {}", plan.cluster.empty() ? "the cluster" : plan.cluster, plan.release.version);
-  if (const auto other = output::other_releases(plan, before); !other.empty())
+  if (const auto other = output::other_releases(plan, review.now); !other.empty())
     text += " (was " + other + ")";
+  if (const auto& path = review.path.releases; path.size() > 1)
+    text += " on its way to " + path.back().version;
   if (plan.excluded_servers.empty()) return text;
   return fmt::format("{}; excluded by the plan: {}", text, base::join(plan.excluded_servers, ", "));
 }
 
 // Executes the new run, which continues or replaces the previous one.
-int execute_after(const run::RunState& previous,
-                  Session& session,
-                  NewRun new_run,
-                  const RunOptions& options) {
+RunSummary execute_after(const run::RunState& previous,
+                         Session& session,
+                         NewRun new_run,
+                         const RunOptions& options) {
   const auto described = describe_for_checks(previous, session.plan);
   const bool is_unfinished = !described.pending_work.empty();
   if (described.is_repeated) new_run.repeats = previous.run;
@@ -55,23 +59,30 @@ int execute_after(const run::RunState& previous,
                                     previous.run,
                                     actions::restore_commands(previous.scaled));
   }
-  const auto summary = execute_run(session, new_run, options);
+  auto summary = execute_run(session, new_run, options);
   if (is_unfinished && has_taken_effect(run::fold(summary.events))) {
     if (const auto done = abandon_run(session, previous.run, summary.run); !done)
       output::print_error(done.error().what);
   }
-  return summary.exit_code();
+  return summary;
 }
 
-}  // namespace
+// Returns the release that the runs after this one lead to, with their path.
+std::optional<plan::Release> target_of(const ReleasePath& path) {
+  if (path.releases.size() == 1) return std::nullopt;
+  auto target = path.releases.back();
+  target.via = versions_of(path);
+  target.via->pop_back();
+  return target;
+}
 
-int upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
-  auto run_options = options.run_options;
-  if (!run_options.deadline.empty() && !duration_option("--deadline", run_options.deadline))
-    return run::kUsageError;
-  const auto session = Session::open(settings, options.files.plan);
-  const auto playbook =
-      session ? load_playbook(session->plan, options.files.playbook) : std::nullopt;
+// A run, or the exit code if it was not started.
+using Hop = std::variant<RunSummary, int>;
+
+// Checks the cluster, asks the operator, and runs the first release of the path.
+Hop run_next_hop(Session& session, bool yes, RunOptions options) {
+  const auto& settings = session.settings;
+  const auto playbook = load_playbook(session.plan);
   if (!playbook) return run::kUsageError;
   // The checks would only report the effects of the other run.
   if (const auto holder = settings.store().holder()) {
@@ -83,36 +94,93 @@ int upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
                     holder->description,
                     run::command_line(settings.state_dir_option(), {"journal", "--follow"})));
   }
-  const auto review = review_cluster(*session, *playbook);
+  const auto review = review_cluster(session, *playbook);
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
+  const bool is_blocked = !findings::blocking(review.findings, session.plan.policy.accept).empty();
   // The findings may be the effects of a run elsewhere, and their remedies would disturb it.
-  if (!run_options.take_over &&
-      !findings::blocking(review.findings, session->plan.policy.accept).empty()) {
-    if (const auto other = describe_other_run(*session); !other.empty())
+  if (!options.take_over && is_blocked) {
+    if (const auto other = describe_other_run(session); !other.empty())
       return output::fail(settings.output,
                           run::Reason::locked,
                           other + "; if that natsctl no longer runs, pass --take-over");
   }
-  const auto reviewed_at = session->clock->now();
-  const bool needs_answer =
-      changes_anything(review.preview.steps) ||
-      !findings::blocking(review.findings, session->plan.policy.accept).empty();
-  if (const int exit_code = confirm(*session,
-                                    {.overview = overview_text(*session, review),
+  const auto reviewed_at = session.clock->now();
+  const bool needs_answer = changes_anything(review.preview.steps) || is_blocked;
+  if (const int exit_code = confirm(session,
+                                    {.overview = overview_text(session, review),
                                      .findings = review.findings,
                                      .action = action_of(*playbook, review.preview.steps),
-                                     .is_confirmed = options.yes || !needs_answer}))
+                                     .is_confirmed = yes || !needs_answer}))
     return exit_code;
-  run_options.is_checked = session->clock->now() - reviewed_at < kMaxAgeOfReview;
+  options.is_checked = session.clock->now() - reviewed_at < kMaxAgeOfReview;
   const NewRun new_run{.steps = review.preview.steps,
                        .forecast = review.preview.chosen,
                        .playbook = playbook->name,
                        .command = "upgrade",
-                       .verified = success_message(session->plan, review.now),
-                       .findings = review.findings};
-  if (review.previous_run)
-    return execute_after(*review.previous_run, *session, new_run, run_options);
-  return execute_run(*session, new_run, run_options).exit_code();
+                       .verified = success_message(session.plan, review),
+                       .findings = review.findings,
+                       .target = target_of(review.path)};
+  if (review.previous_run) return execute_after(*review.previous_run, session, new_run, options);
+  return execute_run(session, new_run, options);
+}
+
+std::optional<plan::Plan> next_plan_of(const Settings& settings, const run::RunState& state) {
+  const auto text = base::read_file(settings.store().next_plan_of(state.run));
+  if (!text || !state.succeeded()) return std::nullopt;
+  base::Problems problems;
+  auto plan = plan::parse_plan(state.plan_file, *text, problems);
+  print_problems(problems);
+  if (plan) plan->policy.accept.add_all(state.accepted.entries);
+  return plan;
+}
+
+int pause_between_hops(const Settings& settings,
+                       const run::RunState& state,
+                       const plan::Plan& next) {
+  return output::fail(
+      settings.output,
+      settings.graceful().stop_requested() ? run::Reason::interrupted : run::Reason::paused,
+      fmt::format("paused on the way to {}; continue with: {}",
+                  next.release.version,
+                  run::command_line(state.state_dir, {"resume", state.run})));
+}
+
+}  // namespace
+
+int upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
+  const auto& deadline = options.run_options.deadline;
+  if (!deadline.empty() && !duration_option("--deadline", deadline)) return run::kUsageError;
+  auto [session, failure] = open_session(settings, options.source);
+  if (!session) return failure;
+  auto hop = run_next_hop(*session, options.yes, options.run_options);
+  session.reset();  // stops its polling
+  if (const auto* exit_code = std::get_if<int>(&hop)) return *exit_code;
+  return follow_path(settings, std::get<RunSummary>(std::move(hop)), options.run_options);
+}
+
+bool has_next_hop(const Settings& settings, const run::RunState& state) {
+  const auto next = next_plan_of(settings, state);
+  const auto previous = next ? find_previous_run(settings.store(), *next) : std::nullopt;
+  return previous && previous->run == state.run;
+}
+
+int follow_path(const Settings& settings, RunSummary last, RunOptions options) {
+  while (true) {
+    const auto state = run::fold(last.events);
+    auto next =
+        last.reason == run::Reason::succeeded ? next_plan_of(settings, state) : std::nullopt;
+    if (!next) return last.exit_code();
+    if (last.is_asked_to_stop) return pause_between_hops(settings, state, *next);
+    if (last.time_left) options.deadline = base::format_duration(*last.time_left);
+    if (settings.output == output::Output::text) output::print("\n");
+    // A hop that fails is repeated with the command that began the path.
+    auto of_path = settings;
+    of_path.arguments = state.arguments;
+    Session session(of_path, *std::move(next));
+    auto hop = run_next_hop(session, true, options);
+    if (const auto* exit_code = std::get_if<int>(&hop)) return *exit_code;
+    last = std::get<RunSummary>(std::move(hop));
+  }
 }
 
 }  // namespace upgrade

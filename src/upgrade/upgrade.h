@@ -7,14 +7,21 @@
 namespace upgrade {
 
 struct UpgradeOptions {
-  PlanFiles files;
+  PlanSource source;
   bool yes = false;  // skips the confirmation, and so accepts no risk
   RunOptions run_options;
 };
 
 // `natsctl upgrade`: checks the cluster, shows the steps and the findings, asks for confirmation,
 // and executes the steps. Confirming accepts the risks that were shown, for the subjects that were
-// shown. Returns the exit code.
+// shown, on the whole path. Returns the exit code.
 int upgrade_cluster(const Settings& settings, const UpgradeOptions& options);
+
+// Returns whether the run has succeeded as a hop of a path, and no later run has changed its servers.
+bool has_next_hop(const Settings& settings, const run::RunState& state);
+
+// Executes the hops that follow a run, if it has any, as confirmed for that run. They are checked
+// again, and a new risk stops them. Returns the exit code.
+int follow_path(const Settings& settings, RunSummary last, RunOptions options);
 
 }  // namespace upgrade

@@ -32,6 +32,12 @@ struct ReleaseServer::Http {
 ReleaseServer::ReleaseServer() {
   http_ = std::make_unique<Http>(authority_.issue("releases", "releases"));
   auto& server = http_->server;
+  server.Get("/download/", [this](const httplib::Request&, httplib::Response& response) {
+    std::string index;
+    for (const auto& entry : std::filesystem::directory_iterator(files_.path()))
+      index += fmt::format("<a href=\"{0}/\">{0}/</a>\n", entry.path().filename().string());
+    response.set_content(index, "text/html");
+  });
   server.Get("/download/(.*)",
              [this](const httplib::Request& request, httplib::Response& response) {
                response.set_redirect(fmt::format(

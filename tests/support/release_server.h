@@ -13,7 +13,7 @@
 namespace support {
 
 // A download page with the layout of nats-server's releases, over HTTPS on the loopback interface.
-// Like GitHub's, it redirects every file to another host. For the lifetime of this object, this
+// Like GitHub's, it redirects every file to another host. Its base URL has an index. For the lifetime of this object, this
 // process trusts its certificate, and has an empty cache directory and no proxy. Call
 // Release::real() before, because it searches the cache directory, too.
 class ReleaseServer {

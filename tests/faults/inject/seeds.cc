@@ -105,14 +105,15 @@ struct Original {
 
 // Copies the binaries of the running servers to `directory`.
 base::Result<Original> read_original(const fs::path& plan_file, const fs::path& directory) {
-  const auto session = upgrade::Session::open(kNoOptions, plan_file);
-  const auto playbook = session ? upgrade::load_playbook(session->plan, "") : std::nullopt;
+  const auto session = upgrade::open_session(kNoOptions, {.locations = {plan_file}}).session;
+  const auto playbook = session ? upgrade::load_playbook(session->plan) : std::nullopt;
   if (!playbook) return base::Error(base::ErrorCode::invalid, "the plan cannot be used");
   Original original{.plan = session->plan, .playbook = *playbook};
   original.cluster = TRY(rehearsal::read_cluster(
       session->plan, *session->poller, session->poller->poll_now(), session->executors));
   original.releases = TRY(rehearsal::find_releases(
       original.plan,
+      {original.plan.release},
       original.cluster,
       {.given = {}, .executors = session->executors, .download = {}, .directory = directory}));
   return original;

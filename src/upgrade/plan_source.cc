@@ -1,0 +1,257 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "upgrade/plan_source.h"
+
+#include "base/files.h"
+#include "base/text.h"
+#include "discover/discover_cluster.h"
+#include "plan/image_reference.h"
+#include "plan/plan_reader.h"
+#include "plan/plan_writer.h"
+#include "platform/required_programs.h"
+#include "release/binary_version.h"
+#include "release/complete_releases.h"
+#include "run/journal.h"
+#include "run/ways_out.h"
+#include "upgrade/acceptance.h"
+#include "upgrade/review.h"
+
+#include <algorithm>
+#include <cctype>
+
+#include <fmt/format.h>
+
+namespace upgrade {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+const findings::Kind kClusterNotFound(
+    {.id = "cluster-not-found",
+     .severity = findings::Severity::error,
+     .why = "natsctl must know every server before it changes one.",
+     .explanation =
+         "Without a plan file, natsctl discovers the cluster from the hosts, containers, "
+         "StatefulSet "
+         "or URLs that you name. It needs to reach each server, and the host on which it runs.\n\n"
+         "If discovery cannot describe your cluster, write a plan with `natsctl discover -o "
+         "plan.yaml`, complete it, and pass that file instead."});
+
+std::string as_sentence(std::string text) {
+  return text.ends_with('.') ? text : text += '.';
+}
+
+// Prints an error as a mistake in the arguments, or as one finding for each of its lines.
+LoadedPlan refuse(const Settings& settings, const findings::Kind& kind, const base::Error& error) {
+  if (const int exit_code = output::fail_if_interrupted(settings.output))
+    return {.exit_code = exit_code};
+  if (error.code == base::ErrorCode::invalid)
+    return {.exit_code = output::fail(error, run::kUsageError)};
+  findings::Findings found;
+  for (const auto& line : base::split(error.what, '\n'))
+    found.push_back(kind.at({}, as_sentence(line)));
+  return {.exit_code = print_verdict(settings, found, {})};
+}
+
+base::Error mistake(std::string what) {
+  return {base::ErrorCode::invalid, std::move(what)};
+}
+
+base::Result<std::string> version_named_by(const PlanSource& source,
+                                           const release::DownloadOptions& download) {
+  if (!source.to.empty()) {
+    auto version = release::resolve_version(source.to, download);
+    return version ? version : std::move(version).error().in("--to");
+  }
+  if (!source.binary.empty()) {
+    const auto version = release::version_of(fs::absolute(source.binary));
+    if (version) return *version;
+    return mistake(
+        fmt::format("--binary: {}; if it is made for another processor, name its "
+                    "version with --to",
+                    version.error().what));
+  }
+  if (auto version = plan::version_of_image(source.image); !version.empty()) return version;
+  return mistake(
+      fmt::format("--image {}: its tag has no full version; name it with --to", source.image));
+}
+
+// Returns the release after the options have replaced parts of it.
+base::Result<plan::Release> release_named_by(const PlanSource& source, plan::Release release) {
+  auto download = download_options();
+  download.mirror = release.mirror;
+  if (source.names_release()) {
+    const auto version = TRY(version_named_by(source, download));
+    const bool has_files = !source.binary.empty() || !source.image.empty();
+    if (version != release.version || has_files) {
+      release = {.version = version,
+                 .binary = source.binary.empty() ? fs::path() : fs::absolute(source.binary),
+                 .sha256 = {},
+                 .image = source.image,
+                 .mirror = download.mirror};
+    }
+  }
+  if (source.via.empty()) return release;
+  release.via.emplace();
+  if (source.via == std::vector<std::string>{"none"}) return release;
+  for (const auto& name : source.via) {
+    auto version = release::resolve_version(name, download);
+    if (!version) return std::move(version).error().in("--via");
+    release.via->push_back(*version);
+  }
+  return release;
+}
+
+LoadedPlan read_plan_file(const Settings& settings, const PlanSource& source, NamedFiles files) {
+  const auto& file = source.locations.front();
+  if (!platform::is_empty(source.search)) {
+    output::print_error(file + " says where the servers are; give either it or those options");
+    return {.exit_code = run::kUsageError};
+  }
+  base::Problems problems;
+  const auto text = base::read_file(file);
+  // The plan's own binary is not needed if the options replace it.
+  const bool checks_files = files == NamedFiles::checked && !source.names_release();
+  auto plan = checks_files || !text ? plan::read_plan(file, problems)
+                                    : plan::parse_plan(file, *text, problems);
+  print_problems(problems);
+  if (!plan || !has_known_ids(plan->policy.accept, file + ": policy.accept"))
+    return {.exit_code = run::kUsageError};
+  auto release = release_named_by(source, plan->release);
+  if (!release) return refuse(settings, release::kReleaseUnavailable, release.error());
+  plan->release = *std::move(release);
+  return {.plan = std::move(plan)};
+}
+
+// Moves the plan, with the directories of its local nodes, into a subdirectory that is the same
+// whenever this cluster is discovered. Other clusters on this host may have nodes of the same names.
+void move_into_own_directory(plan::Plan& plan) {
+  int port = plan.nodes.front().client.port;
+  for (const auto& node : plan.nodes)
+    port = std::min(port, node.client.port);
+  auto name = fmt::format("{}-{}", plan.cluster.empty() ? "cluster" : plan.cluster, port);
+  std::ranges::replace_if(
+      name, [](unsigned char letter) { return std::isalnum(letter) == 0; }, '-');
+  const auto parent = plan.file.parent_path();
+  const auto move = [&](fs::path& path) {
+    const auto inside = path.lexically_relative(parent);
+    if (!inside.empty() && *inside.begin() == "state") path = parent / name / inside;
+  };
+  for (auto& node : plan.nodes)
+    move(node.executor.dir);
+  if (plan.temp_node) move(plan.temp_node->node.executor.dir);
+  plan.file = parent / name / plan.file.filename();
+}
+
+// Reads a discovered plan from its text, so that it passes the same validation as a file.
+LoadedPlan validate(const Settings& settings, const plan::Plan& discovered) {
+  base::Problems problems;
+  auto plan = plan::parse_plan(discovered.file, plan::write_plan(discovered), problems);
+  if (plan) {
+    for (auto& node : plan->nodes)
+      node.line = 0;
+    return {.plan = std::move(plan)};
+  }
+  findings::Findings found;
+  for (const auto& problem : problems) {
+    found.push_back(kClusterNotFound.at({},
+                                        as_sentence("The plan is incomplete: " + problem.what),
+                                        "Write it with --save plan.yaml, and complete it."));
+  }
+  return {.exit_code = print_verdict(settings, found, {})};
+}
+
+// A server that an interrupted run has stopped cannot be discovered.
+void mention_unfinished_run(const Settings& settings) {
+  const auto store = settings.store();
+  const auto latest = store.find({});
+  const auto events = latest ? run::load_journal(store.journal_of(*latest)) : latest.error();
+  if (!events || run::fold(*events).node_in_progress().empty()) return;
+  output::print_error(
+      fmt::format("A run has not completed {}. To continue it:\n  {}",
+                  run::fold(*events).node_in_progress(),
+                  run::command_line(settings.state_dir_option(), {"resume", *latest})));
+}
+
+}  // namespace
+
+bool PlanSource::is_file() const {
+  if (locations.size() != 1) return false;
+  const auto& word = locations.front();
+  std::error_code failure;
+  if (fs::exists(word, failure)) return true;
+  if (word.find(':') != std::string::npos) return false;
+  return word.find('/') != std::string::npos || word.ends_with(".yaml") || word.ends_with(".yml");
+}
+
+LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, const fs::path& file) {
+  if (source.locations.empty() && platform::is_empty(source.search) &&
+      settings.auth.context.empty() && settings.system.context.empty()) {
+    output::print_error(
+        "no cluster given; name a plan file, a URL such as http://127.0.0.1:8222, or use\n"
+        "--ssh, --compose, --container, --statefulset or --context");
+    return {.exit_code = run::kUsageError};
+  }
+  if (const auto found = platform::find_required_programs(source.search); !found)
+    return {.exit_code = output::fail(found.error(), run::kUsageError)};
+  const auto release = release_named_by(source, {});
+  if (!release) return refuse(settings, release::kReleaseUnavailable, release.error());
+  auto discovered = discover::discover_cluster({.urls = source.locations,
+                                                .search = source.search,
+                                                .auth = settings.auth,
+                                                .system_auth = settings.system,
+                                                .file = file,
+                                                .version = release->version,
+                                                .binary = release->binary,
+                                                .image = release->image});
+  if (!discovered) {
+    auto refused = refuse(settings, kClusterNotFound, discovered.error());
+    if (refused.exit_code == run::kRefused) mention_unfinished_run(settings);
+    return refused;
+  }
+  if (const int exit_code = output::fail_if_interrupted(settings.output))
+    return {.exit_code = exit_code};
+  for (const auto& note : discovered->notes)
+    output::print_error(note);
+  discovered->plan.release.via = release->via;
+  return {.plan = std::move(discovered->plan), .comments = std::move(discovered->comments)};
+}
+
+int save_plan(const LoadedPlan& loaded) {
+  const auto& file = loaded.plan->file;
+  if (std::error_code failure; fs::exists(file, failure)) {
+    output::print_error(fmt::format("{}: file already exists; not overwritten", file.string()));
+    return run::kUsageError;
+  }
+  const auto written = base::write_file(file, plan::write_plan(*loaded.plan, loaded.comments));
+  return written ? run::kSuccess : output::fail(written.error(), run::kInternalError);
+}
+
+LoadedPlan load_plan(const Settings& settings, const PlanSource& source, NamedFiles files) {
+  const bool is_saved = !source.save.empty();
+  const auto file =
+      is_saved ? fs::absolute(source.save) : settings.state_dir / "clusters/plan.yaml";
+  const bool is_file = source.is_file();
+  auto loaded =
+      is_file ? read_plan_file(settings, source, files) : discover_plan(settings, source, file);
+  if (!loaded.plan) return loaded;
+  auto& playbook = loaded.plan->policy.playbook;
+  if (!is_file && !source.names_release()) playbook = "restart";
+  if (!source.playbook.empty())
+    playbook = plan::resolve_playbook(source.playbook, fs::absolute("."));
+  if (is_saved) {
+    loaded.plan->file = file;
+    if (const int exit_code = save_plan(loaded)) return {.exit_code = exit_code};
+    return read_plan_file(settings, {.locations = {source.save}}, files);
+  }
+  if (is_file) return loaded;
+  move_into_own_directory(*loaded.plan);
+  return validate(settings, *loaded.plan);
+}
+
+void print_problems(const base::Problems& problems) {
+  for (const auto& problem : problems)
+    std::fprintf(stderr, "%s\n", output::for_terminal(problem.text()).c_str());
+}
+
+}  // namespace upgrade

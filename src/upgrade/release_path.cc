@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "upgrade/release_path.h"
+
+#include "base/text.h"
+#include "release/release_download.h"
+#include "rules/evaluate_rules.h"
+#include "rules/release_path.h"
+#include "rules/rule_reader.h"
+#include "upgrade/session.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+namespace upgrade {
+
+namespace {
+
+const findings::Kind kWrongPath(
+    {.id = "wrong-path",
+     .severity = findings::Severity::error,
+     .why = "A path leads from older releases to newer ones.",
+     .explanation = "--via and release.via name the releases that the cluster runs on its way to "
+                    "the target. Each must be older than the target. natsctl leaves out those that "
+                    "the servers have passed."});
+
+bool has_error(const findings::Findings& found) {
+  return std::ranges::any_of(
+      found, [](const auto& finding) { return finding.severity == findings::Severity::error; });
+}
+
+// Returns the hops of release.via that are still ahead.
+rules::Hops given_hops(const plan::Release& target,
+                       const rules::Facts& facts,
+                       findings::Findings& found) {
+  const auto running = rules::running_releases(facts);
+  const auto last = nats::Version::parse(target.version);
+  std::set<nats::Version> hops;
+  for (const auto& name : *target.via) {
+    const auto hop = nats::Version::parse(name);
+    if (!hop || !last || *hop > *last) {
+      found.push_back(
+          kWrongPath.at({},
+                        fmt::format("{} is newer than the target {}.", name, target.version),
+                        "Remove it from the path."));
+    } else if (*hop < *last && !running.empty() && *hop > *running.begin() &&
+               *hop >= *running.rbegin()) {
+      hops.insert(*hop);
+    }
+  }
+  return {hops.begin(), hops.end()};
+}
+
+plan::Release release_of_hop(const nats::Version& hop, const plan::Release& target) {
+  return {.version = hop.text(), .binary = {}, .sha256 = {}, .mirror = target.mirror};
+}
+
+// Returns hops that are as safe as the recommended ones. The error says why there are none.
+base::Result<rules::Hops> available_hops(const plan::Release& target,
+                                         const rules::Facts& facts,
+                                         const CheckRelease& check) {
+  const auto lack = [](std::string why) {
+    return base::Error(base::ErrorCode::not_found, std::move(why));
+  };
+  if (!target.binary.empty()) return lack("a binary is given");
+  if (!target.image.empty() || !target.image_archive.empty()) return lack("an image is given");
+  auto download = download_options();
+  download.mirror = target.mirror;
+  const auto listed = TRY(release::list_releases(download));
+  const auto hops = rules::hops_among(rules::built_in_rules(), facts, listed);
+  if (!hops || hops->empty()) return lack("the mirror lacks a release");
+  for (const auto& hop : *hops) {
+    if (has_error(check(release_of_hop(hop, target))))
+      return lack(fmt::format("{0} is not available; --via {0} shows why", hop.text()));
+  }
+  return *hops;
+}
+
+rules::Hops computed_hops(const plan::Release& target,
+                          const rules::Facts& facts,
+                          const CheckRelease& check,
+                          std::string& why_direct) {
+  std::vector<std::string> recommended;
+  for (const auto& hop : rules::recommended_hops(rules::built_in_rules(), facts))
+    recommended.push_back(rules::name_of_hop(hop));
+  if (recommended.empty()) return {};
+  auto hops = available_hops(target, facts, check);
+  if (hops) return *std::move(hops);
+  why_direct = fmt::format("not through {}: {}", base::join(recommended, ", "), hops.error().what);
+  return {};
+}
+
+}  // namespace
+
+ReleasePath choose_path(const plan::Plan& plan,
+                        const rules::Facts& facts,
+                        const CheckRelease& check) {
+  const auto& target = plan.release;
+  ReleasePath path;
+  const auto hops = target.via ? given_hops(target, facts, path.findings)
+                               : computed_hops(target, facts, check, path.why_direct);
+  for (const auto& hop : hops)
+    path.releases.push_back(release_of_hop(hop, target));
+  path.releases.push_back(target);
+  for (std::size_t i = 1; i < path.releases.size(); ++i) {
+    const auto& release = path.releases[i];
+    const auto hop = rules::facts_of_hop(facts, path.releases[i - 1].version, release.version);
+    findings::append(path.findings, rules::evaluate_upgrade(rules::built_in_rules(), hop));
+    // The computed hops have passed this check.
+    if (target.via || i == hops.size()) findings::append(path.findings, check(release));
+  }
+  return path;
+}
+
+std::vector<std::string> versions_of(const ReleasePath& path) {
+  std::vector<std::string> versions;
+  for (const auto& release : path.releases)
+    versions.push_back(release.version);
+  return versions;
+}
+
+plan::Plan with_release(plan::Plan plan, plan::Release release) {
+  plan.release = std::move(release);
+  for (auto& node : plan.nodes)
+    node.release.reset();
+  if (plan.temp_node) plan.temp_node->node.release.reset();
+  return plan;
+}
+
+}  // namespace upgrade
