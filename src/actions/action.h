@@ -81,8 +81,6 @@ struct Action {
   std::function<std::vector<std::string>(const plan::Plan&, const playbook::Step&)>
       manual_commands =
           [](const plan::Plan&, const playbook::Step&) { return std::vector<std::string>(); };
-  // Runs after the action is done, also if a resumed run finds it done. Idempotent.
-  std::function<void(Context&)> afterwards = {};
 };
 
 }  // namespace actions

@@ -23,13 +23,6 @@ base::Result<void> apply(Context& context) {
   return restart_if_raft_responses_lost(context, *node);
 }
 
-void report_follow_ups(Context& context) {
-  const auto executor = executor_of(context, context.step.node);
-  if (!executor) return;
-  for (const auto& sentence : (*executor)->manual_follow_ups())
-    context.add_note(sentence);
-}
-
 std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook::Step& step) {
   const auto* node = manual_node(plan, step);
   if (!node) return {};
@@ -42,11 +35,7 @@ std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook:
 }  // namespace
 
 Action start_node() {
-  return {.name = "start-node",
-          .probe = probe,
-          .apply = apply,
-          .manual_commands = manual_commands,
-          .afterwards = report_follow_ups};
+  return {.name = "start-node", .probe = probe, .apply = apply, .manual_commands = manual_commands};
 }
 
 }  // namespace actions

@@ -3,6 +3,7 @@
 
 #include "actions/common/reconnects.h"
 #include "actions/common/server.h"
+#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "base/wait.h"
@@ -10,6 +11,7 @@
 #include "checks/late_incompatibility.h"
 #include "cluster/raft_groups.h"
 #include "cluster/snapshot_summary.h"
+#include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
 #include "playbook/playbook.h"
 #include "playbook/reorder_nodes.h"
@@ -17,6 +19,8 @@
 #include "run/ways_out.h"
 
 #include <algorithm>
+#include <iterator>
+#include <map>
 
 #include <fmt/format.h>
 
@@ -260,6 +264,30 @@ std::vector<std::string> Runner::describe_silent_servers(const Outcome& outcome)
                       names.size() == 1 ? "it" : "them")};
 }
 
+// Returns what the platforms of the restarted members leave to the operator, each sentence once (I26).
+std::vector<std::string> Runner::collect_follow_ups() const {
+  const auto now = run_.context.poller.latest();
+  std::vector<const plan::Node*> nodes;
+  std::map<std::string, std::vector<std::string>> by_node;
+  for (const auto& step : state().steps.list) {
+    const auto* sample = now.find(step.node);
+    // The host of a silent server may be down, and would delay the end of the run.
+    if (step.type().starts_member() && state().ever_touched.contains(step.id) && sample &&
+        sample->varz && by_node.try_emplace(step.node).second)
+      nodes.push_back(run_.context.plan.find(step.node));
+  }
+  platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
+    by_node.at(node.name) = run_.context.executors.at(node.name)->manual_follow_ups();
+  });
+  std::vector<std::string> sentences;
+  for (const auto& [node, of_node] : by_node) {
+    for (const auto& sentence : of_node) {
+      if (!base::contains(sentences, sentence)) sentences.push_back(sentence);
+    }
+  }
+  return sentences;
+}
+
 // Removes what a finished run no longer needs. Returns what remains for the operator (I16).
 std::vector<std::string> Runner::tidy_up(const Outcome& outcome) {
   auto left = describe_silent_servers(outcome);
@@ -314,6 +342,7 @@ Result<Outcome> Runner::final_outcome() {
 // Records the outcome, with the traffic ledger and the final state of JetStream.
 Result<Outcome> Runner::end(Outcome outcome) {
   Ending ending{.reason = outcome.reason, .risks = outcome.risks, .left = tidy_up(outcome)};
+  std::ranges::move(collect_follow_ups(), std::back_inserter(ending.left));
   const auto applications = actions::count_applications(run_.recorder.directory());
   ending.applications = {.expected = applications.expected, .back = applications.back};
   if (run_.options.traffic) ending.traffic = run_.options.traffic();

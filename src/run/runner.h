@@ -60,6 +60,7 @@ class Runner {
   base::Result<EarlyOutcome> repeat_verification();
   base::Result<void> record_lost_messages();
   std::optional<std::string> find_lost_messages() const;
+  std::vector<std::string> collect_follow_ups() const;
   std::vector<std::string> describe_silent_servers(const Outcome& outcome) const;
   std::vector<std::string> tidy_up(const Outcome& outcome);
   base::Result<Outcome> final_outcome();

@@ -140,7 +140,6 @@ Result<void> StepRunner::apply(const playbook::Step& step, const std::stop_token
     TRY(applied);
     attempt_.verdict = std::move(context.verdict);
   }
-  if (action->afterwards) action->afterwards(context);
   return {};
 }
 
