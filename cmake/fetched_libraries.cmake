@@ -61,6 +61,15 @@ block()
         s = natsSock_WaitReady(error == SSL_ERROR_WANT_READ ? WAIT_FOR_READ : WAIT_FOR_WRITE, &nc->sockCtx);
     }
     if ((s == NATS_OK) && (result != 1))]])
+  # libnats opens its sockets itself. With this patch, it gets them from the dialer, which may also name the server for TLS.
+  replace_in(text [[
+    // Sets a deadline for the connect process]] [[
+    s = nats_Dial(nc->cur->url->host, nc->cur->url->port, nc->opts->timeout, &nc->sockCtx.fd, &nc->cur->tlsName);
+
+    // Sets a deadline for the connect process]])
+  replace_in(text "    s = natsSock_ConnectTcp(&(nc->sockCtx), nc->cur->url->host, nc->cur->url->port);" "")
+  replace_in(text "SSL_set_tlsext_host_name(ssl, nc->cur->url->host)" "SSL_set_tlsext_host_name(ssl, nc->tlsName)")
+  replace_in(text "#include \"conn.h\"" "#include \"conn.h\"\nnatsStatus nats_Dial(const char *, int, int64_t, int *, char **);")
   write_if_changed(${FETCHED}/conn.c "${text}")
 
   file(GLOB sources ${source}/*.c ${source}/glib/*.c ${source}/unix/*.c)
@@ -82,6 +91,8 @@ block()
   file(READ ${httplib_source} text)
   # std::regex recurses for each character, so a long status line would overflow the stack.
   replace_in(text [[(\\d{3})(?: (.*?))?]] [[(\\d{3})(?: (.{0,256}))?]])
+  # A derived class gets its sockets from the dialer.
+  replace_in(text "class SSLClient final" "class SSLClient")
 
   # Like the library's split.py: the implementation between the two borders is compiled only once.
   string(REPEAT - 76 border)

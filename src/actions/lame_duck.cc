@@ -78,7 +78,7 @@ base::Result<void> notify_and_stop(Context& context,
                                    const base::ProcessId& id) {
   std::atomic<bool> notified = false;
   const auto observer = net::NatsConnection::open(
-      {.servers = {net::client_url(node.client)},
+      {.servers = {net::client_url(node)},
        .name = std::string(cluster::kProbeName),
        .auth = context.plan.auth,
        .reconnect = net::ConnectSettings::Reconnect::none,

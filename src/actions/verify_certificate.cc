@@ -4,6 +4,7 @@
 #include "actions/common/server.h"
 #include "config/read_config.h"
 #include "net/certificate.h"
+#include "net/dialer.h"
 
 #include <fmt/core.h>
 
@@ -30,7 +31,7 @@ Result<void> apply(Context& context) {
   auto expected = net::certificate_in(TRY(executor->read_file(file)));
   if (!expected) return std::move(expected).error().in(file.string());
   const auto handshake = tls->handshake_first ? net::Handshake::first : net::Handshake::after_info;
-  const auto actual = TRY(net::served_tls(node->client, handshake)).certificate;
+  const auto actual = TRY(net::served_tls(net::client_address(*node), handshake)).certificate;
   if (actual == *expected) {
     context.add_note("certificate expires on " + actual.expires_at);
     return {};

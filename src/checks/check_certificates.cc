@@ -4,6 +4,7 @@
 #include "checks/running_node.h"
 #include "config/config_files.h"
 #include "net/certificate.h"
+#include "net/dialer.h"
 #include "platform/platform.h"
 
 #include <algorithm>
@@ -177,7 +178,7 @@ class CertificateCheck {
     const bool sends_info = listener == Listener::clients || listener == Listener::leafnodes;
     const auto handshake =
         sends_info && !tls.handshake_first ? net::Handshake::after_info : net::Handshake::first;
-    if (listener == Listener::clients) return net::served_tls(node.client, handshake);
+    if (listener == Listener::clients) return net::served_tls(net::client_address(node), handshake);
     const auto bound = running_.config.address(listener);
     if (bound.port <= 0 || platform::traits_of(node.executor).has_own_network) {
       return base::Error(
@@ -186,8 +187,9 @@ class CertificateCheck {
     }
     const bool is_wildcard = bound.host == "0.0.0.0" || bound.host == "::";
     const bool is_local = bound.host == "127.0.0.1" || bound.host == "localhost";
-    return net::served_tls({is_wildcard || is_local ? node.client.host : bound.host, bound.port},
-                           handshake);
+    const plan::Address address{is_wildcard || is_local ? node.client.host : bound.host,
+                                bound.port};
+    return net::served_tls(net::qualified(address, node.executor), handshake);
   }
 
   void report_invalid(const std::string& file, const std::string& objection) {

@@ -6,6 +6,7 @@
 #include "clients/client_balance.h"
 #include "cluster/client_library.h"
 #include "cluster/snapshot_summary.h"
+#include "net/dialer.h"
 #include "net/port_check.h"
 #include "platform/for_each_node_parallel.h"
 
@@ -80,6 +81,8 @@ void check_single_url_clients(findings::Findings& found,
 void check_advertised_addresses(findings::Findings& found,
                                 const plan::Plan& plan,
                                 const cluster::Snapshot& now) {
+  // A host outside of the servers' network cannot tell what clients reach.
+  if (net::tunnel_status(plan.nodes).is_used) return;
   std::set<std::string> urls;
   for (const auto& node : plan.nodes) {
     const auto* sample = now.find(node.name);

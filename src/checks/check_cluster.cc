@@ -7,6 +7,7 @@
 #include "cluster/snapshot_summary.h"
 #include "config/server_settings.h"
 #include "gates/unhealthy_assets.h"
+#include "net/dialer.h"
 
 #include <map>
 
@@ -87,6 +88,15 @@ const findings::Kind kTempNodeUnused(
      .explanation = "With `use: auto`, natsctl leaves out the temporary node if no server "
                     "advertises other servers, because no client would find it."});
 
+const findings::Kind kTunnelFailed(
+    {.id = "tunnel-failed",
+     .severity = findings::Severity::error,
+     .why = "natsctl cannot watch a server that it does not reach.",
+     .explanation = "If this host does not reach a server's ports, natsctl connects through ssh to "
+                    "its host, or through the Kubernetes API server. sshd must allow TCP "
+                    "forwarding, which is its default. Kubernetes must grant the permission "
+                    "`create pods/portforward`."});
+
 const nats::Varz* varz_of(const cluster::Snapshot& now, const std::string& node) {
   const auto* sample = now.find(node);
   return sample && sample->varz ? &*sample->varz : nullptr;
@@ -110,7 +120,14 @@ void check_identity(findings::Findings& found, const Input& input) {
   for (const auto& node : input.plan.nodes) {
     const auto* varz = varz_of(input.now, node.name);
     if (!varz) {
-      found.push_back(unreachable_server(node, input.now.find(node.name)));
+      const auto tunnel = net::tunnel_status(std::vector{node}).failure;
+      const bool is_host_reported = input.hosts.contains(node.name) && !input.host(node.name);
+      if (tunnel.empty()) {
+        found.push_back(unreachable_server(node, input.now.find(node.name)));
+      } else if (!is_host_reported) {
+        found.push_back(
+            kTunnelFailed.at(node.name, "No direct connection, and no tunnel: " + tunnel + "."));
+      }
     } else if (const auto difference = cluster::mismatch(input.plan, node, *varz);
                !difference.empty()) {
       found.push_back(kWrongServer.at(

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "checks/config_checks.h"
 #include "checks/running_node.h"
+#include "cluster/client_library.h"
 #include "cluster/interest.h"
 #include "config/access.h"
 #include "config/flows.h"
@@ -207,9 +208,10 @@ void add_changed_secret(ConfigChanges& changes, const RunningNode& running, plan
   const auto what = auth.user.empty() ? "the token of the clients"
                                       : fmt::format("the password of user {}", auth.user);
   net::ConnectSettings settings;
-  settings.servers = {net::client_url(running.node.client)};
-  settings.name = "natsctl check";
+  settings.servers = {net::client_url(running.node)};
+  settings.name = cluster::kRequestClientName;
   if (auth.ca.empty()) auth.ca = running.input.plan.auth.ca;
+  if (auth.tls_name.empty()) auth.tls_name = running.input.plan.auth.tls_name;
   settings.auth = std::move(auth);
   settings.reconnect = net::ConnectSettings::Reconnect::none;
   if (!net::NatsConnection::open(settings)) return;  // check_logins() reports it

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "checks/cluster_checks.h"
 #include "checks/failed_logins.h"
+#include "cluster/client_library.h"
 #include "cluster/system_account.h"
 #include "net/nats_connection.h"
 #include "platform/for_each_node_parallel.h"
@@ -76,8 +77,8 @@ findings::Findings failed_logins(const plan::Plan& plan, const cluster::Snapshot
   platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
     for (std::size_t i = 0; i < logins.size(); ++i) {
       net::ConnectSettings settings;
-      settings.servers = {net::client_url(node.client)};
-      settings.name = "natsctl check";
+      settings.servers = {net::client_url(node)};
+      settings.name = cluster::kRequestClientName;
       settings.auth = logins[i].auth;
       settings.reconnect = net::ConnectSettings::Reconnect::none;
       const auto connection = net::NatsConnection::open(settings);

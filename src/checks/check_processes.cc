@@ -5,6 +5,7 @@
 #include "checks/host_checks.h"
 #include "config/read_config.h"
 #include "config/server_args.h"
+#include "net/dialer.h"
 #include "net/port_check.h"
 #include "plan/secret_arguments.h"
 #include "platform/platform.h"
@@ -92,7 +93,7 @@ void check_listeners(findings::Findings& found,
 void check_client_address(findings::Findings& found,
                           const plan::Node& node,
                           const cluster::Snapshot& now) {
-  const auto info = net::fetch_server_info(node.client, kGreetingTimeout);
+  const auto info = net::fetch_server_info(net::client_address(node), kGreetingTimeout);
   if (!info) return;
   for (const auto& [other, sample] : now.nodes) {
     if (other == node.name || !sample.varz || sample.varz->server_id != info->server_id) continue;

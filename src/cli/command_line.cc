@@ -101,6 +101,7 @@ void add_auth_options(CLI::App& app, Globals& globals) {
   add("--tlsca", auth.ca, "CA certificate to verify the servers", "NATS_CA", "FILE");
   add("--tlscert", auth.cert, "Client certificate", "NATS_CERT", "FILE");
   add("--tlskey", auth.key, "Private key of the client certificate", "NATS_KEY", "FILE");
+  add("--tlsname", auth.tls_name, "Name in the certificates of the servers", "", "NAME");
   auto& system = globals.system;
   add("--system-context", system.context, "Context for the system account", "", "NAME");
   add("--system-user",

@@ -52,7 +52,11 @@ bool is_handover_client(const nats::ConnInfo& client) {
 }
 
 bool is_natsctl_client(const nats::ConnInfo& client) {
-  return client.name == kSystemClientName || client.name.starts_with(kProbeName);
+  // A check of the port sends nothing. In a Pod it comes from the loopback, and stays for a second.
+  const bool is_port_check = (client.ip == "127.0.0.1" || client.ip == "::1") &&
+                             client.last_activity == client.start && !has_tried_login(client);
+  return is_port_check || client.name == kSystemClientName || client.name == kRequestClientName ||
+         client.name.starts_with(kProbeName);
 }
 
 bool is_leaf_node(const nats::ConnInfo& client) {

@@ -13,6 +13,8 @@ namespace cluster {
 inline constexpr std::string_view kProbeName = "natsctl probe";
 // Name of those that do not change servers by themselves.
 inline constexpr const char* kPlainProbeName = "natsctl probe, plain";
+// Name of the connections that try a login, and of those to the JetStream API.
+inline constexpr const char* kRequestClientName = "natsctl requests";
 
 // Returns whether the client's library is known to connect to servers discovered by gossip, unless
 // the application disables it. MQTT has no gossip.

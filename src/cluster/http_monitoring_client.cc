@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/http_monitoring_client.h"
 
-#include "net/http_client.h"
+#include "net/dialer.h"
+#include "plan/nats_context.h"
 #include "platform/platform.h"
+
+#include <algorithm>
 
 #include <fmt/format.h>
 
@@ -14,6 +17,7 @@ using base::Error;
 using base::ErrorCode;
 using base::Json;
 using base::Result;
+using Failure = net::HttpResponse::Failure;
 
 // A /connz response with 1024 connections has about 1 MiB.
 constexpr std::size_t kMaxResponseBytes = 32 * 1024 * 1024;
@@ -42,16 +46,12 @@ std::string make_query(MonitoringEndpoint endpoint, const Json& options) {
   return query;
 }
 
-Error make_error(const net::HttpResponse& response,
-                 base::nanoseconds timeout,
-                 bool is_ephemeral_address) {
-  using Failure = net::HttpResponse::Failure;
+Error make_error(const net::HttpResponse& response, base::nanoseconds timeout) {
   switch (response.failure) {
     case Failure::refused:
       return {ErrorCode::refused, "connection refused"};
     case Failure::unreachable:
-      return {is_ephemeral_address ? ErrorCode::refused : ErrorCode::timeout,
-              "no connection within 1s"};
+      return {ErrorCode::timeout, response.body};
     case Failure::lost:
       return {ErrorCode::timeout,
               "connected, but no response within " + base::format_duration(timeout)};
@@ -62,15 +62,6 @@ Error make_error(const net::HttpResponse& response,
   }
 }
 
-Result<net::HttpResponse> get(net::HttpClient& client,
-                              const std::string& path,
-                              base::nanoseconds timeout,
-                              bool is_ephemeral_address) {
-  auto response = client.request({.path = path, .timeout = timeout});
-  if (response.failure == net::HttpResponse::Failure::none) return response;
-  return make_error(response, timeout, is_ephemeral_address);
-}
-
 // 2.9 responds with 503 and plain text, later releases with 500 and JSON. Both are valid health
 // results.
 Json parse_health(const net::HttpResponse& response) {
@@ -79,52 +70,45 @@ Json parse_health(const net::HttpResponse& response) {
                        {"error", response.body.substr(0, 200)}});
 }
 
+net::HttpClient::Server monitoring_server(const plan::Node& node, const plan::Auth& auth) {
+  const auto address = net::qualified(node.monitor, node.executor);
+  net::HttpClient::Server server{
+      .host = address.host, .port = address.port, .max_response_bytes = kMaxResponseBytes};
+  if (node.monitor_tls) {
+    // The check of the logins reports a context that cannot be read.
+    const auto complete = plan::with_context(auth);
+    server.tls = complete ? *complete : auth;
+  }
+  return server;
+}
+
+std::string path_in(const std::string& url) {
+  return url.substr(std::min(url.size(), url.find('/', url.find("//") + 2)));
+}
+
 }  // namespace
 
-struct HttpMonitoringClient::Connection {
-  net::Endpoint endpoint;
-  net::HttpClient client;
-
-  explicit Connection(const net::Endpoint& to)
-      : endpoint(to),
-        client(net::HttpClient::Server{.host = to.port == 0 ? "" : to.host,
-                                       .port = to.port,
-                                       .socket = to.port == 0 ? to.host : "",
-                                       .max_response_bytes = kMaxResponseBytes}) {}
-};
-
-HttpMonitoringClient::HttpMonitoringClient(const plan::Address& address,
-                                           const plan::ExecutorSpec& executor)
-    : route_(address, executor),
-      is_ephemeral_address_(platform::traits_of(executor).has_ephemeral_address) {}
-
-HttpMonitoringClient::~HttpMonitoringClient() = default;
-
-Result<void> HttpMonitoringClient::open() {
-  const auto endpoint = TRY(route_.open());
-  if (!connection_ || !(connection_->endpoint == endpoint))
-    connection_ = std::make_unique<Connection>(endpoint);
-  return {};
+HttpMonitoringClient::HttpMonitoringClient(const plan::Node& node, const plan::Auth& auth)
+    : base_path_(path_in(node.monitor_url())), client_(monitoring_server(node, auth)) {
+  platform::add_routes(node);
 }
+
+HttpMonitoringClient::HttpMonitoringClient(const plan::Address& address)
+    : HttpMonitoringClient(plan::Node{.monitor = address}, {}) {}
 
 Result<Json> HttpMonitoringClient::request(MonitoringEndpoint endpoint,
                                            const Json& options,
                                            base::nanoseconds timeout) {
-  TRY(open());
-  const std::string path = std::string("/") + endpoint_name(endpoint);
-  const auto target = path + make_query(endpoint, options);
+  const std::string path = base_path_ + "/" + endpoint_name(endpoint);
+  const net::HttpRequest get{.path = path + make_query(endpoint, options), .timeout = timeout};
   const auto started = std::chrono::steady_clock::now();
-  auto result = get(connection_->client, target, timeout, is_ephemeral_address_);
+  auto response = client_.request(get);
   // The server may have closed a connection kept from an earlier poll, which says nothing about its
   // state. Retry on a new connection.
-  const bool may_be_stale = !result && (result.error().code == ErrorCode::timeout ||
-                                        result.error().code == ErrorCode::io);
+  const bool may_be_stale = response.failure == Failure::lost || response.failure == Failure::other;
   if (may_be_stale && std::chrono::steady_clock::now() - started < timeout / 2)
-    result = get(connection_->client, target, timeout, is_ephemeral_address_);
-  const bool was_fast = std::chrono::steady_clock::now() - started < timeout / 2;
-  if (!result && route_.is_refused(was_fast))
-    return Error(ErrorCode::refused, "connection refused");
-  const auto response = TRY(std::move(result));
+    response = client_.request(get);
+  if (response.failure != Failure::none) return make_error(response, timeout);
   if (endpoint == MonitoringEndpoint::healthz) return parse_health(response);
   if (response.status != 200) {
     return Error(ErrorCode::protocol, fmt::format("{}: HTTP status {}", path, response.status));

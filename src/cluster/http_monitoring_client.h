@@ -2,39 +2,31 @@
 #pragma once
 
 #include "cluster/monitoring_client.h"
-#include "net/monitoring_route.h"
+#include "net/http_client.h"
 #include "plan/plan.h"
 
-#include <memory>
+#include <string>
 
 namespace cluster {
 
 // Reads the HTTP monitoring endpoints of one server: /varz, /connz, /routez, /healthz, /jsz and
 // similar. Reuses one connection for as long as the server keeps it open.
 //
-// Errors: ErrorCode::refused if the connection is refused, which means that the server is not
-// running. Where the address of a server disappears with it, any failure to connect counts as
-// refused. Responses larger than 32 MiB are an error.
+// Errors: ErrorCode::refused if the dialer (net/dialer.h) finds that nothing listens, which means that
+// the server is not running. Responses larger than 32 MiB are an error.
 class HttpMonitoringClient final : public MonitoringClient {
  public:
-  // `executor`: access to the server's host, which may also be needed to reach its monitoring port
-  // (net/monitoring_route.h).
-  explicit HttpMonitoringClient(const plan::Address& address,
-                                const plan::ExecutorSpec& executor = {});
-  ~HttpMonitoringClient() override;
+  // `auth` verifies a monitoring port with TLS.
+  HttpMonitoringClient(const plan::Node& node, const plan::Auth& auth);
+  explicit HttpMonitoringClient(const plan::Address& address);
 
   base::Result<base::Json> request(MonitoringEndpoint endpoint,
                                    const base::Json& options,
                                    base::nanoseconds timeout) override;
 
  private:
-  struct Connection;
-
-  base::Result<void> open();
-
-  net::MonitoringRoute route_;
-  bool is_ephemeral_address_;  // the address disappears when the server stops, as with a Pod
-  std::unique_ptr<Connection> connection_;
+  std::string base_path_;
+  net::HttpClient client_;
 };
 
 }  // namespace cluster

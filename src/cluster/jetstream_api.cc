@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/jetstream_api.h"
 
+#include "cluster/client_library.h"
 #include "cluster/temp_node_access.h"
 
 #include <algorithm>
@@ -32,7 +33,7 @@ std::string api_subject(const RaftGroupView& group, const std::string& verb) {
 net::ConnectSettings settings_for(const std::vector<std::string>& servers, const plan::Auth& auth) {
   net::ConnectSettings settings;
   settings.servers = servers;
-  settings.name = "natsctl";
+  settings.name = kRequestClientName;
   settings.auth = auth;
   settings.reconnect = net::ConnectSettings::Reconnect::none;
   return settings;

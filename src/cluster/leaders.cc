@@ -2,6 +2,7 @@
 #include "cluster/leaders.h"
 
 #include "base/text.h"
+#include "cluster/temp_node_access.h"
 #include "nats/version.h"
 
 #include <algorithm>
@@ -44,13 +45,16 @@ base::Result<JetStreamApi> open_api(const plan::Plan& plan,
                                     const std::string& domain,
                                     const std::string& but) {
   const auto* system = poller.system();
-  if (system && is_domain_of_temp_node(plan, snapshot, domain) && system->settings().generated)
-    return JetStreamApi::of_every_account(system->settings());
+  if (system && is_domain_of_temp_node(plan, snapshot, domain)) {
+    const auto* temp = snapshot.find(plan.temp_node->node.name);
+    if (system->settings().generated || (temp && is_access_only(*temp)))
+      return JetStreamApi::of_every_account(temp_node_settings(*plan.temp_node));
+  }
   std::vector<std::string> servers;
   for (const auto& node : plan.nodes) {
     const auto* sample = snapshot.find(node.name);
     if (node.name != but && sample && sample->varz && domain_of(*sample) == domain)
-      servers.push_back(net::client_url(node.client));
+      servers.push_back(net::client_url(node));
   }
   if (servers.empty()) return base::Error(base::ErrorCode::not_found, "no other node responds");
   return JetStreamApi::open(servers, plan.auth);

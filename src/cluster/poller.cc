@@ -68,13 +68,15 @@ base::Json connz_options() {
 // its thread for seconds. The pool therefore grows to one thread per blocking server, plus the
 // leader. One thread per node would be simpler, but takes 1.4 times the CPU time with 100 servers.
 struct Poller::State {
-  State(base::Clock& c, std::optional<SystemSettings> settings) : clock(c) {
+  State(base::Clock& c, std::optional<SystemSettings> settings, plan::Auth a)
+      : clock(c), auth(std::move(a)) {
     if (!settings) return;
     has_access = !settings->generated;
     system = std::make_unique<SystemAccount>(*std::move(settings));
   }
 
   base::Clock& clock;
+  const plan::Auth auth;
   std::unique_ptr<SystemAccount> system;
   mutable std::mutex mutex;
   bool has_access = false;  // to the system account; protected by mutex, as all that follows
@@ -93,7 +95,7 @@ struct Poller::State {
 
   std::unique_ptr<MonitoringClient> make_client(const plan::Node& node) const {
     if (!node.monitor && system) return std::make_unique<SystemMonitoringClient>(*system, node);
-    return std::make_unique<HttpMonitoringClient>(node.monitor, node.executor);
+    return std::make_unique<HttpMonitoringClient>(node, auth);
   }
 
   // Opens another client to the node, for requests outside the regular polls.
@@ -185,8 +187,8 @@ struct Poller::State {
   }
 };
 
-Poller::Poller(base::Clock& clock, std::optional<SystemSettings> system)
-    : state_(std::make_unique<State>(clock, std::move(system))) {}
+Poller::Poller(base::Clock& clock, std::optional<SystemSettings> system, plan::Auth auth)
+    : state_(std::make_unique<State>(clock, std::move(system), std::move(auth))) {}
 
 Poller::~Poller() {
   state_->cancel_requests.request_stop();

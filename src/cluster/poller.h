@@ -28,7 +28,10 @@ class Poller {
   enum class Subjects { omit, list };  // in ConnInfo::subscriptions_list
 
   // The clock must outlive the poller. `system`: access to the system account, if any.
-  explicit Poller(base::Clock& clock, std::optional<SystemSettings> system = {});
+  // `auth` verifies monitoring ports with TLS.
+  explicit Poller(base::Clock& clock,
+                  std::optional<SystemSettings> system = {},
+                  plan::Auth auth = {});
   ~Poller();
 
   void add(const plan::Node& node);

@@ -120,7 +120,7 @@ NodeBaseline node_baseline(const std::string& node, const Snapshot& snapshot) {
 }
 
 std::string describe_monitoring(const plan::Node& node) {
-  return node.monitor ? "http://" + node.monitor.text() : "the system account";
+  return node.monitor ? node.monitor_url() : "the system account";
 }
 
 std::string mismatch(const plan::Plan& plan, const plan::Node& node, const nats::Varz& varz) {
@@ -153,7 +153,7 @@ std::string mismatch(const plan::Plan& plan, const plan::Node& node, const nats:
 Clients summarize_clients(nats::Connz connz) {
   Clients clients{.total = connz.total};
   for (auto& client : connz.connections) {
-    if (client.name.starts_with(kProbeName)) {
+    if (is_natsctl_client(client)) {
       ++clients.probe_clients;
       continue;
     }

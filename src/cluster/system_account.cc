@@ -100,15 +100,11 @@ struct SystemAccount::State {
   }
 };
 
-namespace {
-
 SystemSettings temp_node_settings(const plan::TempNode& temp) {
-  return {.servers = {net::client_url(temp.node.client)},
+  return {.servers = {net::client_url(temp.node)},
           .auth = {.user = kAccessUser},
           .generated = [temp] { return read_access_login(temp); }};
 }
-
-}  // namespace
 
 std::optional<SystemSettings> system_settings(const plan::Plan& plan) {
   if (!plan.system_auth) {
@@ -119,9 +115,10 @@ std::optional<SystemSettings> system_settings(const plan::Plan& plan) {
   auto& auth = settings.auth;
   auth = *plan.system_auth;
   if (auth.ca.empty()) auth.ca = plan.auth.ca;  // same CA for all servers
+  if (auth.tls_name.empty()) auth.tls_name = plan.auth.tls_name;
   for (const auto& node : plan.nodes)
-    settings.servers.push_back(net::client_url(node.client));
-  if (plan.temp_node) settings.servers.push_back(net::client_url(plan.temp_node->node.client));
+    settings.servers.push_back(net::client_url(node));
+  if (plan.temp_node) settings.servers.push_back(net::client_url(plan.temp_node->node));
   return settings;
 }
 

@@ -41,6 +41,9 @@ struct SystemSettings {
 // temporary node, if the plan has one that may be used. Returns nothing if there is neither.
 std::optional<SystemSettings> system_settings(const plan::Plan& plan);
 
+// Returns the access through a temporary node that accepts no clients but natsctl.
+SystemSettings temp_node_settings(const plan::TempNode& temp);
+
 // Identity of a server, from the `server` object of each response.
 struct ServerIdentity {
   std::string id;

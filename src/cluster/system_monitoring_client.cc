@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/system_monitoring_client.h"
 
+#include "net/dialer.h"
 #include "net/port_check.h"
+#include "platform/platform.h"
 
 #include <boost/algorithm/string/case_conv.hpp>
 #include <fmt/format.h>
@@ -24,7 +26,9 @@ std::string request_name(MonitoringEndpoint endpoint) {
 }  // namespace
 
 SystemMonitoringClient::SystemMonitoringClient(SystemAccount& system, plan::Node node)
-    : system_(system), node_(std::move(node)) {}
+    : system_(system), node_(std::move(node)) {
+  platform::add_routes(node_);
+}
 
 Result<Json> SystemMonitoringClient::request(MonitoringEndpoint endpoint,
                                              const Json& options,
@@ -41,15 +45,21 @@ Result<Json> SystemMonitoringClient::request(MonitoringEndpoint endpoint,
 
 Result<Json> SystemMonitoringClient::find_server(base::nanoseconds timeout) {
   const auto server = system_.find(node_.name, timeout);
-  if (!server && server.error().code == ErrorCode::not_found) return unresponsive_error();
-  if (!server) return server.error();
-  id_ = server->id;
+  if (!server && server.error().code != ErrorCode::not_found) return server.error();
+  if (server) {
+    id_ = server->id;
+  } else {
+    // A server without a name of its own is known by its client port.
+    const auto info = net::fetch_server_info(net::client_address(node_), kPortTimeout);
+    if (!info || info->server_name != info->server_id) return unresponsive_error();
+    id_ = info->server_id;
+  }
   return system_.request_server(id_, request_name(MonitoringEndpoint::varz), {}, timeout);
 }
 
 Error SystemMonitoringClient::unresponsive_error() const {
   const auto& port = node_.route ? node_.route : node_.client;
-  if (net::refuses_connections(port, kPortTimeout)) {
+  if (net::refuses_connections(net::qualified(port, node_.executor), kPortTimeout)) {
     return {
         ErrorCode::refused,
         fmt::format("no response in the system account, and {} refuses connections", port.text())};

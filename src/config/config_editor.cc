@@ -157,7 +157,7 @@ void ConfigEditor::set_lame_duck(const LameDuck& lame_duck) {
 }
 
 void ConfigEditor::remove_outputs() {
-  erase_keys(tree_, {"http", "https", "http_port", "https_port", "prof_port"});
+  erase_keys(tree_, {"http", "https", "http_port", "https_port", "http_base_path", "prof_port"});
   erase_keys(tree_, {"log_file", "log_size_limit", "log_max_num", "syslog", "remote_syslog"});
   erase_keys(tree_, {"pid_file", "ports_file_dir"});
 }

@@ -169,6 +169,10 @@ HostPort ServerConfig::https_address() const {
   return address_in(tree_, {address(Listener::clients).host, 0}, {"https", "https_port", ""});
 }
 
+std::string ServerConfig::http_base_path() const {
+  return text_at(tree_, "http_base_path");
+}
+
 std::optional<HostPort> ServerConfig::advertised(Listener listener) const {
   const auto text = text_at(
       tree_,

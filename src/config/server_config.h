@@ -112,6 +112,7 @@ class ServerConfig {
   nats::HostPort address(Listener listener) const;
   nats::HostPort http_address() const;
   nats::HostPort https_address() const;
+  std::string http_base_path() const;
 
   // Returns the address that it announces instead, if any.
   std::optional<nats::HostPort> advertised(Listener listener) const;

@@ -8,7 +8,7 @@
 #include "nats/nkey.h"
 #include "nats/protocol.h"
 #include "net/certificate_authority.h"
-#include "net/host_names.h"
+#include "net/dialer.h"
 #include "platform/platform.h"
 
 #include <arpa/inet.h>
@@ -43,7 +43,8 @@ Addresses routes_to(const plan::Plan& plan, const std::string& cluster) {
   }
   Addresses routes;
   for (const auto* server : servers) {
-    const auto route = net::resolved(server->route);
+    platform::add_routes(*server);
+    const auto route = net::resolved(net::qualified(server->route, server->executor));
     routes.push_back({ipv6_notation(route.host), route.port});
   }
   return routes;

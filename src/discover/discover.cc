@@ -4,6 +4,7 @@
 #include "base/first_few.h"
 #include "base/text.h"
 #include "config/server_args.h"
+#include "discover/membership.h"
 #include "plan/secret_arguments.h"
 #include "platform/platform.h"
 
@@ -47,10 +48,19 @@ plan::Address reachable(const std::string& host, int port, const DiscoveredServe
   return {is_wildcard ? own : host, port};
 }
 
+// Returns an address that the server's own host has, and that the other members reach. The name by
+// which ssh knows the host may be one of a NAT gateway, or mean nothing there.
+std::string inner_host(const std::string& host, const DiscoveredServer& server) {
+  const auto& place = server.installation;
+  const bool is_ssh_name = host == place.host && place.published.empty() &&
+                           platform::traits_of(place.executor).is_behind_ssh;
+  return is_ssh_name && !server.peer_address.empty() ? server.peer_address : host;
+}
+
 class Discovery {
  public:
   Discovery(const std::vector<DiscoveredServer>& servers, const DiscoveryOptions& options)
-      : options_(options) {
+      : options_(options), missing_(missing_peers(servers)) {
     std::set<std::string> server_ids;
     for (const auto& server : servers) {
       if (server_ids.insert(server.varz.server_id).second) servers_.push_back(&server);
@@ -93,8 +103,11 @@ class Discovery {
     node.client = client_address(server);
     if (varz.cluster.cluster_port > 0) {
       node.route = reachable(varz.cluster.addr, varz.cluster.cluster_port, server);
+      node.route.host = inner_host(node.route.host, server);
     }
     node.monitor = server.monitor;
+    node.monitor_tls = server.monitor_tls;
+    node.monitor_path = server.monitor_path;
     auto line = config::read_command_line(server.installation.command,
                                           server.installation.working_directory);
     node.config = line.config;
@@ -106,8 +119,11 @@ class Discovery {
       result_.comments[path + ".args"] = fmt::format(
           "{}: natsctl reads the value from the arguments of the running server.", plan::kSecret);
     }
-    if (server.is_reported_only) unmonitored_nodes_.push_back(node.name);
-    if (server.installation.command.empty()) nodes_without_process_.push_back(node.name);
+    if (server.is_reported_only) {
+      unmonitored_nodes_.push_back(node.name);
+    } else if (server.installation.command.empty()) {
+      nodes_without_process_.push_back(node.name);
+    }
     result_.plan.nodes.push_back(std::move(node));
   }
 
@@ -183,7 +199,9 @@ class Discovery {
   plan::Address temp_address(const plan::Address& model) const {
     const auto& place = servers_.front()->installation;
     const bool is_containers_own = !place.address.empty() && model.host == place.address;
-    const auto& host = is_containers_own && !place.gateway.empty() ? place.gateway : model.host;
+    const auto host = is_containers_own && !place.gateway.empty()
+                          ? place.gateway
+                          : inner_host(model.host, *servers_.front());
     int port = model.port + kTempPortOffset;
     while (port < kFirstEphemeralPort && (is_used_by_plan(port) || !is_free(port)))
       ++port;
@@ -193,12 +211,9 @@ class Discovery {
   void add_temp_node() {
     const auto& model = result_.plan.nodes.front();
     if (!model.route) return;
-    if (!has_processes_ && result_.plan.release.binary.empty()) {
-      result_.notes.emplace_back(
-          "no temporary node in the plan: it would run as a process on this host, which requires a "
-          "binary; specify it with --binary");
-      return;
-    }
+    // It runs as a process next to the member.
+    const bool has_host = !platform::traits_of(model.executor).has_ephemeral_address;
+    if (!has_host || (!has_processes_ && result_.plan.release.binary.empty())) return;
     std::string name = "temp";
     while (result_.plan.find(name) != nullptr)
       name += "-node";
@@ -232,36 +247,31 @@ class Discovery {
   }
 
   void add_notes() {
-    if (!nodes_without_process_.empty()) {
-      result_.notes.push_back(fmt::format(
-          "{}: server process not found; run natsctl on its host as its user or as root, "
-          "or use --ssh HOST",
-          base::first_few(nodes_without_process_, 5)));
-    }
+    constexpr std::size_t kMaxNames = 5;
     if (!unmonitored_nodes_.empty()) {
-      result_.notes.push_back(fmt::format(
-          "{}: reported by other servers, but no monitoring port found; add `monitor: HOST:PORT` "
-          "(`http` in the server's config) or `system_auth` to the plan, or exclude them with {}",
-          base::join(unmonitored_nodes_, ", "),
-          result_.plan.line_excluding(unmonitored_nodes_)));
+      const auto names = base::first_few(unmonitored_nodes_, kMaxNames);
+      result_.gaps.push_back(fmt::format("{}: {}", names, kNoMonitoring));
+      result_.comments["nodes"] = fmt::format("No monitoring: {}. To leave them out, add {}",
+                                              names,
+                                              result_.plan.line_excluding(unmonitored_nodes_));
     }
-    std::set<std::string> known;
-    for (const auto* server : servers_)
-      known.insert(server->varz.server_id);
-    std::set<std::string> reported;
-    for (const auto* server : servers_) {
-      if (!server->routez) continue;
-      for (const auto& peer : server->routez->peers) {
-        if (known.contains(peer.remote_id) || !reported.insert(peer.remote_id).second) continue;
-        result_.notes.emplace_back(fmt::format(
-            "{} at {}: reported by other servers, but not found; pass its monitoring URL, too",
-            peer.remote_name.value_or(peer.remote_id),
-            peer.ip));
-      }
+    if (!nodes_without_process_.empty()) {
+      result_.gaps.push_back(fmt::format(
+          "{}: server process not found; name what runs it with --ssh USER@HOST, --compose or "
+          "--statefulset, or run natsctl on its host as its user",
+          base::first_few(nodes_without_process_, kMaxNames)));
+    }
+    for (const auto& peer : missing_) {
+      result_.gaps.push_back(
+          fmt::format("{} at {}: a member of the cluster, but not found; name its host, container "
+                      "or monitoring URL, too",
+                      peer.remote_name.value_or(peer.remote_id),
+                      peer.ip));
     }
   }
 
   const DiscoveryOptions& options_;
+  const std::vector<nats::RoutePeer> missing_;
   std::vector<const DiscoveredServer*> servers_;
   std::vector<std::string> unmonitored_nodes_;  // nodes known only from other servers
   std::vector<std::string> nodes_without_process_;

@@ -19,6 +19,11 @@ namespace discover {
 
 namespace fs = std::filesystem;
 
+// The cause and the remedy for servers that natsctl cannot watch.
+inline constexpr const char* kNoMonitoring =
+    "no monitoring port found; start each with `--http_port 8222` (`http: 8222` in a config), or "
+    "log in to the system account with --system-user or --system-creds";
+
 // What discovery found out about one server.
 struct DiscoveredServer {
   // Monitoring address; empty: queried through the system account, or `is_reported_only`.
@@ -30,6 +35,9 @@ struct DiscoveredServer {
 
   platform::Installation installation = {};
   std::optional<config::ServerConfig> server_config = {};  // absent if it cannot be read
+  bool monitor_tls = false;                                // as in plan::Node
+  std::string monitor_path = {};
+  std::string peer_address = {};  // its IP address as other members see it; empty: unknown
 };
 
 // Returns the address at which natsctl reaches the server's client port.
@@ -49,8 +57,10 @@ struct DiscoveryOptions {
 struct DiscoveredPlan {
   plan::Plan plan;
   std::map<std::string, std::string> comments;  // for write_plan()
-  // What a plan cannot express, such as a server that was not queried.
+  // What was skipped, or could not be read. The plan works nevertheless.
   std::vector<std::string> notes;
+  // Why the plan does not work as it is, each with a remedy that needs no plan.
+  std::vector<std::string> gaps = {};
 };
 
 // Duplicate servers are merged. Nodes are sorted by name.

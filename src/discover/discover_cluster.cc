@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "discover/discover_cluster.h"
 
+#include "base/text.h"
 #include "discover/server_discovery.h"
 #include "net/listeners.h"
+#include "plan/nats_context.h"
 
 #include <algorithm>
 #include <cerrno>
@@ -41,8 +43,21 @@ plan::Auth with_absolute_paths(plan::Auth auth) {
 // The TLS options are given once and apply to both logins.
 plan::Auth with_tls_from(plan::Auth auth, const plan::Auth& other) {
   if (auth.ca.empty()) auth.ca = other.ca;
+  if (auth.tls_name.empty()) auth.tls_name = other.tls_name;
   if (auth.cert.empty()) std::tie(auth.cert, auth.key) = std::tie(other.cert, other.key);
   return auth;
+}
+
+base::Result<std::vector<std::string>> urls_of(const Request& request) {
+  auto urls = request.urls;
+  for (const auto& context : {request.auth.context, request.system_auth.context}) {
+    if (!urls.empty() || !platform::is_empty(request.search) || context.empty()) continue;
+    const auto found = plan::read_nats_context(context);
+    if (!found) return base::Error(base::ErrorCode::invalid, found.error().what);
+    for (const auto& url : found->urls)
+      urls.push_back(url.find("://") == std::string::npos ? "nats://" + url : url);
+  }
+  return urls;
 }
 
 }  // namespace
@@ -60,20 +75,29 @@ base::Result<DiscoveredPlan> discover_cluster(const Request& request) {
   const bool has_two_logins = !request.system_auth.empty();
   const auto system =
       has_two_logins ? with_tls_from(request.system_auth, request.auth) : request.auth;
-  const auto found = TRY(find_running_servers(request.urls, request.search, system));
+  const auto urls = TRY(urls_of(request));
+  const auto found = TRY(find_running_servers(urls, request.search, system));
   auto result = discover(found.servers,
                          {.file = request.file,
                           .version = request.version,
                           .binary = request.binary,
                           .image = request.image,
                           .is_free = is_free_port});
-  const bool uses_system_account =
-      std::ranges::any_of(request.urls, is_client_url) ||
-      std::ranges::any_of(found.servers, [](const auto& server) { return !server.monitor; });
+  if (!request.is_draft && !result.gaps.empty()) {
+    auto problems = found.obstacles;
+    problems.insert(problems.end(), result.gaps.begin(), result.gaps.end());
+    return base::Error(base::ErrorCode::not_found, base::join(problems, "\n"));
+  }
+  const bool uses_system_account = found.has_system_account;
   if ((uses_system_account || has_two_logins) && !system.empty())
     result.plan.system_auth = with_absolute_paths(system);
-  if (!uses_system_account || has_two_logins) result.plan.auth = with_absolute_paths(request.auth);
-  result.notes.insert(result.notes.begin(), found.notes.begin(), found.notes.end());
+  result.plan.auth = with_absolute_paths(request.auth);
+  // A user of the system account is no ordinary client.
+  if (uses_system_account && !has_two_logins) result.plan.auth = {};
+  result.notes = found.notes;
+  if (!result.gaps.empty())
+    result.notes.insert(result.notes.end(), found.obstacles.begin(), found.obstacles.end());
+  result.notes.insert(result.notes.end(), result.gaps.begin(), result.gaps.end());
   return result;
 }
 

@@ -12,7 +12,8 @@ namespace discover {
 
 // What `natsctl discover` is asked to do.
 struct Request {
-  std::vector<std::string> urls = {};  // monitoring URLs or client URLs
+  // Monitoring URLs or client URLs. If nothing else names a server: those of the logins' contexts.
+  std::vector<std::string> urls = {};
   platform::Search search = {};
   plan::Auth auth = {};
   plan::Auth system_auth = {};  // empty: `auth` may be a login of the system account
@@ -21,10 +22,12 @@ struct Request {
   std::string version = {};  // of the target release; empty: the running release
   fs::path binary = {};
   std::string image = {};
+  // The operator gets the plan to complete it, so its gaps are notes instead of an error.
+  bool is_draft = false;
 };
 
 // Finds the servers of a running cluster and returns a plan for them. Read-only. Returns
-// ErrorCode::invalid for a mistake in the request.
+// ErrorCode::invalid for a mistake in the request. An error has one line for each problem.
 base::Result<DiscoveredPlan> discover_cluster(const Request& request);
 
 }  // namespace discover

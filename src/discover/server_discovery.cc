@@ -1,20 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-
 #include "discover/server_discovery.h"
 
-#include "cluster/system_account.h"
-#include "cluster/system_monitoring_client.h"
-#include "cluster/take_sample.h"
+#include "base/contains.h"
+#include "base/first_few.h"
+#include "base/text.h"
 #include "config/server_args.h"
+#include "discover/concurrently.h"
+#include "discover/membership.h"
 #include "discover/reported_servers.h"
 #include "discover/server_lookup.h"
+#include "discover/ssh_names.h"
+#include "discover/url_discovery.h"
+#include "nats/protocol.h"
 #include "nats/url.h"
-#include "net/http_client.h"
+#include "net/dialer.h"
 #include "net/listeners.h"
-#include "net/port_check.h"
+#include "net/nats_connection.h"
+#include "net/reachability.h"
+#include "platform/platform.h"
 
 #include <algorithm>
-#include <iterator>
+#include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -24,311 +31,345 @@ namespace discover {
 
 namespace {
 
-constexpr std::string_view kScheme = "http://";
-// Upper bound of responses; the timeout ends the request.
-constexpr std::size_t kMaxServers = 10'000;
-constexpr int kMonitorPort = 8222;  // the port in nats-server's documentation
+using base::Error;
+using base::ErrorCode;
+using base::Result;
 
-constexpr std::string_view kClientUrlHint =
-    "pass the client URL, nats://HOST:4222, with a system account login (--system-user or "
-    "--system-creds), or add `http: 8222` to the server's config";
+// Collects errors, so that the operator sees all of them at once.
+class Errors {
+ public:
+  // Returns whether there is a result.
+  template <class T>
+  bool keep(const Result<T>& result) {
+    if (result) return true;
+    if (!first_) first_ = result.error();
+    if (!base::contains(lines_, result.error().what)) lines_.push_back(result.error().what);
+    return false;
+  }
 
-// Returns why a port does not answer as monitoring, with the remedy; `error` if nothing more is
-// known.
-std::string explain_no_monitoring(const plan::Address& address, const std::string& error) {
-  constexpr auto kProbeTimeout = std::chrono::seconds(1);
-  if (net::refuses_connections(address, kProbeTimeout)) {
-    return fmt::format(
-        "connection refused; start the server, or pass its monitoring URL, by default http://{}:{} "
-        "(`http` in its config or `-m`; if monitoring is disabled, {})",
-        address.host,
-        kMonitorPort,
-        kClientUrlHint);
+  Result<void> result() const {
+    if (!first_) return {};
+    return Error(first_->code, base::join(lines_, "\n"));
   }
-  if (net::fetch_server_info(address, kProbeTimeout)) {
-    return fmt::format(
-        "port {} is a NATS client port; pass the monitoring URL, by default http://{}:{}, or "
-        "nats://{} with a system account login",
-        address.port,
-        address.host,
-        kMonitorPort,
-        address.text());
-  }
-  net::HttpClient client({.host = address.host, .port = address.port, .max_response_bytes = 4096});
-  const auto response = client.request({.path = "/varz", .timeout = kProbeTimeout});
-  if (response.body.find("HTTPS server") != std::string::npos) {  // Source: Go net/http/server.go
-    return fmt::format("port {} uses https, which natsctl does not support for monitoring; {}",
-                       address.port,
-                       kClientUrlHint);
-  }
-  return fmt::format(
-      "not a NATS monitoring endpoint: {}; pass the address of `http` in the server's config, by "
-      "default http://{}:{}",
-      error,
-      address.host,
-      kMonitorPort);
-}
 
-// Parses "http://127.0.0.1:8222", "127.0.0.1:8222" or "127.0.0.1".
-base::Result<plan::Address> monitor_address(std::string text) {
-  if (text.starts_with("https://")) {
-    return base::Error(base::ErrorCode::invalid,
-                       "https is not supported for monitoring; " + std::string(kClientUrlHint));
-  }
-  if (text.starts_with(kScheme)) text.erase(0, kScheme.size());
-  text = text.substr(0, text.find('/'));
-  const bool has_port = text.find(':') != std::string::npos;
-  return plan::parse_address(has_port ? text : fmt::format("{}:{}", text, kMonitorPort));
-}
+ private:
+  std::optional<Error> first_;
+  std::vector<std::string> lines_;
+};
 
-base::Result<DiscoveredServer> inspect(const plan::Address& monitor, const base::Clock& clock) {
-  const auto sample = sample_once(monitor, {}, clock);
-  if (!sample.varz) {
-    return base::Error(base::ErrorCode::io, sample.error);
-  }
-  DiscoveredServer discovered{.monitor = monitor, .varz = *sample.varz, .routez = sample.routez};
-  discovered.installation = TRY(platform::inspect_local_server(monitor));
-  return discovered;
-}
-
-// ---- servers that are reported by other servers
-
-// Returns the addresses on which a process listens, with `host` for all interfaces.
-std::vector<plan::Address> addresses_of(int pid, const std::string& host) {
-  const auto sockets = net::read_sockets(pid);
-  std::vector<plan::Address> addresses;
-  for (const auto& listener : net::all_listeners()) {
-    if (sockets.contains(listener.inode))
-      addresses.push_back({listener.is_wildcard() ? host : listener.host, listener.port});
-  }
-  return addresses;
-}
-
-// Finds the monitoring endpoint of the server that listens at `address`, on any kind of port: on
-// this host among the ports of its process, elsewhere at the monitoring port of the known servers.
-std::optional<DiscoveredServer> find_monitoring(
-    const plan::Address& address,
-    const std::vector<DiscoveredServer>& servers,
-    const base::Clock& clock,
-    const std::function<bool(const nats::Varz&)>& matches) {
-  const auto pid = net::is_own_host(address.host) ? net::listener_on(address) : std::nullopt;
-  if (const auto local = platform::inspect_local_server(address); pid && local) {
-    auto discovered = find_server_at(addresses_of(*pid, address.host), *local, {}, clock);
-    if (discovered && matches(discovered->varz)) {
-      discovered->installation = *local;
-      return discovered;
-    }
-  }
-  std::set<int> ports = {kMonitorPort};
-  for (const auto& server : servers)
-    ports.insert(server.monitor.port);
-  for (const auto port : ports) {
-    auto discovered = inspect(plan::Address{address.host, port}, clock);
-    if (discovered && matches(discovered->varz)) return *std::move(discovered);
-  }
-  return std::nullopt;
-}
-
-// Adds the servers of other clusters whose gateway addresses are known.
-void add_other_clusters(std::vector<DiscoveredServer>& servers,
-                        const base::Json& gateways,
-                        const base::Clock& clock) {
-  for (const auto& cluster : gateways.items()) {
-    const auto is_new = [&](const nats::Varz& varz) {
-      return varz.cluster.name == cluster["name"].text() &&
-             std::none_of(servers.begin(), servers.end(), [&](const DiscoveredServer& server) {
-               return server.varz.server_id == varz.server_id;
-             });
-    };
-    for (const auto& url : cluster["urls"].texts()) {
-      const auto address = plan::parse_address(url);
-      auto discovered = address ? find_monitoring(*address, servers, clock, is_new) : std::nullopt;
-      if (discovered) servers.push_back(*std::move(discovered));
-    }
-  }
-}
-
-// Adds the remaining servers of the same clusters, and of clusters connected by gateways.
-base::Result<void> add_others(std::vector<DiscoveredServer>& servers, const base::Clock& clock) {
-  for (std::size_t visited = 0; visited < servers.size();) {
-    const auto first = std::exchange(visited, servers.size());
-    for (const auto& unlisted : find_missing_servers(servers)) {
-      if (!unlisted.client) continue;  // reported in the notes of the plan
-      const auto matches = [&](const nats::Varz& varz) { return varz.server_id == unlisted.id; };
-      auto discovered = find_monitoring(unlisted.client, servers, clock, matches);
-      if (!discovered) {
-        discovered = reported_server(unlisted, servers[first]);
-        discovered->installation = TRY(platform::inspect_local_server(unlisted.client));
-      }
-      servers.push_back(*std::move(discovered));
-    }
-    for (auto i = first; i < visited; ++i)
-      add_other_clusters(servers, base::Json(servers[i].varz.gateway["gateways"]), clock);
-  }
-  return {};
-}
-
-// Returns the host by which other servers reach this one; a server that listens on all interfaces
-// does not report it.
-std::string host_of(const DiscoveredServer& server, const std::vector<DiscoveredServer>& all) {
-  for (const auto& other : all) {
-    if (!other.routez) continue;
-    for (const auto& peer : other.routez->peers) {
-      if (peer.remote_id == server.varz.server_id && !peer.ip.empty()) return peer.ip;
-    }
-  }
-  return {};
-}
-
-// Returns all servers that answer in the system account, using the first URL that accepts the
-// login.
-base::Result<std::vector<DiscoveredServer>> inspect_through_system_account(
-    const std::vector<std::string>& urls, const plan::Auth& auth, const base::Clock& clock) {
-  cluster::SystemAccount system({.servers = urls, .auth = auth});
-  TRY(system.verify());
-  std::vector<DiscoveredServer> result;
-  for (const auto& response : TRY(system.request_all("VARZ", base::Json::object(), kMaxServers))) {
-    cluster::SystemMonitoringClient client(system, {.name = response.server.name});
-    cluster::SampleHistory history;
-    const auto sample = cluster::take_sample(client, response.server.name, history, clock);
-    if (!sample.varz) {
-      return base::Error(base::ErrorCode::io,
-                         fmt::format("{}: {}", response.server.name, sample.error));
-    }
-    result.push_back({.monitor = {}, .varz = *sample.varz, .routez = sample.routez});
-  }
-  for (auto& server : result) {
-    const auto& host = server.varz.host;
-    const bool is_wildcard = host.empty() || host == "0.0.0.0" || host == "::";
-    auto address = is_wildcard ? host_of(server, result) : "";
-    if (const auto url = nats::Url::parse(urls.front()); url && is_wildcard && result.size() == 1)
-      address = url->address().host;
-    server.installation =
-        TRY(platform::inspect_local_server({is_wildcard ? address : host, server.varz.port}));
-    server.installation.address = address;
-  }
-  return result;
-}
-
-base::Result<std::vector<DiscoveredServer>> inspect_urls(const std::vector<std::string>& urls,
-                                                         const base::Clock& clock) {
-  std::vector<DiscoveredServer> servers;
-  for (const auto& url : urls) {
-    if (is_client_url(url)) continue;
-    auto address = monitor_address(url);
-    if (!address) return std::move(address).error().in(url);
-    auto discovered = inspect(*address, clock);
-    if (!discovered && discovered.error().code == base::ErrorCode::io) {
-      return base::Error(base::ErrorCode::io,
-                         explain_no_monitoring(*address, discovered.error().what))
-          .in(address->text());
-    }
-    servers.push_back(TRY(std::move(discovered)));
-  }
-  return servers;
-}
-
-// Identifies the servers among what the platforms find.
-base::Result<FoundServers> inspect_candidates(const platform::Search& search,
-                                              const plan::Auth& system,
-                                              const base::Clock& clock) {
+// Identifies the servers among candidates. Those with the same problem share one line of the error.
+Result<FoundServers> identify(const std::vector<platform::Candidate>& candidates,
+                              const plan::Auth& system) {
+  constexpr std::size_t kMaxNames = 5;
+  auto servers = concurrently(candidates, [&](const platform::Candidate& candidate) {
+    return find_server_at(candidate.listens, candidate.installation, system);
+  });
   FoundServers found;
-  for (const auto& candidate : TRY(platform::find_candidates(search))) {
-    auto server = find_server_at(candidate.listens, candidate.installation, system, clock);
-    if (server) {
-      server->installation = candidate.installation;
-      found.servers.push_back(*std::move(server));
-    } else if (candidate.is_server) {
-      return base::Error(
-          base::ErrorCode::not_found,
-          fmt::format(
-              "{}: no monitoring port found; {}, or log in to the system account (--system-user "
-              "NAME with the password in $NATS_SYSTEM_PASSWORD, or --system-creds FILE)",
-              candidate.name,
-              candidate.remedy));
+  std::map<std::string, std::vector<std::string>> names_by_problem;
+  for (std::size_t i = 0; i < candidates.size(); ++i) {
+    if (servers[i]) {
+      servers[i]->installation = candidates[i].installation;
+      found.servers.push_back(*std::move(servers[i]));
+    } else if (candidates[i].is_server) {
+      names_by_problem[servers[i].error().what].push_back(candidates[i].name);
     } else {
-      found.notes.push_back(candidate.name + " skipped: it runs no NATS server");
+      found.notes.push_back(candidates[i].name + " skipped: it runs no NATS server");
     }
   }
-  return found;
+  std::vector<std::string> lines;
+  for (const auto& [problem, names] : names_by_problem)
+    lines.push_back(fmt::format("{}: {}", base::first_few(names, kMaxNames), problem));
+  if (lines.empty()) return found;
+  return Error(ErrorCode::not_found, base::join(lines, "\n"));
 }
 
-// Inspects the processes of servers on other hosts over ssh. Without an ssh connection, their entries in the
-// plan are incomplete.
-void inspect_remote_hosts(FoundServers& found,
-                          platform::Search search,
-                          const plan::Auth& system,
-                          const base::Clock& clock) {
-  std::set<std::string> hosts;
-  for (const auto& server : found.servers) {
-    const bool is_known = !server.installation.command.empty() || !server.monitor;
-    if (!is_known && !net::is_own_host(server.monitor.host)) hosts.insert(server.monitor.host);
-  }
-  for (const auto& host : hosts) {
-    search.hosts = {host};
-    const auto on_host = inspect_candidates(search, system, clock);
-    if (!on_host) {
-      found.notes.push_back(
-          fmt::format("{}: cannot inspect the host over ssh: {}; complete `executor`, `config` and "
-                      "`args` of its nodes in the plan, or use --ssh USER@HOST",
-                      host,
-                      on_host.error().what));
-    }
-    for (auto& server : found.servers) {
-      if (server.monitor.host != host) continue;
-      server.installation.executor = platform::ssh_access(search, host);
-      if (!on_host) continue;
-      const auto same = std::ranges::find_if(on_host->servers, [&](const DiscoveredServer& other) {
-        return other.varz.server_id == server.varz.server_id;
-      });
-      if (same != on_host->servers.end()) server = *same;
-    }
-  }
+// The name by which ssh knows a host may lead nowhere, neither from here nor from that host.
+void avoid_unreachable_host_name(DiscoveredServer& server) {
+  auto& place = server.installation;
+  const plan::Node node{.client = client_address(server), .executor = place.executor};
+  if (!platform::traits_of(place.executor).is_behind_ssh || node.client.host != place.host ||
+      server.monitor.host == place.host)
+    return;
+  platform::add_routes(node);
+  if (!net::is_reachable(net::client_address(node)))
+    place.host = server.peer_address.empty() ? "127.0.0.1" : server.peer_address;
 }
+
+class ClusterSearch {
+ public:
+  ClusterSearch(const platform::Search& search, const plan::Auth& system)
+      : search_(search), system_(system), ssh_names_(search) {}
+
+  Result<FoundServers> find(const std::vector<std::string>& urls) {
+    TRY(add_named_servers(urls));
+    TRY(check_connected(servers()));
+    // A StatefulSet and the containers of this host are named completely.
+    if (!urls.empty() || !search_.hosts.empty()) add_others();
+    TRY(base::check_canceled());
+    add_unmonitored_members();
+    set_peer_addresses(servers());
+    found_.has_system_account =
+        found_.has_system_account || std::ranges::any_of(servers(), [](const auto& server) {
+          return !server.monitor && !server.is_reported_only;
+        });
+    complete_servers();
+    return std::move(found_);
+  }
+
+ private:
+  std::vector<DiscoveredServer>& servers() { return found_.servers; }
+
+  DiscoveredServer* find_id(const std::string& id) {
+    const auto at = std::ranges::find_if(
+        servers(), [&](const DiscoveredServer& server) { return server.varz.server_id == id; });
+    return at == servers().end() ? nullptr : &*at;
+  }
+
+  // Of two descriptions of a server, keeps the one that knows its process.
+  void add(DiscoveredServer server) {
+    auto* known = find_id(server.varz.server_id);
+    if (known == nullptr) return servers().push_back(std::move(server));
+    const bool finds_process = !server.installation.command.empty();
+    if (known->is_reported_only || (finds_process && known->installation.command.empty()))
+      *known = std::move(server);
+  }
+
+  void add(FoundServers more) {
+    for (auto& server : more.servers)
+      add(std::move(server));
+    found_.notes.insert(found_.notes.end(), more.notes.begin(), more.notes.end());
+  }
+
+  // An empty host stands for a search without hosts.
+  std::vector<Result<FoundServers>> search_hosts(const std::vector<std::string>& hosts) const {
+    return concurrently(hosts, [&](const std::string& host) -> Result<FoundServers> {
+      auto part = search_;
+      if (!host.empty()) part.hosts = {host};
+      return identify(TRY(platform::find_candidates(part)), system_);
+    });
+  }
+
+  // ---- what the operator has named
+
+  Result<void> add_named_servers(const std::vector<std::string>& urls) {
+    Errors errors;
+    if (!platform::is_empty(search_)) {
+      for (auto& more :
+           search_hosts(search_.hosts.empty() ? std::vector<std::string>{""} : search_.hosts)) {
+        if (errors.keep(more)) add(*std::move(more));
+      }
+    }
+    std::vector<std::string> client_urls;
+    std::vector<std::string> monitoring_urls;
+    for (const auto& url : urls)
+      (is_client_url(url) ? client_urls : monitoring_urls).push_back(url);
+    const auto inspect = [&](const auto& url) { return inspect_monitoring_url(url, system_); };
+    for (auto& server : concurrently(monitoring_urls, inspect)) {
+      if (errors.keep(server)) add(*std::move(server));
+    }
+    if (!client_urls.empty()) errors.keep(add_by_client_urls(client_urls));
+    TRY(errors.result());
+    if (!servers().empty()) return {};
+    return Error(ErrorCode::invalid,
+                 "no server given: specify a URL, hosts (--ssh), containers (--container, "
+                 "--compose), a StatefulSet (--statefulset) or a context of the nats CLI");
+  }
+
+  // Without a login of the system account, a client URL still names the host of a server.
+  Result<void> add_by_client_urls(const std::vector<std::string>& urls) {
+    auto answered = inspect_through_system_account(urls, system_);
+    if (answered) {
+      found_.has_system_account = true;
+      add(FoundServers{.servers = *std::move(answered)});
+      return {};
+    }
+    const auto find_at = [&](const std::string& url) { return find_behind_client_url(url); };
+    for (auto& server : concurrently(urls, find_at)) {
+      if (server) add(*std::move(server));
+    }
+    if (!servers().empty()) return {};
+    return Error(
+        answered.error().code,
+        fmt::format("neither monitoring nor ssh was found at the hosts of the URLs; pass a "
+                    "monitoring URL or --ssh HOST, or correct this: {}",
+                    answered.error().what));
+  }
+
+  std::optional<DiscoveredServer> find_behind_client_url(const std::string& text) const {
+    const auto url = nats::Url::parse(text);
+    if (!url) return std::nullopt;
+    const plan::Address address{url->host, url->port == 0 ? nats::kDefaultClientPort : url->port};
+    const auto has_port = [&](const nats::Varz& varz) { return varz.port == address.port; };
+    if (auto server = find_monitoring(address, {}, system_, has_port)) return server;
+    if (net::is_own_host(address.host)) return std::nullopt;
+    const auto on_host = search_hosts({ssh_names_.destination(address.host)}).front();
+    for (const auto& server : on_host ? on_host->servers : std::vector<DiscoveredServer>()) {
+      if (has_port(server.varz)) return server;
+    }
+    return std::nullopt;
+  }
+
+  // ---- servers that are reported by other servers
+
+  // Adds the remaining servers of the same clusters, and of clusters connected by gateways.
+  void add_others() {
+    for (std::size_t visited = 0; visited < servers().size();) {
+      const auto first = std::exchange(visited, servers().size());
+      if (search_.hosts.empty()) {
+        add_members_by_address();
+        for (auto i = first; i < visited; ++i)
+          add_other_clusters(base::Json(servers()[i].varz.gateway["gateways"]));
+      }
+      add_over_ssh();
+    }
+  }
+
+  // Members without a monitoring port can be watched through the system account.
+  void add_unmonitored_members() {
+    if (system_.empty() || std::ranges::none_of(servers(), &DiscoveredServer::is_reported_only))
+      return;
+    const auto& first = servers().front();
+    const plan::Node node{.client = client_address(first), .executor = first.installation.executor};
+    platform::add_routes(node);
+    auto answered = inspect_through_system_account({net::client_url(node)}, system_);
+    if (!answered) return found_.obstacles.push_back(answered.error().what);
+    for (auto& server : *answered) {
+      if (find_id(server.varz.server_id) != nullptr) add(std::move(server));
+    }
+  }
+
+  void add_members_by_address() {
+    auto missing = find_missing_servers(servers());
+    std::erase_if(missing, [](const cluster::UnlistedServer& server) { return !server.client; });
+    const auto inspect = [&](const cluster::UnlistedServer& unlisted) {
+      const auto matches = [&](const nats::Varz& varz) { return varz.server_id == unlisted.id; };
+      if (auto server = find_monitoring(unlisted.client, servers(), system_, matches))
+        return *server;
+      auto server = reported_server(unlisted, servers().front());
+      if (const auto local = platform::inspect_local_server(unlisted.client))
+        server.installation = *local;
+      return server;
+    };
+    add(FoundServers{.servers = concurrently(missing, inspect)});
+  }
+
+  void add_other_clusters(const base::Json& gateways) {
+    for (const auto& cluster : gateways.items()) {
+      const auto is_new = [&](const nats::Varz& varz) {
+        return varz.cluster.name == cluster["name"].text() && find_id(varz.server_id) == nullptr;
+      };
+      for (const auto& url : cluster["urls"].texts()) {
+        const auto address = plan::parse_address(url);
+        if (auto server =
+                address ? find_monitoring(*address, servers(), system_, is_new) : std::nullopt)
+          add(*std::move(server));
+      }
+    }
+  }
+
+  // Returns the members whose process is unknown, with the addresses of their hosts.
+  std::vector<nats::RoutePeer> wanted_members() {
+    auto wanted = missing_peers(servers());
+    for (const auto& server : servers()) {
+      if (!server.installation.command.empty()) continue;
+      auto& member = wanted.emplace_back();
+      member.remote_id = server.varz.server_id;
+      member.remote_name = server.varz.server_name;
+      member.ip = (server.monitor ? server.monitor : client_address(server)).host;
+    }
+    std::erase_if(wanted, [&](const nats::RoutePeer& member) {
+      return search_.hosts.empty() && net::is_own_host(member.ip);
+    });
+    return wanted;
+  }
+
+  // Looks for the processes of members over ssh. The user's ssh config and known hosts mostly have
+  // names, so the hosts of the route URLs and the server names are tried before bare addresses.
+  void add_over_ssh() {
+    std::set<std::string> names;
+    for (const auto& member : wanted_members()) {
+      const bool has_alias = !ssh_names_.destination(member.ip).ends_with(member.ip);
+      if (has_alias || !is_ip_address(member.ip)) names.insert(member.ip);
+    }
+    try_hosts(names, true);
+    names.clear();
+    for (const auto& member : wanted_members()) {
+      if (member.remote_name && member.remote_name != member.remote_id)
+        names.insert(*member.remote_name);
+      for (const auto& url : servers().front().varz.cluster.urls) {
+        const auto route = plan::parse_address(url);
+        if (route && !is_ip_address(route->host)) names.insert(route->host);
+      }
+    }
+    try_hosts(names, false);
+    names.clear();
+    for (const auto& member : wanted_members())
+      names.insert(member.ip);
+    try_hosts(names, true);
+  }
+
+  static bool is_ip_address(const std::string& host) {
+    return host.find_first_not_of("0123456789.") == std::string::npos ||
+           host.find(':') != std::string::npos;
+  }
+
+  // Keeps only wanted members, since a host may run other servers, too.
+  void try_hosts(const std::set<std::string>& hosts, bool reports_failures) {
+    std::vector<std::string> destinations;
+    for (const auto& host : hosts) {
+      const auto destination = ssh_names_.destination(host);
+      if (!base::contains(search_.hosts, destination) && tried_.insert(destination).second)
+        destinations.push_back(destination);
+    }
+    const auto wanted = wanted_members();
+    for (auto& on_host : search_hosts(destinations)) {
+      if (!on_host && reports_failures) found_.obstacles.push_back(on_host.error().what);
+      if (!on_host) continue;
+      for (auto& server : on_host->servers) {
+        if (std::ranges::count(wanted, server.varz.server_id, &nats::RoutePeer::remote_id) > 0)
+          add(std::move(server));
+      }
+    }
+  }
+
+  void complete_servers() {
+    const auto complete = [this](DiscoveredServer server) {
+      avoid_unreachable_host_name(server);
+      // A draft then lacks only the process.
+      if (const auto& host = server.monitor.host;
+          server.installation.command.empty() && server.monitor && !net::is_own_host(host))
+        server.installation.executor = platform::ssh_access(search_, ssh_names_.destination(host));
+      std::string note;
+      if (!config::find_config_argument(server.installation.command).empty()) {
+        auto config = read_config(server.installation, client_address(server));
+        if (config)
+          server.server_config = *std::move(config);
+        else
+          note =
+              fmt::format("{}: config not read: {}", server.varz.server_name, config.error().what);
+      }
+      return std::pair(std::move(server), note);
+    };
+    auto completed = concurrently(servers(), complete);
+    for (std::size_t i = 0; i < completed.size(); ++i) {
+      servers()[i] = std::move(completed[i].first);
+      if (!completed[i].second.empty()) found_.notes.push_back(completed[i].second);
+    }
+  }
+
+  const platform::Search& search_;
+  const plan::Auth& system_;
+  const SshNames ssh_names_;
+  std::set<std::string> tried_;  // destinations of ssh
+  FoundServers found_;
+};
 
 }  // namespace
 
-bool is_client_url(const std::string& url) {
-  return url.starts_with("nats://") || url.starts_with("tls://");
-}
-
-base::Result<FoundServers> find_running_servers(const std::vector<std::string>& urls,
-                                                const platform::Search& search,
-                                                const plan::Auth& system) {
-  const auto clock = base::system_clock();
-  std::vector<std::string> client_urls;
-  std::ranges::copy_if(urls, std::back_inserter(client_urls), is_client_url);
-  FoundServers found{.servers = TRY(inspect_urls(urls, *clock))};
-  auto& servers = found.servers;
-  if (client_urls.empty()) TRY(add_others(servers, *clock));
-  if (platform::is_empty(search)) {
-    inspect_remote_hosts(found, search, system, *clock);
-  } else {
-    auto more = TRY(inspect_candidates(search, system, *clock));
-    servers.insert(servers.end(), more.servers.begin(), more.servers.end());
-    found.notes = std::move(more.notes);
-  }
-  // Must come last: for a server found twice, the first entry is kept, and only the other sources
-  // know how to reach its host.
-  if (!client_urls.empty()) {
-    const auto more = TRY(inspect_through_system_account(client_urls, system, *clock));
-    servers.insert(servers.end(), more.begin(), more.end());
-  }
-  if (servers.empty()) {
-    return base::Error(base::ErrorCode::invalid,
-                       "no server given: specify a URL, hosts (--ssh), containers (--container, "
-                       "--compose) or a StatefulSet (--statefulset)");
-  }
-  for (auto& server : servers) {
-    if (config::find_config_argument(server.installation.command).empty()) continue;
-    if (auto config = read_config(server.installation, client_address(server))) {
-      server.server_config = *std::move(config);
-    } else {
-      found.notes.push_back(
-          fmt::format("{}: config not read: {}", server.varz.server_name, config.error().what));
-    }
-  }
-  return found;
+Result<FoundServers> find_running_servers(const std::vector<std::string>& urls,
+                                          const platform::Search& search,
+                                          const plan::Auth& system) {
+  return ClusterSearch(search, system).find(urls);
 }
 
 }  // namespace discover

@@ -13,14 +13,16 @@ namespace discover {
 struct FoundServers {
   std::vector<DiscoveredServer> servers = {};
   std::vector<std::string> notes = {};  // what was skipped or could not be read
+  // Why a host could not be inspected. That matters only if a server remains incomplete.
+  std::vector<std::string> obstacles = {};
+  bool has_system_account = false;  // the login was used as one of the system account
 };
 
-// Returns whether the URL is a client URL: nats:// or tls://.
-bool is_client_url(const std::string& url);
-
-// Inspects the servers at the URLs, the other servers that these report, and those that the search names.
-// A client URL needs `system`, a login of the system account. Read-only. The error names the first source
-// that failed. It has ErrorCode::invalid if there is no source.
+// Inspects the servers at the URLs, those that the search names, and the other servers that these
+// report. `system` may be a login of the system account, and verifies certificates. Read-only.
+//
+// The error has a line for each source that failed. It has ErrorCode::invalid if there is no source,
+// or if the servers are not connected with each other.
 base::Result<FoundServers> find_running_servers(const std::vector<std::string>& urls,
                                                 const platform::Search& search,
                                                 const plan::Auth& system);

@@ -1,19 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "discover/server_lookup.h"
 
+#include "base/wait.h"
 #include "cluster/http_monitoring_client.h"
-#include "cluster/system_account.h"
 #include "cluster/system_monitoring_client.h"
 #include "cluster/take_sample.h"
 #include "config/read_config.h"
 #include "config/server_args.h"
+#include "net/dialer.h"
+#include "net/listeners.h"
 #include "net/nats_connection.h"
+#include "platform/platform.h"
 
 #include <algorithm>
+#include <optional>
+#include <utility>
 
 namespace discover {
 
 namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
 
 // Returns whether `address` leads to the port on which the server listens, directly or published.
 bool leads_to(const plan::Address& address, int port, const platform::Installation& installation) {
@@ -23,10 +32,39 @@ bool leads_to(const plan::Address& address, int port, const platform::Installati
   return address.port == port;
 }
 
+Result<DiscoveredServer> ask_once(cluster::MonitoringClient& server) {
+  cluster::SampleHistory history;
+  const auto sample = cluster::take_sample(server, "", history, base::real_clock());
+  if (!sample.varz) return Error(sample.refused ? ErrorCode::refused : ErrorCode::io, sample.error);
+  return DiscoveredServer{.monitor = {}, .varz = *sample.varz, .routez = sample.routez};
+}
+
+Result<DiscoveredServer> ask_as_system_user(const plan::Node& node, const plan::Auth& system) {
+  cluster::SystemAccount account({.servers = {net::client_url(node)}, .auth = system});
+  const auto id = TRY(account.connected_server());
+  const auto varz = TRY(account.request_server(id, "VARZ", {}));
+  return ask_system_account(account, varz["server_name"].text());
+}
+
 }  // namespace
 
-base::Result<config::ServerConfig> read_config(const platform::Installation& installation,
-                                               const plan::Address& listens) {
+Result<DiscoveredServer> ask_monitoring(const plan::Node& node, const plan::Auth& system) {
+  cluster::HttpMonitoringClient client(node, system);
+  auto server = TRY(ask_once(client));
+  server.monitor = node.monitor;
+  server.monitor_tls = node.monitor_tls;
+  server.monitor_path = node.monitor_path;
+  return server;
+}
+
+Result<DiscoveredServer> ask_system_account(cluster::SystemAccount& account,
+                                            const std::string& name) {
+  cluster::SystemMonitoringClient client(account, {.name = name});
+  return ask_once(client);
+}
+
+Result<config::ServerConfig> read_config(const platform::Installation& installation,
+                                         const plan::Address& listens) {
   auto line = config::read_command_line(installation.command, installation.working_directory);
   return config::read_server_config({.client = listens,
                                      .config = line.config,
@@ -35,50 +73,62 @@ base::Result<config::ServerConfig> read_config(const platform::Installation& ins
                                      .executor = installation.executor});
 }
 
-cluster::Sample sample_once(const plan::Address& monitor,
-                            const plan::ExecutorSpec& executor,
-                            const base::Clock& clock) {
-  cluster::HttpMonitoringClient server(monitor, executor);
-  cluster::SampleHistory history;
-  return cluster::take_sample(server, monitor.text(), history, clock);
-}
-
-std::optional<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addresses,
-                                               const platform::Installation& installation,
-                                               const plan::Auth& system,
-                                               const base::Clock& clock) {
-  if (addresses.empty()) return std::nullopt;
+Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addresses,
+                                        const platform::Installation& installation,
+                                        const plan::Auth& system) {
+  Error failure(ErrorCode::not_found, kNoMonitoring);
+  if (addresses.empty()) return failure;
   const auto config = read_config(installation, addresses.front());
   const auto serves = [&](const plan::Address& address, config::Listener listener) {
     return config && leads_to(address, config->address(listener).port, installation);
   };
   const auto serves_another_protocol = [&](const plan::Address& address) {
-    return (config && leads_to(address, config->https_address().port, installation)) ||
-           std::ranges::any_of(config::kListeners, [&](config::Listener listener) {
-             return serves(address, listener);
-           });
+    return std::ranges::any_of(
+        config::kListeners, [&](config::Listener listener) { return serves(address, listener); });
   };
+  const auto& executor = installation.executor;
   for (const auto& address : addresses) {
     if (serves_another_protocol(address)) continue;
-    const auto sample = sample_once(address, installation.executor, clock);
-    if (sample.varz)
-      return DiscoveredServer{.monitor = address, .varz = *sample.varz, .routez = sample.routez};
+    const plan::Node node{
+        .monitor = address,
+        .executor = executor,
+        .monitor_tls = config && leads_to(address, config->https_address().port, installation),
+        .monitor_path = config ? config->http_base_path() : ""};
+    auto server = ask_monitoring(node, system);
+    if (server) return server;
+    const auto tunnel = net::tunnel_status(std::vector{node}).failure;
+    if (!tunnel.empty()) {
+      failure = {ErrorCode::io, "no direct connection, and no tunnel: " + tunnel};
+    } else if (node.monitor_tls && failure.code == ErrorCode::not_found) {
+      failure = {ErrorCode::io, "monitoring with https: " + server.error().what};
+    }
   }
-  if (system.empty()) return std::nullopt;
   for (const auto& address : addresses) {
-    if (serves_another_protocol(address) && !serves(address, config::Listener::clients)) continue;
-    cluster::SystemAccount account({.servers = {net::client_url(address)}, .auth = system});
-    const auto server = account.connected_server();
-    if (!server) continue;
-    const auto varz = account.request_server(*server, "VARZ", {});
-    if (!varz) continue;
-    cluster::SystemMonitoringClient client(account, {.name = (*varz)["server_name"].text()});
-    cluster::SampleHistory history;
-    const auto sample = cluster::take_sample(client, address.text(), history, clock);
-    if (sample.varz)
-      return DiscoveredServer{.monitor = {}, .varz = *sample.varz, .routez = sample.routez};
+    const bool may_serve_clients = !config || serves(address, config::Listener::clients);
+    if (system.empty() || !may_serve_clients) continue;
+    const plan::Node node{.client = address, .executor = executor};
+    platform::add_routes(node);
+    auto server = ask_as_system_user(node, system);
+    if (server) return server;
+    if (server.error().code == ErrorCode::refused && failure.code == ErrorCode::not_found)
+      failure = std::move(server).error().in("no monitoring port found");
   }
-  return std::nullopt;
+  return failure;
+}
+
+Result<DiscoveredServer> find_local_server(const plan::Address& address, const plan::Auth& system) {
+  const auto pid = net::is_own_host(address.host) ? net::listener_on(address) : std::nullopt;
+  if (!pid) return Error(ErrorCode::not_found, "no such process on this host");
+  const auto installation = TRY(platform::inspect_local_server(address));
+  const auto sockets = net::read_sockets(*pid);
+  std::vector<plan::Address> addresses;
+  for (const auto& listener : net::all_listeners()) {
+    if (sockets.contains(listener.inode))
+      addresses.push_back({listener.is_wildcard() ? address.host : listener.host, listener.port});
+  }
+  auto server = TRY(find_server_at(addresses, installation, system));
+  server.installation = installation;
+  return server;
 }
 
 }  // namespace discover

@@ -1,33 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "base/clock.h"
-#include "cluster/sample.h"
+#include "base/result.h"
+#include "cluster/system_account.h"
 #include "discover/discover.h"
 
-#include <optional>
+#include <string>
 #include <vector>
 
-// Identifies the NATS server behind addresses whose purpose is unknown.
+// Identifies the NATS server behind an address. `system` may be a login of the system account, and
+// verifies certificates. Thread-safe.
 namespace discover {
 
-// Takes one sample from a monitoring address. `executor` is the access to its host.
-cluster::Sample sample_once(const plan::Address& monitor,
-                            const plan::ExecutorSpec& executor,
-                            const base::Clock& clock);
+// Asks the monitoring port of `node`, through its executor's tunnel if necessary.
+base::Result<DiscoveredServer> ask_monitoring(const plan::Node& node, const plan::Auth& system);
+
+// Asks the server with this name through the system account. The result has no `monitor`.
+base::Result<DiscoveredServer> ask_system_account(cluster::SystemAccount& account,
+                                                  const std::string& name);
 
 // Reads the config file that a server's command line names, and applies its arguments. `listens` is any
 // address of the server.
 base::Result<config::ServerConfig> read_config(const platform::Installation& installation,
                                                const plan::Address& listens);
 
-// Identifies the server by the first address that answers monitoring requests. If there is none and
-// `system` is a login of the system account, uses the first address that accepts it; the result
-// then has no `monitor`. Sends nothing to the ports that the server's config assigns to another
+// Identifies the server by the first address that answers monitoring requests, or else by the first
+// that accepts `system`. Sends nothing to the ports that the server's config assigns to another
 // protocol, because the server would log an error.
-std::optional<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addresses,
-                                               const platform::Installation& installation,
-                                               const plan::Auth& system,
-                                               const base::Clock& clock);
+//
+// Returns ErrorCode::not_found if there is no such address. Other errors say why natsctl cannot use it.
+base::Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addresses,
+                                              const platform::Installation& installation,
+                                              const plan::Auth& system);
+
+// Finds the monitoring of the server of this host that listens at `address`, on any kind of port.
+base::Result<DiscoveredServer> find_local_server(const plan::Address& address,
+                                                 const plan::Auth& system);
 
 }  // namespace discover

@@ -2,8 +2,8 @@
 #include "net/certificate.h"
 
 #include "base/text.h"
-#include "net/host_names.h"
-#include "net/reachability.h"
+#include "net/dialer.h"
+#include "net/socket.h"
 
 #include <algorithm>
 #include <array>
@@ -15,7 +15,6 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 #include <poll.h>
-#include <sys/socket.h>
 
 namespace net {
 
@@ -25,7 +24,7 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-constexpr std::size_t kMaxInfoBytes = 1024 * 1024;
+constexpr base::nanoseconds kHandshakeTimeout = std::chrono::seconds(3);
 
 template <class T, void (*release)(T*)>
 struct Deleter {
@@ -114,56 +113,16 @@ void free_list(STACK_OF(X509) * list) {
   sk_X509_free(list);
 }
 
-// TCP connection to a server. `timeout` limits the total time of all operations. The destructor
-// closes the socket.
-class Socket {
- public:
-  explicit Socket(base::nanoseconds timeout) : deadline_(Steady::now() + timeout) {}
-
-  Result<void> connect(const plan::Address& client) {
-    const auto address = resolved(client);
-    const auto found = socket_addresses(address);
-    if (!found) return Error(ErrorCode::not_found, address.host + ": no such host");
-    auto attempt = connect_socket(*found, deadline_ - Steady::now());
-    if (attempt.error != 0) return Error(ErrorCode::io, address.text() + ": connection failed");
-    descriptor_ = std::move(attempt.socket);
-    return {};
+void shake_hands(SSL* session, int socket, base::Time deadline) {
+  SSL_set_fd(session, socket);
+  for (int done = SSL_connect(session); done != 1; done = SSL_connect(session)) {
+    const int error = SSL_get_error(session, done);
+    const bool needs_read = error == SSL_ERROR_WANT_READ;
+    if ((!needs_read && error != SSL_ERROR_WANT_WRITE) ||
+        !wait_for_socket(socket, needs_read ? POLLIN : POLLOUT, deadline))
+      return;
   }
-
-  // Returns false on timeout.
-  bool wait_for(short event) const {
-    const auto remaining = std::chrono::ceil<base::milliseconds>(deadline_ - Steady::now()).count();
-    pollfd watched{*descriptor_, event, 0};
-    return remaining > 0 && ::poll(&watched, 1, static_cast<int>(remaining)) == 1;
-  }
-
-  // Reads the INFO line that a server sends before the TLS handshake.
-  std::string read_line() const {
-    std::string line;
-    char byte = 0;
-    while (line.size() < kMaxInfoBytes && wait_for(POLLIN) &&
-           ::recv(*descriptor_, &byte, 1, 0) == 1 && byte != '\n')
-      line += byte;
-    return line;
-  }
-
-  void handshake(SSL* session) const {
-    SSL_set_fd(session, *descriptor_);
-    for (int done = SSL_connect(session); done != 1; done = SSL_connect(session)) {
-      const int error = SSL_get_error(session, done);
-      const bool needs_read = error == SSL_ERROR_WANT_READ;
-      if ((!needs_read && error != SSL_ERROR_WANT_WRITE) ||
-          !wait_for(needs_read ? POLLIN : POLLOUT))
-        return;
-    }
-  }
-
- private:
-  using Steady = std::chrono::steady_clock;
-
-  const Steady::time_point deadline_;
-  base::Descriptor descriptor_;
-};
+}
 
 // Called for each certificate of the chain, the server's own last. Stores the certificate during
 // verification because a server that requires client certificates may abort the handshake.
@@ -217,25 +176,29 @@ std::multiset<std::string> subjects_in(const std::string& pem) {
   return subjects;
 }
 
-Result<ServedTls> served_tls(const plan::Address& listener,
-                             Handshake handshake,
-                             base::nanoseconds timeout) {
-  Socket socket(timeout);
-  TRY(socket.connect(listener));
+Result<ServedTls> served_tls(const plan::Address& listener, Handshake handshake) {
+  const auto socket = dial(listener, kHandshakeTimeout);
+  auto served = socket ? served_tls(*socket, handshake) : Error(ErrorCode::io, socket.error().what);
+  if (!served) return std::move(served).error().in(listener.text());
+  return served;
+}
+
+Result<ServedTls> served_tls(const base::Descriptor& socket, Handshake handshake) {
+  const auto deadline = deadline_in(kHandshakeTimeout);
   if (handshake == Handshake::after_info) {
-    const auto info = socket.read_line();
-    if (info.find("\"tls_required\":true") == std::string::npos &&
-        info.find("\"tls_available\":true") == std::string::npos)
-      return Error(ErrorCode::refused, listener.text() + ": TLS is not enabled");
+    const auto info = receive_until(*socket, "\n", deadline);
+    if (!info || (info->find("\"tls_required\":true") == std::string::npos &&
+                  info->find("\"tls_available\":true") == std::string::npos))
+      return Error(ErrorCode::refused, "TLS is not enabled");
   }
   const ContextOwner context(SSL_CTX_new(TLS_client_method()));
   SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, keep_certificate);
   const SessionOwner session(SSL_new(context.get()));
   std::optional<Certificate> certificate;
   SSL_set_app_data(session.get(), &certificate);
-  socket.handshake(session.get());
+  shake_hands(session.get(), *socket, deadline);
   ERR_clear_error();
-  if (!certificate) return Error(ErrorCode::io, listener.text() + ": no certificate received");
+  if (!certificate) return Error(ErrorCode::io, "no certificate received");
   const auto* authorities = SSL_get0_peer_CA_list(session.get());
   ServedTls served{*certificate};
   for (int i = 0; i < sk_X509_NAME_num(authorities); ++i)

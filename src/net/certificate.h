@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/descriptor.h"
 #include "base/result.h"
-#include "base/units.h"
 #include "plan/plan.h"
 
 #include <set>
@@ -50,7 +50,7 @@ enum class Handshake { after_info, first };
 // Starts a handshake, without verifying the certificate. ErrorCode::refused if the INFO line does not
 // offer TLS.
 base::Result<ServedTls> served_tls(const plan::Address& listener,
-                                   Handshake handshake = Handshake::after_info,
-                                   base::nanoseconds timeout = std::chrono::seconds(3));
+                                   Handshake handshake = Handshake::after_info);
+base::Result<ServedTls> served_tls(const base::Descriptor& socket, Handshake handshake);
 
 }  // namespace net

@@ -4,6 +4,9 @@
 #include "base/descriptor.h"
 #include "base/log.h"
 #include "base/wait.h"
+#include "net/dialer.h"
+#include "net/server_name.h"
+#include "net/socket.h"
 
 #include <algorithm>
 #include <atomic>
@@ -15,6 +18,7 @@
 #include <mutex>
 #include <set>
 #include <thread>
+#include <utility>
 
 #include <fcntl.h>
 #include <fmt/core.h>
@@ -33,6 +37,7 @@ constexpr std::size_t kMaxHeaderBytes = 64 * 1024;
 // cpp-httplib calls nothing while it reads headers, and a local socket does not count its bytes. So
 // CPU time reveals endless headers. This much reads some MiB, a hundred times the allowed size.
 constexpr base::milliseconds kMaxHeaderCpuTime(100);
+constexpr base::milliseconds kMaxTlsCpuTime(1000);  // to load the authorities of this host
 constexpr base::milliseconds kWatchInterval(25);
 
 // Ends a request that is canceled, late, or stuck in endless headers, by shutting down its socket.
@@ -40,10 +45,11 @@ constexpr base::milliseconds kWatchInterval(25);
 class Watchdog {
  public:
   // Watches the request that this thread makes.
-  explicit Watchdog(const HttpRequest& request)
+  Watchdog(const HttpRequest& request, bool has_tls)
       : deadline_(base::real_clock().now() + HttpClient::kMaxTimeoutFactor * request.timeout),
         // Sending a large body takes CPU time without callbacks, too.
-        max_cpu_time_(kMaxHeaderCpuTime * (1 + request.body.size() / kChunkBytes)) {
+        max_cpu_time_(kMaxHeaderCpuTime * (1 + request.body.size() / kChunkBytes) +
+                      (has_tls ? kMaxTlsCpuTime : base::milliseconds(0))) {
     ::pthread_getcpuclockid(::pthread_self(), &cpu_clock_);
     const std::lock_guard lock(registry().mutex);
     registry().watchdogs.insert(this);
@@ -152,10 +158,10 @@ class BlockedPipeSignal {
 
 Failure failure_of(httplib::Error error) {
   switch (error) {
-    case httplib::Error::Connection:
-      return Failure::refused;
-    case httplib::Error::ConnectionTimeout:
-      return Failure::unreachable;
+    case httplib::Error::SSLLoadingCerts:
+    case httplib::Error::SSLServerVerification:
+    case httplib::Error::SSLServerHostnameVerification:
+      return Failure::untrusted;
     case httplib::Error::Read:
     case httplib::Error::Write:
       return Failure::lost;
@@ -175,7 +181,7 @@ std::size_t size_of(const httplib::Headers& headers) {
   return size;
 }
 
-HttpResponse send(httplib::Client& client,
+HttpResponse send(httplib::ClientImpl& client,
                   const HttpRequest& request,
                   std::size_t max_bytes,
                   Watchdog& watchdog) {
@@ -202,7 +208,9 @@ HttpResponse send(httplib::Client& client,
 }
 
 // cpp-httplib has no receiver for the response to an upload, so only the watchdog limits its size.
-HttpResponse send_file(httplib::Client& client, const HttpRequest& request, Watchdog& watchdog) {
+HttpResponse send_file(httplib::ClientImpl& client,
+                       const HttpRequest& request,
+                       Watchdog& watchdog) {
   std::ifstream file(request.file, std::ios::binary);
   std::error_code error;
   const auto size = std::filesystem::file_size(request.file, error);
@@ -218,48 +226,112 @@ HttpResponse send_file(httplib::Client& client, const HttpRequest& request, Watc
   return failed(failure_of(result.error()), result.error());
 }
 
+HttpResponse not_dialed(const base::Error& error) {
+  const auto failure = error.code == base::ErrorCode::refused    ? Failure::refused
+                       : error.code == base::ErrorCode::canceled ? Failure::canceled
+                                                                 : Failure::unreachable;
+  return {.failure = failure, .body = error.what};
+}
+
+// A client of cpp-httplib that does not open its sockets itself.
+template <class Client>
+class DialingClient final : public Client {
+ public:
+  // `next_socket` returns -1 on failure, and must outlive the client.
+  DialingClient(const std::string& host, int port, const std::function<int()>& next_socket)
+      : Client(host, port), next_socket_(next_socket) {}
+
+ private:
+  bool create_and_connect_socket(typename Client::Socket& socket, httplib::Error& error) override {
+    socket.sock = next_socket_();
+    if (!socket.is_open()) error = httplib::Error::Connection;
+    return socket.is_open();
+  }
+
+  const std::function<int()>& next_socket_;
+};
+
 }  // namespace
 
-HttpClient::HttpClient(const Server& server) : max_response_bytes_(server.max_response_bytes) {
-  // A small compressed response may expand to a large one.
-  httplib::Headers headers{{"Accept-Encoding", "identity"}};
-  if (server.socket.empty()) {
-    name_ = fmt::format("{}:{}", server.host, server.port);
-    client_ = std::make_unique<httplib::Client>(server.host, server.port);
-  } else {
-    constexpr int kAnyPort = 80;  // a socket has no port
-    name_ = server.socket.string();
-    client_ = std::make_unique<httplib::Client>(name_, kAnyPort);
-    client_->set_address_family(AF_UNIX);
-    // By default cpp-httplib sends the socket path as Host, which Go's server rejects.
-    headers.emplace("Host", "localhost");
-  }
-  client_->set_decompress(false);
-  client_->set_default_headers(std::move(headers));
-  client_->set_connection_timeout(
-      std::chrono::ceil<std::chrono::seconds>(server.connect_timeout).count());
-  client_->set_keep_alive(true);
-  client_->set_tcp_nodelay(true);
+HttpClient::HttpClient(Server server) : server_(std::move(server)) {
+  create_client();
 }
 
 HttpClient::~HttpClient() = default;
 
+void HttpClient::create_client() {
+  if (const auto& tls = server_.tls) {
+    const auto name = tls->tls_name.empty() ? server_name(address()) : tls->tls_name;
+    client_ = std::make_unique<DialingClient<httplib::SSLClient>>(name, server_.port, next_socket_);
+    client_->set_ca_cert_path(tls->ca.string());
+  } else {
+    constexpr int kDefaultPort = 80;
+    const auto host = server_.socket.empty() ? address() : plan::Address{"localhost", kDefaultPort};
+    client_ = std::make_unique<DialingClient<httplib::ClientImpl>>(
+        without_zone(host.host), host.port, next_socket_);
+  }
+  // A small compressed response may expand to a large one.
+  client_->set_default_headers({{"Accept-Encoding", "identity"}});
+  client_->set_decompress(false);
+  client_->set_keep_alive(true);
+}
+
+base::Result<base::Descriptor> HttpClient::connect() const {
+  auto socket = TRY(server_.socket.empty() ? dial(address(), server_.connect_timeout)
+                                           : connect_local(server_.socket));
+  ::fcntl(*socket, F_SETFL, 0);  // cpp-httplib expects a blocking socket
+  return socket;
+}
+
+HttpResponse HttpClient::attempt(const HttpRequest& request) {
+  // The time that it takes to open a tunnel does not count for the request.
+  auto socket = client_->is_socket_open() != 0 ? base::Descriptor() : connect();
+  if (!socket) return not_dialed(socket.error());
+  const BlockedPipeSignal no_signal;
+  Watchdog watchdog(request, server_.tls.has_value());
+  if (client_->is_socket_open() != 0) watchdog.set_socket(client_->socket());
+  next_socket_ = [&] {
+    if (socket && !*socket) socket = connect();  // the server has closed the kept connection
+    if (!socket) return -1;
+    watchdog.set_socket(**socket);
+    return socket->release();
+  };
+  client_->set_connection_timeout(request.timeout);  // of the TLS handshake
+  client_->set_read_timeout(request.timeout);
+  client_->set_write_timeout(request.timeout);
+  auto response = request.file.empty()
+                      ? send(*client_, request, server_.max_response_bytes, watchdog)
+                      : send_file(*client_, request, watchdog);
+  next_socket_ = nullptr;
+  if (!socket) return not_dialed(socket.error());
+  // A response without a length looks complete when the watchdog has cut it off.
+  if (watchdog.failure() != Failure::none)
+    return failed(watchdog.failure(), httplib::Error::Canceled);
+  return response;
+}
+
 HttpResponse HttpClient::request(const HttpRequest& request) {
   if (!base::check_canceled()) return failed(Failure::canceled, httplib::Error::Canceled);
   const auto started = base::real_clock().now();
-  const BlockedPipeSignal no_signal;
-  Watchdog watchdog(request);
-  if (client_->is_socket_open() != 0) watchdog.set_socket(client_->socket());
-  client_->set_socket_options([&watchdog](int socket) { watchdog.set_socket(socket); });
-  client_->set_read_timeout(request.timeout);
-  client_->set_write_timeout(request.timeout);
-  auto response = request.file.empty() ? send(*client_, request, max_response_bytes_, watchdog)
-                                       : send_file(*client_, request, watchdog);
-  // A response without a length looks complete when the watchdog has cut it off.
-  if (watchdog.failure() != Failure::none)
-    response = failed(watchdog.failure(), httplib::Error::Canceled);
+  auto response = attempt(request);
+  const auto has_wrong_name = [&] {
+    return response.failure == Failure::untrusted &&
+           response.body == httplib::to_string(httplib::Error::SSLServerHostnameVerification);
+  };
+  if (has_wrong_name() && server_.tls->tls_name.empty() &&
+      learn_server_name(address(), Handshake::first)) {
+    create_client();
+    response = attempt(request);
+  }
+  if (has_wrong_name()) {
+    response.body = describe_wrong_name(address(), Handshake::first, *server_.tls);
+  } else if (response.failure == Failure::untrusted) {
+    response.body =
+        "the certificate is not trusted; specify the CA that signed it with --tlsca FILE "
+        "(`auth.ca` in a plan)";
+  }
   base::log::debug("http {} {} {}: {} after {}",
-                   name_,
+                   server_.socket.empty() ? address().text() : server_.socket.string(),
                    request.method,
                    request.path,
                    response.failure == Failure::none ? std::to_string(response.status) : "failed",

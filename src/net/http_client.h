@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/descriptor.h"
+#include "base/result.h"
 #include "base/units.h"
+#include "plan/plan.h"
 
 #include <cstddef>
 #include <filesystem>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace httplib {
-class Client;
+class ClientImpl;
 }
 
 namespace net {
@@ -24,8 +29,9 @@ struct HttpRequest {
 };
 
 struct HttpResponse {
-  // `lost`: connected, but no complete response in time.
-  enum class Failure { none, refused, unreachable, lost, too_large, canceled, other };
+  // `refused`: nothing listens. `lost`: connected, but no complete response in time. `untrusted`:
+  // the server's certificate was rejected.
+  enum class Failure { none, refused, unreachable, untrusted, lost, too_large, canceled, other };
 
   Failure failure = Failure::none;
   int status = 0;
@@ -34,7 +40,7 @@ struct HttpResponse {
 
 // An HTTP client that tolerates broken and hostile servers. The only module that uses cpp-httplib,
 // whose client limits neither the size of headers nor the duration of a response. A request takes
-// at most kMaxTimeoutFactor times its timeout. Reuses the connection while the server keeps it open.
+// at most kMaxTimeoutFactor times its timeout, once the dialer has connected. Reuses the connection while the server keeps it open.
 // The WaitContext of the thread cancels a request. Not thread-safe.
 class HttpClient {
  public:
@@ -46,17 +52,25 @@ class HttpClient {
     std::filesystem::path socket = {};  // a local socket, instead of host and port
     base::nanoseconds connect_timeout = std::chrono::seconds(1);
     std::size_t max_response_bytes = 0;  // of the body
+    // For https: `ca` and `tls_name` verify the server. Absent: http.
+    std::optional<plan::Auth> tls = {};
   };
 
-  explicit HttpClient(const Server& server);
+  explicit HttpClient(Server server);
   ~HttpClient();
 
   HttpResponse request(const HttpRequest& request);
 
  private:
-  std::string name_;  // of the server, for the log
-  std::size_t max_response_bytes_;
-  std::unique_ptr<httplib::Client> client_;
+  plan::Address address() const { return {server_.host, server_.port}; }
+
+  base::Result<base::Descriptor> connect() const;
+  void create_client();
+  HttpResponse attempt(const HttpRequest& request);
+
+  Server server_;
+  std::function<int()> next_socket_;  // for cpp-httplib, during a request
+  std::unique_ptr<httplib::ClientImpl> client_;
 };
 
 }  // namespace net

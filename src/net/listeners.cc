@@ -5,7 +5,7 @@
 #include "base/proc.h"
 #include "base/text.h"
 #include "net/listening_sockets.h"
-#include "net/reachability.h"
+#include "net/socket.h"
 
 #include <algorithm>
 #include <charconv>

@@ -5,21 +5,28 @@
 #include "base/text.h"
 #include "base/wait.h"
 #include "nats/nkey.h"
+#include "nats/protocol.h"
 #include "nats/url.h"
 #include "net/certificate.h"
 #include "net/certificate_authority.h"
-#include "net/host_names.h"
+#include "net/dialer.h"
 #include "net/nats_connection_error.h"
 #include "net/secret.h"
+#include "net/server_name.h"
 #include "plan/nats_context.h"
 
+#include <algorithm>
 #include <atomic>
 #include <condition_variable>
+#include <cstdlib>
+#include <cstring>
 #include <map>
 #include <mutex>
+#include <utility>
 
 #include <fmt/core.h>
 #include <nats/nats.h>
+#include <sys/socket.h>
 
 namespace net {
 
@@ -54,15 +61,17 @@ std::string redacted(const std::vector<std::string>& urls) {
   return base::join(texts, ", ");
 }
 
-// Replaces a container name with its current address.
-std::string with_address(const std::string& server) {
-  auto url = nats::Url::parse(server);
-  if (!url) return server;
-  const auto address = resolved({url->host, url->port});
-  if (address.host == url->host) return server;
-  url->host = address.host;
-  return url->text();
+std::vector<plan::Address> addresses_in(const std::vector<std::string>& urls) {
+  std::vector<plan::Address> addresses;
+  for (const auto& text : urls) {
+    if (const auto url = nats::Url::parse(text))
+      addresses.push_back({url->host, url->port == 0 ? nats::kDefaultClientPort : url->port});
+  }
+  return addresses;
 }
+
+// Why the dialer has failed last in this thread, unless the port was closed. libnats keeps no cause.
+thread_local std::string dial_failure;
 
 using Options = std::unique_ptr<natsOptions, decltype(&natsOptions_Destroy)>;
 
@@ -106,6 +115,8 @@ Result<void> log_in(natsOptions* options, const ConnectSettings& settings, std::
   if (!auth.ca.empty() || !auth.cert.empty()) {
     TRY(check(natsOptions_SetSecure(options, true), "TLS"));
   }
+  if (!auth.tls_name.empty())
+    TRY(check(natsOptions_SetExpectedHostname(options, auth.tls_name.c_str()), "TLS"));
   if (!auth.ca.empty()) {
     TRY(check(natsOptions_LoadCATrustedCertificates(options, auth.ca.c_str()), auth.ca.string()));
   }
@@ -126,6 +137,26 @@ bool may_need_other_handshake(natsStatus status, Handshake tried, std::size_t se
 }
 
 }  // namespace
+
+// Called by libnats for each connection, see cmake/fetched_libraries.cmake. `tls_name` is from
+// malloc(), or null for the host.
+// NOLINTNEXTLINE(readability-identifier-naming)
+extern "C" natsStatus nats_Dial(
+    const char* host, int port, std::int64_t timeout_ms, int* socket, char** tls_name) {
+  const plan::Address address{host, port};
+  auto dialed = dial(address, base::milliseconds(timeout_ms));
+  if (!dialed) {
+    if (dialed.error().code != ErrorCode::refused) dial_failure = dialed.error().what;
+    return NATS_NO_SERVER;
+  }
+  // As libnats does for its own sockets: a closed connection leaves no port in TIME_WAIT.
+  const linger reset{.l_onoff = 1, .l_linger = 0};
+  ::setsockopt(**dialed, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
+  *socket = dialed->release();
+  if (const auto name = server_name(address); name != host)
+    std::free(std::exchange(*tls_name, ::strdup(name.c_str())));
+  return NATS_OK;
+}
 
 struct NatsConnection::State {
   struct Handler {
@@ -229,11 +260,8 @@ struct NatsConnection::State {
   }
 
   Result<void> set_up(natsOptions* options, const ConnectSettings& settings) {
-    std::vector<std::string> urls;
-    std::transform(
-        settings.servers.begin(), settings.servers.end(), std::back_inserter(urls), with_address);
     std::vector<const char*> servers;
-    for (const auto& url : urls)
+    for (const auto& url : settings.servers)
       servers.push_back(url.c_str());
     TRY(check(natsOptions_SetServers(options, servers.data(), static_cast<int>(servers.size())),
               redacted(settings.servers)));
@@ -245,10 +273,10 @@ struct NatsConnection::State {
     natsOptions_SetReconnectedCB(options, on_reconnected, this);
     natsOptions_SetSendAsap(options, settings.shares_threads);
     natsOptions_UseGlobalMessageDelivery(options, settings.shares_threads);
-    if (settings.reconnect == ConnectSettings::Reconnect::none) {
-      natsOptions_SetAllowReconnect(options, false);
-      natsOptions_SetIgnoreDiscoveredServers(options, true);
-    }
+    const bool reconnects = settings.reconnect != ConnectSettings::Reconnect::none;
+    natsOptions_SetAllowReconnect(options, reconnects);
+    natsOptions_SetIgnoreDiscoveredServers(
+        options, !reconnects || tunnel_status(addresses_in(settings.servers)).is_used);
     if (settings.reconnect == ConnectSettings::Reconnect::forever) {
       natsOptions_SetMaxReconnect(options, -1);
     }
@@ -256,7 +284,8 @@ struct NatsConnection::State {
   }
 
   // Makes one attempt at each server. Fails only if the settings are invalid.
-  Result<natsStatus> connect(const ConnectSettings& settings, Handshake handshake) {
+  Result<natsStatus> attempt(const ConnectSettings& settings, Handshake handshake) {
+    dial_failure.clear();
     natsOptions* created = nullptr;
     TRY(check(natsOptions_Create(&created), "connection options"));
     const Options options(created, natsOptions_Destroy);
@@ -264,6 +293,20 @@ struct NatsConnection::State {
     if (handshake == Handshake::first)
       TRY(check(natsOptions_TLSHandshakeFirst(options.get()), "TLS"));
     return natsConnection_Connect(&connection, options.get());
+  }
+
+  // Like attempt(), and again if a tunnel shows the names of the servers. Fails if they are wrong.
+  Result<natsStatus> connect(const ConnectSettings& settings, Handshake handshake) {
+    auto status = TRY(attempt(settings, handshake));
+    const auto has_wrong_name = [&] { return status == NATS_SSL_ERROR && has_rejected_name(); };
+    const auto addresses = addresses_in(settings.servers);
+    if (!has_wrong_name() || addresses.empty()) return status;
+    const auto learn = [&](const auto& address) { return learn_server_name(address, handshake); };
+    if (settings.auth.tls_name.empty() && std::ranges::count_if(addresses, learn) > 0)
+      status = TRY(attempt(settings, handshake));
+    if (!has_wrong_name()) return status;
+    return Error(ErrorCode::refused, describe_wrong_name(addresses[0], handshake, settings.auth))
+        .in(redacted(settings.servers));
   }
 };
 
@@ -282,6 +325,8 @@ Result<std::unique_ptr<NatsConnection>> NatsConnection::open(const ConnectSettin
   const auto status = TRY(state->connect(settings, usual));
   if (status != NATS_OK) {
     auto error = not_connected(status, settings.auth, redacted(settings.servers));
+    if (status == NATS_NO_SERVER && !dial_failure.empty())
+      error = Error(ErrorCode::io, dial_failure).in(redacted(settings.servers));
     if (!may_need_other_handshake(status, usual, settings.servers.size())) return error;
     TRY(base::check_canceled());
     const auto other = usual == Handshake::first ? Handshake::after_info : Handshake::first;
@@ -426,6 +471,10 @@ std::string client_url(const plan::Address& address) {
       "nats://{}:{}",
       address.host.find(':') == std::string::npos ? address.host : "[" + address.host + "]",
       address.port);
+}
+
+std::string client_url(const plan::Node& node) {
+  return client_url(client_address(node));
 }
 
 }  // namespace net

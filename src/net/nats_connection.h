@@ -56,7 +56,8 @@ struct ConnectSettings {
 class NatsConnection {
  public:
   // Finds out by itself whether the servers have `handshake_first`. Therefore a server that does not
-  // respond takes twice the timeout.
+  // respond takes twice the timeout. Connects through the dialer. If that needs a tunnel, the
+  // servers that the cluster advertises are out of reach, and are ignored.
   static base::Result<std::unique_ptr<NatsConnection>> open(const ConnectSettings& settings);
   ~NatsConnection();
   NatsConnection(const NatsConnection&) = delete;
@@ -106,5 +107,8 @@ class NatsConnection {
 
 // "nats://127.0.0.1:4222"
 std::string client_url(const plan::Address& address);
+
+// Returns the URL under which the dialer knows the node's client port.
+std::string client_url(const plan::Node& node);
 
 }  // namespace net

@@ -30,6 +30,13 @@ bool has_rejected_certificate() {
   return last_libnats_error().find(":cert=") != std::string::npos;
 }
 
+// Source: OpenSSL crypto/x509/x509_txt.c
+bool has_rejected_name() {
+  const auto error = last_libnats_error();
+  return error.find(":hostname mismatch:") != std::string::npos ||
+         error.find(":IP address mismatch:") != std::string::npos;
+}
+
 Error not_connected(int status, const plan::Auth& auth, const std::string& servers) {
   const auto error = [&](ErrorCode code, const std::string& what) {
     return Error(code, servers + ": " + what);

@@ -14,5 +14,6 @@ base::Error not_connected(int status, const plan::Auth& auth, const std::string&
 
 // Returns whether the last error of libnats in this thread is about the server's certificate.
 bool has_rejected_certificate();
+bool has_rejected_name();  // only for its name
 
 }  // namespace net

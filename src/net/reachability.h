@@ -4,30 +4,12 @@
 #include "base/descriptor.h"
 #include "plan/plan.h"
 
-#include <memory>
 #include <vector>
 
-#include <netdb.h>
-
+// Whether the dialer (dialer.h) can connect to a server.
 namespace net {
 
-using SocketAddresses = std::unique_ptr<addrinfo, void (*)(addrinfo*)>;
-
-// Resolves a host name for TCP. Blocks. Returns null if the host has no address.
-SocketAddresses socket_addresses(const plan::Address& address);
-
-struct ConnectAttempt {
-  base::Descriptor socket;  // non-blocking
-  int error = 0;            // 0: connected; ETIMEDOUT: timeout
-};
-
-ConnectAttempt connect_socket(const addrinfo& address, base::nanoseconds timeout);
-
-// Rounds up to milliseconds; 0 for a negative time.
-int to_poll_timeout(base::nanoseconds time);
-
-// An idle TCP connection from this host to an address, closed on destruction. Resolves names and
-// waits at most one second for each resolved address.
+// An idle connection to an address, closed on destruction.
 class OpenConnection {
  public:
   explicit OpenConnection(const plan::Address& address);

@@ -3,6 +3,7 @@
 
 #include "base/environment.h"
 
+#include <atomic>
 #include <cstdlib>
 
 #include <fmt/core.h>
@@ -15,8 +16,7 @@ namespace {
 
 constexpr const char* kConnectionPersistence = "30s";  // longer than the polling interval of a run
 
-}  // namespace
-
+// Returns a private directory for sockets; empty if there is none.
 plan::fs::path socket_directory() {
   const auto runtime = base::environment_variable("XDG_RUNTIME_DIR");
   const auto directory = runtime.empty() ? plan::fs::path(fmt::format("/tmp/natsctl-{}", getuid()))
@@ -28,6 +28,17 @@ plan::fs::path socket_directory() {
   const bool is_private = ::lstat(directory.c_str(), &status) == 0 && S_ISDIR(status.st_mode) &&
                           status.st_uid == ::getuid() && (status.st_mode & 077U) == 0;
   return is_private ? directory : plan::fs::path();
+}
+
+}  // namespace
+
+base::Result<plan::fs::path> private_socket() {
+  static std::atomic<int> count = 0;
+  const auto directory = socket_directory();
+  if (!directory.empty()) return directory / fmt::format("socket-{}-{}", ::getpid(), ++count);
+  return base::Error(base::ErrorCode::io,
+                     "there is no private directory for the socket of a tunnel; set "
+                     "XDG_RUNTIME_DIR to a directory of this user");
 }
 
 std::vector<std::string> ssh_command(const plan::ExecutorSpec& spec, Connection connection) {

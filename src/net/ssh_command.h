@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/result.h"
 #include "plan/plan.h"
 
 #include <string>
@@ -18,7 +19,7 @@ enum class Connection { shared, separate };
 // Source: ssh(1), ssh_config(5).
 std::vector<std::string> ssh_command(const plan::ExecutorSpec& spec, Connection connection);
 
-// Returns a private directory for sockets; empty if there is none.
-plan::fs::path socket_directory();
+// Returns a new path for a socket, in a directory that only this user can open.
+base::Result<plan::fs::path> private_socket();
 
 }  // namespace net

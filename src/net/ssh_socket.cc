@@ -6,7 +6,6 @@
 #include "net/ssh_command.h"
 #include "net/transport.h"
 
-#include <atomic>
 #include <map>
 #include <tuple>
 
@@ -25,23 +24,13 @@ constexpr base::nanoseconds kOpenTimeout = std::chrono::minutes(1);
 // precedes the answer; earlier output is the login shell's
 constexpr const char* kSocketMarker = "natsctl-socket";
 
-// Returns a different path for each socket of this process.
-plan::fs::path next_socket() {
-  static std::atomic<int> count = 0;
-  const auto directory = socket_directory();
-  return (directory.empty() ? plan::fs::temp_directory_path() : directory) /
-         fmt::format("socket-{}-{}", ::getpid(), ++count);
-}
-
-bool is_socket_path(const std::string& destination) {
-  return destination.starts_with('/');
+plan::fs::path path_or_none(const Result<plan::fs::path>& path) {
+  return path ? *path : plan::fs::path();
 }
 
 // Returns the command for the remote host: reports whether the destination is accessible, and waits
 // for the end of stdin.
 std::string remote_command(const std::string& destination) {
-  if (!is_socket_path(destination))
-    return fmt::format("echo {} open; exec cat >/dev/null", kSocketMarker);
   const auto socket = base::shell_word(destination);
   return fmt::format(
       "if [ ! -S {0} ]; then echo {1} missing; elif [ ! -w {0} ]; then echo {1} locked; else echo "
@@ -65,7 +54,9 @@ std::shared_ptr<SshSocket> SshSocket::to(const plan::ExecutorSpec& spec,
 }
 
 SshSocket::SshSocket(plan::ExecutorSpec spec, std::string destination)
-    : spec_(std::move(spec)), destination_(std::move(destination)), local_path_(next_socket()) {}
+    : spec_(std::move(spec)),
+      destination_(std::move(destination)),
+      local_path_(path_or_none(private_socket())) {}
 
 SshSocket::~SshSocket() {
   ssh_.reset();
@@ -73,15 +64,11 @@ SshSocket::~SshSocket() {
   plan::fs::remove(local_path_, ignored);
 }
 
-bool SshSocket::is_open() {
-  const std::lock_guard guard(mutex_);
-  return ssh_ && ssh_->is_alive();
-}
-
 Result<void> SshSocket::open() {
   const std::lock_guard guard(mutex_);
   if (ssh_ && ssh_->is_alive()) return {};
   ssh_.reset();
+  if (local_path_.empty()) TRY(private_socket());  // says why
   auto argv = ssh_command(spec_, Connection::separate);
   const auto forward = local_path_.string() + ":" + destination_;
   argv.insert(argv.end(),

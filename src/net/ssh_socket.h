@@ -7,20 +7,18 @@
 #include <memory>
 #include <mutex>
 
-// Forwards a socket or port of a remote host to a local socket through the user's ssh. The remote
-// host needs only a shell, cat, and sshd's AllowStreamLocalForwarding or AllowTcpForwarding, which
-// are enabled by default.
+// Forwards the Unix socket of a remote container engine to a local socket through the user's ssh.
+// The remote host needs only a shell, cat, and sshd's AllowStreamLocalForwarding, its default.
 //
 // The local socket exists as long as this object, and is closed even if natsctl is killed.
 // Thread-safe.
-// Source: ssh(1), -L local_socket:remote_socket, -L local_socket:host:hostport.
+// Source: ssh(1), -L local_socket:remote_socket.
 namespace net {
 
 class SshSocket {
  public:
-  // `destination` is the path of a socket on spec.host, or an address as reached from that host,
-  // such as "127.0.0.1:8222". Does no I/O. Concurrent users of the same destination share one
-  // object and its connection.
+  // `destination` is the path of a socket on spec.host. Does no I/O. Concurrent users of the same
+  // destination share one object and its connection.
   static std::shared_ptr<SshSocket> to(const plan::ExecutorSpec& spec,
                                        const std::string& destination);
 
@@ -32,10 +30,8 @@ class SshSocket {
   const plan::fs::path& local_path() const { return local_path_; }
 
   // Connects, or reconnects after a lost connection. Idempotent. Returns ErrorCode::refused if the
-  // host or the socket denies access, and ErrorCode::timeout for temporary failures. Success does
-  // not imply that a forwarded port has a listener.
+  // host or the socket denies access, and ErrorCode::timeout for temporary failures.
   base::Result<void> open();
-  bool is_open();
 
  private:
   plan::ExecutorSpec spec_;

@@ -54,6 +54,11 @@ MapSchema<Auth> make_auth_schema() {
       key<Auth>("cert", &Auth::cert, path_value(), "Client certificate of natsctl, PEM"));
   schema.push_back(
       key<Auth>("key", &Auth::key, path_value(), "Private key of the client certificate, PEM"));
+  schema.push_back(key<Auth>("tls_name",
+                             &Auth::tls_name,
+                             text_value(),
+                             "Name in the servers' certificates; default: the host of the address, "
+                             "or the name that a server shows through ssh or Kubernetes"));
   return schema;
 }
 

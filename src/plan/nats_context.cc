@@ -20,8 +20,7 @@ using base::ErrorCode;
 using base::Result;
 
 // Context fields that change how to connect and that natsctl does not support.
-constexpr std::array<const char*, 4> kUnsupportedFields = {
-    "nsc", "socks_proxy", "tls_first", "user_jwt"};
+constexpr std::array<const char*, 3> kUnsupportedFields = {"nsc", "socks_proxy", "user_jwt"};
 
 std::string home_of(const Environment& environment) {
   return environment("HOME").value_or("");

@@ -14,8 +14,8 @@
 //   { "description": "", "url": "nats://a.example.net:4222", "creds": "/home/ann/ann.creds" }
 //
 // Supports url, user, password, token, creds, nkey, cert, key and ca. Passwords and tokens are
-// read from the file only when a client logs in. Unsupported fields (nsc, socks_proxy, tls_first,
-// user_jwt) are reported as errors.
+// read from the file only when a client logs in. Unsupported fields (nsc, socks_proxy, user_jwt)
+// are reported as errors. tls_first has no effect, because natsctl detects it.
 // Source: github.com/nats-io/jsm.go natscontext/context.go
 namespace plan {
 

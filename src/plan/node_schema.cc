@@ -332,6 +332,11 @@ const MapSchema<Node>& node_map() {
                 address_value(),
                 "Monitoring address; default host: that of `client`. Without this key, the node is "
                 "monitored through the system account"),
+      key<Node>("monitor_tls",
+                &Node::monitor_tls,
+                flag_value(),
+                "Whether `monitor` is the server's `https` port; `auth.ca` verifies it"),
+      key<Node>("monitor_path", &Node::monitor_path, text_value(), "The server's `http_base_path`"),
       key<Node>("config", &Node::config, path_value(), "Config file of the server"),
       key<Node>("args",
                 &Node::args,
@@ -374,7 +379,7 @@ const MapSchema<TempNode>& temp_node_map() {
     };
     for (auto& row : lifted<TempNode>(node_map(), &TempNode::node)) {
       if (row.name == "cluster" || row.name == "config" || row.name == "args" ||
-          row.name == "pid_file")
+          row.name == "pid_file" || row.name.starts_with("monitor_"))
         continue;
       if (row.name == "client" || row.name == "route") row.need = Need::required;
       if (row.name == "monitor")

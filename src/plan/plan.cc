@@ -75,6 +75,14 @@ std::vector<const Node*> Plan::nodes_of_cluster(const std::string& name) const {
   return members;
 }
 
+std::string Node::monitor_url() const {
+  auto url = (monitor_tls ? "https://" : "http://") + monitor.text();
+  for (const auto& segment : base::split(monitor_path, '/')) {
+    if (!segment.empty()) url += "/" + segment;
+  }
+  return url;
+}
+
 const Node* Plan::find(const std::string& name) const {
   for (const auto* list : {&nodes, &excluded_nodes}) {
     for (const auto& node : *list) {

@@ -90,6 +90,11 @@ struct ExecutorSpec {
   // Returns whether commands go over ssh; for a container, those to its engine.
   bool is_remote() const { return type == "ssh" || (is_container() && !host.empty()); }
 
+  // Returns whether the address has a meaning only on the remote host of this spec.
+  bool is_local_to_remote_host(const Address& address) const {
+    return is_remote() && (address.is_loopback() || (is_container() && address.host == container));
+  }
+
   bool is_pod() const { return type == "kubernetes"; }
 
   bool is_temporary_pod() const { return is_pod() && !copy_from.empty(); }
@@ -135,6 +140,7 @@ struct Auth {
   fs::path ca = {};
   fs::path cert = {};
   fs::path key = {};
+  std::string tls_name = {};  // in the servers' certificates; empty: see net/server_name.h
 
   bool empty() const { return *this == Auth(); }
 
@@ -156,6 +162,11 @@ struct Node {
   // Not in the plan file: the plan's release with the binary or image for this node, set by
   // release/complete_releases.h.
   std::optional<Release> release = {};
+  bool monitor_tls = false;       // `monitor` is the server's `https` port
+  std::string monitor_path = {};  // its http_base_path: "/nats"
+
+  // Returns the URL to which the monitoring endpoints are appended: "https://h1:8222/nats".
+  std::string monitor_url() const;
 
   bool operator==(const Node&) const = default;
 };

@@ -22,10 +22,12 @@ struct Port {
   std::string host_key;
 };
 
-// Identifies the host of an address. Loopback addresses are distinct for each remote host.
-std::string make_host_key(const std::string& host, const ExecutorSpec& executor) {
+// Identifies the host of an address. Loopback addresses and container names are distinct for each
+// remote host.
+std::string make_host_key(const Address& address, const ExecutorSpec& executor) {
+  const auto& host = address.host;
   const auto own = base::lower(host) == "localhost" || host == "::1" ? "127.0.0.1" : host;
-  return own.starts_with("127.") && executor.is_remote() ? executor.host + " " + own : own;
+  return executor.is_local_to_remote_host(address) ? executor.host + " " + own : own;
 }
 
 bool is_wildcard(const std::string& host) {
@@ -43,7 +45,7 @@ void add_ports(const Node& node, const std::string& path, std::vector<Port>& por
       ports.push_back({path + "." + field,
                        fmt::format("{}'s {} port", node.name, field),
                        address,
-                       make_host_key(address.host, node.executor)});
+                       make_host_key(address, node.executor)});
   };
   add("client", node.client);
   add("route", node.route);

@@ -54,7 +54,6 @@ struct Candidate {
   Installation installation;
   std::vector<plan::Address> listens;  // any of these may be its monitoring or client address
   bool is_server = true;               // false: it may be another program, such as an exporter
-  std::string remedy;                  // what to do if its monitoring is not found
 };
 
 // Returns whether the search names no host, container or StatefulSet.

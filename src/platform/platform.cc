@@ -3,6 +3,7 @@
 
 #include "base/contains.h"
 #include "base/files.h"
+#include "net/dialer.h"
 #include "platform/platform_table.h"
 
 namespace platform {
@@ -11,7 +12,17 @@ Traits traits_of(const plan::ExecutorSpec& spec) {
   return platform_of(spec).traits(spec);
 }
 
+void add_routes(const plan::Node& node) {
+  for (const auto& address : {node.client, node.route, node.monitor}) {
+    if (!address) continue;
+    auto route = platform_of(node.executor).route(node.executor, address.host);
+    if (!route.id.empty())
+      net::add_route(net::qualified(address, node.executor).host, std::move(route));
+  }
+}
+
 std::unique_ptr<Executor> make_executor(const plan::Node& node) {
+  add_routes(node);
   return platform_of(node.executor).make_executor(node);
 }
 

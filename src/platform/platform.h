@@ -39,7 +39,10 @@ struct Traits {
 
 Traits traits_of(const plan::ExecutorSpec& spec);
 
-// Creates the executor that a node's spec selects. Does no I/O.
+// Tells the dialer (net/dialer.h) how to reach the node's addresses. Idempotent. Does no I/O.
+void add_routes(const plan::Node& node);
+
+// Creates the executor that a node's spec selects, and adds its routes. Does no I/O.
 std::unique_ptr<Executor> make_executor(const plan::Node& node);
 
 // Returns a function that reads files from the host of the node's server.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "net/dialer.h"
 #include "platform/discovery.h"
 #include "platform/executor.h"
 #include "platform/platform.h"
@@ -22,6 +23,8 @@ struct Platform {
   std::unique_ptr<Executor> (*make_executor)(const plan::Node& node) = nullptr;
   std::unique_ptr<Runbook> (*make_runbook)(const plan::Node& node,
                                            const plan::Release& release) = nullptr;
+  // How the dialer reaches a host name of a node's addresses. Without an ID: directly.
+  net::Route (*route)(const plan::ExecutorSpec& spec, const std::string& host) = nullptr;
 
   // Discovery: whether the search names servers of this platform, and how to find them.
   bool (*is_searched)(const Search& search) = nullptr;

@@ -29,7 +29,7 @@ Lines Runbook::remove() const {
 
 std::string Runbook::request(const std::string& path) const {
   if (node_.monitor) {
-    const auto line = fmt::format("curl -s http://{}{}", node_.monitor.text(), path);
+    const auto line = fmt::format("curl -s {}{}", node_.monitor_url(), path);
     return node_.monitor.is_loopback() ? on_host(line) : line;
   }
   auto endpoint = path.substr(1);

@@ -62,7 +62,7 @@ std::string get(const Nodes& nodes, const std::string& path, const std::string& 
   const auto quoted = [&](const std::string& text) { return is_simple ? text : "'" + text + "'"; };
   if (nodes.size() > 1)
     return fmt::format("all {}{}{}", quoted(path), filter.empty() ? "" : " ", filter);
-  const auto command = "curl -s " + quoted("http://" + nodes.front()->monitor.text() + path);
+  const auto command = "curl -s " + quoted(nodes.front()->monitor_url() + path);
   return filter.empty() ? command : fmt::format("{} | {}", command, filter);
 }
 
@@ -275,10 +275,10 @@ std::string all_servers_command(const Plan& plan) {
   std::vector<std::string> addresses;
   const Step any;
   for (const auto* node : servers({plan, any, true})) {
-    if (node->monitor) addresses.push_back(node->monitor.text());
+    if (node->monitor) addresses.push_back(node->monitor_url());
   }
   return fmt::format(
-      "all() {{ p=$1; shift; for s in {}; do echo \"$s\"; curl -s \"http://$s$p\" | "
+      "all() {{ p=$1; shift; for s in {}; do echo \"$s\"; curl -s \"$s$p\" | "
       "\"${{@:-cat}}\"; echo; "
       "done; }}",
       base::join(addresses, " "));

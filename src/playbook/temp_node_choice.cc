@@ -45,7 +45,7 @@ bool runs_temp_node(const plan::Plan& plan, const plan::ClusterView& view) {
 }
 
 bool can_give_access(const plan::Plan& plan, const plan::ClusterView& view) {
-  if (!plan.temp_node || plan.system_auth) return false;
+  if (!plan.temp_node) return false;
   if (runs_temp_node(plan, view)) return view.nodes.at(plan.temp_node->node.name).access_only;
   return plan.temp_node->use != plan::TempNode::Use::never &&
          std::none_of(view.nodes.begin(), view.nodes.end(), [](const auto& node) {
@@ -60,8 +60,9 @@ bool only_gives_access(const plan::Plan& plan, const plan::ClusterView& view) {
   const auto members = plan.nodes_of_cluster(plan.cluster_of(temp.node.name));
   if (temp.use != plan::TempNode::Use::automatic || members.size() < kMinNodesWithoutTempNode)
     return false;
-  return std::any_of(view.nodes.begin(), view.nodes.end(), [](const auto& node) {
-    return node.second.clients > 0 || node.second.jetstream;
+  return std::any_of(view.nodes.begin(), view.nodes.end(), [&](const auto& node) {
+    // A user of the system account can move clients, but cannot reach the streams of other accounts.
+    return node.second.jetstream || (node.second.clients > 0 && !plan.system_auth);
   });
 }
 

@@ -22,14 +22,14 @@ struct TempNodeChoice {
 // clients would not discover it. A temporary node that already runs is kept.
 TempNodeChoice choose_temp_node(const plan::Plan& plan, const plan::ClusterView& view);
 
-// Returns whether the plan lacks `system_auth` and has a temporary node that could replace it.
+// Returns whether the plan has a temporary node that could give access to every account.
 bool can_give_access(const plan::Plan& plan, const plan::ClusterView& view);
 
 // Returns whether the temporary node is used only for natsctl's access to the system account.
 // Without `system_auth`, and unless the plan says `always` or `never`, this is so in every cluster
 // of three or more members that has clients or JetStream: natsctl then moves clients and leaders
 // itself, which disturbs clients less than a further server does. Impossible in operator mode,
-// where users cannot be added to a config.
+// where users cannot be added to a config. With `system_auth`, only JetStream needs it.
 bool only_gives_access(const plan::Plan& plan, const plan::ClusterView& view);
 
 // Decides if no member needs an upgrade: the temporary node is only removed, if it runs.

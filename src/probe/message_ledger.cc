@@ -127,13 +127,27 @@ void MessageLedger::received(int subscriber, int connection, std::int64_t number
   if (!mark(receiver.has, number)) return;
   const auto& first = sent_messages_[static_cast<std::size_t>(receiver.from)];
   if (++receiver.received == 1) receiver.last = first.sent;
-  if (const base::nanoseconds gap = now - receiver.last; gap > receiver.longest_gap) {
+  if (const base::nanoseconds gap = now - receiver.last;
+      gap > receiver.longest_gap && !overlaps_outage(receiver.last, now)) {
     receiver.longest_gap = gap;
     receiver.gap_start = receiver.last;
   }
   receiver.last = now;
   receiver.slowest = std::max<base::nanoseconds>(
       receiver.slowest, now - sent_messages_[static_cast<std::size_t>(number)].sent);
+}
+
+bool MessageLedger::add_outage(base::Time from, base::Time until) {
+  const std::lock_guard lock(mutex_);
+  const bool is_new = outages_.empty() || outages_.back().second < from;
+  if (is_new) outages_.emplace_back(from, until);
+  outages_.back().second = until;
+  return is_new;
+}
+
+bool MessageLedger::overlaps_outage(base::Time from, base::Time until) const {
+  return std::ranges::any_of(
+      outages_, [&](const auto& outage) { return outage.first <= until && from <= outage.second; });
 }
 
 void MessageLedger::greeted(int subscriber, const std::string& greeting) {
@@ -172,6 +186,7 @@ ProbeResult MessageLedger::result(base::Time now, bool final) const {
          ++number) {
       const auto& sending = sent_messages_[number];
       if (!sending.is_confirmed || is_marked(subscriber.has, number)) continue;
+      if (overlaps_outage(sending.sent, sending.confirmed)) continue;
       if (!final && now - sending.confirmed < kArrivalTimeout) continue;
       ++reception.lost;
       const bool is_omitted =

@@ -9,6 +9,7 @@
 #include <mutex>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 // Records which numbered messages were sent, confirmed and received, and evaluates loss and gaps.
@@ -71,6 +72,11 @@ class MessageLedger {
   // Returns whether every subscriber of the kind has received the greeting.
   bool is_greeted_by_all(const std::string& greeting, Kind kind) const;
 
+  // Records a time in which the probe may not have reached the servers. Messages sent then do not
+  // count as lost, and neither does a gap that reaches into it. `from` must not decrease. Returns
+  // false if this only extends the previous outage.
+  bool add_outage(base::Time from, base::Time until);
+
   // With `final`, every missing message counts as lost.
   ProbeResult result(base::Time now, bool final) const;
 
@@ -97,7 +103,10 @@ class MessageLedger {
     base::nanoseconds slowest{};
   };
 
+  bool overlaps_outage(base::Time from, base::Time until) const;
+
   mutable std::mutex mutex_;
+  std::vector<std::pair<base::Time, base::Time>> outages_;
   std::vector<SentMessage> sent_messages_;
   std::vector<Subscriber> subscribers_;
   std::map<std::string, std::set<int>> greetings_;  // subscribers that received each greeting

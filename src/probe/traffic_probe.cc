@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "probe/traffic_probe.h"
 
+#include "base/log.h"
 #include "base/wait.h"
+#include "net/dialer.h"
 #include "probe/confirmed_publisher.h"
 #include "probe/handover_subscriber.h"
 #include "probe/plain_subscriber.h"
 
 #include <thread>
+#include <utility>
 
 #include <fmt/core.h>
 #include <unistd.h>
@@ -19,6 +22,8 @@ constexpr auto kMaintainInterval = std::chrono::milliseconds(20);
 constexpr auto kMeshTimeout = std::chrono::seconds(10);         // routes are dialed every second
 constexpr auto kConfirmationTimeout = std::chrono::seconds(5);  // for the last confirmations
 constexpr auto kArrivalTimeout = std::chrono::seconds(2);
+// The time that the dialer may take to notice a broken tunnel, and the clients to return afterwards.
+constexpr auto kTunnelMargin = std::chrono::seconds(10);
 
 // Schedule of one of `count` clients that share a rate, offset so that all together send evenly.
 struct Schedule {
@@ -113,8 +118,20 @@ struct TrafficProbe::State {
         {"", kConfirmationTimeout, kMaintainInterval}, is_confirmed, {.clock = &clock}));
   }
 
+  // A broken tunnel cuts off the probe's own clients, which says nothing about the cluster (I12).
+  void watch_tunnels(const std::stop_token& stop) {
+    auto seen = net::tunnel_status(settings.servers).interruptions;
+    while (clock.wait(kMaintainInterval, stop)) {
+      const auto interruptions = net::tunnel_status(settings.servers).interruptions;
+      if (std::exchange(seen, interruptions) == interruptions) continue;
+      if (ledger.add_outage(clock.now() - kTunnelMargin, clock.now() + kTunnelMargin))
+        base::log::warn("a tunnel was interrupted; the traffic probe does not count that time");
+    }
+  }
+
   void start_threads() {
     const auto now = clock.now();
+    maintenance_threads.emplace_back([this](const std::stop_token& stop) { watch_tunnels(stop); });
     for (auto& subscriber : subscribers) {
       maintenance_threads.emplace_back([this, &client = *subscriber](const std::stop_token& stop) {
         while (clock.wait(kMaintainInterval, stop))
@@ -150,9 +167,9 @@ std::vector<ProbeSettings> probe_settings(const plan::Plan& plan) {
 ProbeSettings probe_settings(const plan::Plan& plan, const std::string& cluster) {
   ProbeSettings settings;
   for (const auto* node : plan.nodes_of_cluster(cluster))
-    settings.servers.push_back(node->client);
+    settings.servers.push_back(net::client_address(*node));
   if (plan.temp_node && plan.cluster_of(plan.temp_node->node.name) == cluster)
-    settings.servers.push_back(plan.temp_node->node.client);
+    settings.servers.push_back(net::client_address(plan.temp_node->node));
   settings.auth = plan.auth;
   if (!plan.probe) return settings;
   settings.rate = plan.probe->rate;
@@ -161,6 +178,7 @@ ProbeSettings probe_settings(const plan::Plan& plan, const std::string& cluster)
   settings.auth = plan.probe->auth;
   if (settings.auth.ca.empty())
     settings.auth.ca = plan.auth.ca;  // same default as for `system_auth`
+  if (settings.auth.tls_name.empty()) settings.auth.tls_name = plan.auth.tls_name;
   return settings;
 }
 

@@ -58,6 +58,7 @@ Result<void> replace_in(SandboxServer& server, Replacements& replacements) {
 
 Result<void> replace_in(plan::Auth& auth, Replacements& replacements) {
   if (!auth.ca.empty()) auth.ca = replacements.authority_file();
+  auth.tls_name.clear();  // every certificate of the sandbox names its host
   if (auth.cert.empty()) return {};
   const auto pem = base::read_file(auth.cert);
   const auto issued = TRY(replacements.replacement(auth.cert, pem ? *pem : "", "natsctl"));

@@ -2,6 +2,7 @@
 #include "run/incident_handler.h"
 
 #include "cluster/snapshot_summary.h"
+#include "net/dialer.h"
 #include "playbook/playbook.h"
 #include "run/control_request.h"
 #include "run/drift.h"
@@ -34,6 +35,13 @@ Outcome not_rolled_back(const std::string& node, const std::string& cause, const
 
 Result<Outcome> IncidentHandler::handle_failure(const Step& step, const StepOutcome& failure) {
   if (failure.canceled()) return interrupt();
+  // What natsctl cannot see is no evidence of harm (I23). The step stays incomplete, as after Ctrl-C.
+  if (const auto tunnels = net::tunnel_status(run_.context.plan.nodes);
+      tunnels.is_used && !tunnels.failure.empty() && changed_the_cluster(run_.state())) {
+    const auto cause = fmt::format("the tunnel broke during {}: {}", step.id, tunnels.failure);
+    TRY(recovery_.restart_stopped_server(cause));
+    return Outcome::paused(Reason::connection_lost, cause);
+  }
   TRY(run_.recorder.record({.step = step.id,
                             .node = step.node,
                             .text = failure.error,

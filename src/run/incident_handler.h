@@ -18,7 +18,7 @@ class IncidentHandler {
   IncidentHandler(Execution& run, Recovery& recovery) : run_(run), recovery_(recovery) {}
 
   // Records the failure, recovers the node if its changes have started, and then pauses the run or
-  // rolls back all nodes.
+  // rolls back all nodes. While a tunnel is broken, it only pauses.
   base::Result<Outcome> handle_failure(const playbook::Step& step, const StepOutcome& failure);
 
   // Pauses the run, or rolls back all nodes if the plan says so (policy.on_failure).

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "net/dialer.h"
 #include "platform/last_output.h"
 #include "playbook/playbook.h"
 
@@ -30,6 +31,9 @@ constexpr auto kSimilarProgressInterval = std::chrono::seconds(10);
 // Interval for checking whether the started server has exited. No supervisor restarts it, so an
 // exit is final.
 constexpr auto kServerCheckInterval = std::chrono::seconds(1);
+
+// How long a step waits for a broken tunnel to be opened again.
+constexpr auto kTunnelPatience = std::chrono::seconds(20);
 
 // The condition that evaluates all nodes except the step's own.
 constexpr const char* kOtherNodesHealthy = "other-nodes-healthy";
@@ -171,9 +175,16 @@ std::function<std::string()> StepRunner::exit_of_started_server(const playbook::
 
 Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
                                       const std::stop_token& stop,
-                                      std::function<std::string()> find_failure) {
+                                      const std::function<std::string()>& find_failure) {
   if (!step.gate) return {};
   const auto& state = recorder_.state();
+  const auto find_any_failure = [&, started = context_.clock.now()] {
+    const auto tunnels = net::tunnel_status(context_.plan.nodes);
+    if (tunnels.is_used && tunnels.broken_for >= kTunnelPatience &&
+        context_.clock.now() - started >= kTunnelPatience)
+      return tunnels.failure;
+    return find_failure ? find_failure() : std::string();
+  };
   return context_.wait_at_gate(
       {.plan = context_.plan,
        .step = step,
@@ -184,7 +195,7 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
            [&](const std::vector<gates::ConditionResult>& results) {
              report_progress(step, describe(step.gate->name, results), waiting_for(results));
            },
-       .find_failure = std::move(find_failure),
+       .find_failure = find_any_failure,
        .next = following_gates(step)});
 }
 
@@ -264,6 +275,22 @@ Result<void> StepRunner::apply_and_wait(const playbook::Step& step, const std::s
   return wait_at_gate(step, stop, exit_of_started_server(step));
 }
 
+// Waits for tunnels that are broken. Returns whether all work now, and one has failed since
+// `interruptions` were counted.
+bool StepRunner::has_regained_tunnel(int interruptions) {
+  auto tunnels = net::tunnel_status(context_.plan.nodes);
+  if (!tunnels.is_used) return false;
+  base::Wait wait{.timeout = kTunnelPatience};
+  const auto is_decided = [&] {
+    context_.poller.poll_now();
+    tunnels = net::tunnel_status(context_.plan.nodes);
+    wait.progress = "waiting for the tunnel: " + tunnels.failure;
+    return tunnels.failure.empty() || tunnels.broken_for >= kTunnelPatience;
+  };
+  return base::wait_until(wait, is_decided) && tunnels.failure.empty() &&
+         tunnels.interruptions != interruptions;
+}
+
 StepOutcome StepRunner::execute(const playbook::Step& step, const std::stop_token& stop) {
   if (const auto action = find_action(step); !action) return StepOutcome::of(action.error());
   last_progress_.clear();
@@ -281,7 +308,12 @@ StepOutcome StepRunner::execute(const playbook::Step& step, const std::stop_toke
   auto waits = base::wait_context();
   waits.on_progress = [&](const std::string& text) { report_progress(step, text); };
   const base::WaitScope scope(std::move(waits));
+  const auto interruptions = net::tunnel_status(context_.plan.nodes).interruptions;
   auto done = apply_and_wait(step, stop);
+  if (!done && done.error().code != ErrorCode::canceled && has_regained_tunnel(interruptions)) {
+    report_progress(step, "the tunnel is open again; repeating the step");
+    done = apply_and_wait(step, stop);
+  }
   const bool is_recovery = recorder_.state().find(step.id) == nullptr;
   if (!done && attempt_.start_failed && step.type().starts_member() && !is_recovery) {
     report_progress(step, done.error().what + "; starting it once more");

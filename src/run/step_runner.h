@@ -43,7 +43,7 @@ struct StepOutcome {
 // The intent is synced to disk before the effect. A skipped step still waits for its gate, which
 // verifies the effect after a crash. If a server exits while the gate of its start is waiting, it
 // is started once more; after a second exit the step fails at once, with the server's last log
-// lines.
+// lines. A step that fails while a tunnel is interrupted is repeated once the tunnel works again.
 class StepRunner {
  public:
   StepRunner(RunnerContext& context, Recorder& recorder, NodeLeases& leases)
@@ -81,11 +81,12 @@ class StepRunner {
   base::Result<const actions::Action*> find_action(const playbook::Step& step) const;
   actions::Context action_context(const playbook::Step& step, const std::stop_token& stop);
   base::Result<void> apply_and_wait(const playbook::Step& step, const std::stop_token& stop);
+  bool has_regained_tunnel(int interruptions);
   StepOutcome failure_of_attempt(const base::Error& error) const;
   base::Result<void> apply(const playbook::Step& step, const std::stop_token& stop);
   base::Result<void> wait_at_gate(const playbook::Step& step,
                                   const std::stop_token& stop,
-                                  std::function<std::string()> find_failure = nullptr);
+                                  const std::function<std::string()>& find_failure = nullptr);
   base::Result<void> wait_until_dispensable(const playbook::Step& step,
                                             const std::stop_token& stop);
   std::function<std::string()> exit_of_started_server(const playbook::Step& step);

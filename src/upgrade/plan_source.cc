@@ -203,7 +203,8 @@ LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, con
                                                 .file = file,
                                                 .version = release->version,
                                                 .binary = release->binary,
-                                                .image = release->image});
+                                                .image = release->image,
+                                                .is_draft = source.is_draft});
   if (!discovered) {
     auto refused = refuse(settings, kClusterNotFound, discovered.error());
     if (refused.exit_code == run::kRefused) mention_unfinished_run(settings);

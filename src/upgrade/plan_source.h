@@ -29,6 +29,9 @@ struct PlanSource {
   std::string save = {};      // a new file for the plan
   std::string playbook = {};  // a built-in playbook or a file; empty: that of the plan
 
+  // Not an argument: a discovered plan may have gaps, because it will be edited or changes nothing.
+  bool is_draft = false;
+
   bool is_file() const;
 
   bool names_release() const { return !to.empty() || !binary.empty() || !image.empty(); }

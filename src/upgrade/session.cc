@@ -24,7 +24,9 @@ void override_auth(plan::Auth& auth, const plan::Auth& options) {
     auth.ca = tls.ca;
     auth.cert = tls.cert;
     auth.key = tls.key;
+    auth.tls_name = tls.tls_name;
   }
+  if (!options.tls_name.empty()) auth.tls_name = options.tls_name;
   if (!options.ca.empty()) auth.ca = options.ca;
   if (!options.cert.empty()) auth.cert = options.cert;
   if (!options.key.empty()) auth.key = options.key;
@@ -41,7 +43,8 @@ Session::Session(const Settings& options, plan::Plan initial_plan)
   }
   for (const auto& entry : settings.accept.entries)
     plan.policy.accept.add(entry);
-  poller = std::make_unique<cluster::Poller>(*clock, cluster::system_settings(plan));
+  const auto& tls = plan.auth.empty() && plan.system_auth ? *plan.system_auth : plan.auth;
+  poller = std::make_unique<cluster::Poller>(*clock, cluster::system_settings(plan), tls);
   for (const auto& node : plan.nodes) {
     executors[node.name] = platform::make_executor(node);
     poller->add(node);
@@ -79,7 +82,9 @@ std::vector<std::string> Session::servers() const {
 }
 
 OpenedSession open_session(const Settings& settings, const PlanSource& source, Needs needs) {
-  auto loaded = load_plan(settings, source);
+  auto wanted = source;
+  wanted.is_draft = needs == Needs::monitoring;
+  auto loaded = load_plan(settings, wanted);
   if (!loaded.plan) return {.exit_code = loaded.exit_code};
   if (needs == Needs::executors && !has_required_programs(*loaded.plan))
     return {.exit_code = run::kUsageError};

@@ -19,7 +19,13 @@ TEST_SUITE("cluster: clients") {
     own.name = "natsctl probe, plain";  // behaves like an ordinary client
     CHECK_FALSE(cluster::is_handover_client(own));
     CHECK(cluster::is_natsctl_client(own));
+    own.name = cluster::kRequestClientName;
+    CHECK(cluster::is_natsctl_client(own));
     own.name = "natsctl sub";  // started by a user
+    CHECK_FALSE(cluster::is_natsctl_client(own));
+    own = {.ip = "127.0.0.1"};  // a check of the port, through a tunnel
+    CHECK(cluster::is_natsctl_client(own));
+    own.lang = "go";
     CHECK_FALSE(cluster::is_natsctl_client(own));
   }
 }

@@ -2,10 +2,14 @@
 #include "discover/discover_cluster.h"
 
 #include "base/process.h"
+#include "discover/ssh_names.h"
 #include "net/listeners.h"
+#include "tests/support/certificates.h"
 #include "tests/support/eventually.h"
 #include "tests/support/own_network.h"
+#include "tests/support/ports.h"
 #include "tests/support/server_process.h"
+#include "tests/support/temp_dir.h"
 
 #include <doctest/doctest.h>
 #include <fmt/core.h>
@@ -59,5 +63,70 @@ TEST_SUITE("discover: running servers") {
       for (const auto* error : {"[ERR]", "http:"})
         CHECK_MESSAGE(b.log().find(error) == std::string::npos, b.log());
     });
+  }
+
+  TEST_CASE("monitoring with https and a base path is found, and its certificate is verified") {
+    const support::Authority authority;
+    const int port = support::free_port();
+    const support::ServerProcess server(
+        {.release = support::Release::real("2.10"),
+         .config = fmt::format("{}\nhttps: 127.0.0.1:{}\nhttp_base_path: /nats\n",
+                               authority.tls_block(authority.issue("server", "server")),
+                               port)});
+    server.wait_for_log("Server is ready");
+    discover::Request request{.auth = {.ca = authority.file()}};
+    for (const auto* path : {"", "/nats", "/nats/varz"}) {
+      request.urls = {fmt::format("https://127.0.0.1:{}{}", port, path)};
+      const auto found = discover::discover_cluster(request);
+      REQUIRE_MESSAGE(found, (found ? "" : found.error().what));
+      CHECK(found->plan.nodes[0].monitor_url() == fmt::format("https://127.0.0.1:{}/nats", port));
+    }
+    request.auth = {};
+    const auto untrusted = discover::discover_cluster(request);
+    REQUIRE_FALSE(untrusted);
+    CHECK(untrusted.error().what.find("--tlsca") != std::string::npos);
+  }
+
+  TEST_CASE("a client URL without a login of the system account leads to the monitoring") {
+    const support::ServerProcess server({.monitored = true});
+    const auto found =
+        discover::discover_cluster({.urls = {fmt::format("nats://127.0.0.1:{}", server.port())}});
+    REQUIRE_MESSAGE(found, (found ? "" : found.error().what));
+    CHECK(found->plan.nodes[0].monitor.port == server.monitor_port());
+    CHECK_FALSE(found->plan.system_auth);
+  }
+
+  TEST_CASE("a member without monitoring is an error, except in a draft") {
+    const support::ServerProcess a({.clustered = true, .cluster_name = "shop", .monitored = true});
+    const support::ServerProcess b(
+        {.name = "B", .clustered = true, .cluster_name = "shop", .routes = {a.cluster_port()}});
+    discover::Request request{.urls = {fmt::format("127.0.0.1:{}", a.monitor_port())},
+                              .is_draft = true};
+    support::eventually("the draft has both", [&] {
+      const auto draft = discover::discover_cluster(request);
+      return draft && draft->plan.nodes.size() == 2;
+    });
+    request.is_draft = false;
+    const auto found = discover::discover_cluster(request);
+    REQUIRE_FALSE(found);
+    CHECK(found.error().what == fmt::format("B: {}", discover::kNoMonitoring));
+  }
+
+  TEST_CASE("all URLs that fail are reported at once") {
+    const auto one = fmt::format("127.0.0.1:{}", support::free_port());
+    const auto other = fmt::format("127.0.0.1:{}", support::free_port());
+    const auto found = discover::discover_cluster({.urls = {one, other}});
+    REQUIRE_FALSE(found);
+    CHECK(found.error().what.starts_with(one));
+    CHECK(found.error().what.find("\n" + other) != std::string::npos);
+  }
+
+  TEST_CASE("a host is reached by its alias in the ssh config, as the user of the first host") {
+    const support::TempDir dir;
+    dir.file("more", "Host b b2\n  HostName=10.0.0.2\nHost *\n  HostName 10.0.0.3\n");
+    dir.file("config", fmt::format("Include {}\n", (dir / "mo*").string()));
+    const discover::SshNames names({.hosts = {"ann@a"}, .ssh_config = dir / "config"});
+    CHECK(names.destination("10.0.0.2") == "ann@b");
+    CHECK(names.destination("10.0.0.3") == "ann@10.0.0.3");
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "discover/discover.h"
 
+#include "discover/membership.h"
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
 #include "tests/support/server_config.h"
@@ -159,8 +160,39 @@ TEST_SUITE("discover: discover") {
     a.routez.emplace().peers = {{.remote_id = "ID-b", .remote_name = "b", .ip = "10.0.0.2"}};
     const auto found = discover::discover({a, a}, to());
     CHECK(found.plan.nodes.size() == 1);
-    CHECK(found.notes.back() ==
-          "b at 10.0.0.2: reported by other servers, but not found; pass its monitoring URL, too");
+    CHECK(found.gaps.back().starts_with("b at 10.0.0.2: "));
+  }
+
+  TEST_CASE("routes and the temporary node use the address that other members see") {
+    auto a = server("a", 0);
+    a.installation.executor = {.type = "ssh", .host = "h1"};
+    a.installation.host = "gateway.example.net";
+    a.peer_address = "10.0.0.1";
+    const auto plan = discover::discover({a}, to()).plan;
+    CHECK(plan.nodes[0].client.host == "gateway.example.net");
+    CHECK(plan.nodes[0].route.host == "10.0.0.1");
+    CHECK(plan.temp_node->node.client.host == "10.0.0.1");
+  }
+
+  TEST_CASE("servers are one cluster only if something connects them") {
+    const auto link = [](auto& one, auto& other) {
+      one.routez.emplace().peers = {{.remote_id = other.varz.server_id}};
+      other.routez.emplace().peers = {{.remote_id = one.varz.server_id}};
+    };
+    auto a = server("a", 0);
+    auto b = server("b", 1);
+    auto c = server("c", 2);
+    auto d = server("d", 3);
+    link(a, b);
+    CHECK(discover::check_connected({a, b, c}));  // c has lost its routes
+    link(c, d);
+    CHECK_FALSE(discover::check_connected({a, b, c, d}));  // another cluster with the same name
+    c.varz.cluster.name = d.varz.cluster.name = "west";
+    const auto apart = discover::check_connected({a, c, b, d});
+    REQUIRE_FALSE(apart);
+    CHECK(apart.error().what.find("west (c, d)") != std::string::npos);
+    a.varz.gateway = *base::Json::parse(R"({"gateways": [{"name": "west"}]})");
+    CHECK(discover::check_connected({a, c, b, d}));
   }
 
   TEST_CASE("lame duck settings are read from the config") {
@@ -175,9 +207,8 @@ TEST_SUITE("discover: discover") {
   TEST_CASE("a remote process is noted, and passwords in arguments are not written") {
     auto remote = server("a", 0);
     remote.installation.command.clear();
-    CHECK(discover::discover({remote}, to())
-              .notes.front()
-              .starts_with("a: server process not found"));
+    CHECK(
+        discover::discover({remote}, to()).gaps.front().starts_with("a: server process not found"));
     auto loud = server("a", 0);
     loud.installation.command = {"nats-server", "--user", "ann", "--pass", "secret"};
     const auto found = discover::discover({loud}, to());

@@ -122,7 +122,8 @@ TEST_CASE("servers without reachable monitoring are found, and discover prints w
   CHECK(found.exit_code == 0);
   CHECK(base::read_file(plan)->find(fmt::format("client: 127.0.0.1:{}", second.port())) !=
         std::string::npos);
-  CHECK(found.has("excluded_servers: [n2]"));
+  CHECK(found.has("--http_port"));
+  CHECK(base::read_file(plan)->find("excluded_servers: [n2]") != std::string::npos);
   const auto checked = testbed.natsctl({"check", plan});
   CAPTURE(checked.text);
   CHECK(checked.exit_code == 2);

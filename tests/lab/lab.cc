@@ -72,6 +72,14 @@ void Lab::boot(const std::string& host) const {
   script({"boot", host});
 }
 
+void Lab::block(const std::string& host, const std::string& ports) const {
+  script({"block", host, ports});
+}
+
+void Lab::unblock(const std::string& host, const std::string& ports) const {
+  script({"unblock", host, ports});
+}
+
 void Lab::put_podman(const std::string& host) const {
   script({"podman", host});
 }

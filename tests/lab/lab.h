@@ -32,6 +32,10 @@ class Lab {
   void cut_power(const std::string& host) const;
   void boot(const std::string& host) const;
 
+  // A firewall that drops the test's connections to these ports of a host: "8222", "23-32767".
+  void block(const std::string& host, const std::string& ports) const;
+  void unblock(const std::string& host, const std::string& ports) const;
+
   // Installs Podman on a host; loads a server image into it.
   void put_podman(const std::string& host) const;
   void load_image(const std::string& host,

@@ -79,6 +79,21 @@ TEST_SUITE("probe: ledger") {
     CHECK(ledger.complete());
   }
 
+  TEST_CASE("loss and gaps count except during an outage of the probe's own tunnel") {
+    MessageLedger ledger;
+    const int sub = ledger.add_subscriber(MessageLedger::Kind::handover);
+    for (const auto time : {1s, 20s, 40s, 41s, 42s})
+      ledger.confirmed(ledger.next_number(at(time)), at(time));
+    CHECK(ledger.add_outage(at(5s), at(15s)));
+    CHECK_FALSE(ledger.add_outage(at(10s), at(30s)));
+    ledger.received(sub, 0, 0, at(1s));
+    ledger.received(sub, 0, 2, at(40s));
+    ledger.received(sub, 0, 4, at(42s));
+    const auto result = ledger.result(at(50s), true);
+    CHECK(result.lost_numbers == std::vector<std::int64_t>{3});
+    CHECK(result.handover.longest_gap == 2s);
+  }
+
   TEST_CASE("a message over a second connection is no duplicate, over the same one it is") {
     MessageLedger ledger;
     const int sub = ledger.add_subscriber(MessageLedger::Kind::handover);

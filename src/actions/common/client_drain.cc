@@ -295,7 +295,7 @@ DrainResult drain_server(const Context& context, const plan::Node& node, IfNotMo
   if (!another_is_healthy(context.poller.latest(), node.name) &&
       !another_is_healthy(context.poller.poll_now(), node.name))
     return {.incomplete_reason = "no other healthy server found"};
-  system->avoid(net::client_url(node.client));
+  system->avoid(net::client_url(node));
   auto result = ClientDrain(context, node, if_not_moved).run();
   system->avoid("");
   return result;
@@ -317,7 +317,7 @@ void drain_before_lame_duck(const Context& context, const plan::Node& node) {
   }
   // A server without clients exits immediately, so natsctl's own connection must not be the last
   // one.
-  system->avoid(net::client_url(node.client));
+  system->avoid(net::client_url(node));
   static_cast<void>(system->verify());  // reconnects by a request through another server
 }
 

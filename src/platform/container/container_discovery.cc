@@ -5,7 +5,6 @@
 #include "base/environment.h"
 #include "base/text.h"
 #include "platform/container/container_executor.h"
-#include "platform/container/container_names.h"
 #include "platform/container/container_ports.h"
 #include "platform/container/engine.h"
 #include "platform/host/host_discovery.h"
@@ -89,7 +88,6 @@ Candidate candidate_of(const Container& container,
                        const std::string& host) {
   auto listens = reachable_addresses(container, host, spec);
   spec.container = container.name;
-  add_container_name(spec);
   spec.service = unit_of(container);
   // Rootless Podman uses a socket and systemd units of the user.
   spec.user_unit =
@@ -107,8 +105,7 @@ Candidate candidate_of(const Container& container,
   return {.name = "container " + container.name,
           .installation = std::move(installation),
           .listens = std::move(listens),
-          .is_server = runs_nats_server(container),
-          .remedy = "add `http: 8222` to its config and restart it"};
+          .is_server = runs_nats_server(container)};
 }
 
 Result<Container> find_running_container(Engine& engine, const std::string& name) {

@@ -4,6 +4,7 @@
 #include "base/files.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "net/dialer.h"
 #include "platform/audit.h"
 #include "platform/container/compose_update.h"
 #include "platform/container/container_audit.h"
@@ -379,7 +380,7 @@ Result<void> ContainerExecutor::signal(Signal signal, const base::ProcessId& exp
   const auto send = [&]() -> Result<void> {
     if (would_restart && is_podman()) {
       const auto read_ports = [&] { return listening_ports(*found); };
-      return PodmanStop(*engine_, *found, node_.client, read_ports).send(signal);
+      return PodmanStop(*engine_, *found, net::client_address(node_), read_ports).send(signal);
     }
     TRY(engine_->post(container_path(found->id) + "/kill?signal=SIG" + shell_signal_name(signal)));
     return {};

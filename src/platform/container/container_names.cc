@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/container/container_names.h"
 
-#include "net/host_names.h"
+#include "net/ssh_tunnel.h"
 #include "platform/container/container.h"
 #include "platform/container/engine.h"
 
-#include <map>
-#include <mutex>
 #include <utility>
+
+#include <fmt/format.h>
 
 namespace platform {
 
@@ -17,13 +17,13 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-Result<net::ResolvedHost> query_engine(const plan::ExecutorSpec& spec) {
+Result<std::string> query_engine(const plan::ExecutorSpec& spec) {
   const auto engine = make_engine(spec);
   const auto container = TRY(inspect_container(*engine, spec.container)).value_or(Container());
   const auto addresses = addresses_of(container);
   if (!container.running)
     return Error(ErrorCode::refused, "container " + spec.container + " is not running");
-  if (!addresses.empty()) return net::ResolvedHost{addresses.front(), container.pid};
+  if (!addresses.empty()) return addresses.front();
   return Error(ErrorCode::invalid,
                "container " + spec.container +
                    " has no address that this host can reach; publish its ports");
@@ -31,13 +31,12 @@ Result<net::ResolvedHost> query_engine(const plan::ExecutorSpec& spec) {
 
 }  // namespace
 
-void add_container_name(const plan::ExecutorSpec& spec) {
-  // A resolver is replaced only by a different one, which keeps its last result.
-  static std::mutex mutex;
-  static std::map<std::string, plan::ExecutorSpec> registered;
-  const std::lock_guard guard(mutex);
-  if (std::exchange(registered[spec.container], spec) == spec) return;
-  net::add_host_name(spec.container, [spec] { return query_engine(spec); });
+net::Route container_route(const plan::ExecutorSpec& spec, const std::string& host) {
+  auto route = spec.is_remote() ? net::ssh_route(spec) : net::Route();
+  if (host != spec.container) return route;
+  route.id += fmt::format(" {} {}", spec.type, spec.socket.string());
+  route.resolve = [spec] { return query_engine(spec); };
+  return route;
 }
 
 Result<std::optional<Container>> inspect_container(Engine& engine, const std::string& name) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "net/dialer.h"
 #include "plan/plan.h"
 #include "platform/container/container.h"
 #include "platform/container/engine.h"
@@ -16,9 +17,9 @@
 // Thread-safe.
 namespace platform {
 
-// Registers the container that `spec` names, so that its name resolves to its address
-// (net/host_names.h). Idempotent.
-void add_container_name(const plan::ExecutorSpec& spec);
+// Returns the route to a host name of the container that `spec` names: its own name, or that of its
+// engine's host. Does no I/O.
+net::Route container_route(const plan::ExecutorSpec& spec, const std::string& host);
 
 // Returns the container with exactly this name or ID; nothing if there is none. Engines also accept
 // a prefix of an ID, so while "a" or "db" is being replaced they may respond with any other container.

@@ -28,7 +28,6 @@ Traits container_traits(const plan::ExecutorSpec& spec) {
 }
 
 std::unique_ptr<Executor> make_container_executor(const plan::Node& node) {
-  add_container_name(node.executor);
   return std::make_unique<ContainerExecutor>(
       node, make_engine(node.executor), engine_host_executor(node));
 }
@@ -76,6 +75,7 @@ Platform container_platform() {
           .traits = container_traits,
           .make_executor = make_container_executor,
           .make_runbook = make_container_runbook,
+          .route = container_route,
           .is_searched = names_containers,
           .find_candidates = find_containers,
           .server_not_found = container_not_running,

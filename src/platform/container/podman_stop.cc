@@ -4,16 +4,14 @@
 #include "base/contains.h"
 #include "base/descriptor.h"
 #include "base/wait.h"
-#include "net/host_names.h"
-#include "net/reachability.h"
+#include "net/dialer.h"
+#include "net/socket.h"
 #include "platform/container/container_names.h"
 #include "platform/container/container_ports.h"
 
 #include <utility>
 
 #include <fmt/core.h>
-#include <netdb.h>
-#include <sys/socket.h>
 
 namespace platform {
 
@@ -27,7 +25,7 @@ constexpr std::chrono::seconds kDrainTimeout{3600};  // longer than any lame duc
 constexpr base::nanoseconds kStopStartTimeout = std::chrono::seconds(1);
 constexpr base::nanoseconds kLameDuckStartTimeout = std::chrono::seconds(5);
 constexpr base::nanoseconds kLameDuckPollInterval = std::chrono::milliseconds(20);
-constexpr timeval kIdleClientTimeout{2, 0};
+constexpr base::nanoseconds kIdleClientTimeout = std::chrono::seconds(2);
 
 // An idle client connection. Without clients, a server in lame duck mode exits immediately; with
 // one, it waits at least for the grace period. An unauthenticated client counts too, until the
@@ -37,14 +35,11 @@ class IdleClient {
  public:
   // Connects to the server. Returns whether the server has sent its greeting.
   bool connect(const plan::Address& server) {
-    const auto found = net::socket_addresses(server);
-    if (!found) return false;
-    socket_.reset(::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
-    ::setsockopt(*socket_, SOL_SOCKET, SO_RCVTIMEO, &kIdleClientTimeout, sizeof kIdleClientTimeout);
-    ::setsockopt(*socket_, SOL_SOCKET, SO_SNDTIMEO, &kIdleClientTimeout, sizeof kIdleClientTimeout);
-    char first = 0;
-    return ::connect(*socket_, found->ai_addr, found->ai_addrlen) == 0 &&
-           ::recv(*socket_, &first, 1, 0) == 1;
+    auto socket = net::dial(server, kIdleClientTimeout);
+    if (!socket) return false;
+    socket_ = *std::move(socket);
+    return static_cast<bool>(
+        net::receive_exactly(*socket_, 1, net::deadline_in(kIdleClientTimeout)));
   }
 
  private:
@@ -68,7 +63,7 @@ PodmanStop::PodmanStop(Engine& engine,
 // 2.9.10 and 2.10.27.
 Result<void> PodmanStop::start_lame_duck() {
   IdleClient client;
-  if (!client.connect(net::resolved(client_))) {
+  if (!client.connect(client_)) {
     return Error(ErrorCode::refused,
                  fmt::format("{} accepts no clients at {}: without clients, the server exits "
                              "before Podman can be kept from restarting the container",
@@ -80,7 +75,8 @@ Result<void> PodmanStop::start_lame_duck() {
   const auto has_closed_port = [&]() -> Result<bool> {
     const auto container_ports = read_ports_();
     if (!container_ports) return failed;
-    return !base::contains(to_plan_ports(container_, *container_ports, client_.host), client_.port);
+    return !base::contains(
+        to_plan_ports(container_, *container_ports, net::without_zone(client_.host)), client_.port);
   };
   const base::Wait wait{container_.name + ": waiting for lame duck mode",
                         kLameDuckStartTimeout,

@@ -65,8 +65,7 @@ Result<Candidate> candidate_of(const DiscoveredProcess& server,
                                     .working_directory = server.directory,
                                     .host = address,
                                     .busy = server.busy_ports},
-                   .listens = listening_addresses(server, address),
-                   .remedy = "add `http: 127.0.0.1:8222` to its config and restart it"};
+                   .listens = listening_addresses(server, address)};
 }
 
 }  // namespace

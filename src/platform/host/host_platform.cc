@@ -2,6 +2,7 @@
 // Servers that are processes on this host or behind ssh, with or without a service manager.
 #include "base/files.h"
 #include "base/proc.h"
+#include "net/ssh_tunnel.h"
 #include "net/transport.h"
 #include "platform/audit.h"
 #include "platform/host/host_discovery.h"
@@ -62,6 +63,10 @@ base::Result<void> copy_process_binary(Executor& executor,
   return base::write_file(to, binary, base::FileMode::executable);
 }
 
+net::Route host_route(const plan::ExecutorSpec& spec, const std::string& /*host*/) {
+  return spec.is_remote() ? net::ssh_route(spec) : net::Route();
+}
+
 }  // namespace
 
 Platform host_platform() {
@@ -69,6 +74,7 @@ Platform host_platform() {
           .traits = host_traits,
           .make_executor = make_host_executor,
           .make_runbook = make_host_runbook,
+          .route = host_route,
           .is_searched = [](const Search& search) { return !search.hosts.empty(); },
           .find_candidates = find_remote_processes,
           .server_not_found = process_not_found,

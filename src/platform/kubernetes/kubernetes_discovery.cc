@@ -77,10 +77,7 @@ Candidate candidate_of(const StatefulSet& set, const Pod& pod, plan::ExecutorSpe
                            .host = host,
                            .address = host,
                            .image = pod.image},
-          .listens = std::move(listens),
-          .remedy = fmt::format("run natsctl where {} is reachable, for example in the cluster "
-                                "(examples/statefulset/README.md)",
-                                host)};
+          .listens = std::move(listens)};
 }
 
 }  // namespace

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "discover/membership.h"
+
+#include "base/first_few.h"
+#include "base/text.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace discover {
+
+namespace {
+
+const std::vector<nats::RoutePeer>& peers_of(const DiscoveredServer& server) {
+  static const std::vector<nats::RoutePeer> none;
+  return server.routez ? server.routez->peers : none;
+}
+
+bool knows(const DiscoveredServer& one, const DiscoveredServer& other) {
+  const auto& cluster = other.varz.cluster.name;
+  const auto is_other = [&](const nats::RoutePeer& peer) {
+    return peer.remote_id == other.varz.server_id;
+  };
+  const auto is_its_cluster = [&](const base::Json& gateway) {
+    return gateway["name"].text() == cluster;
+  };
+  const bool is_lone_member =
+      peers_of(one).empty() && !cluster.empty() && one.varz.cluster.name == cluster;
+  // /varz does not say to which servers its leaf node connections lead.
+  const auto has_leaf_nodes = [](const nats::Varz& varz) {
+    return varz.leafnodes.value_or(0) > 0 || !varz.leaf.fields().empty();
+  };
+  return one.varz.server_id == other.varz.server_id || is_lone_member ||
+         std::ranges::any_of(peers_of(one), is_other) ||
+         std::ranges::any_of(one.varz.gateway["gateways"].items(), is_its_cluster) ||
+         (has_leaf_nodes(one.varz) && has_leaf_nodes(other.varz));
+}
+
+using ServerGroup = std::vector<const DiscoveredServer*>;
+
+std::vector<ServerGroup> connected_groups(const std::vector<DiscoveredServer>& servers) {
+  std::vector<ServerGroup> groups;
+  for (const auto& server : servers) {
+    ServerGroup joined;
+    const auto is_connected = [&](const DiscoveredServer* member) {
+      return knows(server, *member) || knows(*member, server);
+    };
+    for (auto& group : groups) {
+      if (std::ranges::none_of(group, is_connected)) continue;
+      joined.insert(joined.end(), group.begin(), group.end());
+      group.clear();
+    }
+    std::erase(groups, ServerGroup());
+    joined.push_back(&server);
+    groups.push_back(std::move(joined));
+  }
+  return groups;
+}
+
+}  // namespace
+
+void set_peer_addresses(std::vector<DiscoveredServer>& servers) {
+  for (auto& server : servers) {
+    for (const auto& other : servers) {
+      for (const auto& peer : peers_of(other)) {
+        if (peer.remote_id == server.varz.server_id && server.peer_address.empty())
+          server.peer_address = peer.ip;
+      }
+    }
+  }
+}
+
+std::vector<nats::RoutePeer> missing_peers(const std::vector<DiscoveredServer>& servers) {
+  std::set<std::string> known;
+  for (const auto& server : servers)
+    known.insert(server.varz.server_id);
+  std::vector<nats::RoutePeer> missing;
+  for (const auto& server : servers) {
+    for (const auto& peer : peers_of(server)) {
+      if (known.insert(peer.remote_id).second) missing.push_back(peer);
+    }
+  }
+  return missing;
+}
+
+base::Result<void> check_connected(const std::vector<DiscoveredServer>& servers) {
+  constexpr std::size_t kMaxNames = 3;
+  const auto groups = connected_groups(servers);
+  if (groups.size() <= 1) return {};
+  std::vector<std::string> texts;
+  for (const auto& group : groups) {
+    std::set<std::string> names;
+    for (const auto* server : group) {
+      const auto& varz = server->varz;
+      names.insert(varz.server_name == varz.server_id ? client_address(*server).text()
+                                                      : varz.server_name);
+    }
+    const auto& cluster = group.front()->varz.cluster.name;
+    texts.push_back(fmt::format("{} ({})",
+                                cluster.empty() ? "no cluster" : cluster,
+                                base::first_few({names.begin(), names.end()}, kMaxNames)));
+  }
+  return base::Error(base::ErrorCode::invalid,
+                     fmt::format("the servers are not one cluster: {}; name only those of one, or "
+                                 "the monitoring URL of one of them",
+                                 base::first_few(texts, kMaxNames)));
+}
+
+}  // namespace discover

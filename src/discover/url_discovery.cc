@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "discover/url_discovery.h"
+
+#include "cluster/system_account.h"
+#include "discover/membership.h"
+#include "discover/server_lookup.h"
+#include "nats/url.h"
+#include "net/dialer.h"
+#include "net/http_client.h"
+#include "net/port_check.h"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace discover {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
+
+constexpr int kMonitorPort = 8222;  // the port in nats-server's documentation
+constexpr auto kPortProbeTimeout = std::chrono::seconds(1);
+
+Result<plan::Node> parse_monitoring_url(std::string text) {
+  plan::Node node{.monitor_tls = text.starts_with("https://")};
+  if (node.monitor_tls || text.starts_with("http://")) text.erase(0, text.find("//") + 2);
+  text = text.substr(0, text.find('?'));
+  const auto host = text.substr(0, text.find('/'));
+  node.monitor_path = text.substr(host.size());
+  if (node.monitor_path.ends_with('/')) node.monitor_path.pop_back();
+  const bool has_port = host.find(':') != std::string::npos && !host.ends_with(']');
+  node.monitor =
+      TRY(plan::parse_address(has_port ? host : fmt::format("{}:{}", host, kMonitorPort)));
+  return node;
+}
+
+// Returns why a port does not answer as monitoring, with the remedy.
+Error explain_no_monitoring(const plan::Node& node, const std::string& error) {
+  const auto& address = node.monitor;
+  const auto usual = "http://" + plan::Address{address.host, kMonitorPort}.text();
+  if (const auto socket = net::dial(address, kPortProbeTimeout); !socket) {
+    if (socket.error().code != ErrorCode::refused) {
+      return {ErrorCode::timeout,
+              socket.error().what + "; if only ssh reaches the host, name it with --ssh HOST"};
+    }
+    return {ErrorCode::io,
+            fmt::format("connection refused; start the server, or pass its monitoring URL, by "
+                        "default {}, or its client URL with a login of the system account",
+                        usual)};
+  }
+  if (node.monitor_tls && error.starts_with("the certificate")) return {ErrorCode::io, error};
+  if (net::fetch_server_info(address, kPortProbeTimeout)) {
+    return {ErrorCode::io,
+            fmt::format("port {} is a NATS client port; pass the monitoring URL, by default {}, or "
+                        "nats://{}",
+                        address.port,
+                        usual,
+                        address.text())};
+  }
+  net::HttpClient client({.host = address.host, .port = address.port, .max_response_bytes = 4096});
+  const auto response = client.request({.path = "/varz", .timeout = kPortProbeTimeout});
+  // Source: Go net/http/server.go
+  if (!node.monitor_tls && response.body.find("HTTPS server") != std::string::npos)
+    return {ErrorCode::io, "the port uses TLS; pass https://" + address.text()};
+  return {ErrorCode::io,
+          fmt::format("not a NATS monitoring endpoint: {}; pass the server's `http` address with "
+                      "its `http_base_path`, by default {}",
+                      error,
+                      usual)};
+}
+
+Result<DiscoveredServer> inspect_monitoring(const plan::Node& node, const plan::Auth& system) {
+  auto server = TRY(ask_monitoring(node, system));
+  server.installation = TRY(platform::inspect_local_server(node.monitor));
+  return server;
+}
+
+}  // namespace
+
+bool is_client_url(const std::string& url) {
+  return url.starts_with("nats://") || url.starts_with("tls://");
+}
+
+Result<DiscoveredServer> inspect_monitoring_url(const std::string& url, const plan::Auth& system) {
+  auto parsed = parse_monitoring_url(url);
+  if (!parsed) return std::move(parsed).error().in(url);
+  auto& node = *parsed;
+  auto server = ask_monitoring(node, system);
+  // The URL may be that of an endpoint, such as /varz.
+  if (!server && !node.monitor_path.empty()) {
+    node.monitor_path.erase(node.monitor_path.rfind('/'));
+    server = ask_monitoring(node, system);
+  }
+  if (server) {
+    server->installation = TRY(platform::inspect_local_server(node.monitor));
+    return server;
+  }
+  // The config of a server on this host has the scheme and the path that the URL may lack.
+  const auto installation = TRY(platform::inspect_local_server(node.monitor));
+  if (!installation.command.empty()) {
+    auto local = find_server_at({node.monitor}, installation, system);
+    if (local) local->installation = installation;
+    if (local && local->monitor) return local;
+  }
+  return explain_no_monitoring(node, server.error().what).in(node.monitor.text());
+}
+
+Result<std::vector<DiscoveredServer>> inspect_through_system_account(
+    const std::vector<std::string>& urls, const plan::Auth& system) {
+  constexpr std::size_t kMaxServers = 10'000;  // the timeout ends the request
+  cluster::SystemAccount account({.servers = urls, .auth = system});
+  TRY(account.verify());
+  std::vector<DiscoveredServer> result;
+  for (const auto& response : TRY(account.request_all("VARZ", base::Json::object(), kMaxServers))) {
+    auto server = ask_system_account(account, response.server.name);
+    if (!server) return std::move(server).error().in(response.server.name);
+    result.push_back(*std::move(server));
+  }
+  set_peer_addresses(result);
+  for (auto& server : result) {
+    const auto& host = server.varz.host;
+    const bool is_wildcard = host.empty() || host == "0.0.0.0" || host == "::";
+    auto address = is_wildcard ? server.peer_address : "";
+    if (const auto url = nats::Url::parse(urls.front()); url && is_wildcard && result.size() == 1)
+      address = url->address().host;
+    server.installation =
+        TRY(platform::inspect_local_server({is_wildcard ? address : host, server.varz.port}));
+    server.installation.address = address;
+  }
+  return result;
+}
+
+std::optional<DiscoveredServer> find_monitoring(
+    const plan::Address& address,
+    const std::vector<DiscoveredServer>& known,
+    const plan::Auth& system,
+    const std::function<bool(const nats::Varz&)>& matches) {
+  if (auto local = find_local_server(address, system); local && matches(local->varz))
+    return *std::move(local);
+  std::set<std::tuple<int, bool, std::string>> places;
+  for (const auto& server : known) {
+    if (server.monitor)
+      places.emplace(server.monitor.port, server.monitor_tls, server.monitor_path);
+  }
+  if (std::ranges::none_of(places, [](auto& place) { return std::get<0>(place) == kMonitorPort; }))
+    places.emplace(kMonitorPort, false, "");
+  for (const auto& [port, has_tls, path] : places) {
+    auto server = inspect_monitoring(
+        {.monitor = {address.host, port}, .monitor_tls = has_tls, .monitor_path = path}, system);
+    if (server && matches(server->varz)) return *std::move(server);
+  }
+  return std::nullopt;
+}
+
+}  // namespace discover

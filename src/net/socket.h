@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/clock.h"
+#include "base/descriptor.h"
+#include "base/result.h"
+#include "base/units.h"
+#include "plan/plan.h"
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include <netdb.h>
+
+// Non-blocking stream sockets. Deadlines are times of base::real_clock(). Connections to servers
+// come from dialer.h. Thread-safe.
+namespace net {
+
+using SocketAddresses = std::unique_ptr<addrinfo, void (*)(addrinfo*)>;
+
+// Resolves a host name for TCP. Blocks. Returns null if the host has no address.
+SocketAddresses socket_addresses(const plan::Address& address);
+
+// Tries each address for `timeout`. Returns ErrorCode::refused only if all of them have refused.
+base::Result<base::Descriptor> connect_tcp(const SocketAddresses& addresses,
+                                           base::nanoseconds timeout);
+
+// Connects to a Unix socket. Returns ErrorCode::refused for every failure.
+base::Result<base::Descriptor> connect_local(const plan::fs::path& socket);
+
+base::Time deadline_in(base::nanoseconds time);
+
+// Waits for POLLIN or POLLOUT, or for the end of the connection. Returns false at the deadline.
+bool wait_for_socket(int socket, short event, base::Time deadline);
+
+// These return ErrorCode::timeout at the deadline, and ErrorCode::io if the connection has ended.
+base::Result<void> send_all(int socket, std::string_view data, base::Time deadline);
+base::Result<std::string> receive_exactly(int socket, std::size_t size, base::Time deadline);
+
+// Reads up to and including `end`, and nothing after it. ErrorCode::protocol after 1 MiB.
+base::Result<std::string> receive_until(int socket, std::string_view end, base::Time deadline);
+
+}  // namespace net

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Upgrades from a network that reaches only the ssh ports of the hosts.
+#include "base/files.h"
+#include "base/process.h"
+#include "net/nats_connection.h"
+#include "tests/lab/lab.h"
+#include "tests/project_paths.h"
+#include "tests/support/eventually.h"
+#include "tests/support/findings.h"
+
+#include <string>
+#include <vector>
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+#include <sys/wait.h>
+
+namespace {
+
+constexpr const char* kAllButSsh = "23-32767";
+
+// Three hosts with JetStream and logins. Their stream has one replica.
+struct FirewalledHosts {
+  FirewalledHosts() {
+    for (const auto& host : names) {
+      hosts.on(host,
+               fmt::format(R"(cat >/etc/nats-server.conf <<'END'
+server_name: {}
+http: 8222
+lame_duck_duration: 30s
+lame_duck_grace_period: 1s
+jetstream {{ store_dir: /var/lib/nats }}
+cluster {{ name: far, port: 6222, routes: [ nats://10.78.0.1:6222, nats://10.78.0.2:6222, nats://10.78.0.3:6222 ] }}
+accounts {{
+  APP {{ jetstream: enabled, users: [ {{ user: app, password: secret }} ] }}
+  SYS {{ users: [ {{ user: admin, password: secret }} ] }}
+}}
+system_account: SYS
+END
+install -d -o nats -g nats /var/lib/nats; systemctl enable --now nats-server)",
+                           host));
+    }
+    dir.file("password", "secret");
+    support::eventually(
+        "the stream exists", [&] { return create_stream(); }, std::chrono::minutes(1));
+    for (const auto& host : names)
+      hosts.block(host, kAllButSsh);
+  }
+
+  bool create_stream() const {
+    net::ConnectSettings settings;
+    settings.servers = {"nats://10.78.0.1:4222"};
+    settings.auth = {.user = "app", .password = {.file = dir / "password"}};
+    const auto client = net::NatsConnection::open(settings);
+    if (!client) return false;
+    const auto response = (*client)->request(
+        "$JS.API.STREAM.CREATE.ORDERS", R"({"name":"ORDERS"})", std::chrono::seconds(2));
+    return response && response->data.find("\"error\"") == std::string::npos;
+  }
+
+  int start(std::vector<std::string> words) const {
+    words.insert(words.begin(),
+                 {"/usr/bin/env",
+                  "NATS_PASSWORD=secret",
+                  "NATS_SYSTEM_PASSWORD=secret",
+                  support::in_build("natsctl"),
+                  "--verbose",
+                  "--state-dir",
+                  dir / "state"});
+    std::filesystem::remove(dir / "output");
+    return *base::start_detached(
+        {.argv = words, .log = dir / "output", .directory = {}, .environment = {}});
+  }
+
+  std::string output() const { return base::read_or_empty(dir / "output"); }
+
+  lab::CommandOutput end_of(int pid) const {
+    int status = 0;
+    ::waitpid(pid, &status, 0);
+    return {WIFEXITED(status) ? WEXITSTATUS(status) : -1, output()};
+  }
+
+  lab::CommandOutput run(const std::vector<std::string>& words) const {
+    return end_of(start(words));
+  }
+
+  // One host is enough to name the cluster.
+  std::vector<std::string> on_cluster(std::vector<std::string> words) const {
+    words.insert(words.end(),
+                 {"--ssh",
+                  "h1",
+                  "--sudo",
+                  "--ssh-config",
+                  hosts.dir() / "ssh_config",
+                  "--user",
+                  "app",
+                  "--system-user",
+                  "admin",
+                  "--binary",
+                  support::new_server().binary});
+    return words;
+  }
+
+  std::string write_plan() const {
+    const auto found = run(on_cluster({"discover", "-o", dir / "plan.yaml"}));
+    REQUIRE_MESSAGE(found.exit_code == 0, found.text);
+    const auto text = base::read_or_empty(dir / "plan.yaml");
+    dir.file("plan.yaml", text.substr(0, text.find("\npolicy:")) + R"(
+policy: { drain: { duration: 30s, grace: 1s }, gates: { stable_for: 500ms, timeout: 3m } }
+probe: { rate: 20, max_lost: 0, max_gap: 30s }
+auth: { user: app, password_env: NATS_PASSWORD }
+system_auth: { user: admin, password_env: NATS_SYSTEM_PASSWORD }
+)");
+    return dir / "plan.yaml";
+  }
+
+  // Each server was started once with the new release, and never again with the old one.
+  void check_upgraded() const {
+    for (const auto& host : names) {
+      CHECK(hosts.on(host, "journalctl -u nats-server -o cat | sed -n 's/.*Version: *//p'") ==
+            fmt::format("{}\n{}\n", support::old_server().version, support::new_server().version));
+      CHECK(hosts.on(host, "pgrep -c nats-server") == "1\n");
+    }
+  }
+
+  const std::vector<std::string> names = {"h1", "h2", "h3"};
+  const lab::Lab hosts{3};
+  const support::TempDir dir;
+};
+
+}  // namespace
+
+TEST_SUITE("rehearsal: hosts that admit only ssh") {
+  TEST_CASE_FIXTURE(FirewalledHosts,
+                    "three hosts are upgraded through tunnels that break meanwhile") {
+    const int natsctl = start({"upgrade", write_plan(), "--yes"});
+    const auto has_said = [&](const std::string& text) {
+      return output().find(text) != std::string::npos;
+    };
+    support::eventually(
+        "a drain begins", [&] { return has_said("/lame-duck"); }, std::chrono::minutes(3));
+    for (const auto& host : names)
+      hosts.on(host, "pkill -KILL -f '^sshd: deploy' || true");
+    const auto done = end_of(natsctl);
+    CAPTURE(done.text);
+    CHECK(done.exit_code == 0);
+    CHECK(done.has("add-temp-node"));
+    CHECK_FALSE(support::finds(done.text, "temp-node-unreachable"));
+    check_upgraded();
+  }
+
+  TEST_CASE_FIXTURE(FirewalledHosts,
+                    "a tunnel that stays broken pauses the run, and reverts nothing") {
+    const int natsctl = start({"upgrade", write_plan(), "--yes"});
+    support::eventually(
+        "a drain begins",
+        [&] { return output().find("/lame-duck") != std::string::npos; },
+        std::chrono::minutes(3));
+    for (const auto& host : names)
+      hosts.block(host, "22");
+    const auto paused = end_of(natsctl);
+    CHECK_MESSAGE(support::ended_with(paused, run::Reason::connection_lost), paused.text);
+    for (const auto& host : names)
+      hosts.unblock(host, "22");
+    const auto resumed = run({"resume"});
+    CHECK_MESSAGE(resumed.exit_code == 0, resumed.text);
+    check_upgraded();
+  }
+
+  TEST_CASE_FIXTURE(FirewalledHosts, "an sshd that forbids tunnels is one finding") {
+    const auto plan = write_plan();
+    hosts.on("h2",
+             "echo AllowTcpForwarding no >/etc/ssh/sshd_config.d/no.conf; systemctl restart ssh");
+    const auto checked = run({"check", plan});
+    CAPTURE(checked.text);
+    CHECK(support::problem_ids(checked.text) == support::Ids{"tunnel-failed"});
+    CHECK(checked.has("AllowTcpForwarding"));
+  }
+}
