@@ -57,7 +57,9 @@ base::Result<void> stage_and_test(Context& context, const plan::Node& node) {
   const auto& release = context.plan.release_of(node);
   if (auto staged = release::stage(*executor, release, node); !staged)
     return std::move(staged).error().in(node.name);
-  if (!platform::traits_of(node.executor).has_foreign_paths) return {};  // tested by preflight
+  const bool is_tested_by_preflight =
+      !platform::traits_of(node.executor).has_foreign_paths && release.package.empty();
+  if (is_tested_by_preflight) return {};
   const auto binary = TRY(executor->program(release.version));
   const auto rejection = config::find_rejection(*executor, node, binary);
   if (rejection.empty()) return {};

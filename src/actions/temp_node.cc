@@ -74,10 +74,16 @@ Result<void> stage_replacing_other(platform::Executor& executor,
   return release::stage(executor, release, node);
 }
 
-Result<void> run_on_host(platform::Executor& executor, const std::vector<std::string>& command) {
-  const auto outcome = TRY(executor.run({command}));
-  if (outcome.ok()) return {};
-  return Error(ErrorCode::io, fmt::format("{}: {}", base::join(command, " "), outcome.output));
+// Returns the context of the member that the temporary node copies, if both are processes of one
+// host. The user of that member can read the certificates and keys that the config names.
+platform::ServerContext model_context(const Context& context, const plan::TempNode& temp) {
+  const auto* model = context.plan.find(temp.copy_from);
+  const auto executor = executor_of(context, temp.copy_from);
+  if (!model || !executor || model->executor.host != temp.node.executor.host ||
+      platform::traits_of(model->executor).uses_images)
+    return {};
+  const auto found = (*executor)->context();
+  return found ? *found : platform::ServerContext();
 }
 
 // The config contains every user's password.
@@ -85,8 +91,6 @@ Result<void> write_files(platform::Executor& executor,
                          const plan::TempNode& temp,
                          const playbook::Step& step,
                          const std::string& config) {
-  if (!platform::traits_of(temp.node.executor).has_read_only_directory)
-    TRY(run_on_host(executor, {"chmod", "700", temp.node.executor.dir.string()}));
   TRY(executor.write_file(temp.config_file(), config, true));
   if (!playbook::is_access_only(step)) return {};
   const auto certificate = TRY(config::issue_access_certificate(temp));
@@ -135,6 +139,8 @@ Result<void> add(Context& context) {
   // Removes leftovers. A mounted directory also holds the active release, and is only overwritten.
   if (!platform::traits_of(node.executor).has_read_only_directory)
     TRY(config::remove_temp_config(*executor, *temp));
+  TRY(executor->prepare_new_server(config::accounts_directory(node),
+                                   model_context(context, *temp)));
   TRY(write_files(*executor, *temp, context.step, config));
   TRY(start_and_wait(context, node));
   return playbook::is_access_only(context.step) ? verify_access(context) : Result<void>();

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/units.h"
 #include "checks/host_checks.h"
-#include "platform/runbook.h"
 
 #include <cstdint>
 #include <system_error>
@@ -28,8 +27,8 @@ const findings::Kind kDirectoryNotWritable(
      .severity = findings::Severity::error,
      .why = "natsctl stores the node's releases there.",
      .explanation =
-         "executor.dir must belong to the user that natsctl uses on the node's host, or that "
-         "user must be able to create it."});
+         "With sudo, natsctl creates executor.dir for root. Otherwise the directory must belong to "
+         "the user that natsctl uses on the node's host, or that user must be able to create it."});
 
 // The old binary, the new one, and a copy in progress.
 std::uint64_t required_bytes(const plan::Release& release) {
@@ -40,18 +39,21 @@ std::uint64_t required_bytes(const plan::Release& release) {
 
 }  // namespace
 
+findings::Finding directory_not_writable(const plan::Node& node) {
+  return kDirectoryNotWritable.at(
+      node.name,
+      fmt::format("natsctl cannot write in {}.", node.executor.dir.parent_path().string()),
+      node.executor.sudo ? "Set executor.dir to a directory on a writable file system."
+                         : "Use --sudo or `sudo: true`, or set executor.dir to one of your own.");
+}
+
 findings::Findings check_disk_space(const Input& input) {
   findings::Findings found;
   for (const auto* node : input.nodes) {
     const auto* facts = input.host(node->name);
     if (!facts) continue;
     const auto& release = input.plan.release_of(*node);
-    if (!facts->may_write) {
-      found.push_back(kDirectoryNotWritable.at(
-          node->name,
-          "executor.dir is not writable.",
-          fmt::format("Run `{}`.", platform::make_runbook(*node, release)->create_directory())));
-    }
+    if (!facts->may_write) found.push_back(directory_not_writable(*node));
     const auto required = required_bytes(release);
     if (facts->free_bytes >= required) continue;
     found.push_back(kDiskFull.at(

@@ -29,7 +29,13 @@ findings::Finding host_unreachable(const std::string& node, const base::Error& e
 findings::Findings check_host_access(const Input& input) {
   findings::Findings found;
   for (const auto& [node, facts] : input.hosts) {
-    if (!facts) found.push_back(host_unreachable(node, facts.error()));
+    if (facts) continue;
+    // A missing permission is one finding, however many hosts lack it.
+    auto error = facts.error();
+    const auto host = input.plan.find(node)->executor.host + ": ";
+    if (error.code == base::ErrorCode::refused && error.what.starts_with(host))
+      error.what.erase(0, host.size());
+    found.push_back(host_unreachable(node, error));
   }
   return found;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "checks/for_each_host.h"
 #include "checks/host_checks.h"
+#include "platform/platform.h"
 #include "release/complete_releases.h"
 
 namespace checks {
@@ -19,8 +20,9 @@ findings::Findings check_platforms(const Input& input) {
 findings::Findings check_staging(const Input& input) {
   return for_each_host(input, [&](const plan::Node& node, const platform::Facts& /*facts*/) {
     const auto& release = input.plan.release_of(node);
-    // complete_releases() reports an incomplete one.
-    if (!release::is_complete(release, node)) return findings::Findings();
+    // complete_releases() reports a missing image. A host is checked for a restart, too.
+    if (platform::traits_of(node.executor).uses_images && !release::is_complete(release, node))
+      return findings::Findings();
     auto found = input.executors.at(node.name)->audit_release(release);
     return found ? *found : findings::Findings{host_unreachable(node.name, found.error())};
   });

@@ -54,6 +54,13 @@ const findings::Kind kCommandChanges(
                     "from the command line of the running process. Accept this only if the upgrade "
                     "is meant to change that command line."});
 
+const findings::Kind kWrongConfig(
+    {.id = "wrong-config",
+     .severity = findings::Severity::error,
+     .why = "natsctl would check another file than the server loads.",
+     .explanation = "A systemd unit or a start command gives the server its arguments. The node's "
+                    "`config` only tells natsctl which file to check."});
+
 constexpr const char* kCorrectAddresses = "Correct `client` or `monitor` in the plan.";
 
 std::string describe_process(const platform::RunningServer& server) {
@@ -118,10 +125,25 @@ bool is_same_config(const plan::Node& node,
   return same && same->ok();
 }
 
+// For a server that gets its arguments from its supervisor.
+findings::Findings check_config_path(const plan::Node& node,
+                                     const platform::RunningServer& server,
+                                     platform::Executor& executor) {
+  const auto file = config::read_command_line(server.command, {}).config;
+  if (is_same_config(node, executor, file, node.config)) return {};
+  return {kWrongConfig.at(node.name,
+                          fmt::format("The server runs with {}, unlike the plan.",
+                                      file.empty() ? "no config file" : file.string()),
+                          "Correct `config` in the plan.")};
+}
+
 findings::Findings check_command(const plan::Node& node,
                                  const platform::Facts& facts,
                                  platform::Executor& executor) {
-  if (!platform::traits_of(node.executor).takes_plan_arguments) return {};
+  const auto traits = platform::traits_of(node.executor);
+  if (traits.uses_images) return {};
+  if (!traits.takes_plan_arguments)
+    return facts.running ? check_config_path(node, *facts.running, executor) : findings::Findings();
   auto command = platform::start_spec(node).args;
   if (command.empty()) {
     return {kCommandUnknown.at(node.name,

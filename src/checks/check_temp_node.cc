@@ -34,6 +34,7 @@ findings::Findings check_temp_host(const plan::Node& node, platform::Executor& e
     return audit ? *audit : findings::Findings{host_unreachable(node.name, audit.error())};
   }
   findings::Findings found;
+  if (!facts->may_write) found.push_back(directory_not_writable(node));
   for (const auto& address : {node.client, node.route, node.monitor}) {
     if (!address || !is_in_use(address, node, *facts)) continue;
     found.push_back(kPortInUse.at(node.name,

@@ -24,6 +24,7 @@ findings::Findings check_commands(const Input& input);
 
 // Checks that natsctl's directory for each node is writable and has room for the releases.
 findings::Findings check_disk_space(const Input& input);
+findings::Finding directory_not_writable(const plan::Node& node);
 
 // Runs the audits of each node's platform: how its server is run.
 findings::Findings check_platforms(const Input& input);

@@ -59,7 +59,7 @@ base::Result<std::string> digest_of_file(const ServerOnHost& server, const std::
   auto binary = facts.running ? facts.running->binary : plan::fs::path();
   if (binary.empty()) binary = TRY(server.executor.program(facts.active_release));
   auto command = test_command(server.node, binary);
-  command.as_server = may_use_environment(text);
+  command.as_server = may_use_environment(text) || server.node.executor.sudo;
   const auto result = TRY(server.executor.run(command));
   return result.ok() ? digest_in(result.output) : std::string();
 }

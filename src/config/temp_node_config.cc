@@ -50,11 +50,6 @@ Addresses routes_to(const plan::Plan& plan, const std::string& cluster) {
   return routes;
 }
 
-plan::fs::path accounts_directory(const plan::Node& node) {
-  const bool is_read_only = platform::traits_of(node.executor).has_read_only_directory;
-  return (is_read_only ? plan::fs::path("/tmp/natsctl") : node.executor.dir) / "accounts";
-}
-
 const plan::Node& model_of(const plan::Plan& plan) {
   const auto* model = plan.find(plan.temp_node->copy_from);
   return model ? *model : plan.nodes.front();
@@ -168,6 +163,11 @@ Result<std::string> issue_access_certificate(const plan::TempNode& temp) {
   const auto authority = TRY(net::CertificateAuthority::create());
   const auto issued = TRY(authority.issue("", temp.node.name));
   return issued.certificate + authority.certificate() + issued.key;
+}
+
+plan::fs::path accounts_directory(const plan::Node& node) {
+  const bool is_read_only = platform::traits_of(node.executor).has_read_only_directory;
+  return (is_read_only ? plan::fs::path("/tmp/natsctl") : node.executor.dir) / "accounts";
 }
 
 Result<void> remove_temp_config(platform::Executor& executor, const plan::TempNode& temp) {

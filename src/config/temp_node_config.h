@@ -34,6 +34,9 @@ base::Result<std::string> write_access_config(const plan::Plan& plan, const Serv
 // Returns the content of cluster::access_certificate_file(), to which that config refers.
 base::Result<std::string> issue_access_certificate(const plan::TempNode& temp);
 
+// Returns where the temporary node stores the accounts that its resolver receives.
+plan::fs::path accounts_directory(const plan::Node& node);
+
 // Removes the config, which contains every user's password, the certificate, and the account directory, so that
 // accounts deleted later are not restored from it. Idempotent.
 base::Result<void> remove_temp_config(platform::Executor& executor, const plan::TempNode& temp);

@@ -121,8 +121,14 @@ std::string summary_text(const ProgressState& progress,
     text += cause_of_stop(state, ending.reason, terminal);
     if (!playbook::members_of(state.steps).empty()) add(run::describe_servers(state));
   }
-  for (const auto& sentence : state.left)
-    add(sentence);
+  for (const auto& line : base::split(base::join(state.left, "\n"), '\n')) {
+    // An indented line is a command. It stays whole, so that it can be copied.
+    if (line.starts_with("  ")) {
+      text += line + "\n";
+    } else {
+      add(line);
+    }
+  }
   return text;
 }
 

@@ -49,7 +49,7 @@ const MapSchema<ExecutorSpec>& executor_map() {
       key<Spec>("sudo",
                 &Spec::sudo,
                 flag_value(),
-                "Run privileged commands through sudo -n; examples/ssh-systemd/sudoers lists them"),
+                "Run privileged commands through sudo, which must not ask for a password"),
       key<Spec>("service", &Spec::service, unit_value(), "systemd unit of the server"),
       key<Spec>(
           "user_unit", &Spec::user_unit, flag_value(), "The unit is managed by systemctl --user"),

@@ -49,6 +49,9 @@ struct Release {
   std::string mirror = {};  // base URL of a mirror of the official releases; empty: the default
   // The releases to run on the way to this one, oldest first. Absent: natsctl chooses them.
   std::optional<std::vector<std::string>> via = {};
+  // Not in the plan file. The Debian package that takes the place of a binary on a node's host:
+  // "nats-server=2.10.27-1".
+  std::string package = {};
 
   bool operator==(const Release&) const = default;
 };
@@ -84,6 +87,11 @@ struct ExecutorSpec {
   std::string launcher = {};
   // Not in the plan file. For runbooks: the file of the server's output; empty: DIR/server.log.
   fs::path log = {};
+  // Not in the plan file. For runbooks: the binary that the unit runs, the Debian package that owns
+  // it, and whether it is diverted.
+  fs::path program = {};
+  std::string package = {};
+  bool is_diverted = false;
 
   bool is_container() const { return type == "docker" || type == "podman"; }
 

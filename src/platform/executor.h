@@ -114,6 +114,10 @@ class Executor {
     return read_resources(TRY(run(resources_command(running.pid, directory, other))).output);
   }
 
+  // Returns the package from which the host can get this version by itself, for
+  // plan::Release::package; empty if there is none. Read-only.
+  virtual std::string find_package(const std::string& /*version*/) { return {}; }
+
   // Checks whether a release can be staged, as far as this is known in advance. Leaves no changes.
   virtual base::Result<findings::Findings> audit_release(const plan::Release& /*release*/) {
     return findings::Findings();
@@ -140,8 +144,16 @@ class Executor {
   // Reactivates the release that was active before the last activate(). Idempotent.
   virtual base::Result<void> revert() = 0;
 
+  // Prepares the node's directory for a server without a predecessor, such as the temporary node.
+  // Other users cannot read its secrets, and it can write in the subdirectory `data`. With sudo, it
+  // gets the user and groups of `model`, if that has any. Call it before write_file().
+  virtual base::Result<void> prepare_new_server(const plan::fs::path& /*data*/,
+                                                const ServerContext& /*model*/) {
+    return {};
+  }
+
   // Starts the active release and returns when the process exists, without checking its health.
-  // Containers keep their arguments. Returns ErrorCode::refused if a server of this node is
+  // Containers and units keep their arguments. Returns ErrorCode::refused if a server of this node is
   // running, and ErrorCode::invalid if it would have no arguments.
   virtual base::Result<base::ProcessId> start(const StartSpec& spec) = 0;
 
@@ -154,6 +166,9 @@ class Executor {
 
   // Returns the manual steps that remain after the active release was started, one sentence each.
   virtual std::vector<std::string> manual_follow_ups() { return {}; }
+
+  // Adds to the node's spec what a runbook must know about its host. Read-only.
+  virtual void add_runbook_details(plan::ExecutorSpec& /*spec*/) {}
 
   // Returns the last lines of the server's output, for error reports.
   virtual std::string last_output(int lines) = 0;

@@ -20,7 +20,7 @@ struct Traits {
   bool uses_images = false;
   // The server's host is reached over ssh.
   bool is_behind_ssh = false;
-  // The paths in the server's config and arguments are not paths of this host.
+  // The paths in the server's config and arguments are not paths of this host, or need sudo.
   bool has_foreign_paths = false;
   // The server may have a network of its own, with other ports than the plan's. Its executor finds it by
   // name, not by its client port.

@@ -24,7 +24,7 @@ Lines Runbook::drain() const {
 Lines Runbook::remove() const {
   return {signal(Signal::lame_duck),
           request("/connz") + "   # until the connection is refused",
-          on_host("rm -rf " + base::shell_word(spec().dir.string()))};
+          as_root("rm -rf " + base::shell_word(spec().dir.string()))};
 }
 
 std::string Runbook::request(const std::string& path) const {
@@ -39,10 +39,6 @@ std::string Runbook::request(const std::string& path) const {
   return fmt::format("nats --context $SYSTEM request '$SYS.REQ.SERVER.PING.{}' {}",
                      endpoint,
                      base::shell_word(fmt::format(R"({{"server_name":"{}"}})", node_.name)));
-}
-
-std::string Runbook::create_directory() const {
-  return on_host("sudo install -d -o \"$(id -un)\" " + base::shell_word(spec().dir.string()));
 }
 
 std::string Runbook::on_host(const std::string& command) const {
@@ -64,6 +60,7 @@ std::unique_ptr<Runbook> make_runbook(const plan::Node& node, const plan::Releas
 
 void add_launcher(plan::Node& node, Executor& executor) {
   auto& spec = node.executor;
+  executor.add_runbook_details(spec);
   if (traits_of(spec).is_supervised) return;
   const auto context = executor.context();
   if (!context) return;

@@ -35,9 +35,6 @@ class Runbook {
   // system account.
   virtual std::string request(const std::string& path) const;
 
-  // Creates natsctl's directory for the node, owned by the user that natsctl uses on its host.
-  std::string create_directory() const;
-
  protected:
   const plan::Node& node() const { return node_; }
 

@@ -18,8 +18,9 @@ const findings::Kind kReleaseUnavailable(
      .severity = findings::Severity::error,
      .why = "natsctl has no binary or image to upgrade to.",
      .explanation =
-         "If the plan has no release.binary, natsctl downloads the official binary of the version "
-         "for each host's platform. release.mirror names another place to download it from. If the "
+         "If the plan has no release.binary and apt does not offer the version, natsctl downloads "
+         "the official binary for each host's platform. release.mirror names another place to "
+         "download it from. If the "
          "plan has no release.image, natsctl replaces the version in the name of the running "
          "image."});
 
@@ -87,8 +88,9 @@ Result<plan::Release> fetch(plan::Release release,
 }  // namespace
 
 bool is_complete(const plan::Release& release, const plan::Node& node) {
-  return platform::traits_of(node.executor).uses_images ? !release.image.empty()
-                                                        : !release.binary.empty();
+  return platform::traits_of(node.executor).uses_images
+             ? !release.image.empty()
+             : !release.binary.empty() || !release.package.empty();
 }
 
 findings::Findings complete_releases(plan::Plan& plan,
@@ -110,12 +112,20 @@ findings::Findings complete_releases(plan::Plan& plan,
   std::map<Platform, Download> downloads;
   std::mutex mutex;
   platform::for_each_node_parallel(inspected, [&](const plan::Node& node) {
-    const auto facts = executors.at(node.name)->facts();
+    auto& executor = *executors.at(node.name);
+    const auto facts = executor.facts();
     if (!facts) return;
+    // A checksum asks for one particular binary.
+    const auto package =
+        plan.release.sha256.empty() ? executor.find_package(plan.release.version) : std::string();
     const std::lock_guard guard(mutex);
     auto& own = *incomplete.at(node.name);
     if (platform::traits_of(node.executor).uses_images) {
       complete_image(own, plan.release, *facts, found);
+      return;
+    }
+    if (!package.empty()) {
+      own.release.emplace(plan.release).package = package;
       return;
     }
     auto& download = downloads[{facts->os, facts->arch}];

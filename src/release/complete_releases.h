@@ -12,8 +12,8 @@ namespace release {
 extern const findings::Kind kReleaseUnavailable;
 
 // Determines what a plan leaves open about the release, and sets Node::release accordingly:
-// - without release.binary, the official binary of the version for each host's platform, downloaded
-//   if it is not in the cache yet;
+// - without release.binary, the package that a host's apt offers, or else the official binary of the
+//   version for the host's platform, downloaded if it is not in the cache yet;
 // - without release.image, the image that each container or Pod runs, with the release's version.
 // Skips nodes that already run the version or whose release is complete, so repeated calls are
 // cheap. Does not change the cluster. Returns an error for each binary or image that is needed and
@@ -23,7 +23,7 @@ findings::Findings complete_releases(plan::Plan& plan,
                                      platform::Executors& executors,
                                      DownloadOptions options = {});
 
-// Returns whether the release has the binary or the image that the node needs.
+// Returns whether the release has the binary, the package or the image that the node needs.
 bool is_complete(const plan::Release& release, const plan::Node& node);
 
 // Stages a release for a node. If the release is incomplete, it must be staged already, as it is on

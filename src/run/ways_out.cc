@@ -65,8 +65,7 @@ std::string describe_unchanged_servers(const RunState& state) {
     return type.effect == playbook::Effect::stages_release;
   };
   if (!has_ever(state, stages)) return "No server was restarted.";
-  return "No server was restarted. What natsctl has staged remains on the hosts: the releases, and "
-         "for systemd a drop-in that starts the running one.";
+  return "No server was restarted. What natsctl has staged remains on the hosts, unused.";
 }
 
 std::string state_of(const RunState& state, const std::string& node) {

@@ -47,6 +47,25 @@ TEST_SUITE("checks: release") {
     CHECK(before.calls->empty());  // nothing was copied
   }
 
+  TEST_CASE("a host that has a package needs no download, unless the plan asks for a binary") {
+    CheckFixture before;
+    support::ReleaseServer downloads;  // has no releases
+    before.plan.temp_node.reset();
+    before.plan.release = {.version = "2.10.27", .binary = {}, .sha256 = {}};
+    before.plan.release.mirror = downloads.url();
+    before.host("A").package = before.host("B").package = "nats-server=2.10.27-1";
+    std::string expected;
+    SUBCASE("only a version") {
+      expected = before.host("A").package;
+    }
+    SUBCASE("a binary") {
+      before.plan.release.binary = "/opt/nats-server";
+    }
+    const auto now = before.cluster.snapshot(before.clock.now());
+    CHECK(release::complete_releases(before.plan, now, before.executors).empty());
+    CHECK(before.plan.release_of(before.plan.nodes[0]).package == expected);
+  }
+
   TEST_CASE("a container without a planned image gets the one that it runs, in the new version") {
     CheckFixture before;
     before.plan.temp_node.reset();

@@ -86,6 +86,14 @@ TEST_SUITE("checks: hosts") {
       node.args = {"--auth", "t0ken"};
       CHECK(problems().empty());
     }
+    SUBCASE("a unit passes its own arguments, but the plan must name its config") {
+      node.executor.service = "nats.service";
+      command.emplace_back("--debug");
+      CHECK(problems().empty());
+      command = {"nats-server", "-c", "/etc/another.conf"};
+      node.config.clear();
+      CHECK(problems() == Ids{"wrong-config"});
+    }
     SUBCASE("the server has no config file") {
       command = {"nats-server"};
       CHECK(problems() == Ids{"command-changes"});

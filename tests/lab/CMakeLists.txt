@@ -1,5 +1,5 @@
 # These tests need root and run serially: `make test-lab`, not `make test`.
-tests(lab_tests DEPENDS run actions cluster probe test_support LABELS lab RUN_SERIAL TRUE TIMEOUT 300)
+tests(lab_tests DEPENDS run actions cluster probe test_support LABELS lab RUN_SERIAL TRUE TIMEOUT 600)
 if(TARGET lab_tests)
   add_dependencies(lab_tests natsctl brokers)
 endif()

@@ -9,6 +9,7 @@
 
 #include <chrono>
 #include <cstdlib>
+#include <regex>
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
@@ -52,10 +53,10 @@ Outcome under_traffic(const lab::Cluster& cluster,
   return outcome;
 }
 
-Outcome by_ansible() {
-  lab::Cluster cluster;
+// Returns the file.
+std::string write_inventory(const lab::Cluster& cluster) {
   const auto dir = cluster.hosts().dir();
-  std::string inventory;
+  std::string inventory = "[nats]\n";
   for (std::size_t i = 0; i < cluster.size(); ++i)
     inventory += fmt::format(
         "{} ansible_ssh_common_args='-F {}/ssh_config' ansible_user=deploy "
@@ -64,10 +65,16 @@ Outcome by_ansible() {
         dir.string(),
         dir.string());
   REQUIRE(base::write_file(dir / "inventory", inventory));
+  return dir / "inventory";
+}
+
+Outcome by_ansible() {
+  lab::Cluster cluster;
+  const auto inventory = write_inventory(cluster);
   return under_traffic(cluster, "Ansible, `serial: 1` (tests/lab/ansible/upgrade.yml)", [&] {
     return cluster.run({"ansible-playbook",
                         "-i",
-                        (dir / "inventory").string(),
+                        inventory,
                         "-e",
                         "binary=" + support::new_server().binary.string(),
                         support::in_project("tests/lab/ansible/upgrade.yml")});
@@ -91,6 +98,35 @@ void write_table(const std::string& table) {
 }  // namespace
 
 TEST_SUITE("rehearsal: hosts behind ssh") {
+  TEST_CASE("the Ansible example upgrades, restarts for a new config, and then changes nothing") {
+    const lab::Cluster cluster;
+    const auto dir = cluster.hosts().dir();
+    const auto config = cluster.on(0, "cat /etc/nats-server.conf");
+    auto text =
+        std::regex_replace(config, std::regex("(listen|http): 10.78.0.1"), "$1: {{ host }}");
+    text.replace(0, text.find('\n'), "server_name: {{ 'ABC'[groups.nats.index(host)] }}");
+    text = "{% set host = inventory_hostname %}\n" + text + "max_subscriptions: 7777\n";
+    REQUIRE(base::write_file(dir / "nats.conf.j2", text));
+    const auto variables = fmt::format(
+        "natsctl={0} nats_version={1} nats_template={2}/nats.conf.j2 "
+        "natsctl_options='--ssh-config {2}/ssh_config --state-dir {2}/state'",
+        support::in_build("natsctl"),
+        support::new_server().version,
+        dir.string());
+    for (const auto* host : {"h1", "h2", "h3"})
+      cluster.hosts().offer_package(host, support::new_server(), support::new_server().version);
+    const auto example = support::in_project("examples/ansible/nats.yml");
+    for (const bool changes : {true, false}) {
+      const auto done = cluster.run(
+          {"ansible-playbook", "-i", write_inventory(cluster), "-e", variables, example});
+      CAPTURE(done.text);
+      REQUIRE(done.exit_code == 0);
+      CHECK(done.has("changed: [") == changes);
+      cluster.check_upgraded();
+      CHECK(cluster.starts(0) == 2);
+    }
+  }
+
   // Durations are recorded, not checked: lame duck mode dominates both, and other load on the host
   // may affect only one.
   TEST_CASE("natsctl loses no more messages than an Ansible playbook") {

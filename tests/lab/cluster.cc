@@ -55,8 +55,10 @@ Cluster::Cluster() : hosts_(static_cast<int>(kHosts.size())) {
   for (std::size_t i = 0; i < kHosts.size(); ++i) {
     on(i,
        fmt::format("cat >/etc/nats-server.conf <<'END'\n{}END\n"
-                   "systemctl enable --now nats-server",
+                   "chown root:nats /etc/nats-server.conf && chmod 640 /etc/nats-server.conf && "
+                   "rmdir /var/lib/natsctl && systemctl enable --now nats-server",
                    config(i)));
+    owners_files_[i] = owners_files(i);
   }
   support::eventually("the mesh is full", [&] {
     for (std::size_t i = 0; i < kHosts.size(); ++i) {
@@ -87,6 +89,37 @@ pid_t Cluster::start_natsctl(const std::vector<std::string>& words) const {
 
 CommandOutput Cluster::natsctl(const std::vector<std::string>& words) const {
   return end_of(start_natsctl(words));
+}
+
+pid_t Cluster::start_as_operator(const std::string& login,
+                                 const std::vector<std::string>& words) const {
+  const auto home = hosts_.dir() / login;
+  if (!fs::exists(home)) {
+    // The build directory may be closed to that user.
+    constexpr auto kPrepare = R"sh(mkdir "$0" && cd "$0" && cp ../key "$2" . &&
+      sed "s|User .*|User $1|; s|IdentityFile .*|IdentityFile $0/key|" ../ssh_config >ssh_config &&
+      chown -R 65534 .)sh";
+    const auto prepared = run({"sh", "-c", kPrepare, home, login, support::in_build("natsctl")});
+    REQUIRE_MESSAGE(prepared.exit_code == 0, prepared.text);
+  }
+  auto argv = base::split("setpriv --reuid 65534 --regid 65534 --clear-groups env -i", ' ');
+  argv.insert(argv.end(),
+              {"PATH=/usr/bin:/bin",
+               "HOME=" + home.string(),
+               "XDG_RUNTIME_DIR=" + home.string(),
+               home / "natsctl"});
+  argv.insert(argv.end(), words.begin(), words.end());
+  return start(argv);
+}
+
+std::vector<std::string> Cluster::over_ssh(const std::string& login) const {
+  return {"--ssh", base::join(kHosts, ","), "--ssh-config", hosts_.dir() / login / "ssh_config"};
+}
+
+std::string Cluster::shared_binary() const {
+  const auto copy = hosts_.dir() / "nats-server";
+  fs::copy_file(new_server().binary, copy, fs::copy_options::skip_existing);
+  return copy;
 }
 
 CommandOutput Cluster::end_of(pid_t program) const {
@@ -208,6 +241,23 @@ void Cluster::check_upgraded() const {
     CHECK(on(i, "systemctl is-active nats-server") == "active\n");
     CHECK(on(i, "ls /run/systemd/system/nats-server.service.d 2>/dev/null || true") == "");
     CHECK(on(i, "ls /var/tmp/natsctl-*.lease 2>/dev/null || true") == "");
+  }
+}
+
+std::string Cluster::owners_files(std::size_t at) const {
+  return on(at,
+            "systemctl cat nats-server; cat /etc/nats-server.conf; ls -l /etc/nats-server.conf");
+}
+
+void Cluster::check_consistent(const std::string& version) const {
+  for (std::size_t i = 0; i < kHosts.size(); ++i) {
+    CAPTURE(kHosts[i]);
+    CHECK(owners_files(i) == owners_files_.at(i));
+    CHECK(on(i, "/usr/sbin/nats-server --version") == "nats-server: v" + version + "\n");
+    CHECK(on(i, "find /usr/sbin/nats-server* /var/lib/natsctl ! -user root") == "");
+    on(i, "systemctl restart nats-server");
+    support::eventually("the server is back", [&] { return !this->version(i).empty(); });
+    CHECK(this->version(i) == version);
   }
 }
 

@@ -26,6 +26,14 @@ class Cluster {
   pid_t start_natsctl(const std::vector<std::string>& words) const;
   CommandOutput end_of(pid_t program) const;
 
+  // Like start_natsctl(), as an ordinary user with an ssh key and nothing else. `login` is that
+  // user's account on the hosts, which has sudo.
+  pid_t start_as_operator(const std::string& login, const std::vector<std::string>& words) const;
+  // Returns the words that name the cluster for such a user.
+  std::vector<std::string> over_ssh(const std::string& login) const;
+  // A copy of the new binary that every user can read.
+  std::string shared_binary() const;
+
   enum class Traffic { of_natsctl, of_the_test };
 
   // Writes a plan with `natsctl discover`; `where` names the servers.
@@ -59,14 +67,21 @@ class Cluster {
   // and that no hold or lease remains.
   void check_upgraded() const;
 
+  // Checks that the unit and the config of every host are as before, and that its program and a
+  // restart have this release (I26).
+  void check_consistent(const std::string& version) const;
+
   const Lab& hosts() const { return hosts_; }
 
  private:
   cluster::Sample poll_now(std::size_t at) const;
 
+  std::string owners_files(std::size_t at) const;
+
   Lab hosts_;
   support::TempDir dir_;
   std::map<std::size_t, std::string> ids_;
+  std::map<std::size_t, std::string> owners_files_;
 };
 
 }  // namespace lab

@@ -102,10 +102,10 @@ TEST_SUITE("exec: host failures") {
         return support::problem_ids(*found).contains("unit-unusable");
       };
       CHECK_FALSE(stops());
-      hosts.on("h1", "systemctl mask nats-server");
-      CHECK(stops());
       REQUIRE(host.executor->stage(support::to_stage(support::new_server())));
       REQUIRE(host.executor->activate(support::new_server().version));
+      hosts.on("h1", "systemctl mask nats-server");
+      CHECK(stops());
       const auto started = host.executor->start({host.args()});
       REQUIRE_FALSE(started);
       CHECK(message(started.error(), "systemctl unmask"));
@@ -169,10 +169,12 @@ TEST_SUITE("exec: host failures") {
     lab::UnitHost host(hosts, "h1");
     REQUIRE(host.executor->stage(support::to_stage(support::new_server())));
     REQUIRE(host.executor->activate(support::new_server().version));
-    const auto id = host.executor->start({{"-c", "/nowhere.conf"}});
+    hosts.on("h1", "rm /etc/nats-server.conf");
+    const auto id = host.executor->start({});
     if (id) host.until_gone(*id);  // systemd may have seen the process before it exited
     support::eventually("the journal has its last output", [&] {
-      return host.executor->last_output(5).find("/nowhere.conf: no such file") != std::string::npos;
+      return host.executor->last_output(5).find("nats-server.conf: no such file") !=
+             std::string::npos;
     });
   }
 

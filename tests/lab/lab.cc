@@ -90,6 +90,12 @@ void Lab::load_image(const std::string& host,
   script({"image", host, release.binary.string(), name});
 }
 
+void Lab::offer_package(const std::string& host,
+                        const support::Release& release,
+                        const std::string& version) const {
+  script({"package", host, release.binary.string(), version});
+}
+
 void Lab::forget_connections() {
   const auto dir = sockets_ / std::to_string(++connections_);
   std::filesystem::create_directories(dir);
@@ -141,6 +147,12 @@ UnitHost::UnitHost(const Lab& all, const std::string& on_host) : SshHost(all, on
   node.executor.service = "nats-server.service";
   node.executor.sudo = true;
   again();
+}
+
+UnitHost::~UnitHost() {
+  hosts.on(host,
+           "at=/usr/sbin/nats-server; [ ! -e $at.distrib ] || { dpkg-divert --no-rename --remove "
+           "$at && mv $at.distrib $at; }");
 }
 
 void UnitHost::start_foreign() {

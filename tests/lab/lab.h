@@ -42,6 +42,11 @@ class Lab {
                   const support::Release& release,
                   const std::string& name) const;
 
+  // Lets the host's apt offer a package of the release, with a version such as "2.10.27-1".
+  void offer_package(const std::string& host,
+                     const support::Release& release,
+                     const std::string& version) const;
+
   // Later ssh commands do not reuse existing connections.
   void forget_connections();
 
@@ -76,6 +81,7 @@ struct SshHost : support::TestHost {
 // A node with Debian's nats-server unit, changed to always restart its server.
 struct UnitHost : SshHost {
   UnitHost(const Lab& hosts, const std::string& on_host);
+  ~UnitHost() override;  // ends a diversion
 
   void start_foreign() override;
   void stop_foreign() override;

@@ -65,9 +65,9 @@ class SmallHosts {
     return *outcome;
   }
 
-  // Returns the binary of the host's running server.
+  // Returns the version line of the host's running server.
   std::string release(const std::string& host) const {
-    return hosts.on(host, "readlink /proc/$(pgrep -o nats-server)/exe");
+    return hosts.on(host, "/proc/$(pgrep -o nats-server)/exe --version");
   }
 
   const lab::Lab hosts{3};

@@ -3,6 +3,7 @@
 // End-to-end upgrades of three systemd hosts over ssh, under traffic.
 #include "net/nats_connection.h"
 #include "probe/probe_connection.h"
+#include "probe/traffic_probe.h"
 #include "tests/lab/cluster.h"
 #include "tests/support/environment.h"
 #include "tests/support/eventually.h"
@@ -11,6 +12,8 @@
 #include <csignal>
 #include <cstdlib>
 #include <random>
+#include <string>
+#include <vector>
 
 #include <doctest/doctest.h>
 #include <fmt/core.h>
@@ -24,49 +27,114 @@ unsigned seed() {
   return support::number_from("NATSCTL_TEST_SEED", std::random_device{}());
 }
 
+using Words = std::vector<std::string>;
+
+// Starts a command with the arguments that name the cluster.
+pid_t start_on_hosts(const lab::Cluster& cluster, const std::string& login, Words words) {
+  const auto where = cluster.over_ssh(login);
+  words.insert(words.end(), where.begin(), where.end());
+  return cluster.start_as_operator(login, words);
+}
+
+void wait_for_hold(const lab::Cluster& cluster, pid_t natsctl) {
+  siginfo_t ended{};
+  const auto is_held = [&] {
+    for (std::size_t i = 0; i < cluster.size(); ++i) {
+      if (!cluster.on(i, "ls /run/systemd/system/nats-server.service.d 2>/dev/null || true")
+               .empty())
+        return true;
+    }
+    ::waitid(P_PID, static_cast<id_t>(natsctl), &ended, WEXITED | WNOHANG | WNOWAIT);
+    return ended.si_pid != 0;
+  };
+  support::eventually("the first member is held for its change", is_held, std::chrono::minutes(2));
+  if (ended.si_pid != 0) FAIL(cluster.end_of(natsctl).text);
+}
+
 }  // namespace
 
 TEST_SUITE("rehearsal: hosts behind ssh") {
   TEST_CASE(
       "three systemd hosts are upgraded from 2.9 to 2.10 under traffic although natsctl is "
       "killed") {
-    lab::Cluster cluster;
-    cluster.write_plan();
-    const auto check = cluster.natsctl({"check", cluster.plan()});
-    CHECK_MESSAGE(check.exit_code == 0, check.text);
-    CHECK(support::finds(check.text, "abrupt-stop"));  // Debian's unit of 2.9
-
-    // One monitoring URL is enough; the hosts are inspected over ssh as well.
-    const auto by_url = cluster.plan() + ".by-url.yaml";
-    const auto found = cluster.discover({"http://10.78.0.1:8222"}, by_url);
-    CHECK_MESSAGE(found.exit_code == 0, found.text);
-    const auto checked = cluster.natsctl({"check", by_url});
-    CHECK_MESSAGE(checked.exit_code == 0, checked.text);
-
-    const auto natsctl = cluster.start_natsctl({"upgrade", cluster.plan(), "--yes"});
-    support::eventually(
-        "the first member is held for its change",
-        [&] {
-          for (std::size_t i = 0; i < cluster.size(); ++i) {
-            if (cluster.on(i, "ls /run/systemd/system/nats-server.service.d 2>/dev/null || true")
-                    .find("natsctl-hold") != std::string::npos)
-              return true;
-          }
-          return false;
-        },
-        std::chrono::minutes(2));
-    ::kill(natsctl, SIGKILL);
-    ::waitpid(natsctl, nullptr, 0);
-
-    const auto resumed = cluster.natsctl({"resume"});
-    CHECK_MESSAGE(resumed.exit_code == 0, resumed.text);
-    cluster.check_upgraded();
+    const lab::Cluster cluster;
+    const auto& version = support::new_server().version;
+    const Words upgrade = {
+        "upgrade", "--to", version, "--binary", cluster.shared_binary(), "--sudo", "--yes", "-v"};
+    const auto clock = base::system_clock();
+    probe::ProbeSettings settings;
     for (std::size_t i = 0; i < cluster.size(); ++i)
-      CHECK(cluster.starts(i) == 1);
-    const auto again = cluster.natsctl({"upgrade", cluster.plan(), "--yes"});
+      settings.servers.push_back(cluster.client(i));
+    auto traffic = probe::TrafficProbe::start(settings, *clock);
+    REQUIRE(traffic);
+
+    const auto natsctl = start_on_hosts(cluster, "deploy", upgrade);
+    wait_for_hold(cluster, natsctl);
+    ::kill(natsctl, SIGKILL);
+    const auto killed = cluster.end_of(natsctl);
+    CHECK(support::finds(killed.text, "abrupt-stop"));  // Debian's unit of 2.9
+
+    const auto resumed = cluster.end_of(cluster.start_as_operator("deploy", {"resume"}));
+    REQUIRE_MESSAGE(resumed.exit_code == 0, resumed.text);
+    CHECK((*traffic)->finish().handover.lost == 0);
+    const std::string undo = "dpkg-divert --no-rename --remove /usr/sbin/nats-server";
+    CHECK_MESSAGE(resumed.has(undo), resumed.text);
+    CHECK(resumed.text.find(undo) == resumed.text.rfind(undo));
+    cluster.check_upgraded();
+    const auto again = cluster.end_of(start_on_hosts(cluster, "deploy", upgrade));
     CHECK_MESSAGE(again.exit_code == 0, again.text);
     for (std::size_t i = 0; i < cluster.size(); ++i)
       CHECK(cluster.starts(i) == 1);  // a completed upgrade is not repeated
+    cluster.check_consistent(version);
+  }
+
+  TEST_CASE("apt provides the release without a download, and a colleague goes back") {
+    const lab::Cluster cluster;
+    const auto& version = support::new_server().version;
+    for (std::size_t i = 0; i < cluster.size(); ++i) {
+      const auto host = fmt::format("h{}", i + 1);
+      cluster.hosts().offer_package(
+          host, support::old_server(), support::old_server().version + "-1");
+      cluster.hosts().offer_package(host, support::new_server(), version + "-1");
+      cluster.on(i,
+                 "useradd -m -p '*' ann && cp -r ~deploy/.ssh ~ann && chown -R ann: ~ann && "
+                 "sed s/deploy/ann/ /etc/sudoers.d/deploy >/etc/sudoers.d/ann");
+    }
+    const auto change = [&](const std::string& login, const std::string& to, const char* playbook) {
+      const auto done = cluster.end_of(start_on_hosts(
+          cluster, login, {"upgrade", "--to", to, "--playbook", playbook, "--sudo", "--yes"}));
+      REQUIRE_MESSAGE(done.exit_code == 0, done.text);
+      CHECK_MESSAGE(done.has("apt installs nats-server " + to + "-1"), done.text);
+      CHECK_FALSE(done.has("dpkg-divert"));
+      for (std::size_t i = 0; i < cluster.size(); ++i)
+        CHECK(cluster.on(i, "dpkg-query -W -f '${Version}' nats-server") == to + "-1");
+      cluster.check_consistent(to);
+    };
+    change("deploy", version, "temp-node");
+    change("ann", support::old_server().version, "downgrade");
+  }
+
+  TEST_CASE("a missing permission is one finding, and one URL is enough with it") {
+    lab::Cluster cluster;
+    const auto without_sudo = cluster.end_of(start_on_hosts(cluster, "deploy", {"check"}));
+    CHECK(without_sudo.exit_code != 0);
+    CHECK_MESSAGE(without_sudo.has("--sudo"), without_sudo.text);
+
+    const auto by_url = cluster.plan() + ".by-url.yaml";
+    const auto found = cluster.discover({"http://10.78.0.1:8222"}, by_url);
+    REQUIRE_MESSAGE(found.exit_code == 0, found.text);
+    const auto allowed = cluster.natsctl({"check", by_url});
+    CHECK_MESSAGE(allowed.exit_code == 0, allowed.text);
+
+    cluster.write_plan();
+    for (std::size_t i = 0; i < cluster.size(); ++i)
+      cluster.on(i, "echo 'deploy ALL=(root) NOPASSWD: /usr/bin/systemctl' >/etc/sudoers.d/deploy");
+    const auto denied = cluster.natsctl({"upgrade", cluster.plan(), "--yes"});
+    CAPTURE(denied.text);
+    CHECK(support::problem_ids(denied.text) == support::Ids{"host-unreachable"});
+    CHECK(denied.text.find("sudoers") == denied.text.rfind("sudoers"));
+    for (std::size_t i = 0; i < cluster.size(); ++i)
+      cluster.on(i, "test ! -e /var/lib/natsctl");
   }
 
   TEST_CASE("a rehearsal takes the old binary and the configs from hosts behind ssh") {

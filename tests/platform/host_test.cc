@@ -27,20 +27,16 @@ std::vector<std::string> debians_unit() {
           "KillSignal=15",
           "TimeoutStopUSec=1min 30s",
           "Restart=no",
-          "LimitNOFILE=524288",
-          "ProtectHome=no",
-          "DropInPaths="};
+          "LimitNOFILE=524288"};
 }
 
-findings::Findings audit_of(const std::string& from = "",
-                            const std::string& to = "",
-                            const std::string& dir = "/var/lib/natsctl/A") {
+findings::Findings audit_of(const std::string& from = "", const std::string& to = "") {
   auto lines = debians_unit();
   for (auto& line : lines) {
     if (!from.empty() && line.starts_with(from)) line = to;
   }
   return platform::audit_unit(platform::SystemdUnit::read("nats-server.service", lines),
-                              {.name = "A", .executor = {.dir = dir}});
+                              {.name = "A"});
 }
 
 }  // namespace
@@ -154,16 +150,20 @@ TEST_SUITE("platform: hosts") {
     const auto unmet = [&](const std::string& result) {
       return platform::host_error("h1", spec, {1, "", result});
     };
-    CHECK(unmet("sudo: a password is required").what.find("sudoers") != std::string::npos);
     CHECK(unmet("sudo: a password is required").code == ErrorCode::refused);
     CHECK(unmet("cat: write error: No space left on device")
               .what.find("free disk space in /var/lib/natsctl/A") != std::string::npos);
     CHECK(unmet("mkdir: cannot create directory '/var/lib/natsctl': Permission denied")
-              .what.find("must belong to natsctl's user") != std::string::npos);
+              .what.find("--sudo") != std::string::npos);
     CHECK(unmet("Failed to start: Unit nats-server.service is masked.")
               .what.find("systemctl unmask nats-server.service") != std::string::npos);
     CHECK(platform::host_error("h1", spec, {2, "", "x: file not found"}).code ==
           ErrorCode::not_found);
+    const base::CommandResult denied{4, "", "ls: /proc/7/fd: Permission denied\nanother user\n"};
+    CHECK(
+        platform::host_error("h1", spec, denied).what.starts_with("h1: another user (use --sudo"));
+    spec.sudo = true;
+    CHECK(unmet("sudo: a password is required").what.find("sudoers") != std::string::npos);
   }
 
   TEST_CASE("the audit of a unit yields errors and notes") {
@@ -178,9 +178,6 @@ TEST_SUITE("platform: hosts") {
     CHECK(problem_ids(audit_of("LoadState", "LoadState=masked")) == Ids{"unit-unusable"});
     CHECK(problem_ids(audit_of("UnitFileState", "UnitFileState=masked-runtime")) ==
           Ids{"unit-unusable"});
-    CHECK(problem_ids(audit_of("ProtectHome", "ProtectHome=yes", "/home/me/A")) ==
-          Ids{"directory-inaccessible"});
-    CHECK(problem_ids(audit_of("ProtectHome", "ProtectHome=yes")).empty());
     const auto notes = [](const std::string& property, const std::string& value, const char* id) {
       const auto found = audit_of(property, property + "=" + value);
       return reports(found, id) && problem_ids(found).empty();
@@ -189,8 +186,6 @@ TEST_SUITE("platform: hosts") {
     CHECK(notes("NeedDaemonReload", "yes", "unit-settings"));
     CHECK_FALSE(notes("Restart", "always", "unit-settings"));
     CHECK(notes("LimitNOFILE", "1024", "unit-file-limit"));
-    CHECK(notes("DropInPaths", "/etc/systemd/system/x.d/99-mine.conf", "unit-settings"));
-    CHECK_FALSE(notes("DropInPaths", "/etc/systemd/system/x.d/50-natsctl.conf", "unit-settings"));
   }
 
   TEST_CASE("a limit that the next process cannot get is an error unless a command starts it") {
@@ -206,17 +201,21 @@ TEST_SUITE("platform: hosts") {
     CHECK(reports(audit(lost, "./start"), "process-may-change", "nofile=3000:4000"));
   }
 
-  TEST_CASE("the drop-in runs the active release, with every argument as it is") {
-    const auto text = platform::drop_in("/var/lib/natsctl/A", {"-c", "/a b.conf", "100%$x\"\\"});
-    REQUIRE(text);
-    CHECK(text->find("\nExecStart=\nExecStart=\"/var/lib/natsctl/A/current/nats-server\" \"-c\" "
-                     "\"/a b.conf\" \"100%%$$x\\\"\\\\\"\n") != std::string::npos);
-  }
-
-  TEST_CASE("arguments and directories cannot inject directives into the drop-in") {
-    const std::string evil = "x\nExecStartPre=/bin/reboot\n#";
-    CHECK_FALSE(platform::drop_in("/var/lib/natsctl/A", {"-c", evil}));
-    CHECK_FALSE(platform::drop_in("/var/lib/" + evil, {}));
+  TEST_CASE("arguments that were edited in the unit since the server's start are a risk") {
+    const auto problems = [](const std::string& command) {
+      auto unit = platform::SystemdUnit::read(
+          "nats.service",
+          {"LoadState=loaded",
+           "Environment=\"OPTS=-c /a b.conf\" PORT=4222",
+           "ExecStart={ path=/bin/nats-server ; argv[]=" + command + " ; ignore_errors=no }"});
+      unit.running_context.arguments = {"/bin/nats-server", "-c", "/a b.conf", "--port=4222"};
+      unit.running_context.environment = {{"OPTS", "-c /a b.conf"}, {"PORT", "4222"}};
+      return support::problem_ids(platform::audit_unit(unit, {}));
+    };
+    CHECK(problems("/bin/nats-server -c /a b.conf --port=4222").empty());
+    CHECK(problems("/bin/nats-server $OPTS --port=${PORT}").empty());
+    CHECK(problems("/bin/wrapper start").empty());
+    CHECK(problems("/bin/nats-server $OPTS") == support::Ids{"unit-command-changes"});
   }
 
   TEST_CASE("process attributes that a restart by the unit would lose block the upgrade") {

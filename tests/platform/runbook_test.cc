@@ -24,9 +24,22 @@ TEST_SUITE("platform: runbook") {
         runbook_with({.type = "ssh", .dir = "/d", .host = "h1", .sudo = true, .service = "nats"});
     CHECK(runbook->drain() ==
           platform::Lines{"ssh h1 'sudo systemctl kill --kill-who=main --signal=SIGUSR2 nats'"});
-    CHECK(runbook->activate() == platform::Lines{"ssh h1 'ln -sfnT releases/2.10.27 /d/current'"});
     CHECK(runbook->request("/varz") == "ssh h1 'curl -s http://127.0.0.1:8222/varz'");
-    CHECK(runbook->remove().back() == "ssh h1 'rm -rf /d'");
+    CHECK(runbook->remove().back() == "ssh h1 'sudo rm -rf /d'");
+  }
+
+  TEST_CASE("the program of a unit is replaced, and diverted only if a package owns it") {
+    plan::ExecutorSpec spec{.dir = "/d", .sudo = true, .service = "nats", .program = "/bin/nats"};
+    const std::string install = "sudo install /d/releases/2.10.27/nats-server /bin/nats";
+    CHECK(runbook_with(spec)->activate() == platform::Lines{install});
+    spec.package = "nats-server";
+    CHECK(runbook_with(spec)->activate() ==
+          platform::Lines{"sudo dpkg-divert --rename /bin/nats", install});
+    CHECK(runbook_with(spec)->revert().at(0).starts_with("sudo dpkg-divert --no-rename --remove"));
+    spec.is_diverted = true;
+    CHECK(runbook_with(spec)->activate() == platform::Lines{install});
+    CHECK(runbook_with(spec)->revert() ==
+          platform::Lines{"sudo install /d/releases/2.10.27/previous /bin/nats"});
   }
 
   TEST_CASE("Docker's restart policy is disabled for a drain, but not for a reload") {

@@ -32,6 +32,7 @@ class FakeExecutor final : public platform::Executor {
   std::map<std::string, std::string> fail;   // from a verb to the error of its next call
   std::map<std::string, std::string> files;  // written by write_file()
   std::string output;                        // returned by last_output()
+  std::string package;                       // returned by find_package()
   base::CommandResult outcome;               // result of every run()
   std::function<void()> on_start = [] {};
   std::function<void(platform::Signal)> on_signal = [](platform::Signal) {};
@@ -41,6 +42,9 @@ class FakeExecutor final : public platform::Executor {
   void run_foreign(const std::vector<int>& ports);
 
   base::Result<platform::Facts> facts() override;
+
+  std::string find_package(const std::string& /*version*/) override { return package; }
+
   base::Result<void> stage(const plan::Release& release) override;
   base::Result<void> adopt(const std::string& running_version) override;
   base::Result<void> activate(const std::string& version) override;

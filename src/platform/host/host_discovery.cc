@@ -35,7 +35,6 @@ Result<void> set_service_unit(plan::ExecutorSpec& spec, const FoundUnit& unit) {
   }
   spec.service = unit.name;
   spec.user_unit = unit.is_user_unit;
-  if (spec.user_unit) spec.sudo = false;
   return {};
 }
 
@@ -57,7 +56,7 @@ Result<Candidate> candidate_of(const DiscoveredProcess& server,
                                plan::ExecutorSpec spec,
                                const std::string& address) {
   TRY(set_service_unit(spec, server.unit));
-  if (spec.user_unit) spec.dir = server.home / ".local/state/natsctl";
+  if (server.is_unprivileged) spec.dir = server.home / ".local/state/natsctl";
   return Candidate{.name = fmt::format("{}: {}", spec.host, server.binary.string()),
                    .installation = {.executor = spec,
                                     .command = server.command,

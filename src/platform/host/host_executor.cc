@@ -10,6 +10,7 @@
 #include "platform/host/release_store.h"
 #include "platform/last_output.h"
 #include "platform/node_lease.h"
+#include "platform/version_line.h"
 
 #include <fmt/core.h>
 
@@ -23,11 +24,19 @@ using base::Result;
 
 constexpr int kNotFoundStatus = 2;  // exit status of the script: not found
 constexpr int kRefusedStatus = 3;
+constexpr int kNeedsRootStatus = 4;
 constexpr int kCommandNotFoundStatus = 127;  // exit status of a shell: command not found
 constexpr base::nanoseconds kReconnectTimeout =
     std::chrono::seconds(20);  // for a flapping link or a restarting sshd
 constexpr base::nanoseconds kReconnectInterval = std::chrono::seconds(1);  // between two attempts
 constexpr int kMaxErrorLines = 5;
+constexpr base::nanoseconds kDpkgLockTimeout = std::chrono::minutes(1);  // the server may be down
+constexpr base::nanoseconds kPackageTimeout = std::chrono::minutes(10);  // download or installation
+
+// Prints the directory on the way to $1 that the user cannot enter.
+constexpr const char* kCheckAccessScript =
+    R"sh(at=$1; until [ -e "$at" ]; do at=$(dirname "$at"); done; [ -x "$at" ] || echo "closed $at")sh";
+constexpr const char* kAsRootScript = R"sh([ "$(id -u)" = 0 ] || set -- sudo -n "$@"; exec "$@")sh";
 
 // prevents an upload from resuming that of another binary
 constexpr std::size_t kDigestPrefixLength = 12;
@@ -56,6 +65,15 @@ base::Command with_input(std::string text) {
   return command;
 }
 
+// Returns the attributes that decide to which files a process has access.
+std::string identity_of(const ServerContext& context) {
+  std::string lines;
+  if (context.attribute("user").empty()) return lines;
+  for (const std::string name : {"user", "group", "groups", "capabilities"})
+    lines += name + " " + context.attribute(name) + "\n";
+  return lines;
+}
+
 // All leases have the same size, so that one can be replaced in place, also on a full disk.
 std::string padded(std::string lease) {
   constexpr std::size_t kLeaseBytes = 1024;
@@ -74,7 +92,8 @@ Result<HostResponse> run_host_script(net::Transport& transport,
                                      const plan::ExecutorSpec& spec,
                                      const std::vector<std::string>& arguments,
                                      base::Command command_options) {
-  const auto* privileges = spec.user_unit ? "user" : spec.sudo ? "sudo" : "own";
+  const auto privileges =
+      fmt::format("{}{}", spec.sudo ? "sudo" : "own", spec.user_unit ? ",user" : "");
   command_options.argv = {"sh", "-c", host_script(), "natsctl", privileges};
   command_options.argv.insert(command_options.argv.end(), arguments.begin(), arguments.end());
   command_options.separate_stderr = true;
@@ -130,6 +149,23 @@ Result<void> HostExecutor::execute_script(const std::vector<std::string>& argume
   return {};
 }
 
+Result<HostResponse> HostExecutor::run_with_dpkg(std::vector<std::string> arguments) {
+  base::Command command_options;
+  command_options.timeout = kPackageTimeout;
+  HostResponse response;
+  arguments.emplace_back("wait");
+  const auto is_done = [&]() -> Result<bool> {
+    response = TRY(run_script(arguments, command_options));
+    return !response.is_set("locked");
+  };
+  const base::Wait wait{"waiting for another program to release dpkg on " + transport_->host(),
+                        kDpkgLockTimeout,
+                        std::chrono::seconds(1)};
+  if (TRY(base::wait_until(wait, is_done))) return response;
+  arguments.back() = "now";
+  return run_script(arguments, command_options);
+}
+
 plan::fs::path HostExecutor::program_file(const std::string& version) const {
   return dir_ / "releases" / version / "nats-server";
 }
@@ -183,10 +219,9 @@ Result<ServerContext> HostExecutor::context() {
   return current.running ? context_of(current.running->id) : next_context();
 }
 
-// Returns whether the next start needs the context of the present server. A service manager sets it
-// itself, except for secrets that the plan leaves to the server's arguments.
-bool HostExecutor::needs_context() const {
-  return node_.executor.service.empty() || plan::has_secret_marks(node_.args);
+Result<void> HostExecutor::write_context(const ServerContext& context) {
+  return execute_script({"write", (dir_ / "context").string(), "600", "0"},
+                        with_input(context.text()));
 }
 
 // Records the context of a process. Once per process is enough, because it does not change.
@@ -196,17 +231,19 @@ Result<void> HostExecutor::record_context(const base::ProcessId& id) {
   // start.sh runs without an environment. A server that hangs there has natsctl's context, not yet
   // its own.
   if (context.environment.empty()) return {};
-  TRY(write_file(dir_ / "context", context.text(), true));
+  TRY(write_context(context));
   recorded_process_ = id;
   return {};
 }
 
 Result<base::CommandResult> HostExecutor::run_with(ServerContext context,
                                                    const base::Command& command) {
-  context.attributes.clear();
+  const auto& spec = node_.executor;
+  const bool may_switch_user = spec.sudo || (!spec.service.empty() && !spec.user_unit);
+  context.attributes = may_switch_user ? identity_of(context) : "";
   auto command_options = with_input(start_script(context, command.argv, Output::inherited));
   command_options.timeout = command.timeout;
-  const auto response = TRY(run_script({"become", ""}, command_options));
+  const auto response = TRY(run_script({"become", context.attribute("user")}, command_options));
   const auto& output = response.text();
   const auto status = TRY(base::parse_int(response.values("status").back()));
   const auto output_text = output.substr(0, output.rfind("\nstatus "));
@@ -221,9 +258,6 @@ Result<findings::Findings> HostExecutor::audit_server(const base::ProcessId& id)
   // Starts an idle process with the context of the server, and reports what it could not get.
   auto running_context = TRY(context_of(id));
   if (!node_.executor.start.empty()) running_context.remove_supervisor_attributes();
-  constexpr auto kCheckAccessScript =
-      "at=$1; until [ -e \"$at\" ]; do at=$(dirname \"$at\"); done; [ -x \"$at\" ] || echo "
-      "\"closed $at\"";
   const auto script = start_script(
       running_context, {"sh", "-c", kCheckAccessScript, "sh", dir_.string()}, Output::inherited);
   const auto trial =
@@ -233,11 +267,13 @@ Result<findings::Findings> HostExecutor::audit_server(const base::ProcessId& id)
 }
 
 Result<findings::Findings> HostExecutor::audit(const ConfigSummary& /*config*/) {
-  if (node_.executor.service.empty()) {
-    const auto current = TRY(facts());
-    if (!current.running) return findings::Findings();
-    return audit_server(current.running->id);
-  }
+  if (!node_.executor.service.empty()) return audit_unit_and_directory();
+  const auto current = TRY(facts());
+  if (!current.running) return findings::Findings();
+  return audit_server(current.running->id);
+}
+
+Result<findings::Findings> HostExecutor::audit_unit_and_directory() {
   const auto response = TRY(run_script({"unit", node_.executor.service}));
   auto unit = SystemdUnit::read(node_.executor.service, response.values("property"));
   unit.held = response.is_set("held");
@@ -246,38 +282,97 @@ Result<findings::Findings> HostExecutor::audit(const ConfigSummary& /*config*/) 
   unit.environment_files = base::join(response.values("environment"), "\n");
   unit.unreadable_files = response.values("unreadable");
   unit.inherited_variables = response.values("inherited");
-  if (const auto server = response.process()) unit.running_context = TRY(context_of(*server));
-  return audit_unit(unit, node_);
+  const auto server = response.process();
+  if (!server) return audit_unit(unit, node_);
+  unit.running_context = TRY(context_of(*server));
+  auto found = audit_unit(unit, node_);
+  const auto trial = TRY(
+      run_with(unit.running_context, {{"/bin/sh", "-c", kCheckAccessScript, "sh", dir_.string()}}));
+  for (const auto& line : base::split(trial.output, '\n')) {
+    if (line.starts_with("closed "))
+      found.push_back(directory_inaccessible(node_, unit.running_context, line.substr(7)));
+  }
+  return found;
+}
+
+Result<UnitProgram> HostExecutor::unit_program() {
+  return UnitProgram::read(TRY(run_script({"program", dir_.string(), node_.executor.service})));
+}
+
+std::string HostExecutor::find_package(const std::string& version) {
+  if (const auto known = packages_.find(version); known != packages_.end()) return known->second;
+  if (!check_release_name(version)) return {};
+  auto arguments = server_search_arguments("offer");
+  arguments.push_back(version);
+  const auto response = run_script(arguments);
+  return response ? packages_[version] = response->value("package") : std::string();
+}
+
+Result<findings::Findings> HostExecutor::audit_release(const plan::Release& release) {
+  if (node_.executor.service.empty()) return findings::Findings();
+  return audit_program(TRY(unit_program()), node_, release);
+}
+
+std::vector<std::string> HostExecutor::describe_change(const plan::Release& release) {
+  if (!node_.executor.start.empty()) return {"your start command gets the new binary"};
+  if (node_.executor.service.empty()) return {kRestartsFromCopy};
+  const auto program = unit_program();
+  if (!program || program->path.empty()) return {};  // the checks report it
+  return {describe_program_change(*program, release)};
+}
+
+std::vector<std::string> HostExecutor::manual_follow_ups() {
+  if (node_.executor.service.empty()) return {};
+  const auto program = unit_program();
+  return program ? program_follow_ups(*program) : std::vector<std::string>();
+}
+
+void HostExecutor::add_runbook_details(plan::ExecutorSpec& spec) {
+  if (spec.service.empty()) return;
+  const auto program = unit_program();
+  if (!program) return;
+  spec.program = program->path;
+  spec.is_diverted = !program->diverted.empty();
+  spec.package = program->package;
 }
 
 Result<void> HostExecutor::adopt(const std::string& running_version) {
   TRY(check_release_name(running_version));
   const auto current = TRY(facts());
   if (!current.running || !current.running->release.empty()) return {};
-  const auto& server = *current.running;
-  const auto pid = std::to_string(server.id.pid);
-  const auto start = std::to_string(server.id.start_ticks);
+  const auto& id = current.running->id;
+  const auto& unit = node_.executor.service;
+  const auto pid = std::to_string(id.pid);
+  const auto start = std::to_string(id.start_ticks);
   TRY(execute_script({"keep", pid, start, program_file(running_version).string()}));
-  TRY(activate(running_version));
-  if (!node_.executor.service.empty()) {
-    const auto& command = server.command;
-    const auto arguments = std::vector<std::string>(
-        command.empty() ? command.end() : std::next(command.begin()), command.end());
-    const auto text = TRY(drop_in(dir_, arguments));
-    TRY(execute_script({"drop-in", node_.executor.service}, with_input(text)));
-  }
-  if (needs_context()) TRY(record_context(server.id));
-  // Must be last: this record marks the server as managed.
+  TRY(record_context(id));
+  // The last command marks the server as managed.
+  TRY(execute_script({"select", dir_.string(), unit, running_version}));
+  if (!unit.empty()) return {};
   return execute_script({"record", dir_.string(), pid, start, running_version});
 }
 
 Result<void> HostExecutor::activate(const std::string& version) {
   TRY(check_release_name(version));
-  return execute_script({"activate", dir_.string(), version});
+  TRY(run_with_dpkg({"activate", dir_.string(), node_.executor.service, version}));
+  return {};
 }
 
 Result<void> HostExecutor::revert() {
-  return execute_script({"revert", dir_.string()});
+  TRY(run_with_dpkg({"revert", dir_.string(), node_.executor.service}));
+  return {};
+}
+
+Result<void> HostExecutor::prepare_new_server(const plan::fs::path& data,
+                                              const ServerContext& model) {
+  auto context = TRY(new_context());
+  if (node_.executor.sudo) context.attributes = identity_of(model);
+  TRY(write_context(context));
+  return execute_script({"prepare",
+                         dir_.string(),
+                         data.string(),
+                         context.attribute("user"),
+                         context.attribute("group")});
 }
 
 Result<base::ProcessId> HostExecutor::start(const StartSpec& spec) {
@@ -292,13 +387,11 @@ Result<base::ProcessId> HostExecutor::start(const StartSpec& spec) {
 Result<base::ProcessId> HostExecutor::start_once(const StartSpec& spec) {
   const auto& executor = node_.executor;
   Result<HostResponse> response = HostResponse();
-  const auto recorded = needs_context() ? TRY(next_context()) : ServerContext();
-  const auto args = executor.start.empty() ? TRY(next_arguments(spec, recorded)) : spec.args;
   if (!executor.service.empty()) {
-    response = run_script_once(server_search_arguments("start-unit"),
-                               with_input(TRY(drop_in(dir_, args))));
+    response = run_script_once(server_search_arguments("start-unit"), {});
   } else {
-    auto context = recorded;
+    auto context = TRY(next_context());
+    const auto args = executor.start.empty() ? TRY(next_arguments(spec, context)) : spec.args;
     auto arguments = server_search_arguments(executor.start.empty() ? "start" : "start-command");
     arguments.push_back(context.attribute("user"));
     const auto program = (dir_ / "current/nats-server").string();
@@ -326,7 +419,7 @@ Result<void> HostExecutor::signal(Signal signal, const base::ProcessId& expected
   const auto& executor = node_.executor;
   const auto pid = std::to_string(expected.pid);
   const auto start = std::to_string(expected.start_ticks);
-  if (needs_context() && stops_server(signal)) TRY(record_context(expected));
+  if (stops_server(signal)) TRY(record_context(expected));
   if (!executor.hold.empty() && stops_server(signal))
     TRY(execute_script({"command", executor.hold}));
   if (!executor.stop.empty() && signal == Signal::interrupt && TRY(runs(expected)))
@@ -338,7 +431,8 @@ Result<void> HostExecutor::signal(Signal signal, const base::ProcessId& expected
                                               pid,
                                               start,
                                               executor.service,
-                                              std::to_string(kHoldSeconds)}));
+                                              std::to_string(kHoldSeconds),
+                                              dir_.string()}));
   if (response.is_set("gone"))
     return error(ErrorCode::not_found, to_string(expected) + " is no longer running");
   return {};
@@ -360,7 +454,10 @@ std::string HostExecutor::last_output(int lines) {
 
 Result<base::CommandResult> HostExecutor::run(const base::Command& command) {
   if (command.as_server) return run_with(TRY(context()), command);
-  auto result = TRY(transport_->run(command));
+  auto privileged = command;
+  if (node_.executor.sudo && node_.executor.container.empty())
+    privileged.argv.insert(privileged.argv.begin(), {"sh", "-c", kAsRootScript, "natsctl"});
+  auto result = TRY(transport_->run(privileged));
   result.output += result.errors;
   return result;
 }
@@ -390,7 +487,9 @@ Result<std::string> HostExecutor::read_file(const plan::fs::path& file) {
 Result<void> HostExecutor::write_file(const plan::fs::path& file,
                                       const std::string& text,
                                       bool secret) {
-  return execute_script({"write", file.string(), secret ? "600" : "644"}, with_input(text));
+  // The server must be able to read a secret.
+  const auto owner = secret && node_.executor.sudo ? TRY(next_context()).attribute("user") : "";
+  return execute_script({"write", file.string(), secret ? "600" : "644", owner}, with_input(text));
 }
 
 Result<void> HostExecutor::remove_file(const plan::fs::path& file) {
@@ -400,7 +499,9 @@ Result<void> HostExecutor::remove_file(const plan::fs::path& file) {
 Error host_error(const std::string& host,
                  const plan::ExecutorSpec& spec,
                  const base::CommandResult& result) {
-  const auto output_text = std::string(base::trim(result.errors));
+  auto output_text = std::string(base::trim(result.errors));
+  const auto* get_root = spec.sudo ? "allow it as in examples/ssh-systemd/sudoers"
+                                   : "use --sudo, or `sudo: true` in the plan's executor";
   const auto has = [&](std::string_view text) {
     return output_text.find(text) != std::string::npos;
   };
@@ -410,9 +511,10 @@ Error host_error(const std::string& host,
     code = ErrorCode::not_found;
   } else if (result.status == kRefusedStatus) {
     code = ErrorCode::refused;
-  } else if (has("sudo:")) {
+  } else if (result.status == kNeedsRootStatus || has("sudo:")) {
     code = ErrorCode::refused;
-    remedy = "sudo must allow it without a password, as in examples/ssh-systemd/sudoers";
+    output_text.erase(0, output_text.rfind('\n') + 1);  // the earlier lines are its consequences
+    remedy = get_root;
   } else if (has("No space left on device")) {
     remedy = "free disk space in " + spec.dir.string();
   } else if (has("masked")) {
@@ -421,10 +523,7 @@ Error host_error(const std::string& host,
   } else if (has("Permission denied") || has("ermission not permitted") || has("Access denied") ||
              has("interactive authentication required") || has("Operation not permitted")) {
     code = ErrorCode::refused;
-    remedy = fmt::format(
-        "{} must belong to natsctl's user on that host; if root is required, set executor.sudo: "
-        "true",
-        spec.dir.string());
+    if (!spec.sudo) remedy = get_root;
   }
   auto what = output_text.empty()
                   ? fmt::format("a command failed with exit status {}", result.status)
@@ -435,6 +534,35 @@ Error host_error(const std::string& host,
 // ---- resumable uploads of releases, and the node lease
 
 Result<void> HostExecutor::stage(const plan::Release& release) {
+  TRY(check_release_name(release.version));
+  const auto before = TRY(facts());
+  const auto running = before.running ? before.running->release : std::string();
+  // The owner may have changed the unit's program to a staged release since the last run.
+  const auto& unit = node_.executor.service;
+  if (!unit.empty() && !running.empty() && running == before.active_release)
+    TRY(execute_script({"select", dir_.string(), unit, running}));
+  TRY(release.package.empty() ? stage_binary(release, before) : stage_package(release, running));
+  const auto count = std::to_string(node_.executor.keep_releases);
+  return execute_script({"sweep", dir_.string(), count, release.version, running});
+}
+
+Result<void> HostExecutor::stage_package(const plan::Release& release, const std::string& running) {
+  const auto response = TRY(run_with_dpkg({"stage-package",
+                                           dir_.string(),
+                                           node_.executor.service,
+                                           release.version,
+                                           release.package,
+                                           running}));
+  if (version_in(response.value("version")) == release.version) return {};
+  TRY(remove_file(program_file(release.version)));
+  return error(ErrorCode::invalid,
+               fmt::format("the server of the package {} is not release {}: {} (use --binary)",
+                           release.package,
+                           release.version,
+                           response.value("version")));
+}
+
+Result<void> HostExecutor::stage_binary(const plan::Release& release, const Facts& before) {
   TRY(check_binary(release));
   const auto expected = TRY(base::sha256_of_file(release.binary));
   if (!release.sha256.empty() && expected != release.sha256) {
@@ -444,17 +572,22 @@ Result<void> HostExecutor::stage(const plan::Release& release) {
             "{}: sha256 is {}, expected {}", release.binary.string(), expected, release.sha256));
   }
   const auto target = program_file(release.version);
-  const auto found = TRY(run_script({"digest", target.string()})).value("sha256");
-  if (found == expected) return {};
-  if (!found.empty() && TRY(facts()).active_release == release.version) {
+  const auto staged = TRY(run_script({"digest", target.string()}));
+  if (staged.value("sha256") == expected) {
+    // The operator has asked for this binary, not for the package of an earlier run.
+    const bool is_new = before.active_release != release.version;
+    if (!is_new || !staged.is_set("packaged")) return {};
+    for (const auto* name : {"package", "package.deb"})
+      TRY(remove_file(target.parent_path() / name));
+    return {};
+  }
+  if (!staged.value("sha256").empty() && before.active_release == release.version) {
     return error(
         ErrorCode::refused,
         fmt::format(
             "{} is already active and differs from {}", target.string(), release.binary.string()));
   }
-  TRY(upload(release, expected));
-  return execute_script(
-      {"sweep", dir_.string(), std::to_string(node_.executor.keep_releases), release.version});
+  return upload(release, expected);
 }
 
 Result<void> HostExecutor::upload(const plan::Release& release, const std::string& sha256) {

@@ -5,21 +5,26 @@
 #include "platform/executor.h"
 #include "platform/host/host_response.h"
 #include "platform/host/systemd_unit.h"
+#include "platform/host/unit_program.h"
 
+#include <map>
 #include <memory>
 
 // Executor for servers run by a service manager, on this host or behind ssh, and for plain
 // processes behind ssh. A shell script (host_script.sh) performs the operations on the host, which
 // needs a POSIX shell, coreutils, awk, flock and setsid, but no installation of natsctl. State is
-// stored in the node's directory on that host:
+// stored in the node's directory on that host, which belongs to root if natsctl has sudo:
 //
 //   DIR/releases/VERSION/nats-server, current, previous   as in release_store.h
-//   DIR/server                                            the process: "PID START RELEASE"
-//   DIR/context, start.sh, server.log                     for plain processes, see server_context.h
+//   DIR/releases/VERSION/package, package.deb             if apt has provided the release
+//   DIR/context                                           see server_context.h
+//   DIR/server                                            without a unit: "PID START RELEASE"
+//   DIR/start.sh, server.log                              for plain processes
 //
-// With a systemd unit also:
+// A systemd unit runs its own program with its own arguments, see unit_program.h. It also has:
 //
-//   /etc/systemd/system/UNIT.d/50-natsctl.conf            makes it run DIR/current/nats-server
+//   DIR/program                                           the path of that program
+//   DIR/activating, held, attributes                      while it is being changed
 //   /run/systemd/system/UNIT.d/zz-natsctl-hold.conf       prevents starts from the drain until
 //                                                         start(), at most for an hour or until a
 //                                                         reboot
@@ -35,13 +40,20 @@ class HostExecutor final : public Executor {
   base::Result<Facts> facts() override;
   base::Result<ServerContext> context() override;
   base::Result<findings::Findings> audit(const ConfigSummary& config) override;
+  std::string find_package(const std::string& version) override;
+  base::Result<findings::Findings> audit_release(const plan::Release& release) override;
+  std::vector<std::string> describe_change(const plan::Release& release) override;
   base::Result<void> stage(const plan::Release& release) override;
   base::Result<void> adopt(const std::string& running_version) override;
   base::Result<void> activate(const std::string& version) override;
   base::Result<void> revert() override;
+  base::Result<void> prepare_new_server(const plan::fs::path& data,
+                                        const ServerContext& model) override;
   base::Result<base::ProcessId> start(const StartSpec& spec) override;
   base::Result<void> signal(Signal signal, const base::ProcessId& expected) override;
   base::Result<bool> runs(const base::ProcessId& id) override;
+  std::vector<std::string> manual_follow_ups() override;
+  void add_runbook_details(plan::ExecutorSpec& spec) override;
   std::string last_output(int lines) override;
   base::Result<base::CommandResult> run(const base::Command& command) override;
   base::Result<plan::fs::path> program(const std::string& version) override;
@@ -70,14 +82,20 @@ class HostExecutor final : public Executor {
                                              const base::Command& command_options);
   base::Result<void> execute_script(const std::vector<std::string>& arguments,
                                     const base::Command& command_options = {});
+  // For verbs that may need dpkg's lock. Waits for that for a limited time.
+  base::Result<HostResponse> run_with_dpkg(std::vector<std::string> arguments);
 
   base::Error error(base::ErrorCode code, const std::string& what) const;
   plan::fs::path program_file(const std::string& version) const;
   std::vector<std::string> server_search_arguments(const std::string& verb) const;
   base::Result<base::ProcessId> start_once(const StartSpec& spec);
-  bool needs_context() const;
+  base::Result<UnitProgram> unit_program();
+  base::Result<findings::Findings> audit_unit_and_directory();
   base::Result<ServerContext> next_context();
   base::Result<void> record_context(const base::ProcessId& id);
+  base::Result<void> write_context(const ServerContext& context);
+  base::Result<void> stage_package(const plan::Release& release, const std::string& running);
+  base::Result<void> stage_binary(const plan::Release& release, const Facts& before);
   base::Result<void> upload(const plan::Release& release, const std::string& sha256);
   base::Result<bool> send(const plan::fs::path& from, const plan::fs::path& part);
   base::Result<std::string> lease_text();  // empty if there is no lease
@@ -89,8 +107,12 @@ class HostExecutor final : public Executor {
   std::unique_ptr<net::Transport> transport_;
   std::optional<base::ProcessId> recorded_process_;  // process whose context is already recorded
   bool was_reachable_ = false;  // the host was reachable before, so retries are worthwhile
-  std::string last_lease_;      // lease as last written by this object; empty if unknown
+  std::map<std::string, std::string> packages_;  // results of find_package(), by version
+  std::string last_lease_;  // lease as last written by this object; empty if unknown
 };
+
+constexpr const char* kRestartsFromCopy =
+    "the servers restart from natsctl's copy of the new binary";
 
 constexpr int kHoldSeconds = 3600;  // longer than any lame duck mode; see host_script.sh
 

@@ -20,9 +20,9 @@ namespace {
 
 Traits host_traits(const plan::ExecutorSpec& spec) {
   return {.is_behind_ssh = spec.is_remote(),
-          .has_foreign_paths = spec.is_remote(),
+          .has_foreign_paths = spec.is_remote() || (spec.sudo && !spec.is_plain_process()),
           .is_supervised = !spec.service.empty() || !spec.start.empty(),
-          .takes_plan_arguments = spec.start.empty()};
+          .takes_plan_arguments = spec.start.empty() && spec.service.empty()};
 }
 
 std::unique_ptr<Executor> make_host_executor(const plan::Node& node) {
@@ -37,8 +37,7 @@ findings::Finding process_not_found(const plan::Node& node) {
     return kExecutorMismatch.at(
         node.name,
         "The server responds, but its process was not found on executor.host.",
-        "Correct executor.host or executor.service. Set `sudo: true` to see processes of other "
-        "users.");
+        "Use --sudo or `sudo: true` to see processes of other users, or correct executor.host.");
   }
   return kExecutorMismatch.at(node.name,
                               "The server responds, but its process was not found on this host.",
@@ -50,16 +49,13 @@ base::Result<void> copy_process_binary(Executor& executor,
                                        const plan::Node& node,
                                        const RunningServer& server,
                                        const plan::fs::path& to) {
-  const auto& spec = node.executor;
-  if (spec.is_plain_process()) return base::copy_binary(server.id.pid, to);
+  if (node.executor.is_plain_process()) return base::copy_binary(server.id.pid, to);
   const auto run = [&](const std::string& script) -> base::Result<std::string> {
     auto result = TRY(executor.run({.argv = {"sh", "-c", script}, .separate_stderr = true}));
     if (!result.ok()) return base::Error(base::ErrorCode::io, result.errors);
     return std::move(result.output);
   };
-  // The documented sudoers file permits this command.
-  const auto cat = fmt::format("{}cat /proc/{}/exe", spec.sudo ? "sudo -n " : "", server.id.pid);
-  const auto binary = TRY(read_in_parts(run, cat));
+  const auto binary = TRY(read_in_parts(run, fmt::format("cat /proc/{}/exe", server.id.pid)));
   return base::write_file(to, binary, base::FileMode::executable);
 }
 

@@ -146,6 +146,7 @@ std::vector<DiscoveredProcess> read_servers(const HostResponse& response) {
                              .command = response.values("argument." + pid),
                              .unit = read_unit(response, pid),
                              .home = response.value("home"),
+                             .is_unprivileged = response.is_set("unprivileged"),
                              .listens = {},
                              .busy_ports = {}};
     const auto sockets = response.values("socket." + pid);

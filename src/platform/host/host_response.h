@@ -53,7 +53,8 @@ struct DiscoveredProcess {
   plan::fs::path directory;          // working directory
   std::vector<std::string> command;  // the complete command line
   FoundUnit unit;
-  plan::fs::path home;                 // home directory of natsctl's user on the host
+  plan::fs::path home;           // home directory of natsctl's user on the host
+  bool is_unprivileged = false;  // that user can neither become root nor write /var/lib/natsctl
   std::vector<plan::Address> listens;  // hosts as in /proc: "0.0.0.0" for all interfaces
   std::set<int> busy_ports;            // ports with a listener on the host
 };

@@ -18,14 +18,11 @@ class HostRunbook final : public Runbook {
   using Runbook::Runbook;
 
   Lines stage() const override {
-    const auto directory = spec().dir / "releases" / release().version;
-    const auto to = (directory / binary_name()).string();
-    Lines lines;
-    if (spec().is_remote() && !release().binary.empty()) {
-      lines = {on_host("mkdir -p " + shell_word(directory.string())),
-               fmt::format("scp -p {} {}", binary_path(), shell_word(spec().host + ":" + to))};
-    } else {
-      lines = {on_host(fmt::format("install -D -m 0755 {} {}", binary_path(), shell_word(to)))};
+    const auto to = staged().string();
+    Lines lines = {copy_release()};
+    if (has_unit()) {
+      lines.push_back(on_host(sudo(fmt::format("cp -n /proc/{}/exe {}", pid(), kept()))) +
+                      "   # for a rollback");
     }
     if (!spec().launcher.empty()) {
       lines.push_back(save("environ", spec().dir / "environ"));
@@ -36,38 +33,51 @@ class HostRunbook final : public Runbook {
       lines.push_back(
           on_host(fmt::format("echo '{}  {}' | sha256sum --check", release().sha256, to)));
     lines.push_back(on_host(shell_word(to) + " -v") + "   # " + release().version);
+    if (!is_binary_here() && !node().config.empty()) lines.push_back(test_with(shell_word(to)));
     return lines;
   }
 
+  // If the release is not on the node's host yet, stage() tests it, and this tests the running one.
   std::string test_config() const override {
-    return fmt::format("{} -t -c {}", binary_path(), shell_word(node().config.string()));
+    return test_with(is_binary_here() ? binary_path() : fmt::format("/proc/{}/exe", pid()));
   }
 
-  Lines activate() const override { return {link_to(release().version)}; }
+  Lines activate() const override {
+    if (!has_unit()) return {link_to(release().version)};
+    if (release().package.empty()) return replace_program(shell_word(staged().string()));
+    auto lines = install_package(release().package);
+    if (spec().is_diverted) lines.push_back(undivert());
+    return lines;
+  }
 
   Lines revert() const override {
-    const auto previous = shell_word((spec().dir / "previous").string());
-    return {link_to(fmt::format("$(basename $(readlink {}))", previous))};
+    if (!has_unit()) return {link_to(fmt::format("$({})", previous_release()))};
+    const bool has_binary_of_package = !spec().package.empty() && !spec().is_diverted;
+    if (has_binary_of_package && release().package.empty()) return {undivert()};
+    Lines lines;
+    if (!release().package.empty()) lines.push_back(divert());
+    lines.push_back(on_host(sudo(fmt::format("install {} {}", kept(), program()))));
+    return lines;
   }
 
   Lines start() const override {
     const auto& dir = spec().dir;
-    const auto program = (dir / "current" / binary_name()).string();
-    if (!spec().service.empty())
-      return {as_root(systemctl() + " start " + spec().service) +
-              "   # a drop-in must set ExecStart= to " + program};
+    const auto binary = (dir / "current" / binary_name()).string();
+    if (has_unit()) return {as_root(systemctl() + " start " + spec().service)};
     if (!spec().start.empty())
       return {on_host(fmt::format(
-          "NATSCTL_PROGRAM={} sh -c {}", shell_word(program), shell_word(spec().start)))};
+          "NATSCTL_PROGRAM={} sh -c {}", shell_word(binary), shell_word(spec().start)))};
     const auto directory = node().config.empty() ? dir : node().config.parent_path();
     const auto launcher =
         spec().launcher.empty() ? "env -C " + shell_word(directory.string()) : spec().launcher;
     const auto log = spec().log.empty() ? dir / "server.log" : spec().log;
-    return {as_root(fmt::format("setsid {} {}{} >> {} 2>&1 < /dev/null &",
-                                launcher,
-                                shell_word(program),
-                                arguments(),
-                                shell_word(log.string())))};
+    const auto line = fmt::format("setsid {} {}{} >> {} 2>&1 < /dev/null &",
+                                  launcher,
+                                  shell_word(binary),
+                                  arguments(),
+                                  shell_word(log.string()));
+    // The log may belong to root.
+    return {on_host(spec().sudo ? "sudo -E sh -c " + shell_word(line) : line)};
   }
 
   std::string signal(Signal signal) const override {
@@ -78,8 +88,78 @@ class HostRunbook final : public Runbook {
   }
 
  private:
+  bool has_unit() const { return !spec().service.empty(); }
+
+  bool is_binary_here() const { return !spec().is_remote() && release().package.empty(); }
+
+  // Unlike as_root(), also for a user's unit.
+  std::string sudo(const std::string& command) const {
+    return spec().sudo ? "sudo " + command : command;
+  }
+
+  plan::fs::path staged() const {
+    return spec().dir / "releases" / release().version / binary_name();
+  }
+
+  // The binary that the unit ran before.
+  std::string kept() const { return shell_word((staged().parent_path() / "previous").string()); }
+
+  std::string program() const {
+    return spec().program.empty() ? "$(command -v nats-server)"
+                                  : shell_word(spec().program.string());
+  }
+
+  std::string copy_release() const {
+    const auto install = [&](const std::string& from) {
+      return sudo(fmt::format("install -D -m 0755 {} {}", from, shell_word(staged().string())));
+    };
+    if (const auto& package = release().package; !package.empty()) {
+      return on_host(fmt::format(
+          "apt-get download {} && dpkg-deb --fsys-tarfile {}_*{}*.deb | tar -xO --wildcards "
+          "\"*bin/nats-server\" | {}",
+          package,
+          package.substr(0, package.find('=')),
+          release().version,
+          install("/dev/stdin")));
+    }
+    if (!spec().is_remote() || release().binary.empty()) return on_host(install(binary_path()));
+    return on_host(install("/dev/stdin")) + " < " + binary_path();
+  }
+
+  std::string test_with(const std::string& binary) const {
+    return on_host(sudo(fmt::format("{} -t -c {}", binary, shell_word(node().config.string()))));
+  }
+
+  std::string divert() const { return on_host(sudo("dpkg-divert --rename " + program())); }
+
+  std::string undivert() const {
+    return on_host(sudo("dpkg-divert --no-rename --remove " + program()) + " && " +
+                   sudo(fmt::format("mv {0}.distrib {0}", program())));
+  }
+
+  Lines replace_program(const std::string& binary) const {
+    Lines lines;
+    if (!spec().package.empty() && !spec().is_diverted) lines.push_back(divert());
+    lines.push_back(on_host(sudo(fmt::format("install {} {}", binary, program()))));
+    return lines;
+  }
+
+  // SYSTEMD_OFFLINE keeps the package from restarting a server.
+  Lines install_package(const std::string& package) const {
+    return {on_host(sudo(
+                "env SYSTEMD_OFFLINE=1 apt-get install -y -o Dpkg::Options::=--force-confold " +
+                package)),
+            on_host(sudo("systemctl daemon-reload"))};
+  }
+
+  std::string previous_release() const {
+    return fmt::format("basename $(readlink {})", shell_word((spec().dir / "previous").string()));
+  }
+
   // Finds the process by its whole address, because others may use the same port on other addresses.
   std::string pid() const {
+    if (has_unit())
+      return fmt::format("$({} show -p MainPID --value {})", systemctl(), spec().service);
     if (!node().pid_file.empty())
       return fmt::format("$(cat {})", shell_word(node().pid_file.string()));
     return fmt::format(
@@ -111,8 +191,8 @@ class HostRunbook final : public Runbook {
   }
 
   std::string link_to(const std::string& version) const {
-    return on_host(fmt::format(
-        "ln -sfnT releases/{} {}", version, shell_word((spec().dir / "current").string())));
+    return on_host(sudo(fmt::format(
+        "ln -sfnT releases/{} {}", version, shell_word((spec().dir / "current").string()))));
   }
 
   // Returns the server's arguments with variables for secrets. The shell refuses to run the line until

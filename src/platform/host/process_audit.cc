@@ -12,14 +12,6 @@
 
 namespace platform {
 
-const findings::Kind kDirectoryInaccessible(
-    {.id = "directory-inaccessible",
-     .severity = findings::Severity::error,
-     .why = "The server could not start from the new binary.",
-     .explanation = "natsctl stores the releases of a node in executor.dir and starts the server "
-                    "from there. The server's user and its systemd unit must have access to that "
-                    "directory. Home directories are often closed to both."});
-
 const findings::Kind kProcessChanges(
     {.id = "process-changes",
      .severity = findings::Severity::error,
@@ -49,6 +41,14 @@ const findings::Kind kSupervised(
 
 namespace {
 
+const findings::Kind kDirectoryInaccessible(
+    {.id = "directory-inaccessible",
+     .severity = findings::Severity::error,
+     .why = "The server's user could not run the new binary.",
+     .explanation = "natsctl stores the releases of a node in executor.dir. It tests the config "
+                    "from there as the server's user, and starts a plain process from there. Home "
+                    "directories are often closed to that user."});
+
 const findings::Kind kRestartLoop(
     {.id = "restart-loop",
      .severity = findings::Severity::risk,
@@ -75,7 +75,7 @@ void add_lost_user(AuditReport& report, const plan::Node& node, const std::strin
       kProcessChanges,
       fmt::format("The server runs as user {}, whose groups and capabilities natsctl cannot set.",
                   value.substr(0, value.find(':'))),
-      node.executor.is_remote() ? "Set executor.sudo: true, with a sudoers file that allows env."
+      node.executor.is_remote() ? "Use --sudo, or `sudo: true` in the plan's executor."
                                 : "Run natsctl as root, with setpriv from util-linux installed.");
 }
 
@@ -124,6 +124,18 @@ void add_lost_attribute(AuditReport& report,
 }
 
 }  // namespace
+
+findings::Finding directory_inaccessible(const plan::Node& node,
+                                         const ServerContext& running,
+                                         const std::string& directory) {
+  return kDirectoryInaccessible.at(
+      node.name,
+      fmt::format("The server runs as user {}, which has no access to {}.",
+                  running.attribute("user"),
+                  directory),
+      fmt::format("Set executor.dir to /var/lib/natsctl/{{node}}, or run `chmod o+x {}`.",
+                  directory));
+}
 
 findings::Findings audit_supervisor(const HostResponse& parents, const plan::Node& node) {
   const auto report = [&](const std::string& what, const std::string& remedy) {
@@ -180,14 +192,8 @@ findings::Findings audit_process(const HostResponse& trial,
   // The script did not run and reported no reason: sudo denied it.
   if (found.empty() && trial.value("status") != "0")
     add_lost_user(report, node, running.attribute("user"));
-  for (const auto& directory : trial.values("closed")) {
-    report.add(kDirectoryInaccessible,
-               fmt::format("The server runs as user {}, which has no access to {}.",
-                           running.attribute("user"),
-                           directory),
-               fmt::format("Set executor.dir to /var/lib/natsctl/{{node}}, or run `chmod o+x {}`.",
-                           directory));
-  }
+  for (const auto& directory : trial.values("closed"))
+    found.push_back(directory_inaccessible(node, running, directory));
   if (node.executor.start.empty()) return found;
   for (auto& finding : found)
     finding = kProcessMayChange.at(node.name, finding.what, finding.remedy);

@@ -6,13 +6,19 @@
 #include "platform/host/host_response.h"
 #include "platform/server_context.h"
 
+#include <string>
+
 // Checks that natsctl can restart a process: nothing else supervises it, and the next process gets the
 // settings of the running one (I10). Pure.
 namespace platform {
 
-extern const findings::Kind kDirectoryInaccessible;
 extern const findings::Kind kProcessChanges;
 extern const findings::Kind kSupervised;
+
+// Returns the finding for a directory on the way to executor.dir that the server's user cannot enter.
+findings::Finding directory_inaccessible(const plan::Node& node,
+                                         const ServerContext& running,
+                                         const std::string& directory);
 
 // Reports a supervisor, a systemd unit or a shell loop that runs the server, unless the node has the
 // commands to control it. `parents` is the response to the verb `supervisor` of host_script.sh.

@@ -146,6 +146,14 @@ Result<void> ProcessExecutor::adopt(const std::string& running_version) {
   return write_record(dir_, {*found, running_version});
 }
 
+Result<void> ProcessExecutor::prepare_new_server(const plan::fs::path& /*data*/,
+                                                 const ServerContext& /*model*/) {
+  std::error_code failed;
+  fs::permissions(dir_, fs::perms::owner_all, failed);
+  if (failed) return Error(ErrorCode::io, dir_.string() + ": chmod failed: " + failed.message());
+  return {};
+}
+
 Result<void> ProcessExecutor::activate(const std::string& version) {
   return releases_.activate(version);
 }

@@ -28,13 +28,15 @@ class ProcessExecutor final : public Executor {
   base::Result<findings::Findings> audit(const ConfigSummary& config) override;
 
   std::vector<std::string> describe_change(const plan::Release& /*release*/) override {
-    return {"the servers restart from natsctl's copy of the new binary"};
+    return {kRestartsFromCopy};
   }
 
   base::Result<void> stage(const plan::Release& release) override;
   base::Result<void> adopt(const std::string& running_version) override;
   base::Result<void> activate(const std::string& version) override;
   base::Result<void> revert() override;
+  base::Result<void> prepare_new_server(const plan::fs::path& data,
+                                        const ServerContext& model) override;
   base::Result<base::ProcessId> start(const StartSpec& spec) override;
   base::Result<void> signal(Signal signal, const base::ProcessId& expected) override;
   base::Result<bool> runs(const base::ProcessId& id) override;

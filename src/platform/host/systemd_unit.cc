@@ -33,9 +33,17 @@ const findings::Kind kUnitSettings(
      .severity = findings::Severity::note,
      .why = "This affects how systemd starts the server.",
      .explanation =
-         "natsctl adds the drop-in 50-natsctl.conf to the unit, which sets ExecStart, and then "
-         "runs daemon-reload. That also activates every other pending change of the unit. A "
-         "drop-in that sets ExecStart and sorts after natsctl's overrides it."});
+         "natsctl does not edit the unit. It runs daemon-reload, however, when it keeps systemd "
+         "from restarting a draining server. That activates every pending change of the unit."});
+
+const findings::Kind kUnitCommandChanges(
+    {.id = "unit-command-changes",
+     .severity = findings::Severity::risk,
+     .why = "natsctl has checked the server with its current arguments.",
+     .explanation =
+         "ExecStart of the unit was edited after the server started, so the restart gives it "
+         "other arguments, and possibly another config file. natsctl does not show the arguments, "
+         "because they may contain passwords."});
 
 const findings::Kind kUnitFileLimit(
     {.id = "unit-file-limit",
@@ -149,26 +157,36 @@ void check_limits(AuditReport& report, const SystemdUnit& unit) {
                                : unit.change({"LimitNOFILE=800000"}));
 }
 
-void check_paths(AuditReport& report, const SystemdUnit& unit, const plan::fs::path& dir) {
-  const auto top_directory = dir.begin() == dir.end() ? "" : std::next(dir.begin())->string();
-  if (unit["ProtectHome"] != "no" && !unit["ProtectHome"].empty() &&
-      (top_directory == "home" || top_directory == "root")) {
-    report.add(kDirectoryInaccessible,
-               fmt::format("The unit has ProtectHome={}, and executor.dir is in /{}.",
-                           unit["ProtectHome"],
-                           top_directory),
-               "Set executor.dir to /var/lib/natsctl/{node}.");
+// Returns the words of a command line, with the values of $NAME and ${NAME}. `systemctl show` has no
+// quotes, so the words of one argument cannot be told from several arguments.
+// Source: systemd.service(5), COMMAND LINES.
+std::vector<std::string> expanded_words(std::string line, const ServerContext& context) {
+  static const std::regex variable(R"(\$\$|\$\{(\w+)\}|\B\$(\w+)(?!\S))");
+  std::string text;
+  for (std::smatch match; std::regex_search(line, match, variable); line = match.suffix().str()) {
+    const auto name = match.str(1) + match.str(2);
+    text += match.prefix().str() + (name.empty() ? "$" : context.variables()(name).value_or(""));
   }
-  std::vector<std::string> other_drop_ins;
-  for (const auto& file : base::split(unit["DropInPaths"], ' ')) {
-    const bool is_later = plan::fs::path(file).filename() > "50-natsctl.conf";
-    if (is_later && !contains(file, "natsctl")) other_drop_ins.push_back(file);
+  return base::split(text + line, ' ');
+}
+
+void check_arguments(AuditReport& report, const SystemdUnit& unit) {
+  static const std::regex command(R"(argv\[\]=(.*) ; ignore_errors=)");
+  std::smatch match;
+  const auto& running = unit.running_context.arguments;
+  if (running.empty() || !std::regex_search(unit["ExecStart"], match, command)) return;
+  auto next = expanded_words(match[1], unit.running_context);
+  auto now = base::split(base::join(running, " "), ' ');
+  for (auto* words : {&next, &now}) {
+    for (auto& word : *words)
+      std::erase_if(word, [](char c) { return c == '"' || c == '\'' || c == '\\'; });
+    std::erase(*words, "");
   }
-  if (!other_drop_ins.empty()) {
-    report.add(kUnitSettings,
-               fmt::format("The unit has other drop-ins: {}.", base::join(other_drop_ins, ", ")),
-               "Make sure that none of them sets ExecStart after 50-natsctl.conf.");
-  }
+  // A wrapper passes arguments of its own.
+  if (next.empty() || now.empty() || next.front() != now.front() || next == now) return;
+  report.add(kUnitCommandChanges,
+             "The unit now has other arguments than the running server.",
+             fmt::format("Review ExecStart with `{}`.", unit.command("cat")));
 }
 
 // Parses a limit. Returns the maximum for "infinity" (units) and "unlimited" (processes).
@@ -298,7 +316,7 @@ void check_variables(AuditReport& report, const SystemdUnit& unit) {
     report.add(kEnvironmentChanges,
                fmt::format("The unit's EnvironmentFile {} cannot be read.",
                            base::join(unit.unreadable_files, ", ")),
-               "Create it, or let natsctl's user read it, directly or with sudo cat.");
+               "Create it, or let natsctl's user read it, directly or with --sudo.");
     return;
   }
   const auto next = variables_of(unit);
@@ -317,18 +335,6 @@ void check_variables(AuditReport& report, const SystemdUnit& unit) {
       kEnvironmentChanges,
       fmt::format("A restart changes the server's environment: {}.", base::join(changes, ", ")),
       "To keep the current values, set them with Environment= or EnvironmentFile= in the unit.");
-}
-
-// Quotes a word for ExecStart.
-// Source: systemd.service(5), COMMAND LINES; systemd.unit(5), SPECIFIERS.
-std::string quote_word(const std::string& text) {
-  std::string result = "\"";
-  for (const char c : text) {
-    if (c == '"' || c == '\\') result += '\\';
-    if (c == '%' || c == '$') result += c;
-    result += c;
-  }
-  return result + "\"";
 }
 
 }  // namespace
@@ -364,29 +370,10 @@ findings::Findings audit_unit(const SystemdUnit& unit, const plan::Node& node) {
   if (unit["LoadState"] != "loaded") return report.found;
   check_unit_stop(report, unit);
   check_limits(report, unit);
-  check_paths(report, unit, node.executor.dir);
+  check_arguments(report, unit);
   check_running_context(report, unit);
   check_variables(report, unit);
   return report.found;
-}
-
-base::Result<std::string> drop_in(const plan::fs::path& dir, const std::vector<std::string>& args) {
-  auto command = quote_word((dir / "current" / "nats-server").string());
-  for (const auto& argument : args)
-    command += " " + quote_word(argument);
-  const bool has_control =
-      std::any_of(command.begin(), command.end(), [](unsigned char c) { return std::iscntrl(c); });
-  if (has_control) {
-    return base::Error(base::ErrorCode::invalid,
-                       "a systemd unit: its command cannot be written: control characters in "
-                       "executor.dir, config or args; remove them");
-  }
-  return fmt::format(
-      "# Written by natsctl: this unit runs the release in {}/current.\n# To revert to the "
-      "package's binary: remove this file, run systemctl daemon-reload, restart the "
-      "unit.\n[Service]\nExecStart=\nExecStart={}\n",
-      dir.string(),
-      command);
 }
 
 }  // namespace platform

@@ -8,11 +8,7 @@
 #include <string>
 #include <vector>
 
-// Checks a systemd unit that runs a NATS server, and creates the drop-in that makes it run
-// natsctl's releases. Pure.
-//
-// A drop-in is used instead of replacing the binary because it leaves the package's files
-// unmodified, is not affected by `apt upgrade`, and can be reverted by deleting one file.
+// Checks a systemd unit that runs a NATS server. Pure.
 namespace platform {
 
 // Properties from `systemctl show`: "KillSignal" -> "2".
@@ -39,9 +35,5 @@ struct SystemdUnit {
 
 // Finds settings that would break an upgrade, or the node at a reboot.
 findings::Findings audit_unit(const SystemdUnit& unit, const plan::Node& node);
-
-// Returns a drop-in that runs DIR/current/nats-server with these arguments. Returns
-// ErrorCode::invalid for control characters, because a line end would start another directive.
-base::Result<std::string> drop_in(const plan::fs::path& dir, const std::vector<std::string>& args);
 
 }  // namespace platform

@@ -1,0 +1,37 @@
+# Ansible owns the version and the config of the servers in the group `nats`, and natsctl restarts them safely.
+#   ansible-playbook -i inventory -e nats_version=2.14.7 -e nats_template=nats-server.conf.j2 nats.yml
+- name: NATS servers
+  hosts: nats
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    natsctl: natsctl
+    natsctl_options: ""                # such as --accept ID, or --ssh-config FILE
+    cluster: --ssh {{ groups.nats | join(',') }} --sudo {{ natsctl_options }}
+
+  tasks:
+    # The release comes first, since the old one may reject the new config.
+    - name: Upgrade one server at a time
+      ansible.builtin.command: "{{ natsctl }} upgrade --to {{ nats_version }} {{ cluster }} --yes --output jsonl"
+      delegate_to: localhost
+      run_once: true
+      register: upgrade
+      changed_when: "'/start-node' in upgrade.stdout"
+
+    - name: Write the config
+      become: true
+      ansible.builtin.template:
+        src: "{{ nats_template }}"
+        dest: /etc/nats-server.conf
+        owner: root
+        group: nats
+        mode: "0640"
+      notify: Restart one server at a time
+
+  handlers:
+    # This takes the place of `service: state=restarted`, which restarts all servers at once.
+    - name: Restart one server at a time
+      ansible.builtin.command: "{{ natsctl }} restart {{ cluster }} --yes --accept config-edited"
+      delegate_to: localhost
+      run_once: true
+      changed_when: true

@@ -1,0 +1,247 @@
+# Functions that make the program of a systemd unit another release, with its package if there is one. They precede host_script.sh,
+# whose helpers they use. unit_program.h describes the mechanism.
+
+as_reader() { # FILE COMMAND...: runs the command, through sudo if the file cannot be read otherwise
+  if [ -r "$1" ]; then shift; "$@"; else shift; $root "$@"; fi
+}
+size_of() { stat -Lc %s "$1" 2>/dev/null || $root stat -Lc %s "$1" 2>/dev/null; }
+digest_of() { as_reader "$1" sha256sum "$1" | sed 's/^\\//; s/ .*//'; }
+resolve() { readlink -e "$1" || $root readlink -f "$1"; }
+
+same() { # FILE FILE: true if both exist and have the same content. The second one is readable if the first one is.
+  size=$(size_of "$2") && [ "$size" = "$(size_of "$1")" ] || return 1
+  if command -v cmp >/dev/null; then as_reader "$1" cmp -s "$1" "$2"; else [ "$(digest_of "$1")" = "$(digest_of "$2")" ]; fi
+}
+
+# DIR FILE -> the staged release that has the content of the file. Nothing until natsctl has taken over the node.
+staged_as() (
+  current=$(readlink "$1/current") || exit 1
+  for at in "$1/$current" "$1"/releases/*; do
+    [ -e "$at/nats-server" ] && same "$2" "$at/nats-server" && { echo "${at##*/}"; exit 0; }
+  done
+  exit 1 )
+
+is_server_binary() { # PATH; it is not run, since a script would start a server
+  case ${1##*/} in nats-server* | nats-broker*) ;; *) return 1 ;; esac
+  [ "$(as_reader "$1" head -c 2 "$1" 2>/dev/null | tr -d '\0')" != '#!' ]
+}
+
+# DIR UNIT -> the server binary that the next start of the unit runs, without symbolic links. Behind a wrapper, that is the one that
+# the wrapper has started last.
+program_of() (
+  named=$(property ExecStart "$2" | sed -n '1s/^{ path=\(.*\) ; argv\[\]=.*/\1/p')
+  case $named in /* | '') ;; *) named=$(command -v "$named") ;; esac
+  if is_server_binary "$named"; then
+    resolve "$named"
+  elif pid=$(main_pid "$2"); then
+    # The first argument still has the name that the wrapper uses, even if the file was renamed or a link was changed.
+    named=$(tr '\0' '\n' <"/proc/$pid/cmdline" | head -n 1)
+    case $named in /*) ;; *) named=$(program "$pid") || exit 1 ;; esac
+    resolve "${named% (deleted)}"
+  else
+    cat "$1/program" 2>/dev/null
+  fi )
+
+remember_program() { # DIR UNIT: for the time when the server is stopped
+  at=$(program_of "$1" "$2") || return 0
+  [ "$at" = "$(cat "$1/program" 2>/dev/null)" ] || echo "$at" | (put "$root" "$1/program" 644) || exit 1
+}
+
+# PID BINARY -> the output of -v. The binary may belong to the server's user, so it must not run as root.
+version_line() {
+  set -- "$2" "$(user_of "$1")" "$(awk '$1 == "Gid:" {print $3}' "/proc/$1/status")"
+  if [ "$2" = "$(id -u)" ]; then "$1" -v; else $root setpriv --reuid "$2" --regid "$3" --clear-groups "$1" -v; fi 2>/dev/null </dev/null
+}
+
+# ---- dpkg and apt
+
+# PROGRAM: true if a Debian package owns it. Sets `package`, the program's path in it (`listed`), and the place where dpkg puts that
+# file (`original`). The two differ if it is diverted.
+find_package() {
+  package='' listed=$1 original=$1
+  command -v dpkg-query >/dev/null || return 1
+  for at in "$1" "${1#/usr}"; do # /sbin may be a link to /usr/sbin
+    [ "$at" = "$1" ] || [ "$at" -ef "$1" ] || continue
+    owner=$(dpkg-query -S "$at" 2>/dev/null | sed '/diversion /d; s/[:,].*//')
+    [ -n "$owner" ] || continue
+    case $(dpkg-divert --listpackage "$at") in '' | LOCAL) ;; *) return 1 ;; esac
+    package=$owner listed=$at original=$(dpkg-divert --truename "$at")
+    return
+  done
+  return 1
+}
+
+installed_version() { dpkg-query -W -f '${db:Status-Status} ${Version}\n' "$1" 2>/dev/null | sed -n 's/^installed //p'; } # PACKAGE
+is_held() { [ "$(dpkg-query -W -f '${db:Status-Want}' "$1")" = hold ]; } # PACKAGE
+dpkg_is_locked() { inode=$(stat -c %i /var/lib/dpkg/lock-frontend 2>/dev/null) && grep -q ":$inode " /proc/locks; }
+
+# PACKAGE RELEASE -> the versions of the package for that release, the newest first. Nothing if a pin would make apt return to another
+# one. Source: apt_preferences(5).
+package_versions() {
+  apt-cache policy "$1" 2>/dev/null | awk -v wanted="$2" '
+    { sub(/[*][*][*]/, "") }
+    NF == 2 && $1 !~ /:$/ && $2 ~ /^-?[0-9]+$/ {
+      upstream = $1
+      sub(/^[0-9]+:/, "", upstream)
+      sub(/[-+].*/, "", upstream)
+      if (upstream != wanted) pinned = pinned || $2 >= 1000
+      else if ($2 > 0) found = found $1 "\n"
+    }
+    END { if (!pinned) printf "%s", found }'
+}
+
+# PACKAGE RELEASE -> PACKAGE=VERSION if the package is installed, and apt can change it to the release without touching another one
+apt_offer() (
+  installed=$(installed_version "$1")
+  versions=$(package_versions "$1" "$2")
+  [ -n "$installed" ] && [ -n "$versions" ] || exit 1
+  version=$(echo "$versions" | grep -Fx "$installed" || echo "$versions" | head -n 1)
+  changes=$(apt-get -s --no-install-recommends --allow-downgrades --allow-change-held-packages install "$1=$version" 2>/dev/null) || exit 1
+  echo "$changes" | awk -v own="$1" '$1 ~ /^(Inst|Conf|Remv|Purg)$/ && $2 != own { exit 1 }' && echo "$1=$version" )
+
+# PACKAGE=VERSION WORK: gets WORK/package.deb from apt's cache or its sources, and unpacks it to WORK/files
+download() (
+  $root rm -rf "$2" && make_directory "$root" "$2" && cd "$2" || exit 1
+  for at in "/var/cache/apt/archives/$(echo "$1" | sed 's/=/_/; s/:/%3a/')"_*.deb; do
+    if [ -e "$at" ]; then $root cp "$at" .; else $root apt-get -qq -o APT::Sandbox::User= download "$1" >&2; fi || exit 1
+  done
+  $root mv ./*.deb package.deb && $root chmod 644 package.deb && $root dpkg-deb -x package.deb files )
+
+server_in() { $root find "$1/files" -type f -perm -100 -name "${listed##*/}" | head -n 1; } # WORK
+
+# UNIT WORK: true if the unit would still find its program after the installation. A package may move it, and update its own unit.
+unit_survives() {
+  [ -e "$2/files$listed" ] || [ -e "$2/files/usr$listed" ] && return
+  case $(property FragmentPath "$1") in /lib/* | /usr/lib/*) ;; *) return 1 ;; esac
+  [ "$original" = "$listed" ] && [ "$(systemctl cat "$1" | grep -c '^ExecStart=')" = 1 ] && [ -n "$(find "$2/files" -name "$1")" ]
+}
+
+# RELEASE_DIR UNIT PACKAGE=VERSION: stages the binary of the package, and the package itself for the activation
+stage_package() {
+  [ ! -e "$1/nats-server" ] || [ "$(cat "$1/package" 2>/dev/null)" != "$3" ] || return 0
+  work=$1/download
+  if download "$3" "$work"; then
+    binary=$(server_in "$work")
+  elif [ "$3" = "$package=$(installed_version "$package")" ]; then
+    binary=$original
+  else
+    $root rm -rf "$work"
+    fail "apt cannot download $3; run apt-get update, or use --binary"
+  fi
+  [ -n "$binary" ] || fail "$3 does not contain ${listed##*/}"
+  $root rm -f "$1/nats-server" "$1/package.deb"
+  if [ -e "$work/package.deb" ] && { [ -z "$2" ] || unit_survives "$2" "$work"; }; then
+    $root sync "$work/package.deb" && $root mv -f "$work/package.deb" "$1/" || exit 1
+  fi
+  (echo "$3" | put "$root" "$1/package" 644 && copy_binary "$binary" "$1/nats-server") || exit 1
+  $root rm -rf "$work"
+}
+
+keep_package() { # RELEASE_DIR: adds the package that contains its binary, if that is still available
+  [ ! -e "$1/package.deb" ] || return 0
+  for version in $(package_versions "$package" "${1##*/}"); do
+    download "$package=$version" "$1/download" 2>/dev/null && same "$(server_in "$1/download")" "$1/nats-server" &&
+      $root sync "$1/download/package.deb" && $root mv -f "$1/download/package.deb" "$1/" && break
+  done
+  $root rm -rf "$1/download"
+}
+
+needs_installation() { # RELEASE_DIR
+  [ -n "$package" ] && [ -e "$1/package.deb" ] || return 1
+  [ "$(installed_version "$package")" != "$(dpkg-deb -f "$1/package.deb" Version)" ] || ! same "$original" "$1/nats-server"
+}
+
+# DIR RELEASE_DIR. With SYSTEMD_OFFLINE, systemctl ignores the restart in the scripts of the package. Unlike policy-rc.d, that leaves
+# nothing behind after a crash. dpkg drops a hold and file capabilities, so they are noted in DIR for finish_installation.
+install_package() {
+  ! is_held "$package" || $root touch "$1/held" || exit 1
+  [ -e "$1/attributes" ] || $root cp --attributes-only --preserve=all "$listed" "$1/attributes"
+  said=$($root env SYSTEMD_OFFLINE=1 DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 PATH="$PATH" \
+    dpkg --force-confdef --force-confold -i "$2/package.deb" 2>&1 </dev/null)
+  status=$?
+  $root env systemctl daemon-reload
+  [ $status = 0 ] || echo "$said" | tail -n 4 >&2
+  return $status
+}
+
+finish_installation() { # DIR PROGRAM
+  [ ! -e "$1/attributes" ] || { $root cp --attributes-only --preserve=xattr "$1/attributes" "$2" 2>/dev/null; $root rm -f "$1/attributes"; }
+  [ ! -e "$1/held" ] || { echo "$package hold" | $root dpkg --set-selections && $root rm -f "$1/held"; }
+  :
+}
+
+# PROGRAM FILE: one rename gives the program the content of the file. It keeps its owner, mode, capabilities and SELinux label.
+replace() {
+  new=$1.natsctl-new
+  $root rm -f "$new" && $root install -m 755 "$2" "$new" &&
+    { ! $root test -e "$1" || $root cp --attributes-only --preserve=all --no-preserve=timestamps "$1" "$new"; } &&
+    $root sync "$new" && $root mv -f "$new" "$1" && $root sync "${1%/*}" || { $root rm -f "$new"; exit 1; }
+}
+
+# With --rename, dpkg-divert would leave the unit without a program for a moment.
+divert() {
+  $root rm -f "$listed.distrib" && { [ ! -e "$listed" ] || $root ln "$listed" "$listed.distrib"; } &&
+    $root dpkg-divert --quiet --local --no-rename --divert "$listed.distrib" --add "$listed" || exit 1
+}
+
+undivert() {
+  replace "$listed" "$original"
+  $root dpkg-divert --quiet --local --no-rename --remove "$listed" && $root rm -f "$original" || exit 1
+}
+
+# DIR UNIT VERSION PATIENCE: makes the unit's program that release. If PATIENCE is "wait" and dpkg is busy, prints "locked yes" and
+# exits. DIR/activating exists while the change is incomplete.
+install_release() {
+  release=$1/releases/$3
+  [ -x "$release/nats-server" ] || fail "$1: release $3 is not staged"
+  file=$(program_of "$1" "$2") || fail "the program of $2 is unknown"
+  find_package "$file"
+  installs=
+  needs_installation "$release" && installs=yes
+  [ -n "$installs" ] && [ "$4" = wait ] && dpkg_is_locked && { echo "locked yes"; exit 0; }
+  $root touch "$1/activating" || exit 1
+  if [ -n "$installs" ]; then
+    # A server must be able to return to its earlier release, so that gets the kept binary if dpkg fails.
+    install_package "$1" "$release" || [ "$release" -ef "$1/current" ] || [ "$release" -ef "$1/previous" ] ||
+      fail "dpkg could not install $package"
+    file=$(program_of "$1" "$2") || fail "the program of $2 is unknown"
+    find_package "$file"
+  fi
+  if [ "$original" != "$listed" ] && same "$original" "$release/nats-server"; then
+    undivert
+  elif ! same "$file" "$release/nats-server"; then
+    [ -z "$package" ] || [ "$original" != "$listed" ] || divert
+    replace "$file" "$release/nats-server"
+  fi
+  finish_installation "$1" "$file"
+}
+
+# DIR UNIT: prints what unit_program.h needs
+describe_program() {
+  file=$(program_of "$1" "$2") || return 0
+  echo "program $file"
+  # Nobody may write to an immutable file, and only root's test shows that.
+  $root test -w "${file%/*}/" && { ! is_root || ! $root test -e "$file" || $root test -w "$file"; } || echo "protected yes"
+  [ -z "$(property RootDirectory "$2")$(property RootImage "$2")" ] || echo "own_root yes"
+  is_root && echo "root yes"
+  echo "free $($root df -Pk "${file%/*}/" | awk 'NR == 2 {print $4}')"
+  echo "bytes $(size_of "$file")"
+  if pid=$(main_pid "$2"); then
+    echo "installed $(version_line "$pid" "$file")"
+    echo "running $(version_line "$pid" "/proc/$pid/exe")"
+  fi
+  grep -lE '^nats-(server|broker)' /proc/[0-9]*/comm 2>/dev/null | cut -d/ -f3 | while read -r other; do
+    unit=$(unit_of "$other" 2>/dev/null)
+    [ -z "$unit" ] || [ "$unit" = "$2" ] || [ "$(program_of /dev/null "$unit")" != "$file" ] || echo "shared $unit"
+  done
+  if find_package "$file"; then
+    echo "package $package"
+    echo "package_version $(installed_version "$package")"
+    [ "$original" = "$listed" ] || printf '%s\n' "diverted $listed" "original $original"
+    is_held "$package" && echo "held yes"
+  elif command -v rpm >/dev/null && at=$(rpm -qf --qf 'rpm %{NAME}\npackage_version %{VERSION}\n' "$file" 2>/dev/null); then
+    echo "$at"
+  fi
+  at=$(staged_as "$1" "$file") && echo "release $at"
+  :
+}
