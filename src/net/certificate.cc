@@ -24,8 +24,6 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-constexpr base::nanoseconds kHandshakeTimeout = std::chrono::seconds(3);
-
 template <class T, void (*release)(T*)>
 struct Deleter {
   void operator()(T* object) const { release(object); }
@@ -176,15 +174,20 @@ std::multiset<std::string> subjects_in(const std::string& pem) {
   return subjects;
 }
 
-Result<ServedTls> served_tls(const plan::Address& listener, Handshake handshake) {
-  const auto socket = dial(listener, kHandshakeTimeout);
-  auto served = socket ? served_tls(*socket, handshake) : Error(ErrorCode::io, socket.error().what);
+Result<ServedTls> served_tls(const plan::Address& listener,
+                             Handshake handshake,
+                             base::nanoseconds timeout) {
+  const auto socket = dial(listener, timeout);
+  auto served =
+      socket ? served_tls(*socket, handshake, timeout) : Error(ErrorCode::io, socket.error().what);
   if (!served) return std::move(served).error().in(listener.text());
   return served;
 }
 
-Result<ServedTls> served_tls(const base::Descriptor& socket, Handshake handshake) {
-  const auto deadline = deadline_in(kHandshakeTimeout);
+Result<ServedTls> served_tls(const base::Descriptor& socket,
+                             Handshake handshake,
+                             base::nanoseconds timeout) {
+  const auto deadline = deadline_in(timeout);
   if (handshake == Handshake::after_info) {
     const auto info = receive_until(*socket, "\n", deadline);
     if (!info || (info->find("\"tls_required\":true") == std::string::npos &&

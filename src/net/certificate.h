@@ -3,6 +3,7 @@
 
 #include "base/descriptor.h"
 #include "base/result.h"
+#include "base/units.h"
 #include "plan/plan.h"
 
 #include <set>
@@ -47,10 +48,15 @@ struct ServedTls {
 // `handshake_first`. The others do not.
 enum class Handshake { after_info, first };
 
+inline constexpr base::nanoseconds kHandshakeTimeout = std::chrono::seconds(3);
+
 // Starts a handshake, without verifying the certificate. ErrorCode::refused if the INFO line does not
 // offer TLS.
 base::Result<ServedTls> served_tls(const plan::Address& listener,
-                                   Handshake handshake = Handshake::after_info);
-base::Result<ServedTls> served_tls(const base::Descriptor& socket, Handshake handshake);
+                                   Handshake handshake = Handshake::after_info,
+                                   base::nanoseconds timeout = kHandshakeTimeout);
+base::Result<ServedTls> served_tls(const base::Descriptor& socket,
+                                   Handshake handshake,
+                                   base::nanoseconds timeout = kHandshakeTimeout);
 
 }  // namespace net
