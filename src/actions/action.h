@@ -77,7 +77,8 @@ struct Action {
     return base::Result<ActionStatus>(ActionStatus::no);
   };
   std::function<base::Result<void>(Context&)> apply;
-  // Returns the equivalent shell commands for the runbook, with {…} substituted.
+  // Returns the commands that do this by hand, for a shell on the operator's host. The runbook adds
+  // the checks (playbook/runbook.h). None: an upgrade by hand does without the action.
   std::function<std::vector<std::string>(const plan::Plan&, const playbook::Step&)>
       manual_commands =
           [](const plan::Plan&, const playbook::Step&) { return std::vector<std::string>(); };

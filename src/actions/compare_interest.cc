@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/common/manual_commands.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "cluster/leaders.h"
@@ -133,21 +132,10 @@ Result<void> apply(Context& context) {
   return {};
 }
 
-std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook::Step&) {
-  Lines lines;
-  for (const auto& node : plan.nodes) {
-    lines.push_back(curl(node, "'/subsz?subs=1'") +
-                    "   # subscriptions of its clients and streams,");
-    lines.push_back(curl(node, "'/routez?subs=detail'") +
-                    "   # and subscriptions known from other servers");
-  }
-  return lines;
-}
-
 }  // namespace
 
 Action compare_interest() {
-  return {.name = "compare-interest", .apply = apply, .manual_commands = manual_commands};
+  return {.name = "compare-interest", .apply = apply};
 }
 
 }  // namespace actions

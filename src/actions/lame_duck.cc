@@ -165,12 +165,7 @@ base::Result<void> apply(Context& context) {
 
 std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook::Step& step) {
   const auto* node = manual_node(plan, step);
-  if (!node) return {};
-  auto lines = runbook_of(plan, *node)->drain();
-  lines.push_back(fmt::format("{}   # until the connection is refused; at most {}",
-                              curl(*node, "/connz"),
-                              base::format_duration(drain_limit(plan, *node))));
-  return lines;
+  return node ? runbook_of(plan, *node)->drain() : Lines();
 }
 
 }  // namespace

@@ -87,15 +87,16 @@ base::Result<void> lead_queues(Context& context) {
 }  // namespace
 
 Action lead_work_queues() {
-  return {
-      .name = "lead-work-queues",
-      .apply = lead_queues,
-      .manual_commands = [](const plan::Plan&, const playbook::Step& step) {
-        return Lines{
-            "# only from before 2.11 to 2.11 or later, for each work queue and interest stream:",
-            "nats stream cluster step-down STREAM   # until " + step.node + " leads",
-            "nats consumer cluster step-down STREAM CONSUMER   # then the same"};
-      }};
+  return {.name = "lead-work-queues",
+          .apply = lead_queues,
+          .manual_commands = [](const plan::Plan& plan, const playbook::Step& step) {
+            if (!cluster::orders_removals(plan.release.version)) return Lines();
+            return Lines{
+                "# Only if the others run a release before 2.11, for each work queue and interest "
+                "stream:",
+                "#   nats stream cluster step-down STREAM, until " + step.node + " leads",
+                "#   nats consumer cluster step-down STREAM CONSUMER, likewise"};
+          }};
 }
 
 }  // namespace actions

@@ -101,18 +101,6 @@ Result<void> wait_until_verified(Context& context) {
   return wait_for_reconnects(context);
 }
 
-std::vector<std::string> verification_commands(const plan::Plan& plan, const playbook::Step&) {
-  Lines lines;
-  for (const auto& node : plan.nodes) {
-    lines.push_back(curl(node, "/varz") + "   # version " + plan.release.version);
-    lines.push_back(curl(node, "/routez") +
-                    fmt::format("   # {} distinct remote_id",
-                                plan.nodes_of_cluster(plan.cluster_of(node.name)).size() - 1));
-    lines.push_back(curl(node, "/healthz") + "   # {\"status\":\"ok\"}");
-  }
-  return lines;
-}
-
 // ---- run-command: runs the operator's own command
 
 constexpr base::nanoseconds kHookTimeout = std::chrono::minutes(10);
@@ -154,7 +142,7 @@ Action soak() {
 }
 
 Action verify() {
-  return {.name = "verify", .apply = wait_until_verified, .manual_commands = verification_commands};
+  return {.name = "verify", .apply = wait_until_verified};
 }
 
 Action run_command() {

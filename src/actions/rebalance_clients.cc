@@ -182,24 +182,11 @@ Result<void> drain_node(Context& context) {
 }  // namespace
 
 Action drain_clients() {
-  return {
-      .name = "drain",
-      .probe = probe_empty,
-      .apply = drain_node,
-      .manual_commands = [](const plan::Plan&, const playbook::Step& step) {
-        return std::vector<std::string>{fmt::format(
-            "nats --context $SYSTEM server request kick CID ID   # each client of {}", step.node)};
-      }};
+  return {.name = "drain", .probe = probe_empty, .apply = drain_node};
 }
 
 Action rebalance_clients() {
-  return {.name = "rebalance-clients",
-          .probe = probe_balanced,
-          .apply = rebalance_all_clusters,
-          .manual_commands = [](const plan::Plan&, const playbook::Step&) {
-            return std::vector<std::string>{
-                "nats --context $SYSTEM server cluster balance   # more than once"};
-          }};
+  return {.name = "rebalance-clients", .probe = probe_balanced, .apply = rebalance_all_clusters};
 }
 
 }  // namespace actions

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/common/manual_commands.h"
 #include "base/text.h"
 #include "cluster/leaders.h"
 
@@ -113,13 +112,7 @@ Result<void> apply(Context& context) {
 }  // namespace
 
 Action rebalance_leaders() {
-  return {.name = "rebalance-leaders",
-          .apply = apply,
-          .manual_commands = [](const plan::Plan&, const playbook::Step&) {
-            return Lines{
-                "nats server report jetstream   # shows the leaders",
-                "nats stream cluster step-down STREAM   # of the server with most leaders"};
-          }};
+  return {.name = "rebalance-leaders", .apply = apply};
 }
 
 }  // namespace actions

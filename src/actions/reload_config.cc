@@ -103,8 +103,8 @@ std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook:
   const auto* node = manual_node(plan, step);
   if (!node) return {};
   return {runbook_of(plan, *node)->signal(platform::Signal::reload),
-          curl(*node, "/varz") +
-              "   # config_load_time is updated, or the log names what requires a restart"};
+          "get varz | jq -r '.data // . | .config_load_time'   # it is new, or the log names what "
+          "needs a restart"};
 }
 
 }  // namespace

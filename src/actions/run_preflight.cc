@@ -19,17 +19,10 @@ base::Result<void> repeat_checks(Context& context) {
   return findings::refusal(found, plan.policy.accept);
 }
 
-Lines manual_preflight(const plan::Plan& plan, const playbook::Step&) {
-  const auto& release = plan.release;
-  Lines lines;
-  if (!release.binary.empty())
-    lines.push_back(quoted(release.binary.string()) + " -v   # " + release.version);
-  for (const auto& node : plan.nodes) {
-    lines.push_back(curl(node, "/varz") + "   # server_name " + node.name);
-    lines.push_back(curl(node, "/routez") + "   # a route to every other node");
-    if (!node.config.empty()) lines.push_back(runbook_of(plan, node)->test_config());
-  }
-  return lines;
+Lines manual_preflight(const plan::Plan& plan, const playbook::Step& step) {
+  const auto* node = manual_node(plan, step);
+  if (node == nullptr || node->config.empty()) return {};
+  return {runbook_of(plan, *node)->test_config()};
 }
 
 }  // namespace

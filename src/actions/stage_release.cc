@@ -90,12 +90,8 @@ base::Result<void> apply(Context& context) {
 }
 
 std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook::Step& step) {
-  Lines lines;
-  for (const auto* node : nodes_of(plan, step)) {
-    for (auto& line : runbook_of(plan, *node)->stage())
-      lines.push_back(std::move(line));
-  }
-  return lines;
+  const auto* node = manual_node(plan, step);
+  return node ? runbook_of(plan, *node)->stage() : Lines();
 }
 
 }  // namespace

@@ -25,11 +25,7 @@ base::Result<void> apply(Context& context) {
 
 std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook::Step& step) {
   const auto* node = manual_node(plan, step);
-  if (!node) return {};
-  auto lines = runbook_of(plan, *node)->start();
-  lines.push_back(curl(*node, "/varz") + "   # version " + plan.release.version);
-  lines.push_back(curl(*node, "/healthz") + "   # {\"status\":\"ok\"}");
-  return lines;
+  return node ? runbook_of(plan, *node)->start() : Lines();
 }
 
 }  // namespace

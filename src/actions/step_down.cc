@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/common/manual_commands.h"
 #include "actions/common/meta_leader.h"
 #include "actions/common/replicas.h"
 #include "actions/common/server.h"
@@ -213,20 +212,10 @@ Result<void> apply(Context& context) {
   return transfer_meta_leadership(context, *node);
 }
 
-std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook::Step& step) {
-  const auto* node = manual_node(plan, step);
-  if (!node) return {};
-  const auto jsz = curl(*node, "'/jsz?accounts=1&streams=1&consumers=1'");
-  return {fmt::format("{} | grep -B1 '\"leader\": \"{}\"'   # what it leads", jsz, node->name),
-          "nats stream cluster step-down STREAM   # each of them",
-          "nats consumer cluster step-down STREAM CONSUMER",
-          "nats --context $SYSTEM server cluster step-down   # when it leads the meta group"};
-}
-
 }  // namespace
 
 Action step_down() {
-  return {.name = "step-down", .apply = apply, .manual_commands = manual_commands};
+  return {.name = "step-down", .apply = apply};
 }
 
 }  // namespace actions

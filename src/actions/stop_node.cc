@@ -41,7 +41,7 @@ std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook:
   const auto* node = manual_node(plan, step);
   if (!node) return {};
   return {runbook_of(plan, *node)->signal(platform::Signal::interrupt) +
-          "   # not needed if it has already exited"};
+          "   # an error is harmless if it has already exited"};
 }
 
 }  // namespace

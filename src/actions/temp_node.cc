@@ -188,71 +188,13 @@ Result<void> remove(Context& context) {
   return config::remove_temp_config(*executor, *temp);
 }
 
-// Returns the manual commands that copy the member's config, with the required changes.
-Lines config_commands(const plan::Plan& plan, const plan::Node& node) {
-  const auto* model = plan.find(plan.temp_node->copy_from);
-  std::string routes;
-  for (const auto* member : plan.nodes_of_cluster(plan.cluster_of(node.name)))
-    routes += (routes.empty() ? "" : ", ") + ("nats-route://" + member->route.text());
-  const auto traits = platform::traits_of(node.executor);
-  // The file for a read-only directory is edited on this host first.
-  const bool is_uploaded = traits.has_read_only_directory;
-  const auto file = quoted(is_uploaded ? node.config.filename().string() : node.config.string());
-  const auto listen_address = [&](const plan::Address& address) {
-    return traits.has_ephemeral_address ? plan::Address{"0.0.0.0", address.port}.text()
-                                        : address.text();
-  };
-  const auto advertise_setting = [&](const char* key, const plan::Address& address) {
-    return traits.has_ephemeral_address ? fmt::format(", {}: {}", key, address.text())
-                                        : std::string();
-  };
-  return {
-      fmt::format("install -m 0600 {} {}",
-                  quoted(model && !model->config.empty() && !is_uploaded ? model->config.string()
-                                                                         : "/dev/null"),
-                  file),
-      fmt::format("$EDITOR {}   # {}server_name: {}, listen: {}{}{}; cluster: listen: {}{}, "
-                  "routes: [ {} ];",
-                  file,
-                  is_uploaded ? fmt::format("the config of {}; ", plan.temp_node->copy_from) : "",
-                  node.name,
-                  listen_address(node.client),
-                  advertise_setting("client_advertise", node.client),
-                  node.monitor ? ", http: " + listen_address(node.monitor) : "",
-                  listen_address(node.route),
-                  advertise_setting("advertise", node.route),
-                  routes),
-      "              # no jetstream, store_dir, pid_file, log_file, leafnodes, websocket, "
-      "mqtt; a gateway block needs its own listen, a resolver its own dir"};
+// The config of the temporary node is derived from a member's, which is no work to do by hand.
+Lines add_commands(const plan::Plan& plan, const playbook::Step&) {
+  return {"natsctl add-temp-node " + quoted(plan.file.string())};
 }
 
-constexpr const char* kAccessNote =
-    "              # cluster: no_advertise: true; and a user in the system account, for $SYSTEM";
-
-std::vector<std::string> add_commands(const plan::Plan& plan, const playbook::Step& step) {
-  if (!plan.temp_node) return {};
-  const auto node = as_started(*plan.temp_node);
-  const auto release = release::release_of_temp(plan);
-  const auto runbook = platform::make_runbook(
-      node, release ? *release : plan::Release{"VERSION", plan.temp_node->binary, ""});
-  Lines lines;
-  const auto append = [&](const Lines& more) {
-    lines.insert(lines.end(), more.begin(), more.end());
-  };
-  append(runbook->stage());
-  append(runbook->activate());
-  append(config_commands(plan, node));
-  if (playbook::is_access_only(step)) lines.emplace_back(kAccessNote);
-  append(runbook->start());
-  lines.push_back(curl(node, "/routez") +
-                  fmt::format("   # {} distinct remote_id",
-                              plan.nodes_of_cluster(plan.cluster_of(node.name)).size()));
-  return lines;
-}
-
-std::vector<std::string> remove_commands(const plan::Plan& plan, const playbook::Step&) {
-  if (!plan.temp_node) return {};
-  return runbook_of(plan, as_started(*plan.temp_node))->remove();
+Lines remove_commands(const plan::Plan& plan, const playbook::Step&) {
+  return {"natsctl remove-temp-node " + quoted(plan.file.string())};
 }
 
 }  // namespace

@@ -158,13 +158,7 @@ Result<void> run_reconnect_test(Context& context) {
 }  // namespace
 
 Action test_reconnect() {
-  return {.name = "test-reconnect",
-          .apply = run_reconnect_test,
-          .manual_commands = [](const plan::Plan&, const playbook::Step&) {
-            return std::vector<std::string>{
-                "nats --context $SYSTEM server request kick CID ID   # one of its connections",
-                "nats --context $SYSTEM server report connections   # it is on another server"};
-          }};
+  return {.name = "test-reconnect", .apply = run_reconnect_test};
 }
 
 }  // namespace actions

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/common/manual_commands.h"
 #include "actions/common/reconnects.h"
 
 // wait-for-reconnects: waits until the clients closed by lame-duck have reconnected, or names the
@@ -8,22 +7,10 @@
 // member wait for it.
 namespace actions {
 
-namespace {
-
-std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook::Step&) {
-  Lines lines;
-  for (const auto& node : plan.nodes)
-    lines.push_back(curl(node, "/connz") +
-                    "   # all previous clients are connected to one of the nodes");
-  return lines;
-}
-
-}  // namespace
+namespace {}  // namespace
 
 Action wait_for_reconnects_action() {
-  return {.name = "wait-for-reconnects",
-          .apply = wait_for_reconnects,
-          .manual_commands = manual_commands};
+  return {.name = "wait-for-reconnects", .apply = wait_for_reconnects};
 }
 
 }  // namespace actions

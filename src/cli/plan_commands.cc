@@ -34,8 +34,9 @@ Command plan_command() {
 }
 
 Command runbook_command() {
-  return command_for_plan(
-      "runbook", "Print the steps as Markdown, for manual execution", upgrade::show_runbook);
+  return command_for_plan("runbook",
+                          "Print the upgrade as Markdown, for a change board and for an operator",
+                          upgrade::show_runbook);
 }
 
 Command explain_command() {

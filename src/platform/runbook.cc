@@ -30,7 +30,9 @@ Lines Runbook::remove() const {
 std::string Runbook::request(const std::string& path) const {
   if (node_.monitor) {
     const auto line = fmt::format("curl -s {}{}", node_.monitor_url(), path);
-    return node_.monitor.is_loopback() ? on_host(line) : line;
+    if (!spec().is_remote() || node_.monitor.is_loopback()) return on_host(line);
+    // A firewall may be in the way, and the host may lack curl.
+    return line + " --max-time 2 || " + on_host(line);
   }
   auto endpoint = path.substr(1);
   std::transform(endpoint.begin(), endpoint.end(), endpoint.begin(), [](unsigned char c) {
@@ -56,6 +58,12 @@ std::string Runbook::systemctl() const {
 
 std::unique_ptr<Runbook> make_runbook(const plan::Node& node, const plan::Release& release) {
   return platform_of(node.executor).make_runbook(node, release);
+}
+
+std::string service_name(const plan::Node& node) {
+  const auto& spec = node.executor;
+  if (spec.is_pod()) return spec.pod;
+  return spec.is_container() ? spec.container : spec.service;
 }
 
 void add_launcher(plan::Node& node, Executor& executor) {

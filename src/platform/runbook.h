@@ -56,6 +56,9 @@ class Runbook {
 
 std::unique_ptr<Runbook> make_runbook(const plan::Node& node, const plan::Release& release);
 
+// Returns the name of the node's Pod, container or unit; empty for a plain process.
+std::string service_name(const plan::Node& node);
+
 // Adds to the node what a runbook needs to start its server as the running one was started. Does nothing
 // if that cannot be read, or if a supervisor starts the server.
 void add_launcher(plan::Node& node, Executor& executor);

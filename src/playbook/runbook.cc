@@ -1,11 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "playbook/runbook.h"
 
+#include "base/contains.h"
+#include "base/first_few.h"
+#include "base/json.h"
+#include "base/shell.h"
 #include "base/text.h"
-#include "playbook/manual_checks.h"
+#include "playbook/script_merger.h"
 #include "playbook/table.h"
 
 #include <algorithm>
+#include <chrono>
+#include <map>
+#include <regex>
+#include <string_view>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -13,134 +22,436 @@ namespace playbook {
 
 namespace {
 
-std::string description_of(const Words& words, const std::string& name) {
-  for (const auto& word : words) {
-    if (word.name == name) return word.meaning;
+using Texts = std::vector<std::string>;
+
+constexpr std::size_t kMaxNamedInRunbook = 9;
+constexpr const char* kGoingBack = "Going back";
+constexpr const char* kEndpoint = "xendpointx";  // stands for the parameter of `get`
+
+// ---- The first page
+
+std::string describe_purpose(const RunbookInput& input) {
+  const auto servers = members_of(input.preview.steps);
+  if (servers.empty()) return "No server needs a change.";
+  Texts before;
+  for (const auto& server : servers) {
+    const auto& version = input.view.nodes.at(server).version;
+    if (!version.empty() && !base::contains(before, version)) before.push_back(version);
   }
-  return "";
+  const auto change = release_change_of(input.preview.steps) == ReleaseChange::none
+                          ? input.playbook.summary
+                          : fmt::format("Replace nats-server {} with {}.",
+                                        base::first_few(before, kMaxNamedInRunbook),
+                                        input.plan.release.version);
+  auto text = fmt::format("{} One server changes at a time, in this order: {}.",
+                          change,
+                          base::first_few(servers, kMaxNamedInRunbook));
+  if (!input.preview.last.empty()) text += " " + input.preview.last + ".";
+  if (!input.later_releases.empty()) {
+    text += fmt::format(
+        " Further upgrades follow, to {}. Each gets its runbook when the one before is done.",
+        base::join(input.later_releases, ", then "));
+  }
+  Texts skipped;
+  for (const auto& server : input.preview.steps.skipped)
+    skipped.push_back(server.reason);
+  if (!skipped.empty()) text += " Skipped: " + base::first_few(skipped, kMaxNamedInRunbook) + ".";
+  return text;
 }
 
-std::string servers_table(const plan::Plan& plan) {
-  std::vector<Cells> rows = {{"server", "clients", "routes", "monitoring", "config"}};
-  const auto add = [&](const plan::Node& node, const std::string& config) {
-    rows.push_back({node.name,
-                    node.client.text(),
-                    node.route ? node.route.text() : "-",
-                    node.monitor ? node.monitor.text() : "system account",
-                    config});
+// Each drain by hand takes the whole lame duck period, which natsctl may shorten.
+std::string describe_duration(const RunbookInput& input) {
+  const auto& steps = input.preview.steps.list;
+  const auto drains = std::ranges::count_if(steps, [](const Step& step) {
+    return step.type().effect == Effect::drains_server && !step.type().concerns_temp_node();
+  });
+  auto text = fmt::format("About {} with `natsctl upgrade`.", about(input.preview.chosen.total));
+  if (drains == 0) return text;
+  return text + fmt::format(
+                    " By hand, allow up to {} more, because each server takes up to {} to move its "
+                    "clients.",
+                    about(drains * input.plan.policy.drain.duration),
+                    about(input.plan.policy.drain.duration));
+}
+
+// Findings with one ID share a line.
+std::string list_risks(const RunbookInput& input) {
+  std::string text;
+  const auto& steps = input.preview.steps.list;
+  if (std::ranges::any_of(steps, [](const Step& step) { return step.type().stops_server(); }))
+    text = "- Every client is disconnected at least once, and has to reconnect by itself.\n";
+  Texts ids;
+  for (const auto& finding : input.findings) {
+    if (finding.severity == findings::Severity::note || base::contains(ids, finding.id)) continue;
+    ids.push_back(finding.id);
+    Texts subjects;
+    for (const auto& same : findings::with_id(input.findings, finding.id)) {
+      if (!same.subject.empty() && same.subject != finding.subject &&
+          !base::contains(subjects, same.subject))
+        subjects.push_back(same.subject);
+    }
+    const auto* label = finding.severity == findings::Severity::error ? "Resolve this first"
+                        : blocks(finding, input.plan.policy.accept)   ? "Risk"
+                                                                      : "Accepted risk";
+    auto line = fmt::format("- **{}** (`{}`): {}{} {} {}",
+                            label,
+                            finding.id,
+                            finding.subject.empty() ? "" : finding.subject + ": ",
+                            finding.what,
+                            finding.why,
+                            finding.remedy);
+    if (!subjects.empty())
+      line += " It also concerns " + base::first_few(subjects, kMaxNamedInRunbook) + ".";
+    std::replace(line.begin(), line.end(), '\n', ' ');
+    text += line + "\n";
+  }
+  return ids.empty()
+             ? text + "- The checks of natsctl found no risk that is specific to this cluster.\n"
+             : text;
+}
+
+std::string describe_way_back(const RunbookInput& input) {
+  if (!findings::with_id(input.findings, "no-rollback").empty())
+    return "There is none for a server that has run the new release: see the risk `no-rollback`.";
+  if (release_change_of(input.preview.steps) == ReleaseChange::none)
+    return "The release does not change. If a server fails, repair it before you change another "
+           "one.";
+  return "Each server keeps its previous release. If a step fails, change no other server, and "
+         "follow "
+         "\"Going back\" at the end for this one. To undo all, follow it for each upgraded server, "
+         "last one first.";
+}
+
+std::string first_page(const RunbookInput& input) {
+  return fmt::format(
+      "# Runbook for {}: nats-server {}\n\n**Purpose.** {}\n\n**Duration.** "
+      "{}\n\n**Risks.**\n\n{}\n"
+      "**The way back.** {}\n\n",
+      input.plan.cluster.empty() ? "the cluster" : input.plan.cluster,
+      input.plan.release.version,
+      describe_purpose(input),
+      describe_duration(input),
+      list_risks(input),
+      describe_way_back(input));
+}
+
+// ---- The commands
+
+constexpr std::string_view kSetup = R"sh(## Set up a shell
+
+Type all commands into one bash on this host, which needs curl and jq.{system}
+A command for another host begins with `ssh`. Go on only if a step ends without an error.
+First paste this. The table has what differs between the servers, and `use NAME` selects one.
+
+```sh
+SERVERS='
+{table}'
+use() {{ read -r {variables} < <(awk -v name="$1" '$1 == name' <<<"$SERVERS") || {{ echo "no server $1"; false; }}; }}
+each() {{ for name in {names}; do (use $name && "$@") || {{ WHO=$name; return 1; }}; done; }}
+await() {{ WHO=${{NODE-}}; for _ in $(seq {timeout}); do "$@" && echo "ok: $*" && return; sleep 1; done; echo "FAILED at $WHO: $*"; false; }}
+{ssh}get() {{
+  {request}
+}}
+field() {{ get $1 2>/dev/null | jq -r ".data // . | $2"; }}
+is() {{ [ "$(field "$@")" = true ]; }}
+runs() {{ is varz ".version == \"$1\""; }}
+gone() {{ ! is varz ".server_id == \"$ID\""; }}
+healthy() {{
+  {check}
+}}
+```
+
+)sh";
+
+std::vector<ScriptMerger::Variable> variables_of(const RunbookInput& input) {
+  std::vector<ScriptMerger::Variable> variables;
+  for (const auto& node : input.plan.nodes) {
+    const auto& spec = node.executor;
+    const auto peers = input.plan.nodes_of_cluster(input.plan.cluster_of(node.name)).size() - 1;
+    const bool is_plain = base::shell_word(node.name) == node.name;
+    const std::vector<std::pair<std::string, std::string>> values = {
+        {"NODE",
+         is_plain ? node.name : fmt::format("server-{}", &node - input.plan.nodes.data() + 1)},
+        {"HOST", spec.host},
+        {"MONITOR", node.monitor.text()},
+        {"CLIENT", node.client.text()},
+        {"PORT", std::to_string(node.client.port)},
+        {"ROUTE", node.route.text()},
+        {"SERVICE", input.service_name(node)},
+        {"CONFIG", node.config.string()},
+        {"PID_FILE", node.pid_file.string()},
+        {"LOG", spec.log.string()},
+        {"DIR", spec.dir.string()},
+        {"OLD", input.view.nodes.at(node.name).version},
+        {"PEERS", std::to_string(peers)},
+        {"1", kEndpoint},
+        {"1^^", "XENDPOINTX"}};
+    variables.resize(values.size());
+    for (std::size_t i = 0; i < values.size(); ++i) {
+      variables[i].name = values[i].first;
+      variables[i].values.push_back(values[i].second);
+      variables[i].is_parameter = values[i].first.starts_with('1');
+    }
+  }
+  return variables;
+}
+
+std::string title_of(const Step& step) {
+  static const std::map<std::string, std::string> kTitles = {
+      {"preflight", "Test the config"},
+      {"stage-release", "Put the new release next to the running one"},
+      {"add-temp-node", "Add a temporary server, which takes clients meanwhile"},
+      {"remove-temp-node", "Remove the temporary server"},
+      {"wait", "Wait until all servers are healthy"},
+      {"lame-duck", "Move the clients to other servers, and wait until the server has exited"},
+      {"activate-release", "Switch to the new release"},
+      {"revert-release", "Switch to the previous release"},
+      {"start-node", "Start the server, and wait until it is healthy"},
+      {"stop-node", "Stop the server"},
+      {"reload-config", "Reload the config"},
+      {"run-command", "Run the command of the plan"},
+      {"soak", "Watch the cluster for a while"},
+      {"verify", "Verify the result"}};
+  const auto title = kTitles.find(step.action);
+  return title != kTitles.end() ? title->second : "This step " + step.type().meaning;
+}
+
+// Returns where the commands take effect: "on `$HOST`", "on this host". Checks only read.
+std::string hosts_of(const std::string& script) {
+  static const std::regex remote(R"(^(?:ssh |\w+ --host ssh://)([^ ]+))");
+  static const std::regex neutral(R"(^(await |ID=|sleep |case |esac|;;|[^ ]+\)$|\s*#))");
+  Texts hosts;
+  for (const auto& line : base::split(script, '\n')) {
+    std::smatch match;
+    const auto host =
+        std::regex_search(line, match, remote) ? "`" + match.str(1) + "`" : "this host";
+    if (!std::regex_search(line, neutral) && !base::contains(hosts, host)) hosts.push_back(host);
+  }
+  return "on " + (hosts.empty() ? "this host" : base::join(hosts, " and "));
+}
+
+// A server is gone when another one, or none, answers at its address.
+Texts script_of(const Step& step, const Step* previous, const RunbookInput& input) {
+  const auto& type = step.type();
+  const bool stops = type.stops_server() && !type.concerns_temp_node();
+  const bool has_exited = stops && previous != nullptr && previous->type().stops_server();
+  if (has_exited || is_access_only(step)) return {};
+  auto lines = input.commands(step);
+  if (stops) {
+    lines.insert(lines.begin(), "ID=$(field varz .server_id)");
+    lines.emplace_back("await gone");
+    return lines;
+  }
+  const auto& version = input.plan.release.version;
+  if (step.action == kVerify && release_change_of(input.preview.steps) != ReleaseChange::none)
+    lines.push_back("await each runs " + version);
+  if (!step.gate && step.action != kVerify) return lines;
+  const auto has = [&](const std::string& condition) {
+    return step.gate && input.plan.is_member(step.node) &&
+           base::contains(step.gate->conditions, condition);
   };
-  for (const auto& node : plan.nodes)
-    add(node, node.config.empty() ? "arguments only" : node.config.string());
-  if (plan.temp_node) add(plan.temp_node->node, "derived from " + plan.temp_node->copy_from);
-  return to_markdown_table(rows);
+  if (has("on-target-version")) lines.push_back("await runs " + version);
+  if (has("on-previous-version"))
+    lines.push_back("await runs " + input.view.nodes.at(step.node).version);
+  if (step.gate && step.gate->stable_for > input.plan.policy.gates.stable_for)
+    lines.push_back(fmt::format(
+        "sleep {}", std::chrono::ceil<std::chrono::seconds>(step.gate->stable_for).count()));
+  lines.emplace_back(type.starts_member() ? "await healthy" : "await each healthy");
+  return lines;
 }
 
-class Runbook {
- public:
-  Runbook(const plan::Plan& plan, const Words& conditions, const ManualCommands& manual_commands)
-      : plan_(plan), conditions_(conditions), manual_commands_(manual_commands) {}
+// Consecutive steps that are done either for each server or once.
+struct Part {
+  std::string heading;
+  std::vector<std::pair<std::string, std::vector<Step>>> turns =
+      {};  // a server, or "", and its steps
+};
 
-  // Returns the section of a step: heading, description, commands, and the checks before the next
-  // step.
-  std::string section(const Step& step, const std::string& heading) {
-    if (step.type().adds_temp_node()) has_temp_node_ = true;
-    if (step.type().removes_temp_node()) has_temp_node_ = false;
-    auto text = fmt::format("{} {}\n\n", heading, step.id);
-    const auto& meaning = step.type().meaning;
-    if (!meaning.empty()) text += fmt::format("- [ ] {}.\n\n", sentence(meaning, step));
-    text += commands(step);
-    return step.gate ? text + gate(step) : text;
+// Splits the steps. A step for the cluster between two servers, such as the wait after a canary,
+// belongs to the turn of the first one. Each pass of the playbook over the servers is a part.
+std::vector<Part> parts_of(const RunbookInput& input) {
+  const auto& steps = input.preview.steps;
+  const auto is_of_member = [&](const Step& step) { return input.plan.is_member(step.node); };
+  std::vector<Part> parts = {{"Prepare each server"}, {"Before the first server", {{"", {}}}}};
+  for (const auto& server : members_of(steps))
+    parts[0].turns.emplace_back(server, std::vector<Step>());
+  for (auto step = steps.list.begin(); step != steps.list.end(); ++step) {
+    const bool is_preparation =
+        step->action == kPreflight || step->type().effect == Effect::stages_release;
+    if (is_preparation && step->node.empty()) {
+      for (auto& [server, own] : parts[0].turns)
+        own.insert(own.begin(), *step)->node = server;  // the test needs the staged release
+      continue;
+    }
+    const auto next = std::find_if(step, steps.list.end(), is_of_member);
+    const auto& turns = parts.back().turns;
+    const bool is_in_pass = !turns.back().first.empty();
+    const bool had_turn =
+        next != steps.list.end() && next->node != turns.back().first &&
+        std::ranges::any_of(turns, [&](const auto& turn) { return turn.first == next->node; });
+    if (next == step && (!is_in_pass || had_turn)) {
+      parts.push_back({"Change one server after the other", {{step->node, {}}}});
+    } else if (next == step && step->node != turns.back().first) {
+      parts.back().turns.emplace_back(step->node, std::vector<Step>());
+    } else if (is_in_pass && (next == steps.list.end() || had_turn)) {
+      parts.push_back({"After the last server", {{"", {}}}});
+    }
+    parts.back().turns.back().second.push_back(*step);
   }
+  if (release_change_of(steps) == ReleaseChange::none) return parts;
+  parts.push_back({kGoingBack});
+  for (const auto& server : members_of(steps)) {
+    if (steps.recovery.contains(server))
+      parts.back().turns.emplace_back(server, steps.recovery.at(server));
+  }
+  return parts;
+}
 
-  // During the node steps the temporary node exists if any step adds it.
-  void set_temp_node(const Steps& steps) {
-    has_temp_node_ = std::any_of(steps.list.begin(), steps.list.end(), [](const Step& step) {
-      return step.type().adds_temp_node();
-    });
+class Procedure {
+ public:
+  explicit Procedure(const RunbookInput& input) : input_(input), merger_(variables_of(input)) {}
+
+  std::string text() {
+    std::string steps;
+    for (const auto& part : parts_of(input_))
+      steps += section(part);
+    if (!omitted_.empty()) {
+      steps += fmt::format(
+          "`natsctl upgrade` checks more conditions than these commands, and it has further steps: "
+          "{}.\n",
+          base::join(omitted_, ", "));
+    }
+    return setup() + steps;  // the setup has the variables that the steps use
   }
 
  private:
-  static std::string sentence(std::string meaning, const Step& step) {
-    if (!step.node.empty()) meaning = fmt::format("{}: {}", step.node, meaning);
-    while (meaning.ends_with('.'))
-      meaning.pop_back();
-    return meaning;
+  // One step with its script for each server that has it.
+  struct MergedStep {
+    Step step;
+    ScriptMerger::Scripts scripts;
+  };
+
+  std::size_t index_of(const std::string& server) const {
+    const auto& nodes = input_.plan.nodes;
+    const auto node = std::ranges::find(nodes, server, &plan::Node::name);
+    return node == nodes.end() ? 0 : static_cast<std::size_t>(node - nodes.begin());
   }
 
-  std::string commands(const Step& step) const {
-    const auto lines = manual_commands_(plan_, step);
-    return lines.empty() ? "" : fmt::format("```sh\n{}\n```\n\n", base::join(lines, "\n"));
-  }
-
-  std::string gate(const Step& step) const {
-    const auto& gate = *step.gate;
-    auto text =
-        fmt::format("Continue when all of these conditions {}; the step fails after {} ({}).\n\n",
-                    gate.stable_for > base::nanoseconds(0)
-                        ? "have been true for " + base::format_duration(gate.stable_for)
-                        : std::string("are true"),
-                    base::format_duration(gate.timeout),
-                    gate.name);
-    std::vector<Cells> rows = {{"condition", "check", "expected"}};
-    for (const auto& condition : gate.conditions) {
-      const auto checks = manual_checks(condition, plan_, step, has_temp_node_);
-      if (checks.empty()) rows.push_back({condition, "", description_of(conditions_, condition)});
-      for (const auto& check : checks)
-        rows.push_back({condition, as_cell(check.command), check.expected});
+  std::vector<MergedStep> merge_turns(const Part& part) const {
+    const auto name_of = [](const Step& step) {
+      return std::pair(step.id.starts_with("cluster/"), step.id.substr(step.id.rfind('/')));
+    };
+    ScriptMerger::Scripts none;
+    for (const auto& turn : part.turns)
+      none[index_of(turn.first)];
+    std::vector<MergedStep> merged;
+    for (const auto& [server, steps] : part.turns) {
+      auto at = merged.begin();
+      const Step* previous = nullptr;
+      for (const auto& step : steps) {
+        const auto same = std::find_if(at, merged.end(), [&](const MergedStep& known) {
+          return name_of(known.step) == name_of(step);
+        });
+        at = same != merged.end() ? same : merged.insert(at, {step, none});
+        at->scripts[index_of(server)] = base::join(script_of(step, previous, input_), "\n");
+        previous = &step;
+        ++at;
+      }
     }
-    return text + to_markdown_table(rows) + "\n";
+    return merged;
   }
 
-  // Formats a command as a table cell. A vertical bar would end the cell, even within code.
-  static std::string as_cell(const std::string& command) {
-    if (command.empty()) return "";
+  std::string section(const Part& part) {
     std::string text;
-    for (const char c : command)
-      text += c == '|' ? "\\|" : std::string(1, c);
-    return "`" + text + "`";
+    for (const auto& [step, scripts] : merge_turns(part)) {
+      const auto script = merger_.merge(scripts);
+      if (!script.empty()) {
+        text += fmt::format(
+            "{}. {}, {}:\n```sh\n{}\n```\n\n", ++number_, title_of(step), hosts_of(script), script);
+      } else if (!step.type().changes() && step.action != kPreflight &&
+                 !base::contains(omitted_, step.action)) {
+        omitted_.push_back(step.action);
+      }
+    }
+    if (text.empty()) return {};
+    Texts selections;
+    for (const auto& turn : part.turns) {
+      if (!turn.first.empty())
+        selections.push_back("`use " + merger_.name_of(index_of(turn.first)) + "`");
+    }
+    const auto introduction =
+        selections.empty() ? std::string()
+        : part.heading == kGoingBack
+            ? "Select the server with `use`, and then do these steps.\n\n"
+            : "Do these steps after each of: " + base::join(selections, ", ") + ".\n\n";
+    return fmt::format("## {}\n\n{}{}", part.heading, introduction, text);
   }
 
-  const plan::Plan& plan_;
-  const Words& conditions_;
-  const ManualCommands& manual_commands_;
-  bool has_temp_node_ = false;
+  // Each server must have a route to every other member. The temporary node is none of them.
+  std::string health_check(const plan::Node& node) const {
+    const auto& plan = input_.plan;
+    const auto& steps = input_.preview.steps.list;
+    const bool has_temp_node = std::ranges::any_of(steps, [](const Step& step) {
+      return step.type().adds_temp_node() && !is_access_only(step);
+    });
+    const auto members = has_temp_node ? fmt::format(" | select(.remote_name != {})",
+                                                     base::Json(plan.temp_node->node.name).dump())
+                                       : "";
+    const auto mesh = fmt::format("[.routes[]?{} | .remote_id] | unique | length >= {}",
+                                  members,
+                                  plan.nodes_of_cluster(plan.cluster_of(node.name)).size() - 1);
+    auto check = R"(is healthz '.status == "ok"' && is routez )" + base::shell_word(mesh);
+    if (!input_.view.nodes.at(node.name).jetstream) return check;
+    // Followers of 2.15 list the peers, but do not know whether these are current.
+    const auto peers =
+        fmt::format(".meta_cluster | .leader != {} or ([.replicas[]?] | all(.current))",
+                    base::Json(node.name).dump());
+    return check + " &&\n  is jsz " + base::shell_word(peers);
+  }
+
+  std::string setup() {
+    const auto& plan = input_.plan;
+    ScriptMerger::Scripts requests;
+    ScriptMerger::Scripts checks;
+    Texts names;
+    std::string ssh;
+    for (std::size_t i = 0; i < plan.nodes.size(); ++i) {
+      requests[i] = input_.request(plan.nodes[i], std::string("/") + kEndpoint);
+      checks[i] = health_check(plan.nodes[i]);
+      names.push_back(merger_.name_of(i));
+      if (const auto& file = plan.nodes[i].executor.ssh_config; !file.empty())
+        ssh =
+            fmt::format("ssh() {{ command ssh -F {} \"$@\"; }}\n", base::shell_word(file.string()));
+    }
+    const auto request = merger_.merge(requests);
+    const auto check = merger_.merge(checks);
+    const auto table = merger_.table();
+    const auto timeout = std::max(plan.policy.gates.timeout, 2 * plan.policy.drain.duration);
+    return fmt::format(
+        kSetup,
+        fmt::arg("system",
+                 request.find("$SYSTEM") == std::string::npos
+                     ? ""
+                     : " Set `SYSTEM` to a context of the nats CLI for the system account."),
+        fmt::arg("table", to_columns(table)),
+        fmt::arg("variables", base::join(table.front(), " ")),
+        fmt::arg("names", base::join(names, " ")),
+        fmt::arg("ssh", ssh),
+        fmt::arg("request", request),
+        fmt::arg("check", check),
+        fmt::arg("timeout", std::chrono::ceil<std::chrono::seconds>(timeout).count()));
+  }
+
+  const RunbookInput& input_;
+  ScriptMerger merger_;
+  Texts omitted_;  // actions without commands
+  int number_ = 0;
 };
 
 }  // namespace
 
-std::string to_runbook(const plan::Plan& plan,
-                       const Playbook& playbook,
-                       const Preview& preview,
-                       const Words& conditions,
-                       const ManualCommands& manual_commands) {
-  auto text = fmt::format("# Runbook: {}\n\nPlaybook {}. {}\n\n",
-                          headline(plan, preview),
-                          playbook.name,
-                          playbook.summary);
-  text += servers_table(plan) + "\n";
-  text += fmt::format("`all` queries every running server. Define it first:\n\n```sh\n{}\n```\n\n",
-                      all_servers_command(plan));
-  for (const auto& skipped : preview.steps.skipped)
-    text += fmt::format("Skipped: {}.\n\n", skipped.reason);
-  if (!preview.last.empty()) text += preview.last + ".\n\n";
-  if (!preview.steps.temp_node.empty()) text += preview.steps.temp_node + ".\n\n";
-  for (const auto& sentence : forecast_summary(plan, preview))
-    text += fmt::format("- {}\n", sentence);
-  text += "\n";
-  Runbook runbook(plan, conditions, manual_commands);
-  for (std::size_t i = 0; i < preview.steps.list.size(); ++i) {
-    text += runbook.section(preview.steps.list[i], fmt::format("## {}.", i + 1));
-  }
-  if (preview.steps.recovery.empty()) return text;
-  text +=
-      "# When a step fails\n\nDo not change any other server. Return the current one to its "
-      "previous release:\n\n";
-  runbook.set_temp_node(preview.steps);
-  for (const auto& [node, steps] : preview.steps.recovery) {
-    for (const auto& step : steps)
-      text += runbook.section(step, "##");
-  }
-  return text;
+std::string to_runbook(const RunbookInput& input) {
+  return first_page(input) + Procedure(input).text();
 }
 
 }  // namespace playbook

@@ -97,18 +97,6 @@ std::string to_columns(const std::vector<Cells>& rows) {
   return text;
 }
 
-std::string to_markdown_table(const std::vector<Cells>& rows) {
-  std::string text;
-  for (std::size_t i = 0; i < rows.size(); ++i) {
-    text += "| " + base::join(rows[i], " | ") + " |\n";
-    if (i > 0) continue;
-    for (std::size_t column = 0; column < rows[i].size(); ++column)
-      text += "|---";
-    text += "|\n";
-  }
-  return text;
-}
-
 std::string about(base::nanoseconds duration) {
   if (duration < std::chrono::seconds(1)) return base::format_duration(duration);
   return base::format_duration(std::chrono::round<std::chrono::seconds>(duration));

@@ -16,9 +16,6 @@ using Cells = std::vector<std::string>;
 // is the header.
 std::string to_columns(const std::vector<Cells>& rows);
 
-// Formats rows as a Markdown table.
-std::string to_markdown_table(const std::vector<Cells>& rows);
-
 // "demo to 2.10.28: 12 steps, about 1m40s".
 std::string headline(const plan::Plan& plan, const Preview& preview);
 

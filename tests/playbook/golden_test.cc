@@ -60,10 +60,36 @@ std::string format_table(const playbook::Steps& steps) {
   return steps.temp_node.empty() ? text : text + steps.temp_node + "\n";
 }
 
-std::vector<std::string> manual_commands(const plan::Plan&, const playbook::Step& step) {
-  if (step.action == "wait") return {};
-  return {fmt::format("by-hand {} {}", step.action, step.node)};
+std::vector<std::string> manual_commands(const playbook::Step& step) {
+  if (step.action == "soak") return {"sleep 120"};
+  if (!step.type().changes()) return {};
+  return {fmt::format("ssh {} 'by-hand {}'", step.node, step.action)};
 }
+
+std::string manual_request(const plan::Node& node, const std::string& path) {
+  return "curl -s http://" + node.monitor.text() + path;
+}
+
+const findings::Findings kGoldenFindings = {
+    {"stream-offline",
+     findings::Severity::risk,
+     "APP/A",
+     "It has one replica.",
+     "It is offline.",
+     "Scale it."},
+    {"stream-offline",
+     findings::Severity::risk,
+     "APP/B",
+     "It has one replica.",
+     "It is offline.",
+     "Scale it."},
+    {"disk-full",
+     findings::Severity::error,
+     "B",
+     "3 MiB are free.",
+     "The release does not fit.",
+     "Free some."},
+    {"old-clients", findings::Severity::note, "", "This is no risk.", "", ""}};
 
 struct Case {
   plan::Plan plan;
@@ -90,12 +116,18 @@ struct Case {
 
   std::map<std::string, std::string> renderings() const {
     const auto preview = playbook::make_preview(plan, playbook, view);
-    return {
-        {"steps.txt", format_table(preview.steps)},
-        {"plan.txt", playbook::to_text(plan, preview)},
-        {"plan.json", playbook::to_json(plan, preview).dump_pretty() + "\n"},
-        {"runbook.md",
-         playbook::to_runbook(plan, playbook, preview, gates::condition_words(), manual_commands)}};
+    return {{"steps.txt", format_table(preview.steps)},
+            {"plan.txt", playbook::to_text(plan, preview)},
+            {"plan.json", playbook::to_json(plan, preview).dump_pretty() + "\n"},
+            {"runbook.md",
+             playbook::to_runbook({plan,
+                                   playbook,
+                                   view,
+                                   preview,
+                                   kGoldenFindings,
+                                   {},
+                                   manual_commands,
+                                   manual_request})}};
   }
 };
 

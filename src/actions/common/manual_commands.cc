@@ -17,8 +17,4 @@ std::string quoted(const std::string& text) {
   return base::shell_word(text);
 }
 
-std::string curl(const plan::Node& node, const std::string& path) {
-  return platform::make_runbook(node, {})->request(path);
-}
-
 }  // namespace actions

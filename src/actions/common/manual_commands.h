@@ -22,7 +22,4 @@ std::unique_ptr<platform::Runbook> runbook_of(const plan::Plan& plan, const plan
 // Quotes the text as one shell word, if necessary.
 std::string quoted(const std::string& text);
 
-// Requests a monitoring endpoint of the node.
-std::string curl(const plan::Node& node, const std::string& path);
-
 }  // namespace actions

@@ -29,6 +29,7 @@ class HostRunbook final : public Runbook {
       if (plan::has_secret_marks(plan::without_secrets(node().args)))
         lines.push_back(save("cmdline", saved_arguments()));
     }
+    if (spec().service.empty()) lines.push_back(keep_running_release());
     if (!release().sha256.empty())
       lines.push_back(
           on_host(fmt::format("echo '{}  {}' | sha256sum --check", release().sha256, to)));
@@ -180,6 +181,17 @@ class HostRunbook final : public Runbook {
   std::string binary_name() const {
     const bool has_own_name = spec().is_plain_process() && !release().binary.empty();
     return has_own_name ? release().binary.filename().string() : "nats-server";
+  }
+
+  // Stores the binary of the process as the release that revert() selects.
+  std::string keep_running_release() const {
+    const auto line = fmt::format(
+        "(cd {0} && exe=/proc/{1}/exe && old=releases/$($exe -v | sed 's/.*: v//') && "
+        "{{ [ -e $old/{2} ] || install -D $exe $old/{2}; }} && ln -sfnT $old previous)",
+        shell_word(spec().dir.string()),
+        pid(),
+        shell_word(binary_name()));
+    return on_host(spec().sudo ? "sudo sh -c " + shell_word(line) : line) + "   # for going back";
   }
 
   plan::fs::path saved_arguments() const { return spec().dir / "arguments"; }

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// An operator follows the runbook on three systemd hosts behind ssh.
+#include "base/files.h"
+#include "tests/lab/cluster.h"
+#include "tests/support/runbook_script.h"
+
+#include <algorithm>
+
+#include <doctest/doctest.h>
+
+TEST_SUITE("runbook: hosts behind ssh") {
+  TEST_CASE("the commands of the runbook upgrade three hosts, and take one of them back") {
+    lab::Cluster cluster;
+    cluster.write_discovered_plan();
+    const auto old_version = cluster.version(1);
+    const auto runbook = cluster.natsctl({"runbook", cluster.plan()});
+    CAPTURE(runbook.text);
+    REQUIRE(runbook.exit_code == 0);
+    CHECK(std::ranges::count(runbook.text, '\n') <= 150);
+    const auto follow = [&](const std::string& script) {
+      const auto file = cluster.plan() + ".sh";
+      REQUIRE(base::write_file(file, script));
+      const auto result = cluster.run({"/bin/bash", "-e", file});
+      REQUIRE_MESSAGE(result.exit_code == 0, result.text);
+    };
+    follow(support::script_of_upgrade(runbook.text));
+    cluster.check_upgraded();
+    for (std::size_t i = 0; i < cluster.size(); ++i)
+      CHECK(cluster.starts(i) == 1);
+
+    follow(support::script_of_going_back(runbook.text, "B"));
+    CHECK(cluster.version(1) == old_version);
+    CHECK(cluster.version(0) != old_version);
+    CHECK(cluster.on(1, "systemctl is-active nats-server") == "active\n");
+  }
+}
