@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 
@@ -9,5 +10,8 @@ namespace base {
 // Escapes control characters other than tabs and line ends as "\u001b", which is also valid in JSON
 // and YAML. Use it for untrusted text in terminals and files. Pure.
 std::string printable(std::string_view text);
+
+// Cuts a longer text after at most `max_bytes`, between two UTF-8 characters, and appends "…". Pure.
+std::string shortened(std::string_view text, std::size_t max_bytes);
 
 }  // namespace base

@@ -112,6 +112,28 @@ void add_run_options(CLI::App& app, upgrade::RunOptions& options) {
       ->type_name("DURATION");
   app.add_option("--report", options.html, "Additional file for the HTML report")
       ->type_name("FILE");
+  app.add_option("--approve",
+                 options.approve,
+                 "Wait for a yes after first-node or each-node; never turns that off")
+      ->type_name("WHEN")
+      ->check(one_of({"first-node", "each-node", "never"}));
+  app.add_option("--hold-while",
+                 options.hold_while,
+                 "Stop no further node until this shell command exits with 1")
+      ->type_name("COMMAND")
+      ->check([](const std::string& command) -> std::string {
+        return command.empty() ? "the command is empty" : "";
+      });
+  app.add_option("--notify-file",
+                 options.notify_file,
+                 "File with the URL of a webhook; default: the URL in NATSCTL_NOTIFY")
+      ->type_name("FILE")
+      ->check([](const std::string& file) -> std::string {
+        // The arguments are journaled (I21).
+        return file.find("://") == std::string::npos
+                   ? ""
+                   : "the URL is a secret; write it to a file, or to NATSCTL_NOTIFY";
+      });
   add_take_over_option(app, options);
 }
 

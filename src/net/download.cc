@@ -12,6 +12,7 @@
 #include <chrono>
 #include <optional>
 #include <string_view>
+#include <utility>
 
 #include <arpa/inet.h>
 #include <boost/asio/connect.hpp>
@@ -155,12 +156,34 @@ Result<void> explained(Result<void> result, const std::string& context) {
   return std::move(result).error().in(context);
 }
 
+std::string basic_login(std::string_view header, const std::string& credentials) {
+  if (credentials.empty()) return {};
+  return fmt::format("{}: Basic {}\r\n", header, base::to_base64(decode_percent(credentials)));
+}
+
+// Separates the credentials from a URL that may have them.
+std::pair<Url, std::string> split_login(const std::string& text) {
+  auto url = split_url(text);
+  auto credentials = std::exchange(url.credentials, {});
+  if (!credentials.empty())
+    url.origin.erase(url.origin.find(credentials + "@"), credentials.size() + 1);
+  return {std::move(url), std::move(credentials)};
+}
+
+struct HttpMessage {
+  std::string method = "GET";
+  std::string headers = {};  // each with its line end
+  std::string body = {};
+  base::nanoseconds max_duration = kMaxDuration;
+};
+
 // The request for one URL, on a connection of its own.
 class Fetch {
  public:
   using Response = http::response<http::string_body>;
 
-  Fetch(Url url, const DownloadRequest& request) : url_(std::move(url)), request_(request) {
+  Fetch(Url url, const DownloadRequest& request, HttpMessage message = {})
+      : url_(std::move(url)), request_(request), message_(std::move(message)) {
     buffer_.reserve(kMaxHeaderBytes);
   }
 
@@ -168,9 +191,9 @@ class Fetch {
     const auto proxy = proxy_for(url_);
     if (proxy.empty()) {
       TRY(explained(connect(url_.host, url_.server_port()), "no connection"));
-      return url_.is_tls() ? get_over_tls() : get(socket(), url_.path, "");
+      return url_.is_tls() ? send_over_tls() : send(socket(), url_.path, "");
     }
-    return get_through(split_url(proxy));
+    return send_through(split_url(proxy));
   }
 
  private:
@@ -184,6 +207,7 @@ class Fetch {
     constexpr base::milliseconds kMaxCancelDelay(50);
     TRY(base::check_canceled());
     base::wait_context().keep_alive();
+    timeout = std::min(timeout, message_.max_duration);
     std::optional<error_code> outcome;
     start([&outcome](const error_code& error, std::size_t) { outcome = error; });
     io_.restart();
@@ -213,16 +237,13 @@ class Fetch {
     });
   }
 
-  Result<Response> get_through(const Url& proxy) {
+  Result<Response> send_through(const Url& proxy) {
     constexpr int kProxyPort = 1080;  // curl's default
     const int port = proxy.port > 0 ? proxy.port : kProxyPort;
     const auto name = fmt::format("the proxy {}:{}", proxy.host, port);
     TRY(explained(connect(proxy.host, port), "no connection to " + name));
-    const auto login = proxy.credentials.empty()
-                           ? std::string()
-                           : fmt::format("Proxy-Authorization: Basic {}\r\n",
-                                         base::to_base64(decode_percent(proxy.credentials)));
-    if (!url_.is_tls()) return get(socket(), url_.origin + url_.path, login);
+    const auto login = basic_login("Proxy-Authorization", proxy.credentials);
+    if (!url_.is_tls()) return send(socket(), url_.origin + url_.path, login);
     Parser parser;
     parser.skip(true);  // the tunnel begins after the headers
     const auto request =
@@ -230,10 +251,10 @@ class Fetch {
     TRY(explained(exchange(socket(), request, parser), name + " does not respond"));
     if (const auto status = parser.get().result_int(); status / 100 != 2)
       return Error(ErrorCode::refused, fmt::format("{} responded with status {}", name, status));
-    return get_over_tls();
+    return send_over_tls();
   }
 
-  Result<Response> get_over_tls() {
+  Result<Response> send_over_tls() {
     error_code ignored;  // without certificates, no server is trusted
     tls_.set_default_verify_paths(ignored);
     stream_.set_verify_mode(asio::ssl::verify_peer);
@@ -250,18 +271,20 @@ class Fetch {
                    "its SSL certificate is not trusted by the system or $SSL_CERT_FILE");
     }
     TRY(explained(secured, "no TLS connection"));
-    return get(stream_, url_.path, "");
+    return send(stream_, url_.path, "");
   }
 
   template <class Stream>
-  Result<Response> get(Stream& stream, const std::string& target, const std::string& headers) {
+  Result<Response> send(Stream& stream, const std::string& target, const std::string& headers) {
     Parser parser;
     const auto request = fmt::format(
-        "GET {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: natsctl\r\nAccept: */*\r\n"
-        "Accept-Encoding: identity\r\nConnection: close\r\n{}\r\n",
+        "{} {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: natsctl\r\nAccept: */*\r\n"
+        "Accept-Encoding: identity\r\nConnection: close\r\n{}\r\n{}",
+        message_.method,
         target,
         url_.origin.substr(url_.origin.find("://") + 3),
-        headers);
+        headers + message_.headers,
+        message_.body);
     TRY(exchange(stream, request, parser));
     return parser.release();
   }
@@ -281,7 +304,7 @@ class Fetch {
     while (!parser.is_done()) {
       if (base::real_clock().now() >= deadline_)
         return Error(ErrorCode::timeout,
-                     "not complete after " + base::format_duration(kMaxDuration));
+                     "not complete after " + base::format_duration(message_.max_duration));
       TRY(complete(kMaxSilence, read));
       request_.on_progress(parser.get().body().size(), parser.content_length().value_or(0));
     }
@@ -290,7 +313,8 @@ class Fetch {
 
   const Url url_;
   const DownloadRequest& request_;
-  const base::Time deadline_ = base::real_clock().now() + kMaxDuration;
+  const HttpMessage message_;
+  const base::Time deadline_ = base::real_clock().now() + message_.max_duration;
   asio::io_context io_;
   tcp::resolver resolver_{io_};
   asio::ssl::context tls_{asio::ssl::context::tls_client};
@@ -318,6 +342,27 @@ Result<Download> download(const DownloadRequest& request) {
     }
   }
   return Error(ErrorCode::protocol, "too many redirects");
+}
+
+bool is_http_url(const std::string& url) {
+  const auto is_visible = [](unsigned char c) { return c > ' ' && c != 0x7f; };
+  return std::ranges::all_of(url, is_visible) && split_login(url).first.is_valid();
+}
+
+Result<int> post_json(const std::string& url, const std::string& json, base::nanoseconds timeout) {
+  constexpr std::size_t kMaxResponseBytes = 1024 * 1024;
+  if (!is_http_url(url)) return Error(ErrorCode::invalid, "not a valid http or https URL");
+  const auto [server, credentials] = split_login(url);
+  const DownloadRequest limits{.max_bytes = kMaxResponseBytes};
+  const HttpMessage message{
+      .method = "POST",
+      .headers = fmt::format("Content-Type: application/json\r\nContent-Length: {}\r\n{}",
+                             json.size(),
+                             basic_login("Authorization", credentials)),
+      .body = json,
+      .max_duration = timeout};
+  const auto response = TRY(Fetch(server, limits, message).run());
+  return static_cast<int>(response.result_int());
 }
 
 }  // namespace net

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "base/units.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -32,5 +33,15 @@ struct Download {
 // It uses Boost.Beast, because cpp-httplib decodes the address of a redirect, which breaks the
 // signed URLs of GitHub.
 base::Result<Download> download(const DownloadRequest& request);
+
+// Returns whether post_json() can use the URL.
+bool is_http_url(const std::string& url);
+
+// Posts a document with the certificates and the proxy of download(), and returns the status. It
+// follows no redirect. A user and a password in the URL are sent as basic authentication. The URL may
+// be a secret, so neither the log nor an error contains it (I21). Thread-safe.
+base::Result<int> post_json(const std::string& url,
+                            const std::string& json,
+                            base::nanoseconds timeout);
 
 }  // namespace net

@@ -25,16 +25,17 @@ struct EventText {
   std::string operator()(const run::RunStarted& started) const {
     if (!terminal.verbose) return terminal.paint(Color::bold, "run " + event.run);
     return terminal.paint(Color::bold,
-                          fmt::format("run {}: {} to {} with playbook {}, {}",
+                          fmt::format("run {}: {} to {} with playbook {}, {}, started by {}",
                                       event.run,
                                       started.cluster,
                                       started.release,
                                       started.playbook,
-                                      base::count_of(started.steps.list.size(), "step")));
+                                      base::count_of(started.steps.list.size(), "step"),
+                                      started.user));
   }
 
-  std::string operator()(const run::RunResumed&) const {
-    return terminal.paint(Color::bold, fmt::format("run {}: resumed", event.run));
+  std::string operator()(const run::RunResumed& resumed) const {
+    return terminal.paint(Color::bold, fmt::format("run {}: resumed by {}", event.run, resumed.by));
   }
 
   std::string operator()(const run::RisksAccepted& accepted) const {
@@ -59,6 +60,19 @@ struct EventText {
   std::string operator()(const run::RequestReceived&) const {
     return terminal.paint(Color::bold, event.text);
   }
+
+  std::string operator()(const run::ApprovalRequested&) const {
+    return terminal.paint(Color::yellow, "waiting for an approval: " + event.text);
+  }
+
+  std::string operator()(const run::ApprovalGiven&) const { return event.text; }
+
+  std::string operator()(const run::HoldStarted&) const {
+    return terminal.paint(Color::yellow,
+                          fmt::format("on hold before {}, because {}", event.node, event.text));
+  }
+
+  std::string operator()(const run::HoldEnded&) const { return event.text; }
 
   std::string operator()(const run::OrderChanged&) const { return event.text; }
 

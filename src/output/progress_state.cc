@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "run/control_request.h"
+#include "run/ways_out.h"
 
 #include <algorithm>
 
@@ -89,6 +90,11 @@ void add_step_lines(std::vector<std::string>& lines,
                     const ProgressState& progress,
                     base::WallTime now,
                     const Terminal& terminal) {
+  if (const auto wait = run::describe_wait(progress.state); !wait.empty()) {
+    for (const auto& line : base::split(base::trim(wrap(wait, terminal.width - 1)), '\n'))
+      lines.push_back(terminal.paint(Color::yellow, line));
+    return;
+  }
   const auto& current = progress.state.current;
   if (!current) {
     lines.push_back(

@@ -40,6 +40,7 @@ void apply_event(RunResult& result, const run::Event& event) {
     for (const auto& [name, baseline] : ending->jetstream)
       result.jetstream = baseline.jetstream;
   }
+  if (event.is<run::ApprovalRequested>() || event.is<run::HoldStarted>()) return;  // between steps
   auto* step = event.step.empty() ? nullptr : last_of(result.steps, event.step);
   if (step == nullptr) return;
   step->took = event.time - step->started_at;

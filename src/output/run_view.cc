@@ -32,7 +32,10 @@ void RunView::add(const run::Event& event) {
 
 void RunView::show(const run::Event& event) {
   add(event);
-  if (event.ending() != nullptr) printer_.clear();
+  const bool asks = event.is<run::ApprovalRequested>();
+  if (prompt_ && asks) prompt_->open();
+  if (prompt_ && !asks && !event.is<run::ClusterSampled>()) prompt_->close();
+  if (event.ending() != nullptr || asks) printer_.clear();
   switch (format_) {
     case Output::jsonl:
       printer_.print(to_json(event).dump());
@@ -44,6 +47,15 @@ void RunView::show(const run::Event& event) {
       print_text(event);
       break;
   }
+  if (prompt_ && asks) print_question();
+}
+
+// The command is not wrapped, so that it can be copied.
+void RunView::print_question() {
+  const auto& state = progress_.state;
+  if (format_ != Output::text) return print_error(run::describe_wait(state));
+  printer_.print("To approve from another terminal:\n  " +
+                 run::command_line(state.state_dir, {"resume", state.run}));
 }
 
 bool RunView::deserves_line(const run::Event& event) const {
@@ -101,9 +113,13 @@ base::Result<void> RunView::follow(run::JournalReader& reader,
     if (is_last_read) return {};
     if (interrupt_ != nullptr && interrupt_->take_acknowledgment()) {
       printer_.clear();
+      if (prompt_) prompt_->close();
       print_error(describe_way_to_safe_point(state) + " " + base::Interrupt::kHowToStop);
     }
-    if (format_ == Output::text && terminal.smart && !state.run.empty() && !state.reason)
+    if (prompt_) prompt_->poll();
+    const bool is_asking = prompt_ && state.question;  // the block would overwrite the answer
+    if (format_ == Output::text && terminal.smart && !state.run.empty() && !state.reason &&
+        !is_asking)
       printer_.show(render(progress_, clock.wall(), terminal));
     clock.wait(kFollowInterval, stop);
   }

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/interrupt.h"
+#include "output/approval_prompt.h"
 #include "output/console.h"
 #include "output/line_printer.h"
 #include "output/progress_state.h"
@@ -10,7 +11,9 @@
 
 #include <cstdio>
 #include <functional>
+#include <optional>
 #include <stop_token>
+#include <utility>
 #include <vector>
 
 namespace output {
@@ -33,6 +36,11 @@ class RunView {
   // run is finishing. `interrupt` must outlive the view.
   void acknowledge_signals(const base::Interrupt& interrupt) { interrupt_ = &interrupt; }
 
+  // For the same process: follow() asks for approvals, and passes the answers to `send`.
+  void take_answers(std::function<void(run::ControlRequest)> send) {
+    prompt_.emplace(std::move(send));
+  }
+
   // Takes note of an event without printing it.
   void add(const run::Event& event);
 
@@ -49,6 +57,7 @@ class RunView {
 
  private:
   bool deserves_line(const run::Event& event) const;
+  void print_question();
   void print_text(const run::Event& event);
 
   Output format_;
@@ -56,6 +65,7 @@ class RunView {
   ProgressState progress_;
   base::WallTime last_line_;  // time of the event that was printed last
   const base::Interrupt* interrupt_ = nullptr;
+  std::optional<ApprovalPrompt> prompt_;
   std::vector<run::Event> events_;  // only for the format json
 };
 

@@ -12,27 +12,26 @@ Codec<std::string> command_value() {
   return codec;
 }
 
-// Adds the keys of one secret: NAME_file, NAME_env, NAME_command.
+// Returns the keys of one secret: NAME_file, NAME_env, NAME_command.
+MapSchema<Secret> secret_keys(const std::string& name, const std::string& what) {
+  return {
+      key<Secret>(name + "_file", &Secret::file, path_value(), "File whose first line is " + what),
+      key<Secret>(name + "_env",
+                  &Secret::variable,
+                  text_value(),
+                  "Environment variable that contains " + what),
+      key<Secret>(name + "_command",
+                  &Secret::command,
+                  command_value(),
+                  "Shell command, run on this host, whose first output line is " + what)};
+}
+
 void add_secret(MapSchema<Auth>& schema,
                 const std::string& name,
                 Secret Auth::*secret,
                 const std::string& what) {
-  const auto part = [secret](auto field) {
-    return [ secret, field ](auto& auth) -> auto& {
-      return auth.*secret.*field;
-    };
-  };
-  schema.push_back(key<Auth>(
-      name + "_file", part(&Secret::file), path_value(), "File whose first line is " + what));
-  schema.push_back(key<Auth>(name + "_env",
-                             part(&Secret::variable),
-                             text_value(),
-                             "Environment variable that contains " + what));
-  schema.push_back(
-      key<Auth>(name + "_command",
-                part(&Secret::command),
-                command_value(),
-                "Shell command, run on this host, whose first output line is " + what));
+  for (auto& row : lifted<Auth>(secret_keys(name, what), secret))
+    schema.push_back(std::move(row));
 }
 
 MapSchema<Auth> make_auth_schema() {
@@ -63,6 +62,11 @@ MapSchema<Auth> make_auth_schema() {
 }
 
 }  // namespace
+
+const MapSchema<Secret>& notify_map() {
+  static const MapSchema<Secret> schema = secret_keys("url", "the URL of the webhook");
+  return schema;
+}
 
 const MapSchema<Auth>& auth_map() {
   static const MapSchema<Auth> schema = make_auth_schema();

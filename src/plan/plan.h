@@ -291,6 +291,7 @@ struct Plan {
   Auth auth;                        // login with the permissions of an ordinary client
   std::optional<Auth> system_auth;  // login in the system account; absent: none
   Hooks hooks;
+  Secret notify;  // the URL of a webhook; empty: none
 
   // Finds a member, an excluded node or the temporary node by name.
   const Node* find(const std::string& name) const;

@@ -197,28 +197,30 @@ void check_policy(const Plan& plan, const FieldLocations& locations, Problems& p
   }
 }
 
+// `where` is the map that has the keys NAME_file, NAME_env and NAME_command.
+void check_secret(const Secret& secret,
+                  const std::string& where,
+                  const std::string& name,
+                  const FieldLocations& locations,
+                  Problems& problems) {
+  std::vector<std::string> given;
+  if (!secret.file.empty()) given.push_back(name + "_file");
+  if (!secret.variable.empty()) given.push_back(name + "_env");
+  if (!secret.command.empty()) given.push_back(name + "_command");
+  if (given.size() < 2) return;
+  problems.push_back(
+      locations.problem(where + "." + given.back(),
+                        fmt::format("{} are mutually exclusive", base::join(given, " and ")),
+                        "remove all but one"));
+}
+
 void check_auth(const Auth& auth,
                 const std::string& where,
                 const FieldLocations& locations,
                 Problems& problems) {
-  const auto check_secret = [&](const Secret& secret, const std::string& name) {
-    const std::vector<std::pair<std::string, bool>> sources = {
-        {name + "_file", !secret.file.empty()},
-        {name + "_env", !secret.variable.empty()},
-        {name + "_command", !secret.command.empty()}};
-    std::vector<std::string> given;
-    for (const auto& [source, is_given] : sources) {
-      if (is_given) given.push_back(source);
-    }
-    if (given.size() < 2) return;
-    problems.push_back(
-        locations.problem(where + "." + given.back(),
-                          fmt::format("{} are mutually exclusive", base::join(given, " and ")),
-                          "remove all but one"));
-  };
-  check_secret(auth.password, "password");
-  check_secret(auth.token, "token");
-  check_secret(auth.nkey, "nkey");
+  check_secret(auth.password, where, "password", locations, problems);
+  check_secret(auth.token, where, "token", locations, problems);
+  check_secret(auth.nkey, where, "nkey", locations, problems);
   if (!auth.password.empty() && auth.user.empty() && auth.context.empty()) {
     problems.push_back(locations.problem(where, "password without a user", "add user: NAME"));
   }
@@ -260,6 +262,7 @@ base::Problems check_plan(const Plan& plan, const FieldLocations& locations) {
   check_routes(plan, locations, problems);
   check_monitoring(plan, locations, problems);
   check_policy(plan, locations, problems);
+  check_secret(plan.notify, "notify", "url", locations, problems);
   check_auth(plan.auth, "auth", locations, problems);
   check_system(plan, locations, problems);
   if (plan.probe) check_auth(plan.probe->auth, "probe.auth", locations, problems);

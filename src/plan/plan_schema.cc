@@ -182,6 +182,11 @@ const MapSchema<Plan>& plan_map() {
                 "Login of natsctl in the system account, with the same keys as `auth`; default: "
                 "access through temp_node, if possible"),
       key<Plan>("hooks", &Plan::hooks, map_value(hooks_map()), "Custom commands, run on this host"),
+      key<Plan>("notify",
+                &Plan::notify,
+                map_value(notify_map()),
+                "Webhook that is told about the start, a pause, an approval and the end of a run; "
+                "NATSCTL_NOTIFY and --notify-file take precedence"),
   };
   return shape;
 }

@@ -14,6 +14,7 @@ const MapSchema<TempNode>& temp_node_map();
 const MapSchema<Policy>& policy_map();
 const MapSchema<Probe>& probe_map();
 const MapSchema<Auth>& auth_map();
+const MapSchema<Secret>& notify_map();
 const MapSchema<Hooks>& hooks_map();
 
 // A node and the temporary node, with `defaults` merged in and derived fields filled in.

@@ -25,6 +25,7 @@ void map_fields(Oversight& data, auto&& field) {
   field("hold_while", data.hold_while);
   field("hold_directory", data.hold_directory);
   field("notify_file", data.notify_file);
+  field("previous_node", data.previous_node);
 }
 
 void map_fields(RunStarted& data, auto&& field) {

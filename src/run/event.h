@@ -35,6 +35,8 @@ struct Oversight {
   std::string hold_while = {};      // a shell command; empty: none
   std::string hold_directory = {};  // in which that command runs
   std::string notify_file = {};     // absolute path of the file with the webhook's URL; empty: none
+  // On a path of releases, the node that the run before this one has changed last.
+  std::string previous_node = {};
 };
 
 // The first event.
@@ -156,7 +158,7 @@ struct RequestReceived {
 };
 
 // The run waits between two nodes for a yes. Event::node is the node that is done, and Event::text
-// is the question. The wait ends with ApprovalGiven, a request, or the end of the process.
+// is the question. Event::step comes next. The wait ends with ApprovalGiven, a request, or the end of the process.
 struct ApprovalRequested {
   static constexpr std::string_view kName = "approval_requested";
 };

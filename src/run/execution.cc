@@ -39,7 +39,6 @@ std::map<std::string, std::uint64_t> find_server_pids(RunnerContext& context,
 // Returns a suffix for the result that names the applications of these findings.
 std::string describe_missing(const findings::Findings& missing) {
   constexpr std::size_t kMaxNames = 5;
-  if (missing.empty()) return {};
   std::vector<std::string> names;
   for (const auto& finding : missing) {
     if (!finding.subject.empty()) names.push_back(finding.subject);
@@ -73,6 +72,16 @@ base::Result<void> Execution::record_acceptances() {
                 [&](const auto& entry) { return base::contains(state().accepted.entries, entry); });
   if (entries.empty()) return {};
   return recorder.record({.data = RisksAccepted{std::move(entries)}});
+}
+
+base::Result<void> Execution::record_approval(const std::string& node, const std::string& by) {
+  return recorder.record({.node = node, .text = "approved by " + by, .data = ApprovalGiven{by}});
+}
+
+bool Execution::is_stop_requested() const {
+  const bool is_late = options.deadline && context.clock.now() >= *options.deadline;
+  return is_late || options.graceful.stop_requested() ||
+         (options.pending_request && options.pending_request());
 }
 
 // A stream without a visible leader would be missing from a baseline, and its loss unnoticed.

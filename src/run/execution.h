@@ -54,6 +54,11 @@ struct Execution {
   // Records the acceptances of the plan that the journal lacks.
   base::Result<void> record_acceptances();
 
+  base::Result<void> record_approval(const std::string& node, const std::string& by);
+
+  // Returns whether a signal, the deadline or a control request tells the run to stop.
+  bool is_stop_requested() const;
+
   // Stops a step that is executed again. A requested rollback ignores graceful stops.
   std::stop_token repeat_stop_token() const {
     return state().request ? options.immediate : options.graceful;

@@ -13,7 +13,9 @@ Result<EarlyOutcome> Resumption::prepare() {
   const bool was_killed = state.phase == Phase::running;
   const bool was_failing = was_killed && state.failed;
   const auto cause = state.message;
-  TRY(run_.recorder.record({.data = RunResumed{run_.options.user, state.oversight}}));
+  const auto unanswered = state.unanswered;
+  TRY(run_.recorder.record({.data = RunResumed{run_.options.user, run_.options.oversight}}));
+  if (!unanswered.empty()) TRY(run_.record_approval(unanswered, run_.options.user));
   TRY(run_.record_acceptances());
   if (state.request != ControlRequest::abort) {
     if (auto early = TRY(incidents_.stop_on_drift())) return early;

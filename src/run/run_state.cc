@@ -4,6 +4,7 @@
 #include "playbook/reorder_nodes.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace run {
 
@@ -57,9 +58,11 @@ struct Transition {
     state.current = event.step;
     if (started.changes) {
       state.touched.insert(event.step);
-      state.ever_touched.insert(event.step);
+      state.approved.erase(event.node);  // a playbook may change a node in several passes
     }
     const auto* step = state.find(event.step);
+    if (started.changes || (step != nullptr && step->type().effect != playbook::Effect::none))
+      state.ever_touched.insert(event.step);
     if (step != nullptr && step->type().adds_temp_node()) state.temp_node_present = true;
   }
 
@@ -113,8 +116,8 @@ struct Transition {
   }
 
   void operator()(const RequestReceived& received) const {
-    end_waiting();
     if (received.request == ControlRequest::pause) return;  // RunPaused follows
+    end_waiting();
     state.request = received.request;
     state.request_is_from_elsewhere = received.from_elsewhere;
     state.phase = Phase::running;
@@ -124,6 +127,7 @@ struct Transition {
 
   void operator()(const ApprovalRequested&) const {
     state.question = {.seq = event.seq, .node = event.node, .text = event.text};
+    repeat_turn();
   }
 
   void operator()(const ApprovalGiven&) const {
@@ -131,11 +135,18 @@ struct Transition {
     state.approved.insert(event.node);
   }
 
-  void operator()(const HoldStarted&) const { state.hold = event.text; }
+  void operator()(const HoldStarted&) const {
+    state.hold = event.text;
+    repeat_turn();
+  }
 
   void operator()(const HoldEnded&) const { state.hold.reset(); }
 
-  void operator()(const RunPaused& paused) const { stop(Phase::paused, paused.ending); }
+  void operator()(const RunPaused& paused) const {
+    auto node = state.question ? state.question->node : std::string();
+    stop(Phase::paused, paused.ending);
+    state.unanswered = std::move(node);
+  }
 
   void operator()(const RunResumed& resumed) const {
     end_waiting();
@@ -166,7 +177,14 @@ struct Transition {
            });
   }
 
+  // The gates that the next node has passed say nothing about the time after a wait (I1).
+  void repeat_turn() const {
+    for (const auto& id : state.turn_until(event.step))
+      state.done.erase(id);
+  }
+
   void end_waiting() const {
+    state.unanswered.clear();
     state.question.reset();
     state.hold.reset();
   }
@@ -207,6 +225,18 @@ std::vector<const Step*> RunState::remaining_steps() const {
     if (!done.contains(step.id)) result.push_back(&step);
   }
   return result;
+}
+
+std::vector<std::string> RunState::turn_until(const std::string& step) const {
+  std::vector<std::string> turn;
+  const Step* previous = nullptr;
+  for (const auto& each : steps.list) {
+    if (previous != nullptr && previous->node != each.node) turn.clear();
+    turn.push_back(each.id);
+    if (each.id == step) return turn;
+    previous = &each;
+  }
+  return {};
 }
 
 bool RunState::has_started(const std::string& node) const {

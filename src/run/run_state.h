@@ -53,7 +53,7 @@ struct RunState {
   std::optional<std::string> current;  // started, neither finished nor failed
   std::optional<std::string> failed;   // the last failed step, unless it has succeeded since
   std::set<std::string> touched;  // changing steps with an intent, done or not, except those undone
-  std::set<std::string> ever_touched;      // those undone, too
+  std::set<std::string> ever_touched;  // also those undone, and those that move clients or leaders
   std::optional<std::string> recovering;   // the node being recovered
   bool has_recovered_node = false;         // since the run was started or resumed
   std::optional<ControlRequest> request;   // pending abort or rollback
@@ -69,6 +69,9 @@ struct RunState {
   std::optional<Question> question;  // the run waits for its approval
   std::optional<std::string> hold;   // why --hold-while holds the run
   std::set<std::string> approved;    // the nodes whose upgrade somebody has approved
+  // The node whose approval was open when the run paused; empty: none. The last lines of the run have
+  // said that `resume` approves it. After kill -9 nobody was told that, so the run asks again.
+  std::string unanswered;
 
   base::WallTime started;
   base::WallTime ended;  // time of the last event
@@ -79,6 +82,8 @@ struct RunState {
   const playbook::Step* find(const std::string& step) const;
   const playbook::Step* find(playbook::Effect effect) const;   // the first such step
   std::vector<const playbook::Step*> remaining_steps() const;  // in order
+  // Returns the ID of this step, and those of its node's steps directly before it.
+  std::vector<std::string> turn_until(const std::string& step) const;
   // Returns the node whose changes have started but are not complete, so that the run cannot pause.
   // Empty: none.
   std::string node_in_progress() const;

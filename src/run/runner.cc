@@ -15,6 +15,7 @@
 #include "platform/platform.h"
 #include "playbook/playbook.h"
 #include "playbook/reorder_nodes.h"
+#include "run/go_ahead.h"
 #include "run/recreated_nodes.h"
 #include "run/ways_out.h"
 
@@ -35,6 +36,7 @@ using playbook::Step;
 constexpr std::string_view kUpgrade = "upgrade";
 
 Result<Outcome> Runner::begin(RunStarted started, findings::Findings found) {
+  started.oversight = run_.options.oversight;
   TRY(run_.recorder.record({.data = std::move(started)}));
   if (!found.empty()) TRY(run_.recorder.record({.data = FindingsRecorded{std::move(found), true}}));
   TRY(run_.record_acceptances());
@@ -84,6 +86,9 @@ Result<Outcome> Runner::execute_steps() {
     const auto step = *left.front();
     if (TRY(update_node_order(step))) continue;
     if (auto early = TRY(stop_if_requested())) return *std::move(early);
+    const auto go_ahead = TRY(wait_for_go_ahead(run_, step));
+    if (go_ahead == GoAhead::stop_requested) return incidents_.interrupt();
+    if (go_ahead == GoAhead::after_waiting) continue;
     if (run_.context.plan.is_member(step.node) && !state().has_started(step.node)) {
       if (TRY(skip_to_start(run_, step.node))) continue;
       if (auto early = TRY(incidents_.stop_on_drift())) return *std::move(early);
@@ -129,10 +134,7 @@ Result<EarlyOutcome> Runner::stop_if_requested() {
   }
   if (const auto loss = options.loss ? options.loss(Count::so_far) : std::nullopt)
     return EarlyOutcome(Outcome::paused(Reason::messages_lost, *loss));
-  const bool is_late = options.deadline && run_.context.clock.now() >= *options.deadline;
-  if (is_late || options.graceful.stop_requested() ||
-      (options.pending_request && options.pending_request()))
-    return EarlyOutcome(TRY(incidents_.interrupt()));
+  if (run_.is_stop_requested()) return EarlyOutcome(TRY(incidents_.interrupt()));
   return EarlyOutcome();
 }
 

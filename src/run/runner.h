@@ -16,6 +16,7 @@ namespace run {
 //     recomputed before each node, and a change of it is journaled.
 //   - Before a node's first change, all other nodes are healthy (I1). After a failed gate no
 //     further node is changed (I8).
+//   - Between two nodes, the run waits for an approval or a hold (go_ahead.h).
 //   - If a step fails after its node's changes have started, the node is recovered. Then the run
 //     pauses, or rolls back all nodes if the plan says so (policy.on_failure).
 //   - No server stays stopped: a run that ends early starts it first, and so does a failed

@@ -2,10 +2,12 @@
 #pragma once
 
 #include "actions/action.h"
+#include "base/process.h"
 #include "gates/gate_waiter.h"
 #include "run/node_leases.h"
 #include "run/run_state.h"
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -56,6 +58,12 @@ struct RunnerOptions {
   std::stop_token signal;  // the first signal only, without deadline and control requests
   // Returns the pending control request from another terminal.
   std::function<std::optional<RequestReceived>()> pending_request;
+  Oversight oversight = {};  // of a new or resumed run
+  // Returns the answer to the question with this Question::seq, if somebody has sent one.
+  std::function<std::optional<ApprovalGiven>(std::uint64_t question)> pending_approval;
+  // Runs the command of --hold-while.
+  std::function<base::Result<base::CommandResult>(const base::Command&)> run_command =
+      base::run_command;
 };
 
 }  // namespace run

@@ -51,6 +51,7 @@ std::string purpose_of_going_on(const RunState& state) {
   if (state.phase == Phase::finished)
     return needs_repair ? "To try again after a repair" : "To start again";
   if (needs_repair) return "To continue after a repair";
+  if (!state.unanswered.empty()) return "To approve and continue";
   return state.request == ControlRequest::rollback ? "To continue the rollback" : "To continue";
 }
 
@@ -66,6 +67,19 @@ std::string describe_unchanged_servers(const RunState& state) {
   };
   if (!has_ever(state, stages)) return "No server was restarted.";
   return "No server was restarted. What natsctl has staged remains on the hosts, unused.";
+}
+
+std::string describe_moves(const RunState& state) {
+  const auto moves_clients = [](const playbook::ActionType& type) {
+    return type.needs_leases() && !type.changes();
+  };
+  const auto moves_leaders = [](const playbook::ActionType& type) {
+    return !type.needs_leases() && type.effect != playbook::Effect::backs_up_streams;
+  };
+  std::string text;
+  if (has_ever(state, moves_clients)) text += " Clients may have moved to other servers.";
+  if (has_ever(state, moves_leaders)) text += " JetStream leaders may have moved.";
+  return text;
 }
 
 std::string state_of(const RunState& state, const std::string& node) {
@@ -111,13 +125,22 @@ std::vector<WayOut> ways_out(const RunState& state) {
   return ways;
 }
 
+std::string describe_wait(const RunState& state) {
+  if (state.hold) return "On hold, because " + *state.hold;
+  if (!state.question) return {};
+  return fmt::format("{} To approve: {}",
+                     state.question->text,
+                     command_line(state.state_dir, {"resume", state.run}));
+}
+
 std::string describe_servers(const RunState& state) {
   if (state.ever_touched.empty()) return "Nothing was changed.";
   const auto changes_member = [](const playbook::ActionType& type) {
     return !type.concerns_temp_node() &&
            (type.stops_server() || type.effect == playbook::Effect::reloads_config);
   };
-  if (!has_ever(state, changes_member)) return describe_unchanged_servers(state);
+  if (!has_ever(state, changes_member))
+    return describe_unchanged_servers(state) + describe_moves(state);
   std::map<std::string, std::vector<std::string>> nodes_by_state;
   for (const auto& node : playbook::members_of(state.steps))
     nodes_by_state[state_of(state, node)].push_back(node);

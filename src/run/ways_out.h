@@ -27,4 +27,8 @@ std::string command_line(const std::string& state_dir, std::vector<std::string> 
 // changed" only if no step has ever begun a change.
 std::string describe_servers(const RunState& state);
 
+// Returns the open question of a live run with the command that answers it, or why the run is held.
+// Empty: it does not wait for either.
+std::string describe_wait(const RunState& state);
+
 }  // namespace run

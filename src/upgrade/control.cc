@@ -46,10 +46,28 @@ int send_and_confirm(const run::RunStore& store,
           "run {} will roll back all upgraded nodes before it changes another one", run));
       break;
     case run::ControlRequest::approve:
-      output::print_line(fmt::format("approved: run {} continues where it was started", run));
+      output::print_line(fmt::format("run {} is approved and continues", run));
       break;
   }
   return run::kSuccess;
+}
+
+// `natsctl resume` for a run that another process executes, and that waits for somebody.
+int answer_waiting_run(const Settings& settings,
+                       const run::RunState& state,
+                       const RunOptions& options) {
+  const auto pause = run::command_line(state.state_dir, {"pause", state.run});
+  const bool has_settings = !options.approve.empty() || !options.hold_while.empty() ||
+                            !options.notify_file.empty() || !options.deadline.empty();
+  if (state.question && !has_settings)
+    return send_and_confirm(settings.store(), state, run::ControlRequest::approve);
+  return output::fail(
+      settings.output,
+      run::Reason::locked,
+      fmt::format("run {} is live. {}\nTo resume it with other options, first pause it: {}",
+                  state.run,
+                  run::describe_wait(state),
+                  pause));
 }
 
 // Checks a rollback, shows it, and asks. Returns the exit code if it is not to be executed. A live
@@ -109,6 +127,8 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
                         state.succeeded() ? run::Reason::succeeded : run::Reason::usage_error,
                         fmt::format("run {} has already finished: {}", *run, state.message));
   }
+  if ((state.question || state.hold) && store.is_active(*run))
+    return answer_waiting_run(settings, state, options.run_options);
   auto plan = load_plan_of_run(store, state);
   if (!plan || !add_acceptances_of_file(*plan, state)) return run::kUsageError;
   if (!has_required_programs(*plan)) return run::kUsageError;

@@ -16,7 +16,8 @@ struct ControlOptions {
   bool dry_run = false;  // of a rollback: only check it
 };
 
-// Continues a run that was paused, halted, interrupted or killed.
+// Continues a run that was paused, halted, interrupted or killed. If the run is live and waits for
+// an approval, this gives it.
 int resume_run(const Settings& settings, const ControlOptions& options);
 
 // Sends the request to the natsctl process that executes the run. If there is none, this process

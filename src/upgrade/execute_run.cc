@@ -25,6 +25,7 @@
 #include "run/cluster_sampler.h"
 #include "run/control_request.h"
 #include "run/runner.h"
+#include "upgrade/oversight.h"
 #include "upgrade/release_path.h"
 #include "upgrade/stop_conditions.h"
 #include "upgrade/traffic.h"
@@ -140,6 +141,10 @@ run::RunnerOptions runner_options(Session& session,
   result.pending_request = [store = active_run.store, run = active_run.run] {
     return store.pending_request(run);
   };
+  result.pending_approval = [store = active_run.store,
+                             run = active_run.run](std::uint64_t question) {
+    return store.pending_approval(run, question);
+  };
   result.loss = [&traffic](run::Count count) { return traffic.loss(count); };
   result.count_lost_messages = [&traffic] { return traffic.current_result().handover.lost; };
   result.find_outdated_servers = [&session] {
@@ -208,6 +213,11 @@ std::jthread start_view(const Session& session,
   run::JournalReader reader(journal.path());
   output::RunView view(stdout, session.settings.output, session.settings.terminal());
   if (options.keeps_run) view.acknowledge_signals(*session.settings.interrupt);
+  view.take_answers(
+      [store = session.settings.store(), run = journal.run()](run::ControlRequest answer) {
+        if (const auto sent = run::send_request(store, run, answer, base::user_at_host()); !sent)
+          output::print_error(sent.error().what);
+      });
   // follow() reports an error, because it reads the same lines again.
   if (const auto earlier = reader.read()) {
     for (const auto& event : *earlier)
@@ -320,6 +330,12 @@ RunSummary run_steps(Session& session,
     runner_settings.pending_request = [] {
       return run::RequestReceived{.request = run::ControlRequest::pause, .by = "natsctl"};
     };
+  runner_settings.oversight =
+      oversight_of(options, state.run.empty() ? options.inherited : state.oversight);
+  const auto notifier =
+      options.is_rehearsal()
+          ? nullptr
+          : start_notifier(runner_settings.oversight, session.plan, journal.path());
   run::Runner runner(context, std::move(runner_settings), journal);
   auto view = start_view(session, journal, options);
   const auto outcome = [&] {
@@ -333,7 +349,9 @@ RunSummary run_steps(Session& session,
   write_report(active_run, journal.events(), options.html);
   view.request_stop();
   view.join();
-  return {.reason = report_outcome(session, active_run, runner.state(), outcome, options),
+  const auto reason = report_outcome(session, active_run, runner.state(), outcome, options);
+  if (notifier) wait_for_last_posts(*notifier, session.settings);
+  return {.reason = reason,
           .run = active_run.run,
           .events = journal.events(),
           .is_asked_to_stop = has_request || stops.graceful().stop_requested(),

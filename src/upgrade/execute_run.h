@@ -31,6 +31,11 @@ struct RunOptions {
   bool is_checked = false;  // the checks have just passed, so the step `preflight` is skipped
   bool keeps_run = true;    // keep the run in the state directory after natsctl exits
   std::string html;         // additional path of the HTML report; empty: only next to the journal
+  // See run::Oversight. Empty: the default, or for an existing run what it has.
+  std::string approve;
+  std::string hold_while;
+  std::string notify_file;
+  run::Oversight inherited;  // by a new run, from the one before it on a path of releases
   // Whether the run requires the plan's traffic probe. Abort and rollback continue without it,
   // so that a failing cluster can still be restored.
   enum class Traffic { required, optional } traffic = Traffic::required;

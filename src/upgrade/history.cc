@@ -36,6 +36,9 @@ std::vector<std::string> make_row(const run::RunStore& store, const std::string&
   const auto state = run::fold(*events);
   const auto holder = state.reason ? std::nullopt : store.holder();
   const bool is_running = holder && holder->run == run;
+  const auto* activity = state.question ? "waiting for an approval: "
+                         : state.hold   ? "on hold: "
+                                        : "running: ";
   const auto done = fmt::format(
       "{}/{}", state.steps.list.size() - state.remaining_steps().size(), state.steps.list.size());
   return {run,
@@ -43,7 +46,7 @@ std::vector<std::string> make_row(const run::RunStore& store, const std::string&
           done,
           state.reason ? std::to_string(exit_code_of(*state.reason)) : "-",
           state.reason ? std::string(id_of(*state.reason))
-          : is_running ? "running: " + holder->description
+          : is_running ? activity + holder->description
                        : "natsctl was killed; resume the run with: natsctl resume " + run};
 }
 

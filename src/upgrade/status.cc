@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "upgrade/status.h"
 
+#include "base/text.h"
 #include "cluster/server_status.h"
 #include "cluster/snapshot_summary.h"
 #include "output/cluster_table.h"
@@ -10,9 +11,12 @@
 #include "playbook/forecast.h"
 #include "playbook/table.h"
 #include "run/exit_code.h"
+#include "run/journal.h"
+#include "run/ways_out.h"
 #include "upgrade/session.h"
 
 #include <algorithm>
+#include <optional>
 
 namespace upgrade {
 
@@ -61,14 +65,46 @@ bool all_healthy(const Session& session, const cluster::Snapshot& snapshot) {
       });
 }
 
-int print_status(Session& session) {
+// Follows the live run of the state directory, if it is for the session's cluster.
+class LiveRun {
+ public:
+  explicit LiveRun(const Session& session) : session_(session) {}
+
+  // Returns what the run waits for; empty: there is none, or it does not wait for anybody.
+  std::string describe_wait() {
+    const auto store = session_.settings.store();
+    const auto holder = store.holder();
+    if (!holder || holder->run.empty()) return {};
+    if (holder->run != state_.run) {
+      reader_.emplace(store.journal_of(holder->run));
+      state_ = {};
+    }
+    const auto events = reader_->read();
+    if (!events) return {};
+    for (const auto& event : *events)
+      run::apply(state_, event);
+    const auto wait = run::describe_wait(state_);
+    const auto& cluster = session_.plan.cluster;
+    if (wait.empty() || (!cluster.empty() && cluster != state_.cluster)) return {};
+    return "Run " + state_.run + " is waiting. " + wait;
+  }
+
+ private:
+  const Session& session_;
+  std::optional<run::JournalReader> reader_;
+  run::RunState state_;
+};
+
+int print_status(Session& session, LiveRun& live_run) {
   const auto snapshot = session.poller->poll_now();
   const auto servers = shown_servers(session, snapshot);
   const auto drains = drains_of(session, snapshot);
-  if (session.settings.output == output::Output::json) {
-    output::print_line(output::cluster_json(servers, snapshot, drains).dump_pretty());
-  } else if (session.settings.output == output::Output::jsonl) {
-    output::print_line(output::cluster_json(servers, snapshot, drains).dump());
+  const auto wait = live_run.describe_wait();
+  if (session.settings.output != output::Output::text) {
+    auto json = output::cluster_json(servers, snapshot, drains);
+    if (!wait.empty()) json.set("waiting", wait);
+    output::print_line(session.settings.output == output::Output::json ? json.dump_pretty()
+                                                                       : json.dump());
   } else {
     const auto terminal = session.settings.terminal();
     for (const auto& line :
@@ -76,15 +112,16 @@ int print_status(Session& session) {
                       terminal))
       output::print_line(line);
     if (const auto line = output::jetstream_line(snapshot); !line.empty()) output::print_line(line);
+    if (!wait.empty()) output::print(output::wrap(wait, terminal.width));
   }
   return all_healthy(session, snapshot) ? run::kSuccess : run::kRefused;
 }
 
-int watch_status(Session& session, base::nanoseconds interval) {
+int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval) {
   if (session.settings.output != output::Output::text) {
     int code = run::kSuccess;
     do {
-      code = print_status(session);
+      code = print_status(session, live_run);
     } while (session.clock->wait(interval, session.settings.graceful()));
     return code;
   }
@@ -106,6 +143,10 @@ int watch_status(Session& session, base::nanoseconds interval) {
     auto lines = format_table(table, printer.terminal());
     if (auto line = output::jetstream_line(snapshot); !line.empty())
       lines.push_back(std::move(line));
+    for (auto& line :
+         base::split(output::wrap(live_run.describe_wait(), printer.terminal().width - 1), '\n')) {
+      if (!line.empty()) lines.push_back(std::move(line));
+    }
     if (printer.terminal().smart) {
       printer.show(lines);
     } else {
@@ -124,7 +165,9 @@ int show_status(const Settings& settings, const StatusOptions& options) {
     return output::fail(base::Error(interval.error()).in("--interval"), run::kUsageError);
   const auto [session, failure] = open_session(settings, options.source, Needs::monitoring);
   if (!session) return failure;
-  return options.watch ? watch_status(*session, *interval) : print_status(*session);
+  LiveRun live_run(*session);
+  return options.watch ? watch_status(*session, live_run, *interval)
+                       : print_status(*session, live_run);
 }
 
 }  // namespace upgrade

@@ -5,6 +5,7 @@
 #include "output/overview.h"
 #include "plan/plan_reader.h"
 #include "run/ways_out.h"
+#include "upgrade/oversight.h"
 #include "upgrade/previous_run.h"
 
 #include <algorithm>
@@ -84,6 +85,8 @@ Hop run_next_hop(Session& session, bool yes, RunOptions options) {
   const auto& settings = session.settings;
   const auto playbook = load_playbook(session.plan);
   if (!playbook) return run::kUsageError;
+  if (const auto url = webhook_url(oversight_of(options, options.inherited), session.plan); !url)
+    return output::fail(settings.output, run::Reason::usage_error, url.error().what);
   // The checks would only report the effects of the other run.
   if (const auto holder = settings.store().holder()) {
     return output::fail(
@@ -171,6 +174,7 @@ int follow_path(const Settings& settings, RunSummary last, RunOptions options) {
         last.reason == run::Reason::succeeded ? next_plan_of(settings, state) : std::nullopt;
     if (!next) return last.exit_code();
     if (last.is_asked_to_stop) return pause_between_hops(settings, state, *next);
+    options.inherited = oversight_after(state);
     if (last.time_left) options.deadline = base::format_duration(*last.time_left);
     if (settings.output == output::Output::text) output::print("\n");
     // A hop that fails is repeated with the command that began the path.

@@ -7,6 +7,7 @@
 #include "tests/project_paths.h"
 #include "tests/support/environment.h"
 #include "tests/support/ports.h"
+#include "tests/support/scripted_server.h"
 
 #include <doctest/doctest.h>
 #include <elf.h>
@@ -109,6 +110,8 @@ TEST_SUITE("e2e: rehearse") {
   TEST_CASE("a rehearsal executes no command of the operator, and says what it has not tested") {
     const Testbed testbed;
     testbed.up();
+    const support::ScriptedServer webhook;
+    const support::ScopedVariable url("NATSCTL_NOTIFY", webhook.url());
     const auto touch = "touch " + testbed.path("touched").string();
     testbed.change_plan("policy:", "hooks: { before_node: '" + touch + "' }\npolicy:");
     auto text = *base::read_file(support::in_project("playbooks/rolling.yaml"));
@@ -119,6 +122,7 @@ TEST_SUITE("e2e: rehearse") {
     CHECK(result.exit_code == 0);
     CHECK(result.has("not exercised: your applications, hooks and run-command steps"));
     CHECK_FALSE(std::filesystem::exists(testbed.path("touched")));
+    CHECK(webhook.requests().empty());
   }
 
   TEST_CASE("the JSON of a rehearsal names the listeners that it has not exercised") {

@@ -50,6 +50,17 @@ RunnerFixture::RunnerFixture() : journal_(dir_ / "journal.jsonl") {
   add_steps();
 }
 
+void RunnerFixture::add_third_member() {
+  plan.nodes.emplace_back().name = "D";
+  executors_["D"] = std::make_unique<FakeExecutor>(servers["D"]);
+  for (const auto& of_b : std::vector(steps.list)) {
+    if (of_b.node == "B")
+      steps.list.insert(steps.list.end() - 2,
+                        step("D", of_b.action, of_b.gate ? of_b.gate->name : ""));
+  }
+  steps.recovery["D"] = recovery("D");
+}
+
 void RunnerFixture::add_action(const std::string& name, const Test& is_done, const Effect& effect) {
   actions::Action action;
   action.name = name;
@@ -91,6 +102,8 @@ void RunnerFixture::add_actions() {
   const auto is_down = [](const Server& server) { return !server.running; };
   add_action("preflight", nullptr, nullptr);
   add_action("run-command", nullptr, nullptr);
+  add_action("drain", nullptr, nullptr);
+  add_action("step-down", nullptr, nullptr);
   add_action("wait", nullptr, nullptr);
   add_action("verify", nullptr, nullptr);
   add_action("stage-release", nullptr, nullptr);

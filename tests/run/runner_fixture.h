@@ -105,6 +105,8 @@ class RunnerFixture {
  public:
   RunnerFixture();
 
+  void add_third_member();  // D, with the steps of B
+
   // Each call simulates a separate natsctl process: natsctl upgrade, natsctl resume.
   run::Outcome upgrade();
   run::Outcome resume();

@@ -243,6 +243,17 @@ TEST_SUITE("run: ways out") {
       fixture.failing_steps = {"cluster/preflight"};
       CHECK(servers_after(fixture) == "Nothing was changed.");
     }
+    SUBCASE("a drain has failed") {
+      fixture.steps.list = {{.id = "A/drain", .action = "drain", .node = "A"}};
+      fixture.failing_steps = {"A/drain"};
+      CHECK(servers_after(fixture) ==
+            "No server was restarted. Clients may have moved to other servers.");
+    }
+    SUBCASE("leaders have not stepped down") {
+      fixture.steps.list = {{.id = "A/step-down", .action = "step-down", .node = "A"}};
+      fixture.failing_steps = {"A/step-down"};
+      CHECK(servers_after(fixture) == "No server was restarted. JetStream leaders may have moved.");
+    }
     SUBCASE("the release is staged") {
       fixture.failing_gates = {"C/add-temp-node"};
       CHECK(servers_after(fixture).starts_with("No server was restarted. What natsctl has staged"));

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "output/notification.h"
+
+#include "base/printable.h"
+#include "run/rollback_steps.h"
+#include "run/ways_out.h"
+
+#include <cctype>
+
+#include <fmt/format.h>
+
+namespace output {
+
+namespace {
+
+constexpr std::size_t kMaxChatBytes = 600;              // of one piece of a message
+constexpr std::string_view kZeroWidthSpace = "\u200b";  // ends a mention or a link
+
+std::string escape_markup(std::string_view text) {
+  std::string result;
+  for (const char c : text) {
+    if (c == '&') {
+      result += "&amp;";
+    } else if (c == '<') {
+      result += "&lt;";
+    } else if (c == '>') {
+      result += "&gt;";
+    } else if (c == '`') {
+      result += '\'';
+    } else {
+      result += std::iscntrl(static_cast<unsigned char>(c)) != 0 ? ' ' : c;
+    }
+  }
+  return result;
+}
+
+// Returns whether the character between these two is part of "@all", "](url)", "a://b" or "a.com".
+bool is_active_markup(unsigned char before, char c, unsigned char after) {
+  constexpr unsigned char kFirstNonAscii = 0x80;
+  if (c == '@') return std::isalnum(before) == 0;
+  if (c == '.') return std::isalpha(after) != 0 || after >= kFirstNonAscii;
+  return (c == ']' && after == '(') || (c == ':' && (after == '/' || std::isalpha(after) != 0));
+}
+
+std::string subject_of(const run::RunState& state) {
+  if (state.command != "upgrade")
+    return fmt::format("natsctl {} on {}", state.command, state.cluster);
+  if (run::keeps_release(state.steps))
+    return fmt::format("The playbook {} on {}", state.playbook, state.cluster);
+  return fmt::format("The upgrade of {} to {}", state.cluster, state.release);
+}
+
+std::string with_command(const std::string& purpose, const std::string& command) {
+  return fmt::format("\n{}: `{}`", purpose, escape_markup(command));
+}
+
+std::string describe_ending(const run::RunState& state) {
+  auto text = state.succeeded() ? std::string("has succeeded")
+              : state.phase == run::Phase::paused
+                  ? fmt::format("is paused ({})", id_of(*state.reason))
+                  : fmt::format("has ended ({})", id_of(*state.reason));
+  text += ": " + for_chat(state.message);
+  if (!state.succeeded()) text += "\n" + for_chat(run::describe_servers(state));
+  for (const auto& left : state.left)
+    text += "\nLeft to do: " + for_chat(left);
+  const auto ways = run::ways_out(state);
+  if (state.phase == run::Phase::paused && !ways.empty())
+    text += with_command(ways.front().purpose, ways.front().command);
+  return text;
+}
+
+// Returns the rest of a sentence that begins with subject_of(). Empty: the event is not posted.
+std::string predicate_of(const run::Event& event, const run::RunState& state) {
+  if (event.is<run::RunStarted>()) return "was started by " + for_chat(state.user) + ".";
+  if (const auto* resumed = event.as<run::RunResumed>())
+    return "was resumed by " + for_chat(resumed->by) + ".";
+  if (event.is<run::ApprovalRequested>()) {
+    return "waits for an approval. " + for_chat(event.text) +
+           with_command("To approve", run::command_line(state.state_dir, {"resume", state.run}));
+  }
+  if (const auto* given = event.as<run::ApprovalGiven>())
+    return "continues, approved by " + for_chat(given->by) + ".";
+  if (event.is<run::HoldStarted>()) return "is on hold, because " + for_chat(event.text);
+  return event.ending() != nullptr ? describe_ending(state) : std::string();
+}
+
+}  // namespace
+
+std::string for_chat(std::string_view untrusted) {
+  const auto text = " " + base::shortened(untrusted, kMaxChatBytes) + " ";
+  std::string result;
+  for (std::size_t at = 1; at + 1 < text.size(); ++at) {
+    result += text[at];
+    if (is_active_markup(static_cast<unsigned char>(text[at - 1]),
+                         text[at],
+                         static_cast<unsigned char>(text[at + 1])))
+      result += kZeroWidthSpace;
+  }
+  return escape_markup(result);
+}
+
+std::optional<base::Json> notification_of(const run::Event& event, run::RunState& state) {
+  const bool was_held = state.hold.has_value();
+  run::apply(state, event);
+  if (event.is<run::HoldStarted>() && was_held) return std::nullopt;  // only the reason has changed
+  const auto predicate = predicate_of(event, state);
+  if (predicate.empty()) return std::nullopt;
+  auto json = base::Json::object({{"text", for_chat(subject_of(state)) + " " + predicate},
+                                  {"event", event.name()},
+                                  {"run", event.run},
+                                  {"seq", event.seq},
+                                  {"time", base::format_time(event.time)},
+                                  {"cluster", state.cluster},
+                                  {"release", state.release},
+                                  {"node", event.node}});
+  if (const auto* ending = event.ending()) {
+    json.set("reason", id_of(ending->reason));
+    json.set("exit_code", exit_code_of(ending->reason));
+  }
+  return json;
+}
+
+}  // namespace output

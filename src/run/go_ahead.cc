@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "run/go_ahead.h"
+
+#include "base/contains.h"
+#include "base/first_few.h"
+#include "base/printable.h"
+#include "base/process.h"
+#include "base/text.h"
+#include "base/wait.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include <fmt/format.h>
+
+namespace run {
+
+namespace {
+
+using base::Result;
+using playbook::Step;
+
+constexpr std::chrono::seconds kHoldTimeout(30);
+constexpr std::chrono::seconds kHoldInterval(3);
+constexpr std::size_t kMaxQuotedBytes = 200;
+constexpr std::size_t kMaxNodesInQuestion = 3;
+
+// Returns the member that the run has changed last, if it needs an approval. Empty: none does.
+std::string node_to_approve(const RunState& state, const plan::Plan& plan) {
+  const auto approve = state.oversight.approve;
+  if (approve == Approve::never || (approve == Approve::first_node && !state.approved.empty()))
+    return {};
+  auto node = approve == Approve::each_node ? state.oversight.previous_node : std::string();
+  for (const auto& step : state.steps.list) {
+    const auto& type = step.type();
+    if (state.done.contains(step.id) && plan.is_member(step.node) && type.changes() &&
+        type.effect != playbook::Effect::stages_release)
+      node = step.node;
+  }
+  return state.approved.contains(node) ? std::string() : node;
+}
+
+std::string question_about(const std::string& done, const Execution& run) {
+  std::vector<std::string> nodes;
+  for (const auto* step : run.state().remaining_steps()) {
+    if (run.context.plan.is_member(step->node) && !base::contains(nodes, step->node))
+      nodes.push_back(step->node);
+  }
+  if (run.state().oversight.approve == Approve::each_node) nodes.resize(1);
+  return fmt::format(
+      "{} is done. Continue with {}?", done, base::first_few(nodes, kMaxNodesInQuestion));
+}
+
+// Returns ": " and the first line of the output, or nothing if there is none.
+std::string quote_output(const std::string& output) {
+  auto line = base::split(base::trim(output), '\n').front();
+  if (line.empty()) return {};
+  return ": " + base::printable(base::shortened(line, kMaxQuotedBytes));
+}
+
+// Runs the command of --hold-while. Returns why it holds the run; empty: it does not.
+std::string hold_reason(const Execution& run, const std::string& node) {
+  const auto& oversight = run.state().oversight;
+  // A failed `cd` exits with 1 in some shells, which would let the run continue.
+  const auto result =
+      run.options.run_command({.argv = {"/bin/sh",
+                                        "-c",
+                                        R"(cd "$1" || exit 126; exec /bin/sh -c "$2")",
+                                        "sh",
+                                        oversight.hold_directory,
+                                        oversight.hold_while},
+                               .timeout = kHoldTimeout,
+                               .environment = {{"NATSCTL_NODE", node}},
+                               .logged_as = "the command of --hold-while"});
+  if (!result && result.error().code == base::ErrorCode::timeout) {
+    return "the command of --hold-while did not finish within " +
+           base::format_duration(kHoldTimeout);
+  }
+  if (!result) return "the command of --hold-while did not run: " + result.error().what;
+  if (result->status == 1) return {};
+  if (result->ok())
+    return "the command of --hold-while says to hold" + quote_output(result->output);
+  return fmt::format("the command of --hold-while failed with exit code {}{}",
+                     result->status,
+                     quote_output(result->output));
+}
+
+// Returns false if the run has to stop before `is_done` returns true.
+Result<bool> wait_unless_stopped(Execution& run,
+                                 const base::Wait& wait,
+                                 const std::function<Result<bool>()>& is_done) {
+  auto context = base::wait_context();
+  context.stop = run.options.graceful;
+  const base::WaitScope scope(std::move(context));
+  const auto ended = base::wait_until(wait, [&]() -> Result<bool> {
+    if (run.is_stop_requested() || TRY(is_done())) return true;
+    run.context.poller.set_pace(cluster::Poller::Pace::normal);
+    return false;
+  });
+  if (!ended && ended.error().code != base::ErrorCode::canceled) return ended;
+  return !run.is_stop_requested();
+}
+
+Result<GoAhead> wait_for_approval(Execution& run, const std::string& done, const Step& next) {
+  TRY(run.recorder.record({.step = next.id,
+                           .node = done,
+                           .text = question_about(done, run),
+                           .data = ApprovalRequested{}}));
+  const auto question = run.state().question->seq;
+  const auto is_approved = [&]() -> Result<bool> {
+    const auto given = run.options.pending_approval(question);
+    if (given) TRY(run.record_approval(done, given->by));
+    return given.has_value();
+  };
+  return TRY(wait_unless_stopped(run, {}, is_approved)) ? GoAhead::after_waiting
+                                                        : GoAhead::stop_requested;
+}
+
+Result<GoAhead> wait_while_held(Execution& run, const Step& next) {
+  bool has_waited = false;
+  const auto is_free = [&]() -> Result<bool> {
+    const auto reason = hold_reason(run, next.node);
+    TRY(base::check_canceled());
+    if (reason.empty()) {
+      if (has_waited)
+        TRY(run.recorder.record(
+            {.node = next.node, .text = "the hold has ended", .data = HoldEnded{}}));
+      return true;
+    }
+    has_waited = true;
+    if (reason != run.state().hold) {
+      TRY(run.recorder.record(
+          {.step = next.id, .node = next.node, .text = reason, .data = HoldStarted{}}));
+    }
+    return false;
+  };
+  if (!TRY(wait_unless_stopped(run, {.interval = kHoldInterval}, is_free)))
+    return GoAhead::stop_requested;
+  return has_waited ? GoAhead::after_waiting : GoAhead::at_once;
+}
+
+}  // namespace
+
+Result<GoAhead> wait_for_go_ahead(Execution& run, const Step& next) {
+  const auto& state = run.state();
+  const auto is_touched = [&](const std::string& id) { return state.touched.contains(id); };
+  if (!run.context.plan.is_member(next.node) ||
+      std::ranges::any_of(state.turn_until(next.id), is_touched))
+    return GoAhead::at_once;
+  if (const auto done = node_to_approve(state, run.context.plan); !done.empty())
+    return wait_for_approval(run, done, next);
+  if (state.oversight.hold_while.empty()) return GoAhead::at_once;
+  return wait_while_held(run, next);
+}
+
+}  // namespace run
