@@ -1,5 +1,5 @@
 # Entry points for developers. CMake (CMakePresets.json) does the work.
-.PHONY: all with-tests dist image demo test test-dist test-streams test-faults test-seeds test-lab test-containers test-kubernetes sweep bench bench-disruption bench-rehearsal sanitize docs lint format clean
+.PHONY: all with-tests dist image demo test test-dist test-streams test-scale test-faults test-seeds test-lab test-containers test-kubernetes sweep bench bench-disruption bench-rehearsal sanitize docs lint format clean
 
 # Both programs, in build/: natsctl, and releases/VERSION/nats-broker.
 all: build/build.ninja
@@ -87,6 +87,10 @@ bench-rehearsal: build/build.ninja
 	@cmake --build --preset release --target rehearsal_scale
 	@SIZES='$(SIZES)' DEADLINE='$(DEADLINE)' build/tests/e2e/rehearsal_scale
 
+# natsctl's time and memory with 100,000 consumers and with 100 nodes, against the fake cluster. It takes half a minute.
+test-scale: with-tests
+	@build/tests/checks/checks_tests -ts='checks: scale' --no-skip
+
 # Streams stay online through upgrades from 2.9 to the newest release, rollbacks and aborts. It takes six minutes.
 test-streams: with-tests
 	@.ci/install-packages test
@@ -108,7 +112,7 @@ bench: build/build.ninja
 	@build/tests/bench/bench --write
 	@build/tests/bench/natsctl/natsctl_bench --write
 
-# What clients notice of manual upgrades and of natsctl; writes the tables of tests/e2e/bench/README.md. Takes 45 minutes.
+# What clients notice of manual upgrades and of natsctl; writes the tables of tests/e2e/bench/README.md. Takes 100 minutes.
 bench-disruption: build/build.ninja
 	@tests/support/get-nats-servers
 	@cmake --build --preset release --target disruption_bench

@@ -25,7 +25,7 @@ steps:
   - verify-content
   - restore-replicas
   - remove-temp-node: { only_for: system-account, gate: access-removed }   # runs last, since the steps below use the access
-  - rebalance-leaders: { when: jetstream }                         # members that restarted early have most leaders
+  - rebalance-leaders: { when: jetstream }                         # with policy.jetstream.rebalance_leaders
   - compare-interest
   - verify
   - rebalance-clients: { when: system-account }                    # members that restarted early have few clients
@@ -35,22 +35,4 @@ recover:
   - stop-node
   - start-node: { gate: node-recovered }
 
-# JetStream conditions are true, and say so, in a cluster without JetStream.
-# Gates without stable_for or timeout use those of the plan (policy.gates).
-gates:
-  access-joined:
-    all: [temp-node-joined, full-mesh, route-pools-complete, meta-peers-match]
-  access-removed:
-    all: [temp-node-removed, full-mesh]
-  safe-to-stop:
-    all: [other-nodes-healthy, capacity-for-clients,
-          meta-quorum-without-node, raft-quorum-without-node, offline-accepted, loss-accepted]
-  node-healthy:
-    all: [new-server-id, on-target-version, identity-matches-plan, full-mesh, route-pools-complete, routes-stable,
-          healthz-ok-or-catching-up, no-new-auth-failures, jetstream-enabled]
-  jetstream-healthy:
-    all: [jetstream-enabled, meta-leader-agreed, meta-peers-match, meta-peers-current, raft-groups-have-leader, replicas-complete,
-          replicas-current, streams-caught-up, no-stream-data-lost, no-consumer-state-lost, sources-followed]
-  node-recovered:
-    all: [new-server-id, on-previous-version, identity-matches-plan, full-mesh, route-pools-complete, routes-stable,
-          healthz-ok-or-catching-up, jetstream-enabled]
+# The gates are in common/gates.yaml.

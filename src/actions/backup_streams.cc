@@ -2,14 +2,17 @@
 #include "actions/backup_streams.h"
 
 #include "actions/action_factories.h"
+#include "actions/common/for_each_group.h"
 #include "actions/common/manual_commands.h"
 #include "actions/common/replicas.h"
 #include "base/files.h"
+#include "base/first_few.h"
 #include "base/s2_reader.h"
 #include "base/text.h"
 #include "cluster/restart_risks.h"
 
 #include <algorithm>
+#include <atomic>
 #include <fstream>
 
 #include <fmt/core.h>
@@ -23,6 +26,8 @@ namespace {
 using base::Error;
 using base::ErrorCode;
 using base::Result;
+
+constexpr std::size_t kMaxNamedStreams = 5;
 
 // The decompressed content of a file.
 class ArchiveReader {
@@ -129,27 +134,33 @@ Result<void> back_up_stream(Context& context,
 Result<void> back_up_all_streams(Context& context) {
   const auto directory = context.plan.policy.jetstream.backup / context.run_id;
   const auto now = TRY(poll_all_streams(context));
-  std::size_t streams = 0;
+  const auto groups = cluster::raft_groups(now);
+  Groups selected;
   std::vector<std::string> omitted;
-  for (const auto& [key, group] : cluster::raft_groups(now)) {
+  for (const auto& [key, group] : groups) {
     if (!group.consumer.empty()) continue;
-    if (!cluster::supports_backup(group, now) || cluster::is_known_unhealthy(context.plan, group)) {
+    if (cluster::supports_backup(group, now) && !cluster::is_known_unhealthy(context.plan, group)) {
+      selected.push_back(&group);
+    } else {
       omitted.push_back(key);
-      continue;
     }
-    if (auto done = back_up_stream(context, group, directory); !done) {
-      if (is_deleted(context, key)) continue;
-      return std::move(done).error().in("cannot back up " + group.name());
-    }
-    ++streams;
   }
+  std::atomic<std::size_t> streams = 0;
+  const auto back_up = [&](const cluster::RaftGroupView& stream) -> Result<void> {
+    auto done = back_up_stream(context, stream, directory);
+    if (done) ++streams;
+    if (done || is_deleted(context, stream.key())) return {};
+    return std::move(done).error().in("cannot back up " + stream.name());
+  };
+  TRY(for_each_group(context, "backing up streams", selected, Concurrency::transfers, back_up));
   context.add_note(
       fmt::format("verified backup of {}; to restore one, as a user of its account: nats stream rm "
                   "STREAM, if it exists, then nats stream restore {}/[DOMAIN/]ACCOUNT/STREAM",
                   base::count_of(streams, "stream"),
                   directory.string()));
   if (!omitted.empty())
-    context.add_note("no backup, since in memory or unhealthy: " + base::join(omitted, ", "));
+    context.add_note("no backup, since in memory or unhealthy: " +
+                     base::first_few(omitted, kMaxNamedStreams));
   return {};
 }
 

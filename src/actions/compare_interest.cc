@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
+#include "actions/common/for_each_group.h"
 #include "base/first_few.h"
-#include "base/text.h"
 #include "cluster/leaders.h"
 #include "cluster/missing_subscriptions.h"
+#include "cluster/stream_access.h"
 
 #include <algorithm>
+#include <mutex>
 
 #include <fmt/core.h>
 
@@ -34,23 +36,32 @@ constexpr base::nanoseconds kPollInterval = std::chrono::milliseconds(500);
 constexpr base::nanoseconds kElectionTimeout = std::chrono::seconds(10);
 constexpr base::nanoseconds kSubscribeTimeout = std::chrono::seconds(2);  // by a new leader
 
-// Makes the stream's leader step down and waits for another one. Returns false if natsctl has no
-// user in the stream's account.
-Result<bool> change_leader(const Context& context,
-                           const cluster::LeaderOverview& leaders,
-                           const cluster::RaftGroupView& stream) {
-  auto api = cluster::open_api(context.plan, context.poller, leaders.snapshot, stream.domain);
-  if (!api) return false;
-  const auto is_accessible = api->has(stream);
-  if (!is_accessible || !*is_accessible || !api->step_down(stream)) return false;
-  const auto has_new_leader = [&] {
-    const auto leader = api->leader_of(stream);
-    return leader && !leader->empty() && *leader != stream.leader()->node;
+// Makes the leaders of the streams step down, and waits for other ones. Returns the names of the
+// streams whose leaders have stepped down. The others are in accounts in which natsctl has no user.
+Result<std::set<std::string>> change_leaders(const Context& context, const Groups& streams) {
+  cluster::StreamAccess access(context.plan, context.poller);
+  std::mutex mutex;
+  std::set<std::string> changed;
+  const auto change = [&](const cluster::RaftGroupView& stream) -> Result<void> {
+    if (!access.check(stream) || !(*access.api(stream))->step_down(stream)) return {};
+    const auto has_new_leader = [&] {
+      const auto info = access.info(stream);
+      const auto leader = info ? (*info)["cluster"]["leader"].text() : "";
+      return !leader.empty() && leader != stream.leader()->node;
+    };
+    TRY(context.wait_until({.timeout = kElectionTimeout, .interval = kPollInterval},
+                           has_new_leader));
+    const std::lock_guard lock(mutex);
+    changed.insert(stream.name());
+    return {};
   };
-  TRY(context.wait_until(
-      {"waiting for a new leader of " + stream.name(), kElectionTimeout, kPollInterval},
-      has_new_leader));
-  return true;
+  TRY(for_each_group(context, "moving leaders", streams, Concurrency::requests, change));
+  return changed;
+}
+
+std::string name_streams(const std::set<std::string>& names) {
+  constexpr std::size_t kMaxNames = 5;
+  return base::first_few({names.begin(), names.end()}, kMaxNames);
 }
 
 // Waits until the subscriptions exist again on any server. The new leader may never subscribe if
@@ -109,9 +120,8 @@ Result<void> apply(Context& context) {
     const auto causes = cluster::find_causes(context.poller, missing, subscriptions, leaders);
     const bool has_time = context.clock.now() - started < context.plan.policy.gates.timeout;
     std::set<std::string> now;
-    for (const auto* stream : causes.streams) {
-      if (has_time && TRY(change_leader(context, leaders, *stream))) now.insert(stream->name());
-    }
+    if (has_time)
+      now = TRY(change_leaders(context, {causes.streams.begin(), causes.streams.end()}));
     if (now.empty()) {
       std::vector<std::string> sentences;
       for (const auto& finding : causes.findings)
@@ -119,8 +129,7 @@ Result<void> apply(Context& context) {
       return Error(ErrorCode::refused,
                    base::first_few(sentences, sentences.size(), missing.size()));
     }
-    context.report_progress(base::join({now.begin(), now.end()}, ", ") +
-                            ": leadership transferred");
+    context.report_progress(name_streams(now) + ": leadership transferred");
     moved.insert(now.begin(), now.end());
     TRY(wait_for_leaders(context, members, missing));
   }
@@ -128,7 +137,7 @@ Result<void> apply(Context& context) {
   context.add_note(
       fmt::format("{}: messages published on some servers did not reach it, because they did not "
                   "know its subscriptions; resolved by a leadership transfer",
-                  base::join({moved.begin(), moved.end()}, ", ")));
+                  name_streams(moved)));
   return {};
 }
 

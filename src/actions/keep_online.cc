@@ -10,7 +10,7 @@
 
 #include <algorithm>
 #include <array>
-#include <optional>
+#include <map>
 
 #include <fmt/core.h>
 
@@ -33,7 +33,7 @@ constexpr auto kScaleRequestTimeout = std::chrono::seconds(10);
 // Afterwards a stream stays on the server that leads it.
 constexpr auto kReturnTimeout = std::chrono::seconds(30);
 constexpr int kCopyTimeMargin = 10;  // times the forecast
-constexpr std::size_t kMaxNamedGroups = 10;
+constexpr std::size_t kMaxNamedGroups = 5;
 
 std::string name_groups(const GroupKeys& keys) {
   return base::first_few({keys.begin(), keys.end()}, kMaxNamedGroups);
@@ -46,29 +46,12 @@ GroupKeys keys_of(const ScaledGroups& scaled) {
   return keys;
 }
 
-// Returns the groups that still exist, and whose stream was not replaced by one of the same name. The
-// creation time of a consumer does not tell, since it changes when the consumer is scaled.
-cluster::RaftGroups find_originals(const ScaledGroups& scaled, const cluster::RaftGroups& groups) {
-  cluster::RaftGroups originals;
-  for (const auto& [key, original] : scaled) {
-    const auto at = groups.find(key);
-    if (at != groups.end() && groups.at(at->second.stream_key()).created() <= original.recorded)
-      originals.insert(*at);
-  }
-  return originals;
-}
-
-// Returns the current config; null if the group was deleted.
-Result<Json> current_config(Context& context,
-                            cluster::StreamAccess& access,
-                            const std::string& key,
-                            const cluster::RaftGroupView& group) {
-  // Without access, a stream of the same name in another account might respond.
-  const auto permitted = access.check(group);
-  const auto info = permitted ? access.info(group) : permitted.error();
-  if (info) return (*info)["config"];
-  if (is_deleted(context, key)) return Json();
-  return info.error();
+// Returns whether the group's stream was not replaced by one of the same name. The creation time of a
+// consumer does not tell, since it changes when the consumer is scaled.
+bool is_original(const ScaledGroup& original,
+                 const cluster::RaftGroupView& group,
+                 const cluster::RaftGroups& groups) {
+  return groups.at(group.stream_key()).created() <= original.recorded;
 }
 
 // Changes the replica count of each group, unless it is not the expected one, and waits for the
@@ -77,106 +60,115 @@ Result<void> scale_groups(Context& context,
                           const GroupKeys& keys,
                           bool up,
                           base::nanoseconds timeout) {
-  if (keys.empty()) return {};
-  const auto now = TRY(poll_all_streams(context));
-  std::optional<cluster::StreamAccess> access(std::in_place, context.plan, context.poller);
-  for (const auto& entry : find_originals(context.scaled, cluster::raft_groups(now))) {
-    const auto& key = entry.first;
-    if (!keys.contains(key)) continue;
-    const auto& original = context.scaled.at(key);
-    const int from = up ? original.replicas : kOnlineReplicas;
-    const int to = up ? kOnlineReplicas : original.replicas;
-    context.report_progress(fmt::format("{}: from {} to {} replicas", key, from, to));
-    const auto request = [&]() -> Result<void> {
-      const auto config = TRY(current_config(context, *access, key, entry.second));
-      if (config["num_replicas"].integer() != from) return {};
-      return TRY(access->api(original.group))->set_replicas(original.group, config, to);
-    };
-    auto scaled = retry(context, kScaleRequestTimeout, [&] {
-      auto requested = request();
-      if (!requested) access.emplace(context.plan, context.poller);  // it remembers failures
-      return requested;
-    });
-    if (!scaled) return std::move(scaled).error().in("cannot scale " + original.group.name());
-  }
+  const auto scale = [&](const Round& round, const cluster::RaftGroupView& group) -> Result<void> {
+    const auto& original = context.scaled.at(group.key());
+    if (!is_original(original, group, *round.jetstream.groups)) return {};
+    // Without access, a stream of the same name in another account might respond.
+    TRY(round.access.check(group));
+    const auto config = TRY(round.access.info(group))["config"];
+    if (config["num_replicas"].integer() != (up ? original.replicas : kOnlineReplicas)) return {};
+    return TRY(round.access.api(group))
+        ->set_replicas(group, config, up ? kOnlineReplicas : original.replicas);
+  };
+  const auto scale_or_explain = [&](const Round& round, const auto& group) -> Result<void> {
+    auto scaled = scale(round, group);
+    if (!scaled) return std::move(scaled).error().in("cannot scale " + group.name());
+    return {};
+  };
+  TRY(retry_for_groups(context,
+                       up ? "adding replicas" : "removing replicas",
+                       keys,
+                       kScaleRequestTimeout,
+                       scale_or_explain));
   return wait_for_replicas(context, keys, timeout);
 }
 
 // ---- add-replicas
 
-// An account with tiers has limits for each replica count, which monitoring does not report. Beyond
-// them it would reject messages. `added`: bytes of the earlier candidates.
-Result<bool> fits_tier(cluster::StreamAccess& access,
-                       const cluster::ReplicationCandidate& candidate,
-                       std::map<std::string, std::uint64_t>& added) {
-  const auto& group = candidate.group;
-  if (!group.consumer.empty()) return true;
-  auto* api = TRY(access.api(group));
-  const auto account = TRY(api->account_info(group.account));
-  if (account["tiers"].fields().empty()) return true;
-  const auto& tier = account["tiers"]["R3"];
-  const std::string kind = group.is_in_memory() ? "memory" : "storage";
-  auto& bytes = added[group.account + " " + kind];
-  bytes += group.replicas.front().stream->state.bytes * kOnlineReplicas;
-  const auto& limit = tier["limits"]["max_" + kind];
-  return limit.integer() < 0 ||
-         cluster::fits_limit(tier[kind].unsigned_integer() + bytes, limit.unsigned_integer());
-}
+// Decides for one candidate after the other whether it is kept online. The checks can see neither the
+// limits of a tier nor the access through the temporary node.
+class CandidateFilter {
+ public:
+  explicit CandidateFilter(const Context& context) : access_(context.plan, context.poller) {}
 
-// Returns why the candidate is not kept online; empty if it is. The checks can see neither the limits
-// of a tier nor the access through the temporary node. So a risk that follows from them stops the
-// run here, before the first restart.
-Result<std::string> find_obstacle(const Context& context,
-                                  cluster::StreamAccess& access,
-                                  const cluster::ReplicationCandidate& candidate,
-                                  std::map<std::string, std::uint64_t>& added) {
-  const auto& group = candidate.group;
-  if (!candidate.obstacle.empty()) return candidate.obstacle;
-  const auto permitted = access.check(group);
-  if (permitted && TRY(fits_tier(access, candidate, added))) return std::string();
-  const auto obstacle = permitted ? "three replicas do not fit the limits of its account's tier R3"
-                                  : permitted.error().what;
-  if (const auto* risk = cluster::restart_risk(group)) {
-    const auto finding = risk->at(group.path(), "It cannot get more replicas: " + obstacle + ".");
-    TRY(findings::refusal({finding}, context.plan.policy.accept));
+  // Returns why the group is not kept online; empty if it is.
+  Result<std::string> find_obstacle(const cluster::RaftGroupView& group) {
+    if (const auto permitted = access_.check(group); !permitted) return permitted.error().what;
+    if (!group.consumer.empty() || TRY(fits_tier(group))) return std::string();
+    return std::string("three replicas do not fit the limits of its account's tier R3");
   }
-  return obstacle;
-}
 
-// Adds the original state of the candidate to context.scaled, unless it cannot be kept online.
-Result<void> record_candidate(Context& context,
-                              cluster::StreamAccess& access,
-                              const cluster::ReplicationCandidate& candidate,
-                              std::map<std::string, std::uint64_t>& added) {
-  const auto& group = candidate.group;
-  if (const auto obstacle = TRY(find_obstacle(context, access, candidate, added));
-      !obstacle.empty()) {
-    context.add_note(group.name() + " is not kept online: " + obstacle);
-    return {};
+ private:
+  // An account with tiers has limits for each replica count, which monitoring does not report.
+  // Beyond them it would reject messages.
+  Result<bool> fits_tier(const cluster::RaftGroupView& stream) {
+    const auto account = stream.domain + " " + stream.account;
+    if (!tiers_.contains(account)) {
+      auto* api = TRY(access_.api(stream));
+      const auto info = TRY(api->account_info(stream.account));
+      tiers_[account] = info["tiers"];
+    }
+    if (tiers_[account].fields().empty()) return true;
+    const auto& tier = tiers_[account]["R3"];
+    const std::string kind = stream.is_in_memory() ? "memory" : "storage";
+    auto& bytes = added_[account + " " + kind];
+    bytes += stream.replicas.front().stream->state.bytes * kOnlineReplicas;
+    const auto& limit = tier["limits"]["max_" + kind];
+    return limit.integer() < 0 ||
+           cluster::fits_limit(tier[kind].unsigned_integer() + bytes, limit.unsigned_integer());
   }
-  const auto info = TRY(access.info(group));
-  auto& original = context.scaled[candidate.key];
-  original.group = group;
-  original.group.replicas.clear();
-  original.recorded = std::max(group.replicas.front().sample->jsz.now, group.created());
-  original.replicas = static_cast<int>(info["config"]["num_replicas"].integer());
-  original.leader = info["cluster"]["leader"].text();
-  return {};
+
+  cluster::StreamAccess access_;
+  std::map<std::string, Json> tiers_;           // by account
+  std::map<std::string, std::uint64_t> added_;  // bytes of the earlier candidates
+};
+
+ScaledGroup original_state_of(const cluster::RaftGroupView& group) {
+  const auto& replica = group.leader() ? *group.leader() : group.replicas.front();
+  return {.group = {group.domain, group.account, group.stream, group.consumer, {}},
+          .recorded = std::max(replica.sample->jsz.now, group.created()),
+          .replicas = replica.expected_replicas(),
+          .leader = replica.node};
 }
 
+// natsctl seems to have no access to a stream that was just deleted.
+Result<void> refuse_unless_deleted(Context& context,
+                                   const std::map<std::string, findings::Finding>& by_key) {
+  if (by_key.empty()) return {};
+  const auto now = TRY(poll_all_streams(context));
+  const auto groups = cluster::raft_groups(now);
+  findings::Findings found;
+  for (const auto& [key, finding] : by_key) {
+    if (groups.contains(key)) found.push_back(finding);
+  }
+  return findings::refusal(found, context.plan.policy.accept);
+}
+
+// Adds the candidates that are kept online to context.scaled. A risk that the checks could not know
+// stops the run here, before the first restart.
 Result<void> record_candidates(Context& context,
                                const std::vector<cluster::ReplicationCandidate>& candidates) {
-  cluster::StreamAccess access(context.plan, context.poller);
-  std::map<std::string, std::uint64_t> added;
+  CandidateFilter filter(context);
   GroupKeys left_out;
-  for (const auto& candidate : candidates) {
+  std::map<std::string, GroupKeys> by_obstacle;
+  std::map<std::string, findings::Finding> risks;  // by key
+  for (const auto& [key, group, known_obstacle] : candidates) {
     // A consumer cannot have more replicas than its stream.
-    if (context.scaled.contains(candidate.key) || left_out.contains(candidate.group.stream_key()))
+    if (context.scaled.contains(key) || left_out.contains(group.stream_key())) continue;
+    const auto obstacle =
+        known_obstacle.empty() ? TRY(filter.find_obstacle(group)) : known_obstacle;
+    if (obstacle.empty()) {
+      context.scaled[key] = original_state_of(group);
       continue;
-    auto recorded = record_candidate(context, access, candidate, added);
-    if (!recorded && !is_deleted(context, candidate.key)) return recorded;
-    if (!context.scaled.contains(candidate.key)) left_out.insert(candidate.key);
+    }
+    left_out.insert(key);
+    by_obstacle[obstacle].insert(key);
+    if (const auto* risk = cluster::restart_risk(group); risk && known_obstacle.empty())
+      risks.emplace(key, risk->at(group.path(), "It cannot get more replicas: " + obstacle + "."));
   }
+  TRY(refuse_unless_deleted(context, risks));
+  for (const auto& [obstacle, keys] : by_obstacle)
+    context.add_note(fmt::format("not kept online: {}: {}", name_groups(keys), obstacle));
   return context.record_scaled(context.scaled);
 }
 
@@ -205,10 +197,11 @@ Result<void> scale_up(Context& context) {
 
 // Forgets the groups that others have deleted, replaced or scaled.
 void forget_changed_groups(Context& context, const cluster::Snapshot& now) {
-  const auto originals = find_originals(context.scaled, cluster::raft_groups(now));
+  const auto groups = cluster::raft_groups(now);
   GroupKeys changed;
   for (const auto& key : keys_of(context.scaled)) {
-    if (const auto at = originals.find(key); at != originals.end()) {
+    const auto at = groups.find(key);
+    if (at != groups.end() && is_original(context.scaled.at(key), at->second, groups)) {
       const auto replicas = at->second.expected_replicas();
       if (replicas == kOnlineReplicas || replicas == context.scaled.at(key).replicas) continue;
     }
@@ -221,16 +214,14 @@ void forget_changed_groups(Context& context, const cluster::Snapshot& now) {
 
 // A group that is scaled down keeps the replica of its leader. Without this, most would end on the
 // server that was restarted first. Consumers go with their stream.
-Result<void> return_leaders(Context& context,
-                            cluster::StreamAccess& access,
-                            const cluster::Snapshot& now) {
+Result<void> return_leaders(Context& context, const cluster::Snapshot& now) {
   std::map<std::string, std::string> node_by_key;
   for (const auto& [key, group] : cluster::raft_groups(now)) {
     auto original = context.scaled.find(group.stream_key());
     if (original == context.scaled.end()) original = context.scaled.find(key);
     if (original != context.scaled.end()) node_by_key[key] = original->second.leader;
   }
-  auto returned = transfer_leaders(context, access, node_by_key, kReturnTimeout);
+  auto returned = transfer_leaders(context, node_by_key, kReturnTimeout);
   if (returned || returned.error().code == ErrorCode::canceled) return returned;
   context.add_note("not all are on their previous server: " + returned.error().what);
   return {};
@@ -256,11 +247,10 @@ Result<void> scale_down(Context& context) {
   const auto now = TRY(poll_all_streams(context));
   if (auto obstacle = cluster::scaling_obstacle(now); !obstacle.empty())
     return Error(ErrorCode::refused, std::move(obstacle));
-  cluster::StreamAccess access(context.plan, context.poller);
   const auto timeout = context.plan.policy.gates.timeout;
   forget_changed_groups(context, now);
   const auto restored = keys_of(context.scaled);
-  TRY(return_leaders(context, access, now));
+  TRY(return_leaders(context, now));
   // The replica that remains must have everything.
   TRY(wait_for_replicas(context, restored, timeout));
   for (const auto& keys : in_restore_order(context.scaled, now))

@@ -75,9 +75,8 @@ base::Result<void> lead_queues(Context& context) {
     moved.push_back(key);
   }
   if (moved.empty()) return {};
-  cluster::StreamAccess access(context.plan, context.poller);
-  TRY(transfer_leaders(context, access, streams, timeout));
-  TRY(transfer_leaders(context, access, consumers, timeout));
+  TRY(transfer_leaders(context, streams, timeout));
+  TRY(transfer_leaders(context, consumers, timeout));
   context.add_note(fmt::format("{} leads {}, so that all replicas remove acknowledged messages",
                                node,
                                cluster::count_of_groups(leaders, moved)));

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/common/client_drain.h"
+#include "actions/common/lame_duck_mode.h"
 #include "actions/common/manual_commands.h"
 #include "actions/common/reconnects.h"
 #include "actions/common/replicas.h"
@@ -155,7 +155,6 @@ Result<ActionStatus> probe_removed(Context& context) {
 }
 
 Result<void> drain(Context& context, const plan::Node& node) {
-  auto* executor = TRY(executor_of(context, node.name));
   const auto server = verified_server(context, node);
   if (!server && server.error().code == ErrorCode::not_found) return {};
   if (!server) return server.error();
@@ -164,19 +163,7 @@ Result<void> drain(Context& context, const plan::Node& node) {
   // Its only client is natsctl, for which lame duck mode would wait.
   if (sample && cluster::is_access_only(*sample))
     return stop_with_escalation(context, node, server->id);
-  drain_before_lame_duck(context, node);
-  DrainRecorder recorder(context, node);
-  TRY(recorder.confirm_stop());
-  if (auto sent = executor->signal(platform::Signal::lame_duck, server->id); !sent) {
-    return sent.error().code == ErrorCode::not_found ? Result<void>() : sent;
-  }
-  auto exited = recorder.wait_for_exit(server->id);
-  if (!exited && exited.error().code == ErrorCode::timeout) {
-    context.report_progress(exited.error().what + "; stopping it");
-    exited = stop_with_escalation(context, node, server->id);
-  }
-  if (!exited) return exited;
-  recorder.finish();
+  TRY(drain_and_stop(context, node, *server));
   return wait_for_reconnects(context);
 }
 

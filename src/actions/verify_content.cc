@@ -2,6 +2,7 @@
 #include "actions/verify_content.h"
 
 #include "actions/action_factories.h"
+#include "actions/common/for_each_group.h"
 #include "actions/common/manual_commands.h"
 #include "actions/common/replicas.h"
 #include "base/digest.h"
@@ -11,6 +12,8 @@
 #include "findings/acceptances.h"
 
 #include <algorithm>
+#include <atomic>
+#include <mutex>
 #include <sstream>
 
 #include <fmt/core.h>
@@ -57,6 +60,7 @@ std::size_t removable(const nats::StreamSettings& stream,
       }));
 }
 
+// Thread-safe.
 class ContentVerifier {
  public:
   explicit ContentVerifier(Context& context)
@@ -95,8 +99,8 @@ class ContentVerifier {
     return fmt::format(
         "{}; of those before, {} are unchanged and {} were removed from streams with limits",
         text,
-        unchanged_,
-        removed_);
+        unchanged_.load(),
+        removed_.load());
   }
 
  private:
@@ -146,7 +150,7 @@ class ContentVerifier {
     ReplicaContent content;
     const auto attempt = [&]() -> Result<void> {
       content = {"on " + node, last};
-      TRY(transfer_leaders(context_, access_, {{stream.stream_key(), node}}, timeout));
+      TRY(transfer_leaders(context_, {{stream.stream_key(), node}}, timeout));
       TRY(check_leader(stream, node));
       TRY(read_from_leader(stream, content));
       return check_leader(stream, node);
@@ -178,32 +182,47 @@ class ContentVerifier {
                                            content.where,
                                            sequence,
                                            content.last_sequence));
-      const base::nanoseconds share(text.size() * std::nano::den /
-                                    context_.plan.policy.jetstream.verify_rate);
-      TRY(context_.pause(requested + share - context_.clock.now()));
+      TRY(context_.pause(reserve_rate(text.size(), requested) - context_.clock.now()));
     }
     return {};
   }
 
+  // Returns when the next message may be requested. All threads share the rate.
+  base::Time reserve_rate(std::size_t bytes, base::Time requested) {
+    const base::nanoseconds share(bytes * std::nano::den /
+                                  context_.plan.policy.jetstream.verify_rate);
+    const std::lock_guard lock(mutex_);
+    reserved_until_ = std::max(reserved_until_, requested) + share;
+    return reserved_until_;
+  }
+
   Context& context_;
   cluster::StreamAccess access_;
-  std::size_t streams_ = 0;
-  std::size_t messages_ = 0;
-  std::size_t unchanged_ = 0;  // of the recorded messages
-  std::size_t removed_ = 0;
+  std::mutex mutex_;
+  base::Time reserved_until_{};  // protected by mutex_
+  std::atomic<std::size_t> streams_ = 0;
+  std::atomic<std::size_t> messages_ = 0;
+  std::atomic<std::size_t> unchanged_ = 0;  // of the recorded messages
+  std::atomic<std::size_t> removed_ = 0;
 };
 
 Result<void> verify_selected_streams(Context& context) {
   const auto now = TRY(poll_all_streams(context));
   ContentVerifier verifier(context);
-  for (const auto& [key, group] : cluster::raft_groups(now)) {
-    if (!group.consumer.empty() ||
-        !plan::matches_asset(
+  const auto groups = cluster::raft_groups(now);
+  Groups selected;
+  for (const auto& [key, group] : groups) {
+    if (group.consumer.empty() &&
+        plan::matches_asset(
             context.plan.policy.jetstream.verify_content, group.account, group.stream))
-      continue;
-    if (auto verified = verifier.verify(group); !verified && !is_deleted(context, key))
-      return std::move(verified).error().in(group.name());
+      selected.push_back(&group);
   }
+  const auto verify = [&](const cluster::RaftGroupView& stream) -> Result<void> {
+    auto verified = verifier.verify(stream);
+    if (verified || is_deleted(context, stream.key())) return {};
+    return std::move(verified).error().in(stream.name());
+  };
+  TRY(for_each_group(context, "comparing streams", selected, Concurrency::transfers, verify));
   context.add_note(verifier.summary());
   return {};
 }

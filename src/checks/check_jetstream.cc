@@ -117,9 +117,10 @@ bool are_all_servers_seen(const Input& input) {
 
 void add_unhealthy_groups(findings::Findings& found, const cluster::Snapshot& now) {
   gates::JetStreamContext jetstream;
-  jetstream.groups = cluster::raft_groups(now);
-  jetstream.before = cluster::raft_groups(now, cluster::SampleSelection::previous);
-  for (const auto& [key, group] : jetstream.groups) {
+  cluster::RaftGroupCache cache;
+  jetstream.groups = cache.of(now, cluster::SampleSelection::latest);
+  jetstream.before = cache.of(now, cluster::SampleSelection::previous);
+  for (const auto& [key, group] : *jetstream.groups) {
     if (gates::may_be_incomplete(jetstream, key)) continue;
     const auto* leader = group.leader();
     if (!leader) {

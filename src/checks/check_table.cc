@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "checks/check_table.h"
 
-#include "base/contains.h"
 #include "checks/check_previous_run.h"
 #include "checks/cluster_checks.h"
 #include "checks/config_checks.h"
@@ -13,6 +12,7 @@
 
 #include <algorithm>
 #include <mutex>
+#include <set>
 
 namespace checks {
 
@@ -72,11 +72,12 @@ const std::vector<Check>& check_table() {
 
 findings::Findings run_checks(const Input& input) {
   findings::Findings found;
+  std::set<std::string> lines;  // of `found`
   for (const auto& check : check_table()) {
     if (!check.occasions.contains(input.occasion)) continue;
     if (check.needs == Needs::live_cluster && input.poller == nullptr) continue;
     for (auto& finding : check.run(input)) {
-      if (!base::contains(found, finding)) found.push_back(std::move(finding));
+      if (lines.insert(findings::to_line(finding)).second) found.push_back(std::move(finding));
     }
   }
   return found;

@@ -81,6 +81,7 @@ JetStreamApi JetStreamApi::of_every_account(const SystemSettings& access) {
 
 Result<net::NatsConnection*> JetStreamApi::connection_to(const std::string& account) {
   if (!access_) return connections_.at("").get();
+  const std::lock_guard lock(*mutex_);
   auto& connection = connections_[account];
   if (!connection) {
     auto settings = settings_for(access_->servers, access_->auth);
@@ -123,11 +124,6 @@ Result<bool> JetStreamApi::has(const RaftGroupView& stream) {
   return std::ranges::any_of(stream.replicas, [&](const GroupReplica& replica) {
     return replica.stream->created == (*info)["created"].text();
   });
-}
-
-Result<std::string> JetStreamApi::leader_of(const RaftGroupView& group) {
-  const auto info = TRY(request(group, "INFO", {}));
-  return info["cluster"]["leader"].text();
 }
 
 Result<void> JetStreamApi::step_down(const RaftGroupView& group, const std::string& to) {

@@ -10,6 +10,7 @@
 
 #include <map>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <vector>
 
@@ -18,7 +19,7 @@
 // those of every account.
 //
 // Errors: not_found if the account has no such stream or consumer; refused if the server rejects
-// the request; timeout and io if there is no response.
+// the request; timeout and io if there is no response. Thread-safe.
 // Source: nats-server server/jetstream_api.go;
 // docs.nats.io/reference/reference-protocols/nats_api_reference
 namespace cluster {
@@ -35,9 +36,6 @@ class JetStreamApi {
   // Returns whether this client has a user in the account of the stream. Another account may have a
   // stream with the same name.
   base::Result<bool> has(const RaftGroupView& stream);
-
-  // Returns the current leader of the group, as reported to this account.
-  base::Result<std::string> leader_of(const RaftGroupView& group);
 
   // Requests a leadership transfer. `to`: the new leader, which servers before 2.11 ignore; empty:
   // the servers choose one.
@@ -74,6 +72,7 @@ class JetStreamApi {
 
   std::optional<SystemSettings> access_;  // absent: one connection serves every request
   std::map<std::string, std::unique_ptr<net::NatsConnection>> connections_;  // by account
+  std::unique_ptr<std::mutex> mutex_ = std::make_unique<std::mutex>();       // for connections_
 };
 
 }  // namespace cluster

@@ -26,7 +26,8 @@ LeaderOverview find_leaders(Poller& poller) {
   LeaderOverview result{.snapshot = poller.poll_now(), .groups = {}};
   for (auto& [key, group] : raft_groups(result.snapshot)) {
     const auto* leader = group.leader();
-    if (leader && !leader->replicas().empty()) result.groups[key] = group;
+    if (leader && !leader->replicas().empty())
+      result.groups.emplace_hint(result.groups.end(), key, std::move(group));
   }
   return result;
 }
@@ -42,8 +43,7 @@ std::vector<std::string> LeaderOverview::led_by(const std::string& node) const {
 base::Result<JetStreamApi> open_api(const plan::Plan& plan,
                                     const Poller& poller,
                                     const Snapshot& snapshot,
-                                    const std::string& domain,
-                                    const std::string& but) {
+                                    const std::string& domain) {
   const auto* system = poller.system();
   if (system && is_domain_of_temp_node(plan, snapshot, domain)) {
     const auto* temp = snapshot.find(plan.temp_node->node.name);
@@ -53,10 +53,10 @@ base::Result<JetStreamApi> open_api(const plan::Plan& plan,
   std::vector<std::string> servers;
   for (const auto& node : plan.nodes) {
     const auto* sample = snapshot.find(node.name);
-    if (node.name != but && sample && sample->varz && domain_of(*sample) == domain)
+    if (sample && sample->varz && domain_of(*sample) == domain)
       servers.push_back(net::client_url(node));
   }
-  if (servers.empty()) return base::Error(base::ErrorCode::not_found, "no other node responds");
+  if (servers.empty()) return base::Error(base::ErrorCode::not_found, "no node responds");
   return JetStreamApi::open(servers, plan.auth);
 }
 

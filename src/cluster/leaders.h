@@ -28,13 +28,12 @@ bool is_domain_of_temp_node(const plan::Plan& plan,
                             const std::string& domain);
 
 // Returns access to the streams of every account in the JetStream domain, if the temporary node
-// gives it. Otherwise connects to a member of the domain other than `but`, with the credentials of
+// gives it. Otherwise connects to a member of the domain, with the credentials of
 // the plan's `auth`.
 base::Result<JetStreamApi> open_api(const plan::Plan& plan,
                                     const Poller& poller,
                                     const Snapshot& snapshot,
-                                    const std::string& domain,
-                                    const std::string& but = {});
+                                    const std::string& domain);
 
 // Returns whether a step-down request to the node may name the new leader. Servers before 2.11
 // choose it themselves.

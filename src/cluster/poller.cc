@@ -25,7 +25,6 @@ constexpr int kMaxClosedClients = 1024;
 using Instant = std::chrono::steady_clock::time_point;
 
 constexpr auto kNormalInterval = std::chrono::seconds(1);
-constexpr auto kFastInterval = std::chrono::milliseconds(250);
 // /routez lists four connections per peer, so the cost of polling a cluster is quadratic in its size.
 constexpr auto kIntervalPerPeer = std::chrono::milliseconds(50);
 
@@ -84,7 +83,6 @@ struct Poller::State {
   std::condition_variable leader_wakeup;    // the leader's next node may have changed, or shutdown
   std::condition_variable_any polled;       // a node was polled or removed
   std::stop_source cancel_requests;         // at shutdown
-  Pace pace = Pace::normal;
   bool is_stopping = false;
   bool has_leader = false;
   std::map<std::string, NodePollerPtr> pollers;
@@ -113,8 +111,7 @@ struct Poller::State {
     if (poller.requested != poller.completed) return {};
     const auto peers =
         poller.latest && poller.latest->routez ? std::ssize(poller.latest->routez->peers) : 0;
-    return poller.finished +
-           std::max(pace == Pace::fast ? kFastInterval : kNormalInterval, peers * kIntervalPerPeer);
+    return poller.finished + std::max<base::nanoseconds>(kNormalInterval, peers * kIntervalPerPeer);
   }
 
   // Returns the node that is due first among those not being polled.
@@ -169,6 +166,7 @@ struct Poller::State {
   void poll_node(NodePoller& poller, std::unique_lock<std::mutex>& lock) {
     const auto requested = poller.requested;
     poller.is_polling = true;
+    if (requested != poller.completed) poller.history.hurry_jetstream(clock.now());
     if (std::exchange(poller.needs_jetstream, false)) poller.history.expire_jetstream();
     ++busy;
     add_thread_if_needed();
@@ -222,12 +220,6 @@ void Poller::remove(const std::string& node) {
   state_->pollers.erase(at);
   state_->polled.notify_all();
   state_->polled.wait(lock, [&] { return !removed->is_polling; });
-}
-
-void Poller::set_pace(Pace pace) {
-  const std::lock_guard lock(state_->mutex);
-  state_->pace = pace;
-  state_->leader_wakeup.notify_one();
 }
 
 Snapshot Poller::latest() const {

@@ -15,8 +15,8 @@
 
 namespace cluster {
 
-// Polls every node once per second, and four times per second around a change; servers of large
-// clusters less often. Uses HTTP for nodes with a monitoring port, else the system account.
+// Polls every node once per second, and whenever somebody waits for a sample. Servers of large
+// clusters are polled less often. Uses HTTP for nodes with a monitoring port, else the system account.
 //
 // A node that does not respond has a Sample with the error and without data of earlier polls. A
 // slow node delays the others by at most 10 ms.
@@ -24,7 +24,6 @@ namespace cluster {
 // Thread-safe.
 class Poller {
  public:
-  enum class Pace { normal, fast };
   enum class Subjects { omit, list };  // in ConnInfo::subscriptions_list
 
   // The clock must outlive the poller. `system`: access to the system account, if any.
@@ -36,7 +35,6 @@ class Poller {
 
   void add(const plan::Node& node);
   void remove(const std::string& node);
-  void set_pace(Pace pace);
 
   // Returns the latest samples. The caller checks their age (policy.gates.max_sample_age).
   Snapshot latest() const;
@@ -46,8 +44,8 @@ class Poller {
   // With `only`, polls just that node and returns the latest samples of the others.
   Snapshot poll_now(const std::string& only = {});
 
-  // Makes the next poll of every node include its JetStream state. Otherwise that may be up to 30 s
-  // old if the server takes long to report it.
+  // Makes the next poll of every node include its JetStream state. Otherwise that may be older if
+  // the server has many streams and consumers (take_sample.h).
   void renew_jetstream();
 
   // Queries all clients of a polled node. A sample contains the first ones only.

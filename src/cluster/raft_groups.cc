@@ -21,7 +21,7 @@ void add(RaftGroups& groups,
          const std::string& consumer,
          const GroupReplica& replica) {
   RaftGroupView group{domain, account, replica.stream->name, consumer, {}};
-  const auto key = group.stream_key() + (consumer.empty() ? "" : " > " + consumer);
+  const auto key = group.key();
   groups.try_emplace(key, std::move(group)).first->second.replicas.push_back(replica);
 }
 
@@ -36,6 +36,16 @@ void add_all(RaftGroups& groups,
         add(groups, domain, account.name, consumer.name, {node, &sample, &stream, &consumer});
     }
   }
+}
+
+const std::shared_ptr<const JetStreamSample>& data_of(const Sample& sample, SampleSelection which) {
+  return which == SampleSelection::latest ? sample.jetstream : sample.jetstream_before;
+}
+
+template <class Detail>
+const Detail* find_by_name(const std::vector<Detail>& sorted, const std::string& name) {
+  const auto at = std::ranges::lower_bound(sorted, name, {}, &Detail::name);
+  return at == sorted.end() || at->name != name ? nullptr : &*at;
 }
 
 }  // namespace
@@ -77,6 +87,10 @@ Storage RaftGroupView::storage() const {
 // "APP > ORDERS", "leaf: APP > ORDERS"
 std::string RaftGroupView::stream_key() const {
   return (domain.empty() ? "" : domain + ": ") + account + " > " + stream;
+}
+
+std::string RaftGroupView::key() const {
+  return consumer.empty() ? stream_key() : stream_key() + " > " + consumer;
 }
 
 const GroupReplica* RaftGroupView::replica_on(const std::string& node) const {
@@ -142,11 +156,29 @@ bool RaftGroupView::is_forming() const {
 RaftGroups raft_groups(const Snapshot& snapshot, SampleSelection which) {
   RaftGroups groups;
   for (const auto& [node, sample] : snapshot.nodes) {
-    const auto& data =
-        which == SampleSelection::latest ? sample.jetstream : sample.jetstream_before;
-    if (data) add_all(groups, domain_of(sample), node, *data);
+    if (const auto& data = data_of(sample, which)) add_all(groups, domain_of(sample), node, *data);
   }
   return groups;
+}
+
+std::shared_ptr<const RaftGroups> RaftGroupCache::of(const Snapshot& snapshot,
+                                                     SampleSelection which) {
+  std::vector<std::shared_ptr<const JetStreamSample>> samples;
+  for (const auto& [node, sample] : snapshot.nodes)
+    samples.push_back(data_of(sample, which));
+  auto& entry = entries_[which];
+  if (!entry || entry->samples != samples)
+    entry = std::make_shared<const Entry>(Entry{std::move(samples), raft_groups(snapshot, which)});
+  return {entry, &entry->groups};
+}
+
+void sort_by_name(nats::Jsz& jsz) {
+  std::ranges::sort(jsz.account_details, {}, &nats::AccountDetail::name);
+  for (auto& account : jsz.account_details) {
+    std::ranges::sort(account.stream_detail, {}, &nats::StreamDetail::name);
+    for (auto& stream : account.stream_detail)
+      std::ranges::sort(stream.consumer_detail, {}, &nats::ConsumerDetail::name);
+  }
 }
 
 std::string path_of(const std::string& key) {
@@ -161,17 +193,13 @@ std::string path_of(const std::string& key) {
 std::optional<GroupReplica> replica_in(const RaftGroupView& group,
                                        const std::string& node,
                                        const JetStreamSample& sample) {
-  for (const auto& account : sample.jsz.account_details) {
-    if (account.name != group.account) continue;
-    for (const auto& stream : account.stream_detail) {
-      if (stream.name != group.stream) continue;
-      if (group.consumer.empty()) return GroupReplica{node, &sample, &stream, nullptr};
-      for (const auto& consumer : stream.consumer_detail) {
-        if (consumer.name == group.consumer) return GroupReplica{node, &sample, &stream, &consumer};
-      }
-    }
-  }
-  return std::nullopt;
+  const auto* account = find_by_name(sample.jsz.account_details, group.account);
+  const auto* stream = account ? find_by_name(account->stream_detail, group.stream) : nullptr;
+  if (!stream) return std::nullopt;
+  if (group.consumer.empty()) return GroupReplica{node, &sample, stream, nullptr};
+  const auto* consumer = find_by_name(stream->consumer_detail, group.consumer);
+  if (!consumer) return std::nullopt;
+  return GroupReplica{node, &sample, stream, consumer};
 }
 
 bool has_reached(const GroupReplica& replica, const GroupReplica& other) {

@@ -4,6 +4,7 @@
 #include "cluster/sample.h"
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -35,6 +36,7 @@ struct RaftGroupView {
 
   std::string name() const;        // "stream APP > ORDERS", "consumer APP > ORDERS > DUR"
   std::string path() const;        // as the subject of a finding: "APP/ORDERS", "APP/ORDERS/DUR"
+  std::string key() const;         // in RaftGroups
   std::string stream_key() const;  // key in RaftGroups of the stream, also for a consumer
   const GroupReplica* replica_on(const std::string& node) const;
   // Returns the replica that reports itself as leader and is reported by the most servers; nullptr
@@ -62,6 +64,24 @@ struct RaftGroupView {
 using RaftGroups = std::map<std::string, RaftGroupView>;
 enum class SampleSelection { latest, previous };
 RaftGroups raft_groups(const Snapshot& snapshot, SampleSelection which = SampleSelection::latest);
+
+// Assembles the groups again only if the JetStream data of a server has changed. Not thread-safe.
+class RaftGroupCache {
+ public:
+  // Like raft_groups(). The result keeps the data alive to which it refers.
+  std::shared_ptr<const RaftGroups> of(const Snapshot& snapshot, SampleSelection which);
+
+ private:
+  struct Entry {
+    std::vector<std::shared_ptr<const JetStreamSample>> samples;
+    RaftGroups groups;
+  };
+
+  std::map<SampleSelection, std::shared_ptr<const Entry>> entries_;
+};
+
+// Sorts the accounts, streams and consumers of a response, as replica_in() requires.
+void sort_by_name(nats::Jsz& jsz);
 
 // Returns RaftGroupView::path() of the group with this key, which need not exist anymore.
 std::string path_of(const std::string& key);

@@ -20,9 +20,9 @@ namespace cluster {
 
 // A complete /jsz response of a node, assembled from all pages.
 struct JetStreamSample {
-  base::Time requested;  // time of the request; no data is older
-  base::Time taken;      // time of the last page's arrival
-  nats::Jsz jsz;
+  base::Time requested;                       // time of the request; no data is older
+  base::Time taken;                           // time of the last page's arrival
+  nats::Jsz jsz;                              // see sort_by_name()
   std::optional<nats::Healthz> healthz = {};  // directly before the request
 };
 

@@ -28,6 +28,10 @@ void SampleHistory::store_jetstream(JetStreamSample sample, base::nanoseconds in
   interval_ = interval;
 }
 
+void SampleHistory::hurry_jetstream(base::Time now) {
+  if (latest_ && now - latest_->taken >= interval_ / kHurry) expire_jetstream();
+}
+
 void SampleHistory::clear_jetstream() {
   latest_.reset();
   before_.reset();

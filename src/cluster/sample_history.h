@@ -25,6 +25,10 @@ class SampleHistory {
 
   void expire_jetstream() { interval_ = {}; }  // the next request is due now
 
+  // A poll for which somebody waits includes JetStream so many times as often as the others.
+  static constexpr int kHurry = 4;
+  void hurry_jetstream(base::Time now);
+
   // Returns whether a client may have been rejected since the last request. A server counts each
   // connection at once, but rejects it up to two seconds later if the client sends no credentials.
   bool needs_logins(const nats::Varz& varz, base::Time now);

@@ -44,7 +44,35 @@ plan::NodeView make_node_view(const Sample* sample) {
                          ? &*sample->jetstream->jsz.meta_cluster
                          : nullptr;
   view.meta_leader = meta && !varz.server_name.empty() && meta->leader == varz.server_name;
+  if (sample->jetstream) {
+    const auto& jsz = sample->jetstream->jsz;
+    view.groups = jsz.streams + jsz.consumers;
+    view.stored = jsz.bytes;
+  }
   return view;
+}
+
+// Measured with the labs of the tests. A Pod is scheduled, and then has to pass its probes.
+base::nanoseconds restart_time(const plan::Node& node) {
+  using namespace std::chrono_literals;
+  const auto traits = platform::traits_of(node.executor);
+  if (traits.has_ephemeral_address) return 15s;
+  return (traits.uses_images ? 3s : 0s) + (traits.is_supervised ? 1s : 0s) +
+         (traits.is_behind_ssh ? 1s : 0s);
+}
+
+void add_stream_sizes(plan::ClusterView& view, const plan::Plan& plan, const Snapshot& snapshot) {
+  for (const auto& [node, sample] : snapshot.nodes) {
+    if (!sample.jetstream) continue;
+    for (const auto& account : sample.jetstream->jsz.account_details) {
+      for (const auto& stream : account.stream_detail) {
+        const auto bytes = stream.state.bytes;
+        view.stream_bytes += bytes / static_cast<unsigned>(std::max(stream.config.num_replicas, 1));
+        if (plan::matches_asset(plan.policy.jetstream.verify_content, account.name, stream.name))
+          view.verified_bytes += bytes;
+      }
+    }
+  }
 }
 
 }  // namespace
@@ -77,8 +105,11 @@ bool has_leafs(const Sample& sample) {
 plan::ClusterView observe(const plan::Plan& plan, const Snapshot& snapshot) {
   plan::ClusterView view;
   view.replication = total_of(replication_candidates(plan, snapshot));
-  for (const auto& node : plan.nodes)
+  add_stream_sizes(view, plan, snapshot);
+  for (const auto& node : plan.nodes) {
     view.nodes[node.name] = make_node_view(snapshot.find(node.name));
+    view.nodes[node.name].restart_time = restart_time(node);
+  }
   if (plan.temp_node) {
     const auto* sample = snapshot.find(plan.temp_node->node.name);
     if (sample && sample->varz) view.nodes[plan.temp_node->node.name] = make_node_view(sample);

@@ -9,11 +9,12 @@
 namespace cluster {
 
 base::Result<JetStreamApi*> StreamAccess::api(const RaftGroupView& group) {
-  if (!apis_.contains(group.domain)) {
-    auto opened = TRY(open_api(plan_, poller_, poller_.latest(), group.domain));
-    apis_.emplace(group.domain, std::move(opened));
-  }
-  return &apis_.at(group.domain);
+  const std::lock_guard lock(mutex_);
+  if (!apis_.contains(group.domain))
+    apis_.emplace(group.domain, open_api(plan_, poller_, poller_.latest(), group.domain));
+  auto& opened = apis_.at(group.domain);
+  if (!opened) return opened.error();
+  return &*opened;
 }
 
 base::Result<base::Json> StreamAccess::info(const RaftGroupView& group) {
@@ -21,15 +22,21 @@ base::Result<base::Json> StreamAccess::info(const RaftGroupView& group) {
 }
 
 base::Result<void> StreamAccess::check(const RaftGroupView& group) {
+  const std::lock_guard lock(mutex_);
   const std::pair account(group.domain, group.account);
   if (const auto known = checked_.find(account); known != checked_.end()) return known->second;
+  const auto obstacle = "natsctl has no access to account " + group.account;
+  if (foreign_streams_.contains(group.stream_key()))
+    return base::Error(base::ErrorCode::refused, obstacle);
   auto stream = group;
   stream.consumer.clear();
   const auto client = api(group);
   const auto has = client ? (*client)->has(stream) : client.error();
-  const auto obstacle = "natsctl has no access to account " + group.account;
-  // Not remembered, since the stream may just have been deleted.
-  if (has && !*has) return base::Error(base::ErrorCode::refused, obstacle);
+  // That says nothing about the account, since the stream may just have been deleted.
+  if (has && !*has) {
+    foreign_streams_.insert(group.stream_key());
+    return base::Error(base::ErrorCode::refused, obstacle);
+  }
   base::Result<void> result;
   if (!has) result = base::Error(has.error()).in(obstacle);
   return checked_.emplace(account, std::move(result)).first->second;

@@ -7,13 +7,15 @@
 #include "plan/plan.h"
 
 #include <map>
+#include <mutex>
+#include <set>
 #include <string>
 #include <utility>
 
 // Access to single streams and consumers, in whichever account they are.
 namespace cluster {
 
-// The JetStream API of each domain, opened at its first use; see open_api(). Not thread-safe.
+// The JetStream API of each domain, opened at its first use; see open_api(). Thread-safe.
 class StreamAccess {
  public:
   StreamAccess(const plan::Plan& plan, const Poller& poller) : plan_(plan), poller_(poller) {}
@@ -24,15 +26,18 @@ class StreamAccess {
   base::Result<base::Json> info(const RaftGroupView& group);
 
   // Returns an error unless natsctl has a user in the account of the group, which is one of a
-  // snapshot. Remembers for each account that it has one, or that the request has failed.
+  // snapshot. Remembers the answer for each stream. For an account, it remembers that it has a user,
+  // or that the request has failed.
   base::Result<void> check(const RaftGroupView& group);
 
  private:
   const plan::Plan& plan_;
   const Poller& poller_;
-  std::map<std::string, JetStreamApi> apis_;  // by domain
+  std::recursive_mutex mutex_;  // held during check(), so that its request is sent only once
+  std::map<std::string, base::Result<JetStreamApi>> apis_;  // by domain
   std::map<std::pair<std::string, std::string>, base::Result<void>>
-      checked_;  // by domain and account
+      checked_;                            // by domain and account
+  std::set<std::string> foreign_streams_;  // by key
 };
 
 // Returns whether the servers can take a snapshot of the stream. Before 2.15 they cannot if it is in

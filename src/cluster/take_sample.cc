@@ -2,8 +2,10 @@
 #include "cluster/take_sample.h"
 
 #include "cluster/client_library.h"
+#include "cluster/raft_groups.h"
 #include "cluster/snapshot_summary.h"
 
+#include <algorithm>
 #include <iterator>
 
 namespace cluster {
@@ -20,10 +22,14 @@ constexpr int kMaxClients = 256;  // limit of connz; its total includes all clie
 constexpr int kClosedClientsPerSample = 256;  // closed connections, latest first
 
 constexpr int kAccountsPerPage = 256;  // page size of jsz, which never splits an account
-constexpr base::nanoseconds kJszTimeout = std::chrono::seconds(5);  // per page
-// Reciprocal of the maximum share of time that a server spends on jsz.
-constexpr int kJszIdleFactor = 20;
-constexpr auto kMaxJszInterval = std::chrono::seconds(30);
+// Of one page. It grows with the subscriptions, of which each stream and consumer has several.
+constexpr base::nanoseconds kJszTimeout = std::chrono::seconds(5);
+constexpr base::nanoseconds kJszTimeoutPerSubscription = std::chrono::microseconds(50);
+// For each stream or consumer, a server spends 35 µs on a response, and 120 µs per second on its
+// heartbeats. A restart takes about 3 ms. Measured on 2.10.27 and 2.15.1 with 2,000 consumers.
+constexpr base::nanoseconds kJszIntervalPerGroup = std::chrono::milliseconds(1);
+constexpr int kJszIdleFactor = 4;  // times the duration of the request, for slow networks
+constexpr base::nanoseconds kMaxJszInterval = std::chrono::seconds(25);
 
 template <class Part>
 Result<Part> fetch_endpoint(MonitoringClient& server,
@@ -62,18 +68,16 @@ Result<Logins> fetch_logins(MonitoringClient& server) {
 }
 
 // Fetches all pages and merges them into one response.
-Result<nats::Jsz> fetch_jsz(MonitoringClient& server) {
+Result<nats::Jsz> fetch_jsz(MonitoringClient& server, base::nanoseconds timeout) {
   nats::Jsz result;
   for (int offset = 0;; offset += kAccountsPerPage) {
     const auto options = Json::object({{"accounts", true},
                                        {"streams", true},
                                        {"consumer", true},
                                        {"config", true},
-                                       {"raft", true},
                                        {"offset", offset},
                                        {"limit", kAccountsPerPage}});
-    auto page =
-        TRY(fetch_endpoint<nats::Jsz>(server, MonitoringEndpoint::jsz, options, kJszTimeout));
+    auto page = TRY(fetch_endpoint<nats::Jsz>(server, MonitoringEndpoint::jsz, options, timeout));
     auto& accounts = page.account_details;
     const bool last = accounts.size() < static_cast<std::size_t>(kAccountsPerPage);
     if (offset == 0) {
@@ -91,14 +95,18 @@ Result<void> poll_jetstream(MonitoringClient& server,
                             const base::Clock& clock) {
   const auto requested = clock.now();
   const auto started = std::chrono::steady_clock::now();
-  auto jsz = fetch_jsz(server);
+  auto jsz = fetch_jsz(
+      server, kJszTimeout + kJszTimeoutPerSubscription * sample.varz->subscriptions.value_or(0));
   if (!jsz) {
     history.clear_jetstream();
     return std::move(jsz).error();
   }
   const base::nanoseconds duration = std::chrono::steady_clock::now() - started;
+  const auto groups = static_cast<std::int64_t>(jsz->streams + jsz->consumers);
+  const auto interval = std::max(kJszIntervalPerGroup * groups, duration * kJszIdleFactor);
+  sort_by_name(*jsz);
   history.store_jetstream({requested, clock.now(), std::move(*jsz), sample.healthz},
-                          std::min<base::nanoseconds>(duration * kJszIdleFactor, kMaxJszInterval));
+                          std::min(interval, kMaxJszInterval) * SampleHistory::kHurry);
   return {};
 }
 

@@ -17,9 +17,9 @@ namespace cluster {
 // and sets `error`. If the server does not respond at all, the remaining endpoints are skipped.
 // Blocks for about three seconds at most, plus the time of a large jsz.
 //
-// jsz lists every stream and consumer, page by page, and is expensive for the server. It is limited
-// to a twentieth of the time: a small response is fetched with every poll, one that takes half a
-// second every ten seconds (at least every thirty). The timeout is five seconds per page.
+// jsz lists every stream and consumer, page by page, and is expensive for the server. A small
+// response is fetched with every poll. One with 2,000 consumers is fetched every eight seconds, or
+// every two seconds while somebody waits (SampleHistory::hurry_jetstream).
 Sample take_sample(MonitoringClient& server,
                    const std::string& node,
                    SampleHistory& history,

@@ -6,12 +6,16 @@
 #include "base/text.h"
 
 #include <algorithm>
+#include <map>
+#include <set>
 
 #include <fnmatch.h>
 
 namespace findings {
 
 namespace {
+
+constexpr std::size_t kMaxRefusalLines = 10;
 
 bool matches(const std::string& pattern, const std::string& subject) {
   // FNM_LEADING_DIR lets "APP/ORDERS" match "APP/ORDERS/worker".
@@ -39,8 +43,10 @@ void Acceptances::add(const std::string& entry) {
 }
 
 void Acceptances::add_all(const std::vector<std::string>& more) {
-  for (const auto& entry : more)
-    add(entry);
+  std::set<std::string> known(entries.begin(), entries.end());
+  for (const auto& entry : more) {
+    if (known.insert(entry).second) entries.push_back(entry);
+  }
 }
 
 std::string entry_for(const Finding& finding) {
@@ -49,6 +55,16 @@ std::string entry_for(const Finding& finding) {
 
 std::string option_accepting(const Description& risk, const std::string& subject) {
   return "--accept " + base::shell_word(entry_for({.id = risk.id, .subject = subject}));
+}
+
+std::string value_that_accepts(const std::vector<std::string>& entries, std::size_t max_subjects) {
+  std::map<std::string, std::size_t> counts;
+  for (const auto& entry : entries)
+    ++counts[id_of(entry)];
+  Acceptances needed;
+  for (const auto& entry : entries)
+    needed.add(counts[id_of(entry)] > max_subjects ? id_of(entry) : entry);
+  return base::join(needed.entries, ",");
 }
 
 std::string id_of(std::string_view entry) {
@@ -76,8 +92,13 @@ base::Result<void> refusal(const Findings& found, const Acceptances& accepted) {
     if (finding.severity == Severity::risk) risks.push_back(entry_for(finding));
   }
   if (lines.empty()) return {};
+  const auto count = lines.size();
+  if (count > kMaxRefusalLines) {
+    lines.resize(kMaxRefusalLines);
+    lines.push_back("and " + std::to_string(count - kMaxRefusalLines) + " more");
+  }
   base::Error error(base::ErrorCode::refused, base::join(lines, "\n"));
-  if (risks.size() == lines.size()) error.risks = std::move(risks);
+  if (risks.size() == count) error.risks = std::move(risks);
   return error;
 }
 

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "cluster/raft_groups.h"
 #include "cluster/sample.h"
 #include "plan/plan.h"
 #include "playbook/step.h"
 
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -45,6 +47,8 @@ struct GateContext {
   const cluster::Baseline& before;
   base::Time time;
   bool temp_node_expected = false;  // the temporary node was added and is part of the mesh
+  // Shared by the conditions, and by the polls of a gate.
+  std::shared_ptr<cluster::RaftGroupCache> cache = std::make_shared<cluster::RaftGroupCache>();
 };
 
 struct Condition {

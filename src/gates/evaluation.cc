@@ -56,9 +56,9 @@ std::vector<const plan::Node*> expected_nodes(const GateContext& context) {
 
 std::vector<const plan::Node*> cluster_nodes(const GateContext& context, const std::string& node) {
   auto nodes = expected_nodes(context);
-  std::erase_if(nodes, [&](const auto* other) {
-    return context.plan.cluster_of(other->name) != context.plan.cluster_of(node);
-  });
+  const auto& cluster = context.plan.cluster_of(node);
+  std::erase_if(nodes,
+                [&](const auto* other) { return context.plan.cluster_of(*other) != cluster; });
   return nodes;
 }
 

@@ -12,8 +12,9 @@ namespace gates {
 
 namespace {
 
-constexpr base::nanoseconds kPollInterval =
-    std::chrono::milliseconds(250);  // the poller's short interval
+constexpr base::nanoseconds kPollInterval = std::chrono::milliseconds(250);
+// While all conditions are met, an earlier sample cannot end the wait any sooner.
+constexpr base::nanoseconds kStablePollInterval = std::chrono::milliseconds(500);
 
 std::string with_hints(const std::string& text, const std::vector<ConditionResult>& results) {
   const auto hints = collect_hints(results);
@@ -75,7 +76,7 @@ GateResult GateWaiter::wait(const GateRequest& request) {
     const auto evaluate = [&](const playbook::Step& step) {
       return gates::evaluate(
           step.gate->conditions,
-          {request.plan, step, now, request.before, time, request.temp_node_expected});
+          {request.plan, step, now, request.before, time, request.temp_node_expected, cache_});
     };
     result.results = evaluate(request.step);
     std::map<std::string, StablePeriod> next;
@@ -99,8 +100,8 @@ GateResult GateWaiter::wait(const GateRequest& request) {
     if (!damage.empty()) return true;
 
     result.end = is_met ? End::passed : End::timed_out;
-    wait.interval =
-        is_met ? std::min(kPollInterval, gate.stable_for - (time - since)) : kPollInterval;
+    const auto interval = next_.size() == request.next.size() ? kStablePollInterval : kPollInterval;
+    wait.interval = is_met ? std::min(interval, gate.stable_for - (time - since)) : kPollInterval;
     // A stable period may outlast the timeout, so the wait itself has none.
     return is_met ? time - since >= gate.stable_for : result.took >= gate.timeout;
   };

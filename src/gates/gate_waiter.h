@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -73,6 +74,7 @@ class GateWaiter {
   base::Clock& clock_;
   Poll poll_;
   std::map<std::string, StablePeriod> next_;  // by step ID
+  std::shared_ptr<cluster::RaftGroupCache> cache_ = std::make_shared<cluster::RaftGroupCache>();
 };
 
 }  // namespace gates

@@ -60,8 +60,8 @@ JetStreamContext make_jetstream_context(const GateContext& context, const std::s
   for (const auto& node : jetstream.members) {
     if (!jetstream.is_unavailable(node)) jetstream.samples.nodes[node] = context.now.nodes.at(node);
   }
-  jetstream.groups = cluster::raft_groups(jetstream.samples);
-  jetstream.before = cluster::raft_groups(jetstream.samples, cluster::SampleSelection::previous);
+  jetstream.groups = context.cache->of(jetstream.samples, cluster::SampleSelection::latest);
+  jetstream.before = context.cache->of(jetstream.samples, cluster::SampleSelection::previous);
   return jetstream;
 }
 
@@ -132,8 +132,8 @@ std::string replica_problem(const JetStreamContext& jetstream,
 std::optional<cluster::GroupReplica> leader_state_before(const JetStreamContext& jetstream,
                                                          const std::string& key,
                                                          const cluster::GroupReplica& replica) {
-  const auto at = jetstream.groups.find(key);
-  const auto* leader = at == jetstream.groups.end() ? nullptr : at->second.leader();
+  const auto at = jetstream.groups->find(key);
+  const auto* leader = at == jetstream.groups->end() ? nullptr : at->second.leader();
   if (!leader) return std::nullopt;
   const auto was_complete = [&](const auto& data) {
     return data && data->taken < replica.sample->requested;
@@ -149,11 +149,11 @@ std::optional<cluster::GroupReplica> leader_state_before(const JetStreamContext&
 }
 
 bool may_be_incomplete(const JetStreamContext& jetstream, const std::string& key) {
-  const auto& group = jetstream.groups.at(key);
+  const auto& group = jetstream.groups->at(key);
   if (group.may_be_recreated() || group.is_forming()) return true;
   // The servers are polled one after the other, so that some may still report a deleted group.
-  const auto previous = jetstream.before.find(key);
-  return previous != jetstream.before.end() &&
+  const auto previous = jetstream.before->find(key);
+  return previous != jetstream.before->end() &&
          std::ranges::any_of(previous->second.replicas, [&](const cluster::GroupReplica& replica) {
            return !group.replica_on(replica.node);
          });

@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -33,9 +34,9 @@ struct JetStreamContext {
   std::map<std::string, std::string> unavailable;
   // Nodes whose JetStream is disabled, with the reason.
   std::map<std::string, std::string> disabled;
-  cluster::RaftGroups groups;
-  cluster::RaftGroups before;  // at the previous poll
-  cluster::Snapshot samples;   // samples of the servers that respond
+  cluster::Snapshot samples;  // samples of the servers that respond
+  std::shared_ptr<const cluster::RaftGroups> groups;
+  std::shared_ptr<const cluster::RaftGroups> before;  // at the previous poll
 
   bool is_unavailable(const std::string& node) const { return unavailable.contains(node); }
 };

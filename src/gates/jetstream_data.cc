@@ -32,14 +32,14 @@ const nats::StreamState& stream_state(const GroupReplica& replica) {
 const GroupReplica* find_previous_replica(const JetStreamContext& jetstream,
                                           const std::string& key,
                                           const std::string& node) {
-  const auto at = jetstream.before.find(key);
-  return at == jetstream.before.end() ? nullptr : at->second.replica_on(node);
+  const auto at = jetstream.before->find(key);
+  return at == jetstream.before->end() ? nullptr : at->second.replica_on(node);
 }
 
 // Returns whether a stream mirrors or sources this one. Servers do not list the consumer that this takes,
 // and only the leader removes what it has received.
 bool is_origin(const JetStreamContext& jetstream, const std::string& stream) {
-  return std::ranges::any_of(jetstream.groups, [&](const auto& entry) {
+  return std::ranges::any_of(*jetstream.groups, [&](const auto& entry) {
     const auto* leader = entry.second.leader();
     if (!leader) return false;
     const auto& mirror = leader->stream->mirror;
@@ -87,11 +87,11 @@ bool has_changing_consumers(const GateContext& context,
     return is_new_in_run(context, key, group);
   };
   const auto is_gone = [&](const auto& key, const auto&) {
-    return !jetstream.groups.contains(key);
+    return !jetstream.groups->contains(key);
   };
   const auto* first = find_first_baseline(context);
   return nats::is_internal(*stream.replicas.front().stream) ||
-         any_consumer(jetstream.groups, is_new) ||
+         any_consumer(*jetstream.groups, is_new) ||
          (first && any_consumer(first->consumers, is_gone));
 }
 
@@ -330,7 +330,7 @@ std::vector<ConditionResult> streams_caught_up(const GateContext& context) {
       "every replica has all messages of its leader",
       [&](ConditionResults& results, const JetStreamContext& jetstream) {
         LimitedResults problems(results);
-        for (const auto& [key, group] : jetstream.groups) {
+        for (const auto& [key, group] : *jetstream.groups) {
           if (!group.consumer.empty() || cluster::is_known_unhealthy(context.plan, group)) continue;
           if (!may_be_incomplete(jetstream, key)) {
             for (const auto* node : target_nodes(context))
@@ -368,9 +368,9 @@ std::vector<ConditionResult> compare_with_baseline(const std::string& condition,
 const RaftGroupView* find_same_group(const JetStreamContext& jetstream,
                                      const cluster::JetStreamBaseline& before,
                                      const std::string& key) {
-  const auto at = jetstream.groups.find(key);
-  return at == jetstream.groups.end() || at->second.created() > before.taken ? nullptr
-                                                                             : &at->second;
+  const auto at = jetstream.groups->find(key);
+  return at == jetstream.groups->end() || at->second.created() > before.taken ? nullptr
+                                                                              : &at->second;
 }
 
 // Returns whether the group is compared with its baseline, in which it had this storage. Other
@@ -506,9 +506,9 @@ std::vector<ConditionResult> no_consumer_state_lost(const GateContext& context) 
       "every consumer has its previous acknowledgments",
       [&](LimitedResults& problems, const JetStreamContext& jetstream, const auto& before) {
         for (const auto& [key, baseline] : before.consumers) {
-          const auto* group = find_same_group(jetstream, before, key);
-          if (!group || !is_compared(context, key, *group, baseline.storage)) continue;
-          const auto& leader = *group->leader();
+          const auto at = jetstream.groups->find(key);
+          if (at == jetstream.groups->end() || !at->second.leader()) continue;
+          const auto& leader = *at->second.leader();
           // The floor alone may go back to one message that was given up (observed from 2.9.10 to
           // 2.10.27). The others then remain acknowledged, since they are not pending.
           const auto& consumer = *leader.consumer;
@@ -516,6 +516,8 @@ std::vector<ConditionResult> no_consumer_state_lost(const GateContext& context) 
           if (floor.stream_seq >= baseline.ack_floor ||
               consumer.delivered.consumer_seq >= baseline.acknowledged + consumer.num_ack_pending)
             continue;
+          const auto* group = find_same_group(jetstream, before, key);
+          if (!group || !is_compared(context, key, *group, baseline.storage)) continue;
           problems.add({leader.node,
                         fmt::format("{} had acknowledgments up to {} and now has them up to {}",
                                     group->name(),

@@ -2,6 +2,9 @@
 #include "base/text.h"
 #include "gates/jetstream_context.h"
 
+#include <map>
+#include <string_view>
+
 #include <fmt/core.h>
 
 // Checks that messages flow as before from streams to their mirrors and to streams with sources. An
@@ -17,8 +20,12 @@ namespace {
 
 using cluster::RaftGroupView;
 
+// The streams of all accounts and domains.
+using StreamsByName = std::multimap<std::string_view, const cluster::RaftGroups::value_type*>;
+
 struct SourceLink {
   const JetStreamContext& jetstream;
+  const StreamsByName& streams;
   const std::string& key;
   const RaftGroupView& group;
   const nats::SourceInfo& source;
@@ -37,13 +44,14 @@ const std::string* find_origin(const SourceLink& link) {
   const auto words = base::split(api, '.');
   const bool names_domain = words.size() == 3 && words[0] == "$JS" && words[2] == "API";
   const std::string* found = nullptr;
-  for (const auto& [key, group] : link.jetstream.groups) {
+  for (auto [at, end] = link.streams.equal_range(link.source.name); at != end; ++at) {
+    const auto& [key, group] = *at->second;
     const bool is_own_account =
         group.account == link.group.account && group.domain == link.group.domain;
     const bool is_candidate = api.empty()    ? is_own_account
                               : names_domain ? group.domain == words[1]
                                              : !is_own_account;
-    if (!group.consumer.empty() || group.stream != link.source.name || !is_candidate) continue;
+    if (!is_candidate) continue;
     if (found) return nullptr;
     found = &key;
   }
@@ -75,9 +83,9 @@ std::string find_missing_messages(const SourceLink& link,
   if (!link.is_mirror || is_filtered(leader)) return {};
   const auto origin_state = leader_state_before(link.jetstream, origin, leader);
   if (!origin_state || origin_state->stream->state.messages == 0) return {};
-  const auto earlier = link.jetstream.before.find(link.key);
+  const auto earlier = link.jetstream.before->find(link.key);
   const auto* previous =
-      earlier == link.jetstream.before.end() ? nullptr : earlier->second.replica_on(leader.node);
+      earlier == link.jetstream.before->end() ? nullptr : earlier->second.replica_on(leader.node);
   const bool is_idle = previous && last_seq(*previous) == last_seq(leader);
   if (!is_idle || last_seq(leader) >= last_seq(*origin_state)) return {};
   const auto* baseline = find_stream_baseline(before, link.key);
@@ -97,7 +105,7 @@ void check_source(LimitedResults& problems,
   if (!origin) return;
   // A link that is new, or whose origin an application has replaced, may never work.
   if (before && (!before->followed.contains(cluster::source_name(link.key, link.source)) ||
-                 link.jetstream.groups.at(*origin).created() > before->taken))
+                 link.jetstream.groups->at(*origin).created() > before->taken))
     return;
   const auto missing = find_missing_messages(link, *origin, before);
   if (!missing.empty()) {
@@ -116,13 +124,17 @@ std::vector<ConditionResult> sources_followed(const GateContext& context) {
       [&](ConditionResults& results, const JetStreamContext& jetstream) {
         LimitedResults problems(results);
         const auto* before = find_jetstream_baseline(context);
-        for (const auto& entry : jetstream.groups) {
+        StreamsByName streams;
+        for (const auto& entry : *jetstream.groups) {
+          if (entry.second.consumer.empty()) streams.emplace(entry.second.stream, &entry);
+        }
+        for (const auto& entry : *jetstream.groups) {
           const auto& key = entry.first;
           const auto& group = entry.second;
           const auto* leader = group.leader();
           if (!leader || !group.consumer.empty()) continue;
           const auto evaluate = [&](const auto& source, bool is_mirror) {
-            check_source(problems, {jetstream, key, group, source, is_mirror}, before);
+            check_source(problems, {jetstream, streams, key, group, source, is_mirror}, before);
           };
           if (leader->stream->mirror) evaluate(*leader->stream->mirror, true);
           for (const auto& source : leader->stream->sources)

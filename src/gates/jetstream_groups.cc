@@ -24,79 +24,90 @@ std::string describe_reported_leaders(const RaftGroupView& group) {
   return base::join(reports, ", ");
 }
 
-using GroupEvaluator =
-    std::function<void(LimitedResults&, const std::string& key, const RaftGroupView& group)>;
+struct GroupProblem {
+  std::string node;
+  std::string actual;
+  std::string expected;
+};
 
-std::vector<ConditionResult> check_groups(
-    const std::string& condition,
-    const GateContext& context,
-    const std::string& expected,
-    const std::function<GroupEvaluator(const JetStreamContext&)>& make_evaluator) {
-  return check_jetstream(ConditionResults(condition),
-                         make_jetstream_context(context),
-                         expected,
-                         [&](ConditionResults& results, const JetStreamContext& jetstream) {
-                           LimitedResults problems(results);
-                           const auto evaluate = make_evaluator(jetstream);
-                           for (const auto& [key, group] : jetstream.groups) {
-                             if (!cluster::is_known_unhealthy(context.plan, group) &&
-                                 !may_be_incomplete(jetstream, key))
-                               evaluate(problems, key, group);
-                           }
-                         });
+using GroupProblems = std::vector<GroupProblem>;
+using GroupEvaluator = GroupProblems (*)(const JetStreamContext&,
+                                         const std::string& key,
+                                         const RaftGroupView&);
+
+// Looks for an excuse only if a group has a problem, since that costs more than the evaluation.
+std::vector<ConditionResult> check_groups(const std::string& condition,
+                                          const GateContext& context,
+                                          const std::string& expected,
+                                          GroupEvaluator evaluate) {
+  const auto check_all = [&](ConditionResults& results, const JetStreamContext& jetstream) {
+    LimitedResults limited(results);
+    for (const auto& [key, group] : *jetstream.groups) {
+      const auto problems = evaluate(jetstream, key, group);
+      if (problems.empty() || cluster::is_known_unhealthy(context.plan, group) ||
+          may_be_incomplete(jetstream, key))
+        continue;
+      for (const auto& problem : problems)
+        limited.add(problem.node, problem.actual, problem.expected);
+    }
+  };
+  return check_jetstream(
+      ConditionResults(condition), make_jetstream_context(context), expected, check_all);
+}
+
+GroupProblems find_missing_leader(const JetStreamContext&,
+                                  const std::string&,
+                                  const RaftGroupView& group) {
+  if (group.leader()) return {};
+  return {{"",
+           fmt::format("{} has no leader: {}", group.name(), describe_reported_leaders(group)),
+           "a leader"}};
+}
+
+GroupProblems find_missing_replicas(const JetStreamContext&,
+                                    const std::string&,
+                                    const RaftGroupView& group) {
+  const auto* leader = group.leader();
+  if (!leader) return {};  // reported by raft-groups-have-leader
+  const auto replicas = leader->replicas().size() + 1;
+  const auto expected = static_cast<std::size_t>(group.expected_replicas());
+  if (replicas == expected) return {};
+  return {{leader->node,
+           fmt::format("{} has {}", group.name(), base::count_of(replicas, "replica")),
+           std::to_string(expected)}};
+}
+
+GroupProblems find_lagging_replicas(const JetStreamContext& jetstream,
+                                    const std::string& key,
+                                    const RaftGroupView& group) {
+  const auto* leader = group.leader();
+  if (!leader) return {};
+  GroupProblems problems;
+  for (const auto& peer : leader->replicas()) {
+    if (const auto problem = replica_problem(jetstream, key, group, peer); !problem.empty())
+      problems.push_back(
+          {peer.name, group.name() + ": " + problem, "a current replica, active within 3s"});
+  }
+  return problems;
 }
 
 std::vector<ConditionResult> raft_groups_have_leader(const GateContext& context) {
-  return check_groups(
-      "raft-groups-have-leader",
-      context,
-      "every stream and consumer has a leader",
-      [](const JetStreamContext&) {
-        return [](LimitedResults& problems, const std::string&, const RaftGroupView& group) {
-          if (group.leader()) return;
-          problems.add(
-              "",
-              fmt::format("{} has no leader: {}", group.name(), describe_reported_leaders(group)),
-              "a leader");
-        };
-      });
+  return check_groups("raft-groups-have-leader",
+                      context,
+                      "every stream and consumer has a leader",
+                      find_missing_leader);
 }
 
 std::vector<ConditionResult> replicas_complete(const GateContext& context) {
-  return check_groups(
-      "replicas-complete",
-      context,
-      "every stream and consumer has all replicas",
-      [](const JetStreamContext&) {
-        return [](LimitedResults& problems, const std::string&, const RaftGroupView& group) {
-          const auto* leader = group.leader();
-          if (!leader) return;  // reported by raft-groups-have-leader
-          const auto replicas = leader->replicas().size() + 1;
-          const auto expected = static_cast<std::size_t>(group.expected_replicas());
-          if (replicas == expected) return;
-          problems.add(leader->node,
-                       fmt::format("{} has {}", group.name(), base::count_of(replicas, "replica")),
-                       std::to_string(expected));
-        };
-      });
+  return check_groups("replicas-complete",
+                      context,
+                      "every stream and consumer has all replicas",
+                      find_missing_replicas);
 }
 
 std::vector<ConditionResult> replicas_current(const GateContext& context) {
   return check_groups(
-      "replicas-current",
-      context,
-      "every replica is current",
-      [](const JetStreamContext& jetstream) {
-        return [&](LimitedResults& problems, const std::string& key, const RaftGroupView& group) {
-          if (!group.leader()) return;
-          for (const auto& peer : group.leader()->replicas()) {
-            const auto problem = replica_problem(jetstream, key, group, peer);
-            if (problem.empty()) continue;
-            problems.add(
-                peer.name, group.name() + ": " + problem, "a current replica, active within 3s");
-          }
-        };
-      });
+      "replicas-current", context, "every replica is current", find_lagging_replicas);
 }
 
 }  // namespace

@@ -82,11 +82,13 @@ bool are_accepted(const GateContext& context, const std::vector<std::string>& as
 // A replica that is only behind recovers by itself; the server does not distinguish it from a
 // broken one.
 std::string unhealthy_asset_hint(const std::vector<std::string>& assets) {
-  std::vector<std::string> sentences;
   for (const auto& asset : assets) {
-    if (auto repair = repair_of(asset); !repair.empty()) sentences.push_back(std::move(repair));
+    if (auto repair = repair_of(asset); !repair.empty())
+      return assets.size() == 1
+                 ? repair
+                 : fmt::format("{} {} more are unhealthy.", repair, assets.size() - 1);
   }
-  return base::join(sentences, " ");
+  return {};
 }
 
 // A started server cannot find a meta leader while too many others are down. That is not its fault.

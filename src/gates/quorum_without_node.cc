@@ -133,7 +133,7 @@ std::vector<ConditionResult> raft_quorum_without_node(const GateContext& context
       "every stream and consumer has a quorum without " + node,
       [&](ConditionResults& results, const JetStreamContext& jetstream) {
         LimitedResults problems(results);
-        for (const auto& [key, group] : jetstream.groups) {
+        for (const auto& [key, group] : *jetstream.groups) {
           if (group.expected_replicas() > 2 && !cluster::is_known_unhealthy(context.plan, group))
             check_group(problems, jetstream, key, group, node);
         }
@@ -173,7 +173,7 @@ StopEvaluator unaccepted(const findings::Kind& risk, const GateContext& context)
   return [&](ConditionResults& results, const JetStreamContext& jetstream) {
     const auto& node = context.step.node;
     LimitedResults problems(results);
-    for (const auto& [key, group] : jetstream.groups) {
+    for (const auto& [key, group] : *jetstream.groups) {
       if (!group.replica_on(node) || cluster::restart_risk(group) != &risk ||
           context.plan.policy.accept.covers(risk.id, group.path()) ||
           !needs_acceptance(context, key, group))

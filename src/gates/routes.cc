@@ -2,6 +2,9 @@
 #include "cluster/snapshot_summary.h"
 #include "gates/evaluation.h"
 
+#include <map>
+#include <string_view>
+
 #include <fmt/core.h>
 
 // Checks that all route connections between servers exist and are stable. A pair of servers of 2.10
@@ -21,13 +24,6 @@ int expected_pool_size(const nats::Varz& from, const nats::Varz& to) {
   return std::max(1, std::min(own, other));
 }
 
-int count_pool_connections(const nats::RoutePeers& routez, const std::string& server_id) {
-  for (const auto& peer : routez.peers) {
-    if (peer.remote_id == server_id) return peer.in_pool;
-  }
-  return 0;
-}
-
 int count_connections(const nats::RoutePeers& routez) {
   int count = 0;
   for (const auto& peer : routez.peers)
@@ -39,9 +35,9 @@ int count_connections(const nats::RoutePeers& routez) {
 void check_pool(ConditionResults& results,
                 const cluster::Sample& from,
                 const std::string& peer,
-                const nats::Varz& to) {
+                const nats::Varz& to,
+                int connected) {
   const int expected = expected_pool_size(*from.varz, to);
-  const int connected = count_pool_connections(*from.routez, to.server_id);
   if (connected == 0 || connected >= expected) return;
   results.not_met(from.node,
                   fmt::format("{} of {} route connections to {}", connected, expected, peer),
@@ -59,10 +55,17 @@ std::vector<ConditionResult> route_pools_complete(const GateContext& context) {
       continue;
     }
     const auto before = results.size();
+    std::map<std::string_view, int> in_pool;  // by server ID
+    for (const auto& peer : now.sample->routez->peers)
+      in_pool[peer.remote_id] = peer.in_pool;
     for (const auto* peer : mesh) {
       const auto other = fresh_sample(context, peer->name);
       if (other && peer != node && evaluates_route(context, node->name, peer->name))
-        check_pool(results, *now.sample, peer->name, *other.sample->varz);
+        check_pool(results,
+                   *now.sample,
+                   peer->name,
+                   *other.sample->varz,
+                   in_pool[other.sample->varz->server_id]);
     }
     if (results.size() == before)
       results.met(node->name,

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gates/unhealthy_assets.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "cluster/raft_groups.h"
 
@@ -42,9 +41,11 @@ bool has_only_forming_assets(const cluster::Sample& sample) {
     is_forming[group.path()] = group.is_forming();
   // /jsz is polled less often. What it lacks is newer, unless the server missed it then, too.
   const auto& earlier = sample.jetstream->healthz;
+  auto missed = earlier ? find_unhealthy_assets(*earlier) : std::vector<std::string>();
+  std::ranges::sort(missed);
   return std::ranges::all_of(assets, [&](const std::string& asset) {
     if (const auto at = is_forming.find(asset); at != is_forming.end()) return at->second;
-    return earlier && !base::contains(find_unhealthy_assets(*earlier), asset);
+    return earlier && !std::ranges::binary_search(missed, asset);
   });
 }
 

@@ -138,6 +138,29 @@ std::vector<std::string> shown_servers(const ProgressState& progress) {
   return servers;
 }
 
+// "A/start-node" -> "/start-node"
+std::string_view without_node(std::string_view step) {
+  return step.substr(std::min(step.find('/'), step.size()));
+}
+
+// The forecast of a step is about as wrong for the next members as it was for this one. After the
+// first member, half of the error counts, so that one slow server does not decide.
+void correct_forecast(ProgressState& progress, const run::Event& finished) {
+  const auto& state = progress.state;
+  if (finished.node.empty() || progress.is_step_skipped || state.request ||
+      !state.find(finished.step))
+    return;
+  const auto kind = without_node(finished.step);
+  const base::nanoseconds took = finished.time - progress.step_started;
+  const auto own = progress.forecast[finished.step];
+  const int weight = progress.measured.emplace(kind).second ? 1 : 2;
+  for (const auto* step : state.remaining_steps()) {
+    auto& takes = progress.forecast[step->id];
+    if (!step->node.empty() && without_node(step->id) == kind)
+      takes = std::max(takes + (took - own) / weight, base::nanoseconds{});
+  }
+}
+
 }  // namespace
 
 void ProgressState::apply(const run::Event& event) {
@@ -161,6 +184,7 @@ void ProgressState::apply(const run::Event& event) {
     is_step_skipped = true;
   } else if (event.is<run::StepFinished>()) {
     time_by_node[event.node] += event.time - step_started;
+    correct_forecast(*this, event);
   }
 }
 

@@ -6,6 +6,7 @@
 #include "run/run_state.h"
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,9 +18,10 @@ struct ProgressState {
   cluster::ServerStatuses statuses;  // of the latest sample
   std::vector<std::string> servers;  // the nodes in the plan's order, the temporary node last
   std::string temp_node;
-  std::map<std::string, base::nanoseconds> forecast;  // by step
-  std::vector<run::GateCondition> conditions;         // of the current gate
-  std::string wait_text;                              // text for the user
+  std::map<std::string, base::nanoseconds> forecast;  // by step; corrected as the run goes on
+  std::set<std::string> measured;              // the kinds of steps by which it was corrected
+  std::vector<run::GateCondition> conditions;  // of the current gate
+  std::string wait_text;                       // text for the user
   base::WallTime step_started;
   bool is_step_skipped = false;                           // its effect was already present
   std::map<std::string, base::nanoseconds> time_by_node;  // of its finished steps

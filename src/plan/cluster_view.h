@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/units.h"
+
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -25,6 +27,10 @@ struct NodeView {
   bool advertises = true;      // it advertises the other servers to its clients
   bool operator_mode = false;  // accounts and users are JWTs
   bool access_only = false;    // a temporary node that accepts only natsctl
+  std::uint64_t groups = 0;    // streams and consumers with a replica on it
+  std::uint64_t stored = 0;    // bytes of these streams
+  // What its platform takes to stop and start a server, in addition to the server's own time.
+  base::nanoseconds restart_time{};
 
   bool operator==(const NodeView&) const = default;
 };
@@ -46,6 +52,8 @@ struct ClusterView {
   // By node name; contains every node of the plan.
   std::map<std::string, NodeView> nodes;
   Replication replication = {};
+  std::uint64_t stream_bytes = 0;    // of one replica of each stream
+  std::uint64_t verified_bytes = 0;  // of all replicas that policy.jetstream.verify_content selects
 
   bool operator==(const ClusterView&) const = default;
 };

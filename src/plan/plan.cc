@@ -54,14 +54,18 @@ bool Policy::accepts_config_change(const std::string& key) const {
 
 const std::string& Plan::cluster_of(const std::string& node) const {
   const auto* at = find(node);
-  if (temp_node && at == &temp_node->node) at = find(temp_node->copy_from);
+  return at ? cluster_of(*at) : cluster;
+}
+
+const std::string& Plan::cluster_of(const Node& node) const {
+  const auto* at = temp_node && &node == &temp_node->node ? find(temp_node->copy_from) : &node;
   return at && !at->cluster.empty() ? at->cluster : cluster;
 }
 
 std::vector<std::string> Plan::clusters() const {
   std::vector<std::string> names;
   for (const auto& node : nodes) {
-    const auto& name = cluster_of(node.name);
+    const auto& name = cluster_of(node);
     if (!base::contains(names, name)) names.push_back(name);
   }
   return names;
@@ -70,7 +74,7 @@ std::vector<std::string> Plan::clusters() const {
 std::vector<const Node*> Plan::nodes_of_cluster(const std::string& name) const {
   std::vector<const Node*> members;
   for (const auto& node : nodes) {
-    if (cluster_of(node.name) == name) members.push_back(&node);
+    if (cluster_of(node) == name) members.push_back(&node);
   }
   return members;
 }

@@ -212,7 +212,7 @@ struct Policy {
   } drain;
 
   struct Gates {
-    base::nanoseconds stable_for = std::chrono::seconds(5);
+    base::nanoseconds stable_for = std::chrono::seconds(3);
     base::nanoseconds timeout = std::chrono::minutes(5);
     base::nanoseconds max_sample_age = std::chrono::seconds(2);
     bool operator==(const Gates&) const = default;
@@ -233,6 +233,7 @@ struct Policy {
     fs::path backup;                          // directory for a backup of all streams; empty: none
     std::vector<std::string> verify_content;  // streams whose messages are compared
     std::uint64_t verify_rate = std::uint64_t{4} << 20U;  // bytes per second
+    bool rebalance_leaders = false;                       // after the last node
     bool operator==(const JetStream&) const = default;
   } jetstream;
 
@@ -318,7 +319,8 @@ struct Plan {
   // connected by gateways or leaf node connections. Defaults to the plan's cluster, and for the
   // temporary node to that of the member it copies.
   const std::string& cluster_of(const std::string& node) const;
-  std::vector<std::string> clusters() const;  // in order of first appearance
+  const std::string& cluster_of(const Node& node) const;  // one of this plan, without a search
+  std::vector<std::string> clusters() const;              // in order of first appearance
   std::vector<const Node*> nodes_of_cluster(const std::string& name) const;
 
   bool operator==(const Plan&) const = default;

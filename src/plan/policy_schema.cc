@@ -34,7 +34,7 @@ const MapSchema<Policy::Gates>& gates_map() {
       key<Gates>("stable_for",
                  &Gates::stable_for,
                  duration_value(),
-                 "Duration for which all conditions of a gate must hold; default 5s"),
+                 "Duration for which all conditions of a gate must hold; default 3s"),
       key<Gates>("timeout",
                  &Gates::timeout,
                  duration_value(),
@@ -104,6 +104,11 @@ const MapSchema<Policy::JetStream>& jetstream_map() {
                      &JetStream::verify_rate,
                      size_value(),
                      "Maximum bytes per second that verify_content reads; default 4MiB"),
+      key<JetStream>("rebalance_leaders",
+                     &JetStream::rebalance_leaders,
+                     flag_value(),
+                     "Distribute the leaders of streams and consumers evenly after the last node; "
+                     "each move can pause a client; default false"),
   };
   return shape;
 }

@@ -14,11 +14,11 @@ const std::vector<ActionType>& action_types() {
   static const std::vector<ActionType> table = {
       {.name = "preflight",
        .meaning = "checks everything that could make the upgrade fail, before the first change",
-       .duration = 1s},
+       .duration = 300ms},
       {.name = "stage-release",
        .meaning = "copies the new binary to the node, or to every node, next to the active one",
        .effect = stages_release,
-       .duration = 1s},
+       .duration = 300ms},
       {.name = "add-temp-node",
        .meaning = "starts the temporary node, which has routes to all members: with the users of a "
                   "member, or only for natsctl's access to every account; with `only_for: "
@@ -26,7 +26,7 @@ const std::vector<ActionType>& action_types() {
        .effect = starts_server,
        .scope = temp_node,
        .arguments = {"only_for"},
-       .duration = 1s},
+       .duration = 500ms},
       {.name = "backup-streams",
        .meaning = "writes every stream with its consumers to `policy.jetstream.backup` and "
                   "verifies the files; omitted without that key",
@@ -41,18 +41,20 @@ const std::vector<ActionType>& action_types() {
        .meaning = "scales the streams and consumers of `policy.jetstream.keep_online` to three "
                   "replicas, and waits until these are current; omitted if there are none",
        .effect = adds_replicas,
-       .duration = 2s},
+       .duration = 1s},
       {.name = "restore-replicas",
        .meaning = "returns those streams and consumers to their previous replica count and server, "
                   "unless someone else has changed the count",
        .effect = restores_replicas,
-       .duration = 4s},
+       .duration = 2s},
       {.name = "wait", .meaning = "waits for its gate; changes nothing"},
       {.name = "step-down",
-       .meaning = "transfers the node's JetStream leadership to other servers: of the streams and "
-                  "consumers in the accounts that natsctl has access to, and of the meta group",
+       .meaning = "transfers the node's JetStream leadership where that is gentler than lame duck "
+                  "mode: of the meta group, and of streams and consumers in the accounts that "
+                  "natsctl has access to",
        .effect = moves_leaders,
-       .scope = each_node},
+       .scope = each_node,
+       .duration = 300ms},
       {.name = "drain",
        .meaning = "disconnects the clients of the node in batches so that they reconnect to other "
                   "servers; "
@@ -66,23 +68,20 @@ const std::vector<ActionType>& action_types() {
       {.name = "stop-node",
        .meaning = "stops the server if it is running",
        .effect = stops_server,
-       .scope = each_node,
-       .duration = 500ms},
+       .scope = each_node},
       {.name = "activate-release",
        .meaning = "makes the staged release the active one, which the next start runs",
        .effect = selects_release,
-       .scope = each_node,
-       .duration = 1s},
+       .scope = each_node},
       {.name = "revert-release",
        .meaning = "makes the previous release the active one again",
        .effect = selects_release,
-       .scope = each_node,
-       .duration = 1s},
+       .scope = each_node},
       {.name = "start-node",
        .meaning = "starts the active release with the plan's configuration and arguments",
        .effect = starts_server,
        .scope = each_node,
-       .duration = 1s},
+       .duration = 500ms},
       {.name = "reload-config",
        .meaning = "reloads the configuration without a restart; `fallback: restart` if the "
                   "playbook restarts the server when a reload is not enough, `force: yes` to "
@@ -112,9 +111,11 @@ const std::vector<ActionType>& action_types() {
        .meaning = "waits for the duration `for`, so that problems of the change can show",
        .arguments = {"for"}},
       {.name = "rebalance-leaders",
-       .meaning = "distributes the leaders of JetStream streams evenly, in the accounts that "
-                  "natsctl has access to",
-       .effect = moves_leaders},
+       .meaning = "distributes the leaders of streams and of consumers until no server has more "
+                  "than 1.2 times the mean, in the accounts that natsctl has access to; omitted "
+                  "without `policy.jetstream.rebalance_leaders`",
+       .effect = balances_leaders,
+       .duration = 2s},
       {.name = "lead-work-queues",
        .meaning =
            "from before 2.11 to 2.11 or later: makes the member the leader of work queues and "
@@ -141,7 +142,7 @@ const std::vector<ActionType>& action_types() {
       {.name = "verify",
        .meaning = "verifies that every member runs the release, was restarted, is healthy and has "
                   "a route to every other, and that JetStream has its servers and data",
-       .duration = 1s},
+       .duration = 300ms},
   };
   return table;
 }

@@ -15,6 +15,7 @@ namespace playbook {
 enum class Effect {
   none,              // read-only: may be repeated at any time
   moves_leaders,     // moves JetStream leadership between servers
+  balances_leaders,  // moves it between all servers
   repairs_interest,  // moves a leader only if servers lack its subscriptions
   moves_clients,     // moves clients away from a server that keeps running
   balances_clients,  // moves clients between all servers
@@ -43,12 +44,13 @@ struct ActionType {
   Effect effect = Effect::none;
   Scope scope = Scope::any;
   std::vector<std::string> arguments = {};
-  base::nanoseconds duration{};  // estimate on a small host, without waits
+  base::nanoseconds duration{};  // estimate for a local process, without waits
 
   // Whether the step changes a server or moves clients.
   bool needs_leases() const {
     return effect != Effect::none && effect != Effect::moves_leaders &&
-           effect != Effect::repairs_interest && !reads_streams();
+           effect != Effect::balances_leaders && effect != Effect::repairs_interest &&
+           !reads_streams();
   }
 
   // Whether the node is recovered if the step, or a later one, fails.

@@ -62,13 +62,15 @@ class StepListBuilder {
   static bool is_part_of_change(const StepTemplate& step) {
     const auto effect = step.type().effect;
     return effect == Effect::stages_release || effect == Effect::moves_leaders ||
-           effect == Effect::balances_clients || step.type().changes_replicas() ||
-           effect == Effect::backs_up_streams;
+           effect == Effect::balances_leaders || effect == Effect::balances_clients ||
+           step.type().changes_replicas() || effect == Effect::backs_up_streams;
   }
 
   bool is_enabled(const StepTemplate& step) const {
     if (step.type().effect == Effect::balances_clients && !plan_.policy.rebalance) return false;
     const auto& jetstream = plan_.policy.jetstream;
+    if (step.type().effect == Effect::balances_leaders && !jetstream.rebalance_leaders)
+      return false;
     if (step.type().effect == Effect::backs_up_streams && jetstream.backup.empty()) return false;
     if (step.type().effect == Effect::reads_replicas && jetstream.verify_content.empty())
       return false;

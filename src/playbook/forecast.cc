@@ -6,6 +6,7 @@
 #include "playbook/playbook.h"
 
 #include <algorithm>
+#include <bit>
 #include <chrono>
 #include <cmath>
 #include <set>
@@ -30,6 +31,18 @@ constexpr nanoseconds kBatchCheck = 100ms;  // until monitoring shows the client
 constexpr nanoseconds kRequestsPerClient = 2ms;  // one to notify it and one to disconnect it
 constexpr nanoseconds kFinalCheckAndExit = 1s;
 constexpr nanoseconds kRebalance = 2s;  // about four rounds; see actions/rebalance_clients.cc
+// Measured by `make bench-disruption`, with three servers on one host with two cores.
+constexpr nanoseconds kLeaderTransfer = 1s;     // for which lame duck mode waits
+constexpr nanoseconds kRaftContact = 1s;        // until a started server has had its heartbeats
+constexpr nanoseconds kRestartPerGroup = 4ms;   // elections, recovery and catch-up
+constexpr nanoseconds kScalingPerGroup = 10ms;  // in each direction
+// One of a hundred groups that are scaled up together has to repeat its election.
+constexpr nanoseconds kRepeatedElection = 7s;
+// Before 2.11, each round returns half of the leaders to their server.
+constexpr nanoseconds kLeaderRound = 1s;
+const nats::Version kMinPlacementVersion{2, 11, 0};
+constexpr std::uint64_t kLoadedBytesPerSecond = 2'000'000'000;  // a start reads only an index
+constexpr std::uint64_t kCopiedBytesPerSecond = 40'000'000;     // messages of 1 kB
 const nats::Version kMinKickVersion{2, 10, 0};
 
 nanoseconds soak_time(const Step& step) {
@@ -44,10 +57,50 @@ double clients_of_probe(const plan::Plan& plan) {
   return plan.probe ? 3 : 0;
 }
 
+nanoseconds transfer_time(std::uint64_t bytes, std::uint64_t bytes_per_second) {
+  return base::milliseconds(bytes * 1000 / std::max<std::uint64_t>(bytes_per_second, 1));
+}
+
+int leader_rounds(const plan::Plan& plan, std::size_t groups) {
+  const auto release = nats::Version::parse(plan.release.version);
+  return release && *release < kMinPlacementVersion ? static_cast<int>(std::bit_width(groups)) : 1;
+}
+
+// Returns the part of a step's duration that depends on the platform and on the data of JetStream.
+nanoseconds time_for_size(const plan::Plan& plan, const plan::ClusterView& view, const Step& step) {
+  const auto scaled = std::ssize(view.replication.names);
+  switch (step.type().effect) {
+    case Effect::adds_replicas:
+      return kScalingPerGroup * scaled + kRepeatedElection * std::min(scaled, 100L) / 100 +
+             copy_time(view.replication);
+    case Effect::restores_replicas:
+      return kScalingPerGroup * scaled +
+             kLeaderRound * leader_rounds(plan, view.replication.names.size());
+    case Effect::backs_up_streams:
+      return transfer_time(view.stream_bytes, kCopiedBytesPerSecond);
+    case Effect::reads_replicas:
+      return transfer_time(view.verified_bytes, plan.policy.jetstream.verify_rate);
+    case Effect::starts_server:
+      break;
+    default:
+      return {};
+  }
+  // The temporary node runs on the platform of the member that it copies.
+  const bool is_member = step.type().starts_member() || !plan.temp_node;
+  const auto at = view.nodes.find(is_member ? step.node : plan.temp_node->copy_from);
+  if (at == view.nodes.end()) return {};
+  const auto& node = at->second;
+  if (!is_member || !node.jetstream) return node.restart_time;
+  // Each scaled group gets up to two more replicas.
+  const auto groups = static_cast<std::int64_t>(node.groups) + 2 * scaled / std::ssize(view.nodes);
+  return node.restart_time + kRaftContact + kRestartPerGroup * groups +
+         transfer_time(node.stored, kLoadedBytesPerSecond);
+}
+
 class Simulation {
  public:
   Simulation(const plan::Plan& plan, const plan::ClusterView& view)
-      : plan_(plan), replication_(view.replication), has_access_(plan.system_auth) {
+      : plan_(plan), view_(view), has_access_(plan.system_auth) {
     for (const auto& [name, node] : view.nodes) {
       if (node.reachable) load_[name] = node.clients;
       versions_[name] = node.version;
@@ -59,7 +112,8 @@ class Simulation {
 
   void apply(const Step& step) {
     const auto& type = step.type();
-    ForecastRow row{.step = step.id, .takes = type.duration + soak_time(step)};
+    ForecastRow row{.step = step.id,
+                    .takes = type.duration + soak_time(step) + time_for_size(plan_, view_, step)};
     if (step.args.contains(kUnless)) return skip(std::move(row));
     if (is_access_only(step)) {
       has_access_ = true;
@@ -72,12 +126,14 @@ class Simulation {
       const bool can_move = has_access_ && !not_advertising_.contains(step.node);
       row.takes +=
           drain_time(plan_.policy.drain, can_move, version, clients + clients_of_probe(plan_));
+      if (const auto node = view_.nodes.find(step.node);
+          node != view_.nodes.end() && node->second.jetstream)
+        row.takes += kLeaderTransfer;
       row.drained = step.node;
       row.in_batches = can_drain_in_batches(plan_.policy.drain, can_move, version);
       row.moved = stop_server(step.node);
     } else if (type.effect == Effect::adds_replicas) {
-      result_.replication = replication_;
-      row.takes += copy_time(replication_);
+      result_.replication = view_.replication;
     } else if (type.effect == Effect::stops_server) {
       row.moved = stop_server(step.node);
     } else if (type.effect == Effect::balances_clients) {
@@ -169,7 +225,7 @@ class Simulation {
   }
 
   const plan::Plan& plan_;
-  const plan::Replication replication_;
+  const plan::ClusterView& view_;
   bool has_access_;           // to the system account
   nanoseconds stable_for_{};  // observed since the last change; counts for all following gates
   std::map<std::string, std::string> versions_;
@@ -230,9 +286,7 @@ double rebalance_target(double mean, double max_over_mean) {
 }
 
 base::nanoseconds copy_time(const plan::Replication& replication) {
-  // Measured with 2.15.1 and messages of 1 kB, three servers on one busy host with two cores.
-  constexpr std::uint64_t kBytesPerSecond = 40'000'000;
-  return std::chrono::seconds(1 + (replication.disk + replication.memory) / kBytesPerSecond);
+  return std::chrono::seconds(1 + (replication.disk + replication.memory) / kCopiedBytesPerSecond);
 }
 
 std::string describe_replication(const plan::Replication& replication) {

@@ -10,7 +10,8 @@
 #include <string>
 #include <vector>
 
-// Estimates the effect of steps on clients, and their duration. Pure.
+// Estimates the effect of steps on clients, and their duration. That depends on the clients, the
+// streams and consumers, the size of the stores, and the platform. Pure.
 namespace playbook {
 
 // Number of clients by node. Fractional, because it is a mean: each client of a stopped server

@@ -95,6 +95,8 @@ class Reader {
   explicit Reader(const Words& conditions) : conditions_(conditions) {}
 
   Playbook read(const base::Yaml& yaml) {
+    base::Problems none;  // a test verifies these gates
+    read_gates(base::Yaml::read("playbooks/common/gates.yaml", std::string(common_gates()), none));
     base::YamlMap map(yaml);
     fixed(map.required("apiVersion"), "natsctl/v1");
     fixed(map.required("kind"), "Playbook");
@@ -145,11 +147,14 @@ class Reader {
     }
   }
 
+  // A gate with the name of a common one keeps what it does not set.
   void read_gates(const base::Yaml& yaml) {
     for (const auto& [name, field] : yaml.fields()) {
-      Gate gate{.name = name};
+      const auto [at, is_new] = playbook_.gates.try_emplace(name, Gate{.name = name});
+      auto& gate = at->second;
       base::YamlMap map(field);
-      if (const auto all = map.required("all")) {
+      if (const auto all = is_new ? map.required("all") : map.optional("all")) {
+        gate.conditions.clear();
         for (const auto& item : all.items())
           gate.conditions.push_back(read_condition(item));
         if (all.kind() == base::Yaml::Kind::list && gate.conditions.empty()) {
@@ -164,7 +169,6 @@ class Reader {
         field.add_problem("stable_for must be shorter than timeout",
                           "otherwise the gate cannot pass");
       }
-      playbook_.gates[name] = std::move(gate);
     }
   }
 

@@ -21,6 +21,9 @@ struct BuiltInPlaybook {
 
 const std::vector<BuiltInPlaybook>& built_in_playbooks();
 
+// Returns the text of playbooks/common/gates.yaml, whose gates every playbook can use.
+std::string_view common_gates();
+
 // Loads the playbook that a plan's policy names: a built-in one, or a file (an absolute path).
 // Returns nothing if there are errors; `problems` then has all of them.
 std::optional<Playbook> load_playbook(const std::string& name_or_file,

@@ -58,7 +58,6 @@ Json each_node() {
 Json gate(const Words& conditions) {
   const auto duration = Json::object({{"type", "string"}});
   return Json::object({{"type", "object"},
-                       {"required", Json::Array{"all"}},
                        {"additionalProperties", false},
                        {"properties",
                         Json::object({{"all", list_of(Json::object({{"enum", texts(conditions)}}))},

@@ -18,31 +18,31 @@ base::WallTime time_from_json(const Json& json) {
 }
 
 Json to_json(const cluster::JetStreamBaseline& jetstream) {
-  auto streams = Json::object();
+  Json::Object streams;  // Json::set() would search for each key
   for (const auto& [name, stream] : jetstream.streams)
-    streams.set(name,
-                Json::Array{stream.messages,
-                            stream.first_seq,
-                            stream.last_seq,
-                            to_json(stream.last_time),
-                            stream.delivered,
-                            to_json(stream.created),
-                            static_cast<int>(stream.storage),
-                            stream.standalone});
-  auto consumers = Json::object();
+    streams.emplace_back(name,
+                         Json::Array{stream.messages,
+                                     stream.first_seq,
+                                     stream.last_seq,
+                                     to_json(stream.last_time),
+                                     stream.delivered,
+                                     to_json(stream.created),
+                                     static_cast<int>(stream.storage),
+                                     stream.standalone});
+  Json::Object consumers;
   for (const auto& [name, consumer] : jetstream.consumers)
-    consumers.set(name,
-                  Json::Array{consumer.ack_floor,
-                              consumer.acknowledged,
-                              to_json(consumer.created),
-                              static_cast<int>(consumer.storage)});
+    consumers.emplace_back(name,
+                           Json::Array{consumer.ack_floor,
+                                       consumer.acknowledged,
+                                       to_json(consumer.created),
+                                       static_cast<int>(consumer.storage)});
   auto peers = Json::object();
   for (const auto& [id, name] : jetstream.peers)
     peers.set(id, name);
   const std::vector<std::string> followed(jetstream.followed.begin(), jetstream.followed.end());
   auto json = Json::object({{"taken", to_json(jetstream.taken)}, {"peers", std::move(peers)}});
-  json.set("streams", std::move(streams));
-  json.set("consumers", std::move(consumers));
+  json.set("streams", Json(std::move(streams)));
+  json.set("consumers", Json(std::move(consumers)));
   if (!followed.empty()) json.set("followed", Json(followed));
   return json;
 }

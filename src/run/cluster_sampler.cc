@@ -8,7 +8,7 @@ namespace run {
 
 namespace {
 
-constexpr base::milliseconds kComparisonInterval{250};  // the poller's fastest pace
+constexpr base::milliseconds kComparisonInterval{250};  // how often a gate polls
 constexpr base::milliseconds kMinSampleInterval{2000};
 constexpr base::milliseconds kSampleIntervalPerServer{100};
 

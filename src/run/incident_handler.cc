@@ -216,12 +216,14 @@ Result<EarlyOutcome> IncidentHandler::clean_up(const std::string& cause) {
   const auto& state = run_.state();
   const auto* restore = state.find(playbook::Effect::restores_replicas);
   // While a member is down, its replicas cannot become current.
-  const auto now = run_.context.poller.poll_now();
-  const bool is_one_down = std::ranges::any_of(run_.context.plan.nodes, [&](const auto& node) {
-    const auto* sample = now.find(node.name);
-    return sample != nullptr && sample->refused;
-  });
-  if (restore != nullptr && !state.scaled.empty() && !is_one_down) {
+  const auto is_one_down = [&] {
+    const auto now = run_.context.poller.poll_now();
+    return std::ranges::any_of(run_.context.plan.nodes, [&](const auto& node) {
+      const auto* sample = now.find(node.name);
+      return sample != nullptr && sample->refused;
+    });
+  };
+  if (restore != nullptr && !state.scaled.empty() && !is_one_down()) {
     if (auto early = TRY(restore_temp_node(true))) return early;
     const auto outcome = run_.steps.execute(*restore, run_.options.immediate);
     if (outcome.canceled()) return EarlyOutcome(TRY(interrupt()));

@@ -302,7 +302,7 @@ std::vector<std::string> Runner::tidy_up(const Outcome& outcome) {
     left.push_back(
         "Streams or consumers still have additional replicas. When all servers are healthy and run "
         "the same release, remove them with: " +
-        actions::restore_commands(state().scaled));
+        actions::restore_commands(state().scaled, run_.recorder.directory()));
   }
   if (const auto removed = run_.remove_temp_node_files(); !removed)
     left.push_back(removed.error().what);

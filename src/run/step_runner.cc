@@ -296,8 +296,6 @@ StepOutcome StepRunner::execute(const playbook::Step& step, const std::stop_toke
   last_progress_.clear();
   last_progress_at_.reset();
   similar_progress_at_.clear();
-  const bool is_quick = step.type().needs_leases() || step.gate;
-  context_.poller.set_pace(is_quick ? cluster::Poller::Pace::fast : cluster::Poller::Pace::normal);
   const auto started = recorder_.record({.step = step.id,
                                          .node = step.node,
                                          .text = playbook::to_line(step),

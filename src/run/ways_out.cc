@@ -4,6 +4,7 @@
 #include "base/first_few.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "findings/acceptances.h"
 #include "run/rollback_steps.h"
 
 #include <algorithm>
@@ -14,6 +15,8 @@
 namespace run {
 
 namespace {
+
+constexpr std::size_t kMaxSubjectsToAccept = 10;  // of one risk
 
 using Arguments = std::vector<std::string>;
 
@@ -114,7 +117,7 @@ std::vector<WayOut> ways_out(const RunState& state) {
     // Only a refused rollback pauses a run for its findings.
     add(state.open_risks.size() == 1 ? "To accept the risk" : "To accept the risks",
         with(state.reason == Reason::findings ? roll_back : go_on,
-             {"--accept", base::join(state.open_risks, ",")}));
+             {"--accept", findings::value_that_accepts(state.open_risks, kMaxSubjectsToAccept)}));
   }
   const bool is_locked = state.reason == Reason::locked || state.reason == Reason::lease_lost;
   if (is_locked && can_go_on) add("If the other run is dead", with(go_on, {"--take-over"}));

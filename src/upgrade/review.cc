@@ -37,13 +37,12 @@ constexpr std::size_t kMaxNamedSubjects = 3;
 // Returns the value of --accept for these risks. It names their subjects unless there are many.
 std::string value_that_accepts(const findings::Findings& risks,
                                const std::vector<std::string>& ids) {
-  findings::Acceptances needed;
+  std::vector<std::string> entries;
   for (const auto& id : ids) {
-    const auto with_id = findings::with_id(risks, id);
-    for (const auto& risk : with_id)
-      needed.add(with_id.size() > kMaxNamedSubjects ? id : findings::entry_for(risk));
+    for (const auto& risk : findings::with_id(risks, id))
+      entries.push_back(findings::entry_for(risk));
   }
-  return base::join(needed.entries, ",");
+  return findings::value_that_accepts(entries, kMaxNamedSubjects);
 }
 
 // Returns the findings, and one line about what they leave out.

@@ -126,14 +126,14 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
     return code;
   }
   output::LinePrinter printer(stdout, session.settings.terminal());
-  // The poller has its own interval; explicit polls would double the requests.
-  if (interval < std::chrono::seconds(1)) session.poller->set_pace(cluster::Poller::Pace::fast);
   auto snapshot = session.poller->poll_now();
   bool first = true;
   do {
     if (!std::exchange(first, false)) {
       snapshot = {};  // avoids holding two snapshots in memory
-      snapshot = session.poller->latest();
+      // The poller asks once per second by itself.
+      snapshot = interval < std::chrono::seconds(1) ? session.poller->poll_now()
+                                                    : session.poller->latest();
     }
     const auto table = output::cluster_table(shown_servers(session, snapshot),
                                              snapshot,

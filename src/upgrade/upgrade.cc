@@ -56,9 +56,11 @@ RunSummary execute_after(const run::RunState& previous,
   const bool is_unfinished = !described.pending_work.empty();
   if (described.is_repeated) new_run.repeats = previous.run;
   if (is_unfinished && !previous.scaled.empty()) {
-    new_run.verified += fmt::format("; run {} left additional replicas; remove them with {}",
-                                    previous.run,
-                                    actions::restore_commands(previous.scaled));
+    new_run.verified +=
+        fmt::format("; run {} left additional replicas; remove them with {}",
+                    previous.run,
+                    actions::restore_commands(
+                        previous.scaled, session.settings.store().run_directory(previous.run)));
   }
   auto summary = execute_run(session, new_run, options);
   if (is_unfinished && has_taken_effect(run::fold(summary.events))) {

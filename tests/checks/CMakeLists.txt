@@ -1,1 +1,1 @@
-tests(checks_tests DEPENDS release config checks actions test_support)
+tests(checks_tests DEPENDS release config checks actions run test_support NO_UNITY scale_test.cc)

@@ -92,7 +92,9 @@ TEST_SUITE("cluster: poller") {
     const auto seen = fixture.poller.latest();
     const auto& a = seen.nodes.at("A");
     REQUIRE(a.jetstream->jsz.account_details.size() == kAccounts);
-    CHECK(a.jetstream->jsz.account_details.back().name == std::to_string(kAccounts - 1));
+    CHECK(std::ranges::count(a.jetstream->jsz.account_details,
+                             std::to_string(kAccounts - 1),
+                             &nats::AccountDetail::name) == 1);
     CHECK(a.jetstream->requested >= a.jetstream_before->taken);
     CHECK_FALSE(seen.nodes.at("B").jetstream);
     const auto view = cluster::observe(fixture.cluster.plan(), seen);
@@ -175,7 +177,12 @@ TEST_SUITE("cluster: sample history") {
     CHECK_FALSE(samples.memory.needs_jetstream("A-1", samples.now + 9s));
     CHECK(samples.memory.needs_jetstream("A-1", samples.now + 10s));
     CHECK(samples.memory.needs_jetstream("A-2", samples.now));  // restarted
-    samples.memory.clear_jetstream();                           // no response
+    auto awaited = samples.memory;
+    awaited.hurry_jetstream(samples.now + 2s);
+    CHECK_FALSE(awaited.needs_jetstream("A-1", samples.now + 2s));
+    awaited.hurry_jetstream(samples.now + 3s);
+    CHECK(awaited.needs_jetstream("A-1", samples.now + 3s));
+    samples.memory.clear_jetstream();  // no response
     CHECK_FALSE(samples.poll_now("A-1").jetstream);
     CHECK(samples.memory.needs_jetstream("A-1", samples.now));
   }

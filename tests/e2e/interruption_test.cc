@@ -2,8 +2,10 @@
 #include "base/files.h"
 #include "run/exit_code.h"
 #include "tests/e2e/jetstream_client.h"
+#include "tests/e2e/js_clients.h"
 #include "tests/e2e/kills.h"
 #include "tests/e2e/testbed.h"
+#include "tests/skip.h"
 #include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 #include "tests/support/findings.h"
@@ -194,6 +196,29 @@ TEST_CASE("after one client has come back to the server, lame duck mode moves th
   CHECK_MESSAGE(result.exit_code == 0, result.text);
   const auto journal = testbed.natsctl({"journal"});
   CHECK_MESSAGE(journal.has("by lame duck mode: that is gentler"), journal.text);
+}
+
+TEST_CASE("clients that try the same server first do not wait for the grace period") {
+  if (!e2e::has_node_js()) return support::skip("Node.js is not installed");
+  auto options = e2e::quick();
+  options.from = Release::real("2.10");
+  options.to = Release::real("newest");
+  options.grace = "25s";
+  options.users = e2e::two_accounts();
+  options.plan = "system_auth: { user: sys, password_file: sys.password }\n";
+  Testbed testbed(options);
+  testbed.file("sys.password", "sesame\n");
+  testbed.up();
+  const e2e::JsClients clients(
+      fmt::format("nats://127.0.0.1:{}", testbed.client_port("A")), 6, "app", "app");
+  const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 0);
+  CHECK_FALSE(result.has("disconnected by lame duck mode"));
+  // A server logs this at the end of its grace period.
+  CHECK(base::read_or_empty(testbed.path("state/A/server.log")).find("Closing existing clients") ==
+        std::string::npos);
+  CHECK(clients.count("closed") == 0);
 }
 
 TEST_CASE("a server whose advertised address is blocked is reported") {

@@ -55,14 +55,14 @@ std::int64_t ack_floor(JetStreamClient& client,
       .integer(-1);
 }
 
-// Parses the number of streams that each server leads after an upgrade: "JetStream
+// Parses the number of streams that each server leads after an upgrade: "stream
 // leaders: A 2, B 3, D 2".
 std::vector<int> leads(const std::string& result) {
-  constexpr std::string_view kWords = "JetStream leaders: ";
+  constexpr std::string_view kWords = "stream leaders: ";
   const auto at = result.rfind(kWords);
   if (at == std::string::npos) return {};
   std::vector<int> counts;
-  for (const auto& each : base::split(result.substr(at, result.find('\n', at) - at), ','))
+  for (const auto& each : base::split(result.substr(at, result.find_first_of(";\n", at) - at), ','))
     counts.push_back(std::stoi(each.substr(each.rfind(' '))));
   return counts;
 }
@@ -130,7 +130,8 @@ TEST_SUITE("e2e: jetstream") {
     Cluster cluster("2.9", "2.10");
     JetStreamClient client(cluster.urls);
     fill(client);
-    cluster.testbed->change_plan("policy: {", "policy: { jetstream: { keep_online: [] },");
+    cluster.testbed->change_plan(
+        "policy: {", "policy: { jetstream: { keep_online: [], rebalance_leaders: true },");
     const auto refused = cluster.upgrade();  // streams with one replica are not accepted yet
     CAPTURE(refused.text);
     CHECK(refused.exit_code == 3);
@@ -154,7 +155,7 @@ TEST_SUITE("e2e: jetstream") {
         CHECK(cluster.testbed->version(node) == cluster.options.to.version);
       const auto led = leads(result.text);
       REQUIRE(led.size() == 3);
-      // Servers before 2.11 choose the next leader themselves.
+      // Servers before 2.11 choose the next leader themselves, so they need luck.
       if (line == "newest") CHECK(std::ranges::max(led) - std::ranges::min(led) <= 1);
       const auto report = cluster.testbed->natsctl({"report"}).text;
       CHECK(report.find("peers A, B, D unchanged") != std::string::npos);

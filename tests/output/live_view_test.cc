@@ -21,4 +21,28 @@ TEST_SUITE("output: live view") {
     CHECK(screen.find("✗ loss-accepted") < screen.find("✓"));
     CHECK(screen.find("stream-lost:APP/CACHE") != std::string::npos);
   }
+
+  TEST_CASE("the forecast of the next members is corrected by what the first ones took") {
+    using namespace std::chrono_literals;
+    run::RunStarted started;
+    for (const std::string node : {"A", "B", "D"}) {
+      started.steps.list.push_back(
+          {.id = node + "/start-node", .action = "start-node", .node = node});
+      started.forecast[node + "/start-node"] = 5s;
+    }
+    output::ProgressState progress;
+    progress.apply({.data = started});
+    const auto run_step = [&](const std::string& node, base::nanoseconds took) {
+      run::Event event{.step = node + "/start-node", .node = node, .data = run::StepStarted{}};
+      progress.apply(event);
+      event.time += took;
+      event.data = run::StepFinished{};
+      progress.apply(event);
+    };
+    run_step("A", 60s);
+    CHECK(progress.forecast.at("B/start-node") == 60s);
+    CHECK(progress.forecast.at("D/start-node") == 60s);
+    run_step("B", 20s);
+    CHECK(progress.forecast.at("D/start-node") == 40s);
+  }
 }

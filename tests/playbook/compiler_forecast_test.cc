@@ -84,6 +84,28 @@ TEST_SUITE("playbook: forecast") {
     CHECK(playbook::forecast(plan, steps, view).total > 10s);
   }
 
+  TEST_CASE("the forecast grows with the groups, the stores and the platform") {
+    plan::Plan plan;
+    plan.nodes = {{.name = "A"}};
+    playbook::Steps steps;
+    steps.list = {{.id = "cluster/backup-streams", .action = "backup-streams", .node = ""},
+                  {.id = "A/start-node", .action = "start-node", .node = "A"}};
+    plan::ClusterView view{{{"A", {.reachable = true, .jetstream = true}}}};
+    auto previous = playbook::forecast(plan, steps, view).total;
+    const auto growth = [&] {
+      const auto total = playbook::forecast(plan, steps, view).total;
+      return total - std::exchange(previous, total);
+    };
+    view.nodes["A"].groups = 2'000;
+    CHECK(growth() > 3s);
+    view.nodes["A"].stored = 100'000'000'000;
+    CHECK(growth() > 3s);
+    view.stream_bytes = 1'000'000'000;
+    CHECK(growth() > 3s);
+    view.nodes["A"].restart_time = 15s;
+    CHECK(growth() == 15s);
+  }
+
   TEST_CASE("a batched drain takes as long as in rehearsals, and has prerequisites") {
     const plan::Policy::Drain drain{.duration = 30s, .grace = 10s};
     CHECK(playbook::batched_drain_time(drain, 0) == 0s);

@@ -55,6 +55,24 @@ TEST_SUITE("playbook: playbook reader") {
     CHECK(playbook->gates.at("gone").stable_for == std::chrono::seconds(3));
   }
 
+  TEST_CASE("a playbook can use a common gate, and change parts of it") {
+    base::Problems problems;
+    const auto text =
+        with("gate: gone", "gate: safe-to-stop") +
+        "  node-healthy: { all: [healthz-ok] }\n  jetstream-healthy: { timeout: 1h }\n";
+    const auto playbook =
+        playbook::parse_playbook("mine.yaml", text, gates::condition_words(), problems);
+    REQUIRE_MESSAGE(playbook, base::to_text(problems));
+    CHECK(playbook->gates.at("node-healthy").conditions == std::vector<std::string>{"healthz-ok"});
+    CHECK(playbook->gates.at("jetstream-healthy").conditions.size() > 1);
+    CHECK(playbook->gates.at("jetstream-healthy").timeout == std::chrono::hours(1));
+    for (const auto& [name, gate] : playbook->gates) {
+      for (const auto& condition : gate.conditions)
+        CHECK_MESSAGE(gates::find_condition(condition), condition);
+    }
+    CHECK_FALSE(problems_of(with("all: [clients-drained], ", "")).empty());
+  }
+
   TEST_CASE("preflight and verify are added unless they enclose all changes") {
     const auto actions = [](const std::string& text) {
       base::Problems problems;

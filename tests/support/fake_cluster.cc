@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/support/fake_cluster.h"
 
+#include "cluster/raft_groups.h"
 #include "cluster/snapshot_summary.h"
 #include "tests/support/ports.h"
 
@@ -255,8 +256,10 @@ cluster::Sample FakeCluster::sample(const std::string& name, base::Time taken) c
   if (!server.healthy) sample.healthz->error = server.health_error;
   if (!server.jsz) return sample;
   const auto earlier_sample = [&](const nats::Jsz& reported, base::Time at) {
+    auto jsz = jsz_of(server, reported);
+    cluster::sort_by_name(jsz);
     return std::make_shared<const cluster::JetStreamSample>(
-        cluster::JetStreamSample{at, at, jsz_of(server, reported)});
+        cluster::JetStreamSample{at, at, std::move(jsz)});
   };
   sample.jetstream = earlier_sample(*server.jsz, taken);
   sample.jetstream_before = earlier_sample(server.jsz_before ? *server.jsz_before : *server.jsz,

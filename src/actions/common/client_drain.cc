@@ -31,6 +31,7 @@ constexpr int kHiddenLoginsPerBatch = 4;
 constexpr base::nanoseconds kHiddenLoginTime = std::chrono::milliseconds(250);
 constexpr base::nanoseconds kKickInterval = std::chrono::milliseconds(10);    // see disconnect()
 constexpr base::nanoseconds kMaxKickSpread = std::chrono::milliseconds(500);  // of one batch
+constexpr base::nanoseconds kNoResponse = std::chrono::milliseconds(1);       // as a timeout
 // The grace period ends when no client has reacted to its notification for this long.
 constexpr base::nanoseconds kReactionTime = std::chrono::seconds(1);
 // Max number of consecutive batches without a client that reconnected elsewhere.
@@ -72,44 +73,34 @@ bool hides_login(const nats::ConnInfo& client) {
   return !client.authorized_user.empty() && !clients::shows_login(client);
 }
 
-// A poll keeps the servers busy for milliseconds, which delays the reconnects in progress. Steps
-// that move clients poll fast otherwise.
-class SlowPolling {
- public:
-  explicit SlowPolling(cluster::Poller& poller) : poller_(poller) {
-    poller_.set_pace(cluster::Poller::Pace::normal);
-  }
-
-  ~SlowPolling() { poller_.set_pace(cluster::Poller::Pace::fast); }
-
-  SlowPolling(const SlowPolling&) = delete;
-  SlowPolling& operator=(const SlowPolling&) = delete;
-
- private:
-  cluster::Poller& poller_;
-};
-
 // Runs the batches of one drain.
 class ClientDrain {
  public:
-  ClientDrain(const Context& context, const plan::Node& node, IfNotMoved if_not_moved)
+  ClientDrain(const Context& context,
+              const plan::Node& node,
+              IfNotMoved if_not_moved,
+              ServerMode mode)
       : context_(context),
+        mode_(mode),
         if_not_moved_(if_not_moved),
         drain_(context.plan.policy.drain),
         node_(node.name),
+        can_close_port_(mode == ServerMode::normal && node.monitor),
         end_(context.clock.now() + drain_.duration) {}
 
   DrainResult run() {
-    if (auto done = notify_and_close(); !done) result_.incomplete_reason = done.error().what;
+    auto done = mode_ == ServerMode::normal ? notify_and_wait() : Result<void>();
+    if (done) done = close_in_batches();
+    if (!done) result_.incomplete_reason = done.error().what;
     return result_;
   }
 
  private:
-  Result<void> notify_and_close() {
-    auto notified = TRY(notify_all());
-    TRY(wait_while_clients_leave(std::move(notified)));
+  Result<void> notify_and_wait() { return wait_while_clients_leave(TRY(notify_all())); }
+
+  Result<void> close_in_batches() {
     const auto newest_notified = newest_client_;
-    BatchMover mover(context_);
+    int returned = 0;  // of the previous batch, if that decides whether the drain stops
     for (int stalled = 0; context_.clock.now() < end_;) {
       const auto all = TRY(list_connections(context_.poller, cluster::Poller::Subjects::list));
       auto clients = busiest_first(all);
@@ -124,13 +115,20 @@ class ClientDrain {
                          clients::describe_applications(clients));
       }
       TRY(expect_new_clients(context_, node_, clients, newest_client_));
-      const auto batch = mover.choose(clients, all, static_cast<int>(clients.size()));
-      const auto arrivals = TRY(mover.move(node_, batch, all));
+      const auto batch =
+          mover_.choose(clients, all, returned > 0 ? returned : static_cast<int>(clients.size()));
+      const auto arrivals = TRY(mover_.move(node_, batch, all));
       result_.clients += arrivals.moved;
       ++result_.batches;
       context_.report_progress(fmt::format(
           "{}: {}, {} remaining", node_, result_.text(), std::ssize(clients) - arrivals.moved));
-      if (if_not_moved_ == IfNotMoved::stop) TRY(check_all_moved(arrivals));
+      if (if_not_moved_ == IfNotMoved::stop) {
+        TRY(check_all_moved(arrivals, returned > 0));
+        result_.needs_closed_port =
+            can_close_port_ && returned > 0 && std::ssize(clients) > arrivals.moved;
+        if (result_.needs_closed_port) return {};
+        returned = arrivals.returned;
+      }
       stalled = arrivals.moved == 0 ? stalled + 1 : 0;
     }
     return Error(ErrorCode::timeout,
@@ -148,10 +146,9 @@ class ClientDrain {
     return clients;
   }
 
-  static Result<void> check_all_moved(const clients::Arrivals& arrivals) {
-    if (arrivals.returned > 0)
-      return Error(ErrorCode::refused,
-                   "that is gentler for clients that try the same server first");
+  static Result<void> check_all_moved(const clients::Arrivals& arrivals, bool is_second_attempt) {
+    if (arrivals.returned > 0 && is_second_attempt)
+      return Error(ErrorCode::refused, "that is gentler for clients that return to this server");
     if (arrivals.missing.empty()) return {};
     return Error(ErrorCode::timeout,
                  "no reconnect yet of " + clients::describe_applications(arrivals.missing));
@@ -189,13 +186,23 @@ class ClientDrain {
   }
 
   const Context& context_;
+  const ServerMode mode_;
   const IfNotMoved if_not_moved_;
   const plan::Policy::Drain& drain_;
   const std::string node_;
+  const bool can_close_port_;  // in lame duck mode, only HTTP monitoring lists the clients
   const base::Time end_;
   std::uint64_t newest_client_ = 0;  // of the recorded ones
+  BatchMover mover_{context_, mode_};
   DrainResult result_;
 };
+
+void add_notes(const Context& context, const DrainResult& drained) {
+  if (drained.clients > 0) context.add_note(drained.text());
+  if (!drained.incomplete_reason.empty())
+    context.add_note("remaining clients are disconnected by lame duck mode: " +
+                     drained.incomplete_reason);
+}
 
 }  // namespace
 
@@ -230,13 +237,18 @@ Result<clients::Connections> list_connections(const cluster::Poller& poller,
 
 Result<void> disconnect(const Context& context,
                         const std::string& node,
-                        const std::vector<nats::ConnInfo>& clients) {
+                        const std::vector<nats::ConnInfo>& clients,
+                        ServerMode mode) {
   auto* system = context.poller.system();
   if (!system) return Error(ErrorCode::refused, "natsctl has no access to the system account");
   const auto id = TRY(id_of(context.poller.latest(), node));
-  const SlowPolling slow_polling(context.poller);
   for (const auto& client : clients) {
-    TRY(request_for_client(*system, id, "KICK", client.cid));
+    if (mode == ServerMode::normal) {
+      TRY(request_for_client(*system, id, "KICK", client.cid));
+    } else {
+      static_cast<void>(system->request_server(
+          id, "KICK", base::Json::object({{"cid", client.cid}}), kNoResponse));
+    }
     // A reconnect takes several times as long if many happen at once.
     TRY(context.pause(std::min(kKickInterval, kMaxKickSpread / std::ssize(clients))));
   }
@@ -258,7 +270,7 @@ Result<clients::Arrivals> BatchMover::move(const std::string& node,
                                            const std::vector<nats::ConnInfo>& batch,
                                            const clients::Connections& all) {
   const auto before = context_.poller.latest();
-  TRY(disconnect(context_, node, batch));
+  TRY(disconnect(context_, node, batch, mode_));
   TRY(context_.pause(kHiddenLoginTime * std::ranges::count_if(batch, hides_login)));
   clients::Arrivals arrivals{.missing = batch};
   bool is_slow = false;
@@ -296,29 +308,30 @@ DrainResult drain_server(const Context& context, const plan::Node& node, IfNotMo
       !another_is_healthy(context.poller.poll_now(), node.name))
     return {.incomplete_reason = "no other healthy server found"};
   system->avoid(net::client_url(node));
-  auto result = ClientDrain(context, node, if_not_moved).run();
+  auto result = ClientDrain(context, node, if_not_moved, ServerMode::normal).run();
   system->avoid("");
   return result;
 }
 
-void drain_before_lame_duck(const Context& context, const plan::Node& node) {
+bool drain_before_lame_duck(const Context& context, const plan::Node& node) {
   auto* system = context.poller.system();
-  if (!system) return;
+  if (!system) return false;
   const auto snapshot = context.poller.latest();
   const auto* sample = snapshot.find(node.name);
   const bool advertises = sample && sample->varz && !sample->varz->connect_urls.empty();
-  if (context.plan.policy.drain.adaptive && advertises) {
-    const auto drained = drain_server(context, node, IfNotMoved::stop);
-    if (drained.clients > 0) context.add_note(drained.text());
-    if (!drained.incomplete_reason.empty()) {
-      context.add_note("remaining clients are disconnected by lame duck mode: " +
-                       drained.incomplete_reason);
-    }
-  }
+  const auto drained = context.plan.policy.drain.adaptive && advertises
+                           ? drain_server(context, node, IfNotMoved::stop)
+                           : DrainResult();
+  add_notes(context, drained);
   // A server without clients exits immediately, so natsctl's own connection must not be the last
   // one.
   system->avoid(net::client_url(node));
   static_cast<void>(system->verify());  // reconnects by a request through another server
+  return drained.needs_closed_port;
+}
+
+void drain_in_lame_duck_mode(const Context& context, const plan::Node& node) {
+  add_notes(context, ClientDrain(context, node, IfNotMoved::stop, ServerMode::lame_duck).run());
 }
 
 }  // namespace actions

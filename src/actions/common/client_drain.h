@@ -24,17 +24,23 @@ base::Result<clients::Connections> list_connections(const cluster::Poller& polle
                                                     cluster::Poller::Subjects subjects,
                                                     const std::string& skipped_node = {});
 
+// A server in lame duck mode still executes system requests, but sends no responses.
+// Source: nats-server server/events.go, sendLDMShutdownEvent; observed on 2.10.27 and 2.15.1.
+enum class ServerMode { normal, lame_duck };
+
 // Disconnects the clients of a node one after the other.
 // ErrorCode::not_found: the server's release does not support it.
 base::Result<void> disconnect(const Context& context,
                               const std::string& node,
-                              const std::vector<nats::ConnInfo>& clients);
+                              const std::vector<nats::ConnInfo>& clients,
+                              ServerMode mode = ServerMode::normal);
 
 // Disconnects clients in batches, paced by their logins. The first batch has one client. The size
 // doubles while all clients are back quickly and the servers are not busy, and halves otherwise.
 class BatchMover {
  public:
-  explicit BatchMover(const Context& context) : context_(context) {}
+  explicit BatchMover(const Context& context, ServerMode mode = ServerMode::normal)
+      : context_(context), mode_(mode) {}
 
   // Returns the next batch: at most `limit` of the `candidates`, in their order. `all` has the
   // current connections with their subjects.
@@ -50,6 +56,7 @@ class BatchMover {
 
  private:
   const Context& context_;
+  const ServerMode mode_;
   int size_ = 1;
 };
 
@@ -58,6 +65,8 @@ struct DrainResult {
   int clients = 0;
   int batches = 0;
   std::string incomplete_reason = {};  // why clients remain; empty if none do
+  // Clients try the same server first and then another one, so they move best in lame duck mode.
+  bool needs_closed_port = false;
 
   std::string text() const;  // "60 clients drained in 4 batches"
 };
@@ -75,10 +84,14 @@ DrainResult drain_server(const Context& context, const plan::Node& node, IfNotMo
 
 // Prepares a node for lame duck mode, and moves natsctl's own connection to another server. With an
 // adaptive drain and access to the system account, it also moves the clients as long as each of them
-// arrives at another server. Adds notes on what was done and what remains for lame duck mode.
+// arrives at another server. Adds notes on what was done and what remains for lame duck mode. Returns
+// DrainResult::needs_closed_port.
 //
 // A server that advertises no other one is left to lame duck mode. Its clients probably come through
 // a load balancer, which sends them back until lame duck mode makes its health check fail.
-void drain_before_lame_duck(const Context& context, const plan::Node& node);
+bool drain_before_lame_duck(const Context& context, const plan::Node& node);
+
+// Moves the remaining clients as long as each of them arrives at another server. Adds the same notes.
+void drain_in_lame_duck_mode(const Context& context, const plan::Node& node);
 
 }  // namespace actions

@@ -214,7 +214,10 @@ Result<void> DrainRecorder::confirm_stop() {
 Result<void> DrainRecorder::wait_for_exit(const base::ProcessId& id,
                                           const std::function<bool()>& should_give_up) {
   return actions::wait_for_exit(context_, node_, id, drain_limit(context_.plan, node_), [&] {
+    const bool had_clients = has_clients_;
     poll();
+    if (had_clients && !has_clients_)
+      have_all_left_ = std::ranges::count(closed_, "Server Shutdown", &nats::ConnInfo::reason) == 0;
     return should_give_up && should_give_up();
   });
 }
@@ -223,7 +226,7 @@ void DrainRecorder::poll() {
   if (!has_clients_) return;
   const auto open = context_.poller.clients(node_.name);
   if (!open) return;
-  has_clients_ = !std::ranges::all_of(*open, cluster::is_natsctl_client);
+  has_clients_ = !std::ranges::all_of(*open, cluster::is_leaf_node);
   const auto previous = std::exchange(newest_client_, newest_of(*open, newest_client_));
   if (newest_client_ > previous)
     static_cast<void>(record_clients_of(context_, node_.name, previous, IfUnlisted::ignore));

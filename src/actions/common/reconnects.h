@@ -52,6 +52,9 @@ class DrainRecorder {
   // Returns the connections that the server has closed, as of the last poll of wait_for_exit().
   const std::vector<nats::ConnInfo>& closed() const { return closed_; }
 
+  // Returns whether wait_for_exit() has seen the last client leave before the server closed any.
+  bool have_all_left() const { return have_all_left_; }
+
   // After its exit, notes the clients that have finished or reconnected.
   void finish();
 
@@ -64,6 +67,7 @@ class DrainRecorder {
   const plan::Node& node_;
   std::uint64_t newest_client_ = 0;
   bool has_clients_ = true;
+  bool have_all_left_ = false;
   std::vector<nats::ConnInfo> closed_;
 };
 

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/common/replicas.h"
 
+#include "actions/common/for_each_group.h"
 #include "cluster/leaders.h"
 #include "cluster/restart_risks.h"
-#include "gates/jetstream_context.h"
+
+#include <algorithm>
+#include <atomic>
+#include <mutex>
 
 #include <fmt/core.h>
 
@@ -14,6 +18,8 @@ namespace {
 using base::Error;
 using base::ErrorCode;
 using base::Result;
+
+constexpr base::nanoseconds kRetryInterval = std::chrono::milliseconds(400);
 
 // Without the data of a server, its groups would appear to be deleted.
 Result<gates::JetStreamContext> complete_jetstream_state(Context& context) {
@@ -30,7 +36,7 @@ Result<gates::JetStreamContext> complete_jetstream_state(Context& context) {
 
 Result<void> check_replicas_current(const gates::JetStreamContext& jetstream,
                                     const std::string& key) {
-  const auto& group = jetstream.groups.at(key);
+  const auto& group = jetstream.groups->at(key);
   const auto not_yet = [&](const std::string& reason) {
     return Error(ErrorCode::timeout, reason).in(group.name());
   };
@@ -56,6 +62,29 @@ Result<void> check_replicas_current(const gates::JetStreamContext& jetstream,
   return {};
 }
 
+// Removes the keys of the groups that are done or deleted. Returns an error if any remain.
+Result<void> run_round(Context& context,
+                       const std::string& activity,
+                       std::set<std::string>& keys,
+                       const GroupAttempt& attempt) {
+  const auto jetstream = TRY(complete_jetstream_state(context));
+  std::erase_if(keys, [&](const auto& key) { return !jetstream.groups->contains(key); });
+  Groups groups;
+  for (const auto& key : keys)
+    groups.push_back(&jetstream.groups->at(key));
+  cluster::StreamAccess access(context.plan, context.poller);
+  std::mutex mutex;
+  Result<void> result;
+  TRY(for_each_group(context, activity, groups, Concurrency::requests, [&](const auto& group) {
+    auto attempted = attempt({jetstream, access}, group);
+    const std::lock_guard lock(mutex);
+    if (attempted) keys.erase(group.key());
+    if (result) result = std::move(attempted);
+    return Result<void>();
+  }));
+  return result;
+}
+
 }  // namespace
 
 Result<cluster::Snapshot> poll_all_streams(Context& context) {
@@ -76,7 +105,6 @@ bool is_deleted(Context& context, const std::string& key) {
 Result<void> retry(Context& context,
                    base::nanoseconds timeout,
                    const std::function<Result<void>()>& attempt) {
-  constexpr auto kRetryInterval = std::chrono::milliseconds(400);
   base::Wait wait{.timeout = timeout, .interval = kRetryInterval};
   Result<void> result;
   const auto succeeds = [&] {
@@ -88,43 +116,92 @@ Result<void> retry(Context& context,
   return result;
 }
 
+Result<void> retry_for_groups(Context& context,
+                              const std::string& activity,
+                              std::set<std::string> keys,
+                              base::nanoseconds patience,
+                              const GroupAttempt& attempt) {
+  if (keys.empty()) return {};
+  const auto total = keys.size();
+  auto last_success = context.clock.now();
+  base::Wait wait{.interval = kRetryInterval};
+  Result<void> result;
+  TRY(context.wait_until(wait, [&] {
+    const auto pending = keys.size();
+    result = run_round(context, activity, keys, attempt);
+    if (result) return true;
+    if (keys.size() < pending) last_success = context.clock.now();
+    wait.progress = fmt::format(
+        "{}: {} of {} done; {}", activity, total - keys.size(), total, result.error().what);
+    return context.clock.now() - last_success >= patience;
+  }));
+  return result;
+}
+
 Result<void> wait_for_replicas(Context& context,
                                const std::set<std::string>& keys,
                                base::nanoseconds timeout) {
   if (keys.empty()) return {};
   return retry(context, timeout, [&]() -> Result<void> {
     const auto jetstream = TRY(complete_jetstream_state(context));
-    for (const auto& [key, group] : jetstream.groups) {
-      const bool is_ignored = group.is_ephemeral() || group.may_be_recreated() ||
-                              cluster::is_known_unhealthy(context.plan, group);
-      if (!is_ignored && (keys.contains(key) || keys.contains(group.stream_key())))
-        TRY(check_replicas_current(jetstream, key));
+    std::size_t total = 0;
+    std::size_t current = 0;
+    Result<void> result;
+    for (const auto& [key, group] : *jetstream.groups) {
+      if ((!keys.contains(key) && !keys.contains(group.stream_key())) || group.is_ephemeral() ||
+          group.may_be_recreated() || cluster::is_known_unhealthy(context.plan, group))
+        continue;
+      auto checked = check_replicas_current(jetstream, key);
+      ++total;
+      if (checked) ++current;
+      if (result) result = std::move(checked);
     }
-    return {};
+    if (result) return {};
+    return std::move(result).error().in(
+        fmt::format("{} of {} have current replicas", current, total));
   });
 }
 
+Result<std::size_t> request_step_downs(const Context& context,
+                                       const cluster::RaftGroups& groups,
+                                       const cluster::LeaderMoves& moves) {
+  Groups moved;
+  for (const auto& [key, node] : moves)
+    moved.push_back(&groups.at(key));
+  std::stable_partition(
+      moved.begin(), moved.end(), [](const auto* group) { return group->consumer.empty(); });
+  cluster::StreamAccess access(context.plan, context.poller);
+  std::atomic<std::size_t> accepted = 0;
+  const auto request = [&](const cluster::RaftGroupView& group) -> Result<void> {
+    if (!access.check(group)) return {};
+    auto requested = TRY(access.api(group))->step_down(group, moves.at(group.key()));
+    if (requested) ++accepted;
+    // The group may be gone, or without a leader at this moment.
+    return requested || requested.error().code == ErrorCode::timeout ? requested : Result<void>();
+  };
+  TRY(for_each_group(context, "moving leaders", moved, Concurrency::requests, request));
+  return accepted.load();
+}
+
 Result<void> transfer_leaders(Context& context,
-                              cluster::StreamAccess& access,
                               const std::map<std::string, std::string>& node_by_key,
-                              base::nanoseconds timeout) {
-  return retry(context, timeout, [&]() -> Result<void> {
-    const auto jetstream = TRY(complete_jetstream_state(context));
-    Result<void> result;
-    for (const auto& [key, node] : node_by_key) {
-      const auto at = jetstream.groups.find(key);
-      if (at == jetstream.groups.end() || !at->second.replica_on(node)) continue;
-      const auto& group = at->second;
-      const auto* leader = group.leader();
-      if (leader && leader->node == node) continue;
-      result = Error(ErrorCode::timeout, group.name() + " is not yet led by " + node);
-      if (!leader || !check_replicas_current(jetstream, key)) continue;
-      auto* api = TRY(access.api(group));
-      TRY(api->step_down(group,
-                         cluster::supports_placement(jetstream.samples, leader->node) ? node : ""));
+                              base::nanoseconds patience) {
+  std::set<std::string> keys;
+  for (const auto& [key, node] : node_by_key)
+    keys.insert(key);
+  const auto transfer = [&](const Round& round,
+                            const cluster::RaftGroupView& group) -> Result<void> {
+    const auto& node = node_by_key.at(group.key());
+    const auto* leader = group.leader();
+    if (!group.replica_on(node) || (leader && leader->node == node)) return {};
+    if (leader && check_replicas_current(round.jetstream, group.key())) {
+      const bool can_choose = cluster::supports_placement(round.jetstream.samples, leader->node);
+      auto* api = TRY(round.access.api(group));
+      TRY(api->step_down(group, can_choose ? node : ""));
     }
-    return result;
-  });
+    return Error(ErrorCode::timeout, group.name() + " is not yet led by " + node);
+  };
+  return retry_for_groups(context, "moving leaders", std::move(keys), patience, transfer);
 }
 
 }  // namespace actions

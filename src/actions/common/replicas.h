@@ -2,7 +2,9 @@
 #pragma once
 
 #include "actions/action.h"
+#include "cluster/leader_moves.h"
 #include "cluster/stream_access.h"
+#include "gates/jetstream_context.h"
 
 #include <functional>
 #include <map>
@@ -25,17 +27,41 @@ base::Result<void> retry(Context& context,
                          base::nanoseconds timeout,
                          const std::function<base::Result<void>()>& attempt);
 
+// The data and the connections of one round of retry_for_groups().
+struct Round {
+  const gates::JetStreamContext& jetstream;
+  cluster::StreamAccess& access;
+};
+
+using GroupAttempt = std::function<base::Result<void>(const Round&, const cluster::RaftGroupView&)>;
+
+// Repeats `attempt` for each of these groups until it succeeds or the group is deleted. Works in
+// rounds, each with current data, new connections and for_each_group(). Returns an error of the last
+// round if no attempt has succeeded for `patience`.
+base::Result<void> retry_for_groups(Context& context,
+                                    const std::string& activity,
+                                    std::set<std::string> keys,
+                                    base::nanoseconds patience,
+                                    const GroupAttempt& attempt);
+
 // Waits until these groups, and the durable consumers of these streams, have a leader and exactly
 // their configured replicas, all of them current. Ignores groups that were deleted.
 base::Result<void> wait_for_replicas(Context& context,
                                      const std::set<std::string>& keys,
                                      base::nanoseconds timeout);
 
+// Requests each of the step-downs once, those of streams first, and does not wait for the elections.
+// Skips the groups to which natsctl has no access. Returns the number of accepted requests; an error
+// if one gets no response.
+base::Result<std::size_t> request_step_downs(const Context& context,
+                                             const cluster::RaftGroups& groups,
+                                             const cluster::LeaderMoves& moves);
+
 // Transfers the leadership of each group to a node, at moments when all its replicas are current.
-// Before 2.11 that takes several elections. Ignores groups without a replica on their node.
+// Before 2.11 that takes several elections. Ignores groups without a replica on their node. Fails if
+// no group has arrived for `patience`.
 base::Result<void> transfer_leaders(Context& context,
-                                    cluster::StreamAccess& access,
                                     const std::map<std::string, std::string>& node_by_key,
-                                    base::nanoseconds timeout);
+                                    base::nanoseconds patience);
 
 }  // namespace actions

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/common/scaled_group.h"
 
+#include "base/files.h"
+#include "base/first_few.h"
 #include "base/text.h"
 
 #include <fmt/core.h>
@@ -8,19 +10,19 @@
 namespace actions {
 
 base::Json scaled_groups_to_json(const ScaledGroups& scaled) {
-  auto json = base::Json::object();
+  base::Json::Object fields;  // Json::set() would search for each key
   for (const auto& [key, original] : scaled) {
     const auto& group = original.group;
-    json.set(key,
-             base::Json::object({{"domain", group.domain},
-                                 {"account", group.account},
-                                 {"stream", group.stream},
-                                 {"consumer", group.consumer},
-                                 {"recorded", base::format_time(original.recorded)},
-                                 {"replicas", original.replicas},
-                                 {"leader", original.leader}}));
+    fields.emplace_back(key,
+                        base::Json::object({{"domain", group.domain},
+                                            {"account", group.account},
+                                            {"stream", group.stream},
+                                            {"consumer", group.consumer},
+                                            {"recorded", base::format_time(original.recorded)},
+                                            {"replicas", original.replicas},
+                                            {"leader", original.leader}}));
   }
-  return json;
+  return base::Json(std::move(fields));
 }
 
 ScaledGroups scaled_groups_from_json(const base::Json& json) {
@@ -38,18 +40,25 @@ ScaledGroups scaled_groups_from_json(const base::Json& json) {
   return scaled;
 }
 
-std::string restore_commands(const ScaledGroups& scaled) {
+std::string restore_commands(const ScaledGroups& scaled,
+                             const std::filesystem::path& run_directory) {
+  constexpr std::size_t kMaxInLine = 5;
   std::vector<std::string> commands;
+  std::string lines;
   for (const auto& [key, original] : scaled) {
     const auto& group = original.group;
-    commands.push_back(
-        fmt::format("`nats {} edit {} --replicas {}` in account {}",
+    const auto command =
+        fmt::format("nats {} edit {} --replicas {}",
                     group.consumer.empty() ? "stream" : "consumer",
                     group.consumer.empty() ? group.stream : group.stream + " " + group.consumer,
-                    original.replicas,
-                    group.account));
+                    original.replicas);
+    commands.push_back(fmt::format("`{}` in account {}", command, group.account));
+    lines += fmt::format("{}   # in account {}\n", command, group.account);
   }
-  return base::join(commands, ", ");
+  const auto file = run_directory / "restore-replicas.txt";
+  if (commands.size() > kMaxInLine && base::write_file(file, lines))
+    return fmt::format("the {} commands in {}", commands.size(), file.string());
+  return base::first_few(commands, kMaxInLine);
 }
 
 }  // namespace actions

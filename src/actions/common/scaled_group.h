@@ -5,6 +5,7 @@
 #include "base/units.h"
 #include "cluster/raft_groups.h"
 
+#include <filesystem>
 #include <map>
 #include <string>
 
@@ -25,7 +26,9 @@ using ScaledGroups = std::map<std::string, ScaledGroup>;  // by the key of clust
 base::Json scaled_groups_to_json(const ScaledGroups& scaled);
 ScaledGroups scaled_groups_from_json(const base::Json& json);
 
-// Returns the commands that restore the original replica counts, in one line.
-std::string restore_commands(const ScaledGroups& scaled);
+// Returns the commands that restore the original replica counts, in one line. If there are many, writes
+// them to a file in the directory of the run, and names that.
+std::string restore_commands(const ScaledGroups& scaled,
+                             const std::filesystem::path& run_directory);
 
 }  // namespace actions

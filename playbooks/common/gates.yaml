@@ -1,0 +1,19 @@
+# The gates that every playbook can use. A playbook may define others, or change these under the same name.
+# Gates without stable_for or timeout use those of the plan (policy.gates).
+# JetStream conditions are true, and say so, in a cluster without JetStream.
+access-joined:
+  all: [temp-node-joined, full-mesh, route-pools-complete, meta-peers-match]
+access-removed:
+  all: [temp-node-removed, full-mesh]
+safe-to-stop:
+  all: [other-nodes-healthy, capacity-for-clients,
+        meta-quorum-without-node, raft-quorum-without-node, offline-accepted, loss-accepted]
+node-healthy:
+  all: [new-server-id, on-target-version, identity-matches-plan, full-mesh, route-pools-complete, routes-stable,
+        healthz-ok-or-catching-up, no-new-auth-failures, jetstream-enabled]
+jetstream-healthy:
+  all: [jetstream-enabled, meta-leader-agreed, meta-peers-match, meta-peers-current, raft-groups-have-leader, replicas-complete,
+        replicas-current, streams-caught-up, no-stream-data-lost, no-consumer-state-lost, sources-followed]
+node-recovered:
+  all: [new-server-id, on-previous-version, identity-matches-plan, full-mesh, route-pools-complete, routes-stable,
+        healthz-ok-or-catching-up, jetstream-enabled]

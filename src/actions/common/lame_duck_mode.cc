@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "actions/common/lame_duck_mode.h"
+
+#include "actions/common/client_drain.h"
+#include "actions/common/reconnects.h"
+#include "actions/common/server.h"
+#include "base/contains.h"
+#include "clients/client_balance.h"
+#include "clients/pacing.h"
+#include "cluster/client_library.h"
+#include "cluster/snapshot_summary.h"
+#include "net/nats_connection.h"
+
+#include <algorithm>
+#include <atomic>
+#include <optional>
+
+#include <fmt/core.h>
+
+namespace actions {
+
+namespace {
+
+using base::ErrorCode;
+
+// Client libraries try the next server immediately, and again every 2 s. Some give up after 20 s.
+constexpr auto kStrandedTimeout = std::chrono::seconds(8);
+constexpr int kMinStranded = 3;
+
+// The time for a server in lame duck mode to notify its clients; it shuts down JetStream first.
+constexpr auto kNoticeTimeout = std::chrono::seconds(10);
+constexpr auto kNoticePollInterval = std::chrono::milliseconds(20);
+constexpr auto kUnobservedNoticeDelay =
+    std::chrono::seconds(1);  // if the notification cannot be observed
+
+// Detects that none of the clients that lame duck mode has closed finds another server.
+class StrandedClients {
+ public:
+  StrandedClients(const Context& context, const plan::Node& node)
+      : context_(context), node_(node.name) {
+    auto before = list_connections(context.poller, cluster::Poller::Subjects::omit, node_);
+    can_be_stranded_ = before && !context.plan.has_unmonitored_servers();
+    if (before) before_ = *std::move(before);
+  }
+
+  bool are_among(std::vector<nats::ConnInfo> closed) {
+    std::erase_if(closed, [](const auto& client) {
+      return client.reason != "Server Shutdown" || !clients::is_application(client);
+    });
+    if (!can_be_stranded_ || closed.empty()) return false;
+    const auto time = context_.clock.now();
+    if (!first_closed_) first_closed_ = time;
+    if (time - *first_closed_ < kStrandedTimeout || std::ssize(closed) < kMinStranded) return false;
+    const auto now = list_connections(context_.poller, cluster::Poller::Subjects::omit, node_);
+    const auto arrivals = clients::find_arrivals(node_, closed, before_, now ? *now : before_);
+    // Slow logins elsewhere would get worse.
+    can_be_stranded_ = now && arrivals.moved == 0 && arrivals.logging_in.empty();
+    return can_be_stranded_;
+  }
+
+ private:
+  const Context& context_;
+  const std::string node_;
+  clients::Connections before_;
+  bool can_be_stranded_ = false;
+  std::optional<base::Time> first_closed_;
+};
+
+// For a server whose clients cannot move: notifies them, then stops the server immediately.
+base::Result<void> notify_and_stop(Context& context,
+                                   const plan::Node& node,
+                                   const base::ProcessId& id) {
+  std::atomic<bool> notified = false;
+  const auto observer = net::NatsConnection::open(
+      {.servers = {net::client_url(node)},
+       .name = std::string(cluster::kProbeName),
+       .auth = context.plan.auth,
+       .reconnect = net::ConnectSettings::Reconnect::none,
+       .events = {.lame_duck = [&] { notified = true; }, .closed = [&] { notified = true; }}});
+  auto* executor = TRY(executor_of(context, node.name));
+  TRY(executor->signal(platform::Signal::lame_duck, id));
+  const auto is_notified = [&] { return notified.load(); };
+  TRY(context.wait_until({node.name + ": waiting for the lame duck notification",
+                          observer ? kNoticeTimeout : kUnobservedNoticeDelay,
+                          kNoticePollInterval},
+                         is_notified));
+  context.add_note(
+      "no other server can accept its clients: notified them and stopped the server immediately");
+  return stop_with_escalation(context, node, id);
+}
+
+// Returns whether the server has no routes to other servers.
+bool is_alone(const Context& context, const std::string& node) {
+  const auto snapshot = context.poller.latest();
+  const auto* sample = snapshot.find(node);
+  return sample && sample->routez && cluster::route_peers(*sample).empty();
+}
+
+// Detects that the grace period of a server has begun. It has then shut down JetStream, and the other
+// servers no longer advertise it. Source: nats-server server/server.go, sendLDMToRoutes.
+class GracePeriod {
+ public:
+  // Must be created before the signal.
+  GracePeriod(const Context& context, const std::string& node) : poller_(context.poller) {
+    const auto now = poller_.latest();
+    for (const auto* peer : context.plan.nodes_of_cluster(context.plan.cluster_of(node))) {
+      const auto* sample = now.find(peer->name);
+      if (peer->name == node || !sample || !sample->varz) continue;
+      peer_ = peer->name;
+      advertised_ = count_advertised();
+      break;
+    }
+  }
+
+  bool has_begun() const {
+    const auto now = advertised_ ? count_advertised() : std::nullopt;
+    return now && *now < *advertised_;
+  }
+
+ private:
+  std::optional<std::size_t> count_advertised() const {
+    const auto varz = poller_.request(peer_, cluster::MonitoringEndpoint::varz, {});
+    return varz ? std::optional((*varz)["connect_urls"].items().size()) : std::nullopt;
+  }
+
+  const cluster::Poller& poller_;
+  std::string peer_;
+  std::optional<std::size_t> advertised_;
+};
+
+base::Result<void> enter_lame_duck_mode(Context& context,
+                                        const plan::Node& node,
+                                        const base::ProcessId& id) {
+  auto* executor = TRY(executor_of(context, node.name));
+  auto sent = executor->signal(platform::Signal::lame_duck, id);
+  if (sent)
+    context.report_progress(fmt::format("{}: process {} is in lame duck mode", node.name, id.pid));
+  return sent || sent.error().code != ErrorCode::not_found ? sent : base::Result<void>();
+}
+
+base::Result<void> stop_by_lame_duck_mode(Context& context,
+                                          const plan::Node& node,
+                                          const platform::RunningServer& server,
+                                          DrainRecorder& recorder) {
+  StrandedClients stranded(context, node);
+  const GracePeriod grace(context, node.name);
+  bool moves_rest = false;
+  if (!is_in_lame_duck_mode(server, node)) {
+    const bool has_no_routes = is_alone(context, node.name);
+    moves_rest = !has_no_routes && drain_before_lame_duck(context, node);
+    TRY(recorder.confirm_stop());
+    if (has_no_routes) return notify_and_stop(context, node, server.id);
+    TRY(enter_lame_duck_mode(context, node, server.id));
+  }
+  bool is_unused = false;
+  auto exited = recorder.wait_for_exit(server.id, [&] {
+    if (moves_rest && grace.has_begun()) {
+      moves_rest = false;
+      drain_in_lame_duck_mode(context, node);
+    }
+    is_unused = recorder.have_all_left() && grace.has_begun();
+    return is_unused || stranded.are_among(recorder.closed());
+  });
+  if (exited || exited.error().code != ErrorCode::timeout) return exited;
+  if (!is_unused)
+    context.add_note("stopped before lame duck mode was complete: " + exited.error().what);
+  return stop_with_escalation(context, node, server.id);
+}
+
+}  // namespace
+
+bool is_in_lame_duck_mode(const platform::RunningServer& server, const plan::Node& node) {
+  return !base::contains(server.listens, node.client.port);
+}
+
+base::Result<void> drain_and_stop(Context& context,
+                                  const plan::Node& node,
+                                  const platform::RunningServer& server) {
+  DrainRecorder recorder(context, node);
+  TRY(stop_by_lame_duck_mode(context, node, server, recorder));
+  recorder.finish();
+  return {};
+}
+
+}  // namespace actions

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/leader_moves.h"
+
+#include "cluster/leaders.h"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+namespace cluster {
+
+namespace {
+
+constexpr double kMaxLeadersOverMean = 1.2;
+
+bool is_in_use(const RaftGroupView* group) {
+  const auto* consumer = group->leader()->consumer;
+  return !consumer || consumer->num_waiting > 0;
+}
+
+// Returns the node of the follower with the lowest rank.
+template <class Rank>
+std::string best_follower(const RaftGroupView& group, const Rank& rank) {
+  const auto* leader = group.leader();
+  const std::string* best = nullptr;
+  for (const auto& replica : group.replicas) {
+    if (&replica != leader && (!best || rank(replica.node) < rank(*best))) best = &replica.node;
+  }
+  return best ? *best : std::string();
+}
+
+}  // namespace
+
+LeaderMoves moves_before_stop(const Snapshot& now,
+                              const RaftGroups& groups,
+                              const std::string& node,
+                              const std::vector<std::string>& later) {
+  std::map<std::string, int> urgency;  // of the next restart; 0: there is none
+  for (const auto& name : later)
+    urgency.emplace(name, static_cast<int>(later.size() - urgency.size()));
+  std::map<std::string, int> received;
+  const auto rank = [&](const std::string& name) {
+    return std::pair(urgency[name], received[name]);
+  };
+  LeaderMoves moves;
+  for (const auto& [key, group] : groups) {
+    const auto* leader = group.leader();
+    if (!leader || leader->node != node || leader->replicas().empty()) continue;
+    if (supports_placement(now, node)) {
+      ++received[moves[key] = best_follower(group, rank)];
+    } else if (is_in_use(&group)) {
+      moves[key] = "";
+    }
+  }
+  return moves;
+}
+
+std::map<std::string, int> count_leaders(const std::vector<const RaftGroupView*>& groups) {
+  std::map<std::string, int> counts;
+  for (const auto* group : groups) {
+    for (const auto& replica : group->replicas)
+      counts[replica.node] += &replica == group->leader() ? 1 : 0;
+  }
+  return counts;
+}
+
+LeaderMoves moves_to_balance(const Snapshot& now, std::vector<const RaftGroupView*> groups) {
+  std::erase_if(groups, [](const auto* group) { return !group->leader(); });
+  if (groups.empty()) return {};
+  auto counts = count_leaders(groups);
+  const double mean = static_cast<double>(groups.size()) / static_cast<double>(counts.size());
+  const double limit = std::max(std::ceil(mean), mean * kMaxLeadersOverMean);
+  std::stable_partition(
+      groups.begin(), groups.end(), [](const auto* group) { return !is_in_use(group); });
+  LeaderMoves moves;
+  for (const auto* group : groups) {
+    const auto& from = group->leader()->node;
+    const auto to = best_follower(*group, [&](const std::string& name) { return counts[name]; });
+    if (to.empty() || counts[from] <= limit || counts[to] + 1 >= counts[from]) continue;
+    --counts[from];
+    ++counts[to];
+    moves[group->key()] = supports_placement(now, from) ? to : "";
+  }
+  return moves;
+}
+
+}  // namespace cluster
