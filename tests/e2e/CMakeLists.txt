@@ -17,8 +17,9 @@ target_precompile_headers(kill_sweep REUSE_FROM standard_library)
 add_dependencies(kill_sweep natsctl brokers kill_at)
 
 # `make bench-disruption`
-add_executable(disruption_bench EXCLUDE_FROM_ALL bench/disruption.cc plain_load.cc procedures.cc testbed.cc)
-target_link_libraries(disruption_bench PRIVATE cluster probe test_support test_main doctest::doctest)
+add_executable(disruption_bench EXCLUDE_FROM_ALL bench/disruption.cc bench/jetstream.cc bench/server_costs.cc bench/stream_load.cc
+               jetstream_client.cc js_clients.cc plain_load.cc procedures.cc testbed.cc)
+target_link_libraries(disruption_bench PRIVATE cluster probe libnats test_support test_main doctest::doctest)
 target_precompile_headers(disruption_bench REUSE_FROM standard_library)
 add_dependencies(disruption_bench natsctl)
 

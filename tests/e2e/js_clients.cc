@@ -33,7 +33,8 @@ fs::path js_directory() {
       ::usleep(100'000);
     }
   }();
-  for (const auto* file : {"package.json", "package-lock.json", "clients.mjs", "websocket.mjs"}) {
+  for (const auto* file :
+       {"package.json", "package-lock.json", "clients.mjs", "consume.mjs", "websocket.mjs"}) {
     fs::copy_file(from / file, to / file, fs::copy_options::overwrite_existing);
   }
   const auto expected = *base::read_file(to / "package-lock.json");
@@ -52,18 +53,22 @@ fs::path js_directory() {
 JsClients::JsClients(const std::string& urls,
                      int count,
                      const std::string& user,
-                     const std::string& password) {
+                     const std::string& password)
+    : JsClients("clients.mjs", urls, fmt::format("{} {} {}", count, user, password)) {}
+
+JsClients::JsClients(const std::string& script,
+                     const std::string& urls,
+                     const std::string& arguments) {
   const auto dir = js_directory();
   out_ = dir / fmt::format("clients-{}.out", ::getpid());
   std::string servers = urls;
   for (auto at = servers.find("nats://"); at != std::string::npos; at = servers.find("nats://"))
     servers.erase(at, 7);
-  const auto command = fmt::format("cd '{}' && exec node clients.mjs {} {} {} {} > '{}' 2>&1",
+  const auto command = fmt::format("cd '{}' && exec node {} {} {} > '{}' 2>&1",
                                    dir.string(),
+                                   script,
                                    servers,
-                                   count,
-                                   user,
-                                   password,
+                                   arguments,
                                    out_.string());
   input_ = ::popen(command.c_str(), "we");
   if (input_ == nullptr) throw std::runtime_error("cannot start node");

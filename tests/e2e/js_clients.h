@@ -25,6 +25,8 @@ class JsClients {
             int count,
             const std::string& user,
             const std::string& password);
+  // Runs another script of js/, which prints "ready" and "total" likewise.
+  JsClients(const std::string& script, const std::string& urls, const std::string& arguments);
   ~JsClients();
   JsClients(const JsClients&) = delete;
   JsClients& operator=(const JsClients&) = delete;

@@ -19,7 +19,7 @@ constexpr const char* kLoadPayload = "0123456789abcdef0123456789abcdef";
 }  // namespace
 
 PlainLoad::PlainLoad(const LoadShape& shape, std::vector<std::string> servers, plan::Auth auth)
-    : shape_(shape), servers_(std::move(servers)), auth_(std::move(auth)) {
+    : servers_(std::move(servers)), auth_(std::move(auth)) {
   for (int i = 0; i < shape.requesters; ++i)
     subscribe(fmt::format("responder-{}", i), kServiceSubject, "responders");
   for (int i = 0; i < shape.pairs; ++i) {
@@ -71,11 +71,10 @@ void PlainLoad::subscribe(const std::string& name,
 // that wakes at most once per millisecond, which leaves the processors to servers and clients.
 void PlainLoad::repeat(int rate, std::size_t senders, std::function<void(std::size_t)> send) {
   if (rate == 0) return;
-  senders_.emplace_back([this, rate, senders, send = std::move(send)](const std::stop_token& stop) {
+  senders_.emplace_back([rate, senders, send = std::move(send)](const std::stop_token& stop) {
     using Seconds = std::chrono::duration<double>;
     std::mt19937 random(std::random_device{}());
     std::exponential_distribution<> random_interval(rate);
-    const bool is_steady = shape_.timing == LoadShape::Timing::steady;
     std::vector<double> due(senders);
     std::ranges::generate(due, [&] { return random_interval(random); });
     const auto start = std::chrono::steady_clock::now();
@@ -83,7 +82,7 @@ void PlainLoad::repeat(int rate, std::size_t senders, std::function<void(std::si
       const auto next = std::ranges::min_element(due);
       std::this_thread::sleep_until(start + std::chrono::ceil<base::milliseconds>(Seconds(*next)));
       send(static_cast<std::size_t>(next - due.begin()));
-      *next += is_steady ? 1.0 / rate : random_interval(random);
+      *next += 1.0 / rate;
     }
   });
 }

@@ -15,14 +15,10 @@
 namespace e2e {
 
 struct LoadShape {
-  // steady: equal intervals. random: exponentially distributed intervals (a Poisson process).
-  enum class Timing { steady, random };
-
   int pairs = 40;          // of a publisher and a subscriber, each pair with its own subject
   int message_rate = 200;  // per second and publisher
   int requesters = 4;      // and as many responders, in one queue group
   int request_rate = 20;   // per second and requester
-  Timing timing = Timing::steady;
 };
 
 struct LoadResult {
@@ -58,7 +54,6 @@ class PlainLoad {
   void repeat(int rate, std::size_t senders, std::function<void(std::size_t)> send);
   void wait_for_delivery();
 
-  const LoadShape shape_;
   const std::vector<std::string> servers_;
   const plan::Auth auth_;
   std::atomic<std::int64_t> published_ = 0;

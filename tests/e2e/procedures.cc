@@ -43,7 +43,9 @@ TestbedOptions config_of(const Trial& trial, const support::Authority& authority
   config.to = support::Release::real(trial.to);
   config.grace = trial.grace;
   config.stable_for = base::format_duration(trial.stable_for);
-  config.gate_timeout = "60s";
+  config.gate_timeout = "2m";
+  config.jetstream = trial.jetstream;
+  if (trial.jetstream) config.accepted = {"skip-releases"};
   if (trial.system_account) {
     config.users = two_accounts();
     config.plan = "system_auth: { user: sys, password_file: sys.password }\n";
@@ -107,7 +109,7 @@ void TrialCluster::upgrade_as_documented() const {
   }
 }
 
-void TrialCluster::upgrade() const {
+std::string TrialCluster::upgrade() const {
   switch (trial_.procedure) {
     case Procedure::kill_and_restart:
       for (const auto& node : config_.members) {
@@ -116,17 +118,21 @@ void TrialCluster::upgrade() const {
         wait_until(node + " listens",
                    [&] { return net::listener_on(address_of(node)).has_value(); });
       }
-      return;
+      break;
     case Procedure::documented:
-      return upgrade_as_documented();
+      upgrade_as_documented();
+      break;
     case Procedure::documented_with_temp_node:
       start_until_healthy("C");
       upgrade_as_documented();
-      return stop("C", SIGUSR2);
+      stop("C", SIGUSR2);
+      break;
     case Procedure::natsctl:
       const auto result = cluster_.natsctl({"upgrade", "--yes", cluster_.plan()});
       if (result.exit_code != 0) throw std::runtime_error("natsctl upgrade: " + result.text);
+      return result.text;
   }
+  return {};
 }
 
 TrialResult TrialCluster::run() {

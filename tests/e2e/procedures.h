@@ -35,6 +35,7 @@ struct Trial {
   std::chrono::milliseconds stable_for = std::chrono::seconds(2);
   LoadShape load = {};
   bool probe = false;  // the traffic probe runs, too
+  bool jetstream = false;
 };
 
 struct TrialResult {
@@ -55,8 +56,14 @@ class TrialCluster {
   // Upgrades it under load. Throws if the procedure fails. Thread-safe for different objects.
   TrialResult run();
 
+  // Upgrades it without any load of its own. Returns the output of natsctl, if any.
+  std::string upgrade() const;
+
+  const Testbed& testbed() const { return cluster_; }
+
+  const std::vector<std::string>& members() const { return config_.members; }
+
  private:
-  void upgrade() const;
   void upgrade_as_documented() const;
   void stop(const std::string& node, int signal) const;
   void start_until_healthy(const std::string& node) const;

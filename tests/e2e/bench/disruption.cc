@@ -2,7 +2,7 @@
 
 // `make bench-disruption`: what 88 plain clients notice of an upgrade, by hand and by natsctl. Each
 // case writes the table of its name to README.md, and fails if natsctl misses a target.
-#include "tests/e2e/procedures.h"
+#include "tests/e2e/bench/methods.h"
 #include "tests/project_paths.h"
 #include "tests/support/replace_part.h"
 
@@ -14,8 +14,6 @@ namespace {
 using e2e::Trial;
 using e2e::TrialResult;
 
-constexpr int kRounds = 3;
-
 constexpr auto kSeconds = [](const TrialResult& run) { return run.seconds; };
 constexpr auto kLost = [](const TrialResult& run) { return run.load.lost; };
 constexpr auto kFailedRequests = [](const TrialResult& run) { return run.load.failed_requests; };
@@ -23,21 +21,7 @@ constexpr auto kDisconnects = [](const TrialResult& run) { return run.load.disco
 constexpr auto kPeak = [](const TrialResult& run) { return run.peak_clients; };
 constexpr auto kImbalance = [](const TrialResult& run) { return run.max_over_mean(); };
 
-struct Method {
-  std::string name;
-  Trial trial;
-  std::vector<TrialResult> runs = {};
-
-  std::vector<double> sorted(auto figure) const {
-    std::vector<double> values;
-    for (const auto& run : runs)
-      values.push_back(static_cast<double>(figure(run)));
-    std::ranges::sort(values);
-    return values;
-  }
-
-  double median(auto figure) const { return sorted(figure)[runs.size() / 2]; }
-};
+using Method = e2e::Method<TrialResult>;
 
 // Ratios refer to the first method.
 std::string table_of(const std::vector<Method>& methods) {
@@ -46,11 +30,7 @@ std::string table_of(const std::vector<Method>& methods) {
       "clients on a server | max/mean at the end |\n|---|--:|--:|--:|--:|--:|--:|--:|\n";
   const auto& first = methods.front();
   for (const auto& method : methods) {
-    const auto with_ratio = [&](auto figure) {
-      const double value = method.median(figure);
-      if (&method == &first || first.median(figure) == 0) return fmt::format("{:.0f}", value);
-      return fmt::format("{:.0f} ({:.2f} ×)", value, value / first.median(figure));
-    };
+    const auto with_ratio = [&](auto figure) { return method.with_ratio(figure, first); };
     text += fmt::format("| {} | {} | {} | {} | {} | {} | {} | {:.2f} |\n",
                         method.name,
                         with_ratio(kSeconds),
@@ -66,7 +46,7 @@ std::string table_of(const std::vector<Method>& methods) {
 
 // The methods alternate, so that changes of the host's load affect all of them.
 std::vector<Method> measure(const std::string& table, std::vector<Method> methods) {
-  for (int round = 0; round < kRounds; ++round) {
+  for (int round = 0; round < e2e::kRounds; ++round) {
     for (auto& method : methods) {
       const auto& run = method.runs.emplace_back(e2e::TrialCluster(method.trial).run());
       fmt::print(stderr,
@@ -129,10 +109,6 @@ TEST_CASE("2.9") {
   check(measure_against_manual("2.9", {.from = "2.9", .to = "2.10"}), {.lost = 1, .seconds = 1});
 }
 
-TEST_CASE("random") {
-  measure_against_manual("random", {.load = {.timing = e2e::LoadShape::Timing::random}});
-}
-
 TEST_CASE("nodes") {
   for (const std::size_t nodes : {2U, 3U, 5U}) {
     const auto name = fmt::format("{} nodes", nodes);
@@ -140,9 +116,4 @@ TEST_CASE("nodes") {
             {{name, {.nodes = nodes, .temp_node = "never"}},
              {"with a temporary node", {.nodes = nodes, .temp_node = "always"}}});
   }
-}
-
-TEST_CASE("stable_for") {
-  using namespace std::chrono_literals;
-  measure("stable_for", {{"10 s", {.stable_for = 10s}}, {"5 s", {.stable_for = 5s}}});
 }
