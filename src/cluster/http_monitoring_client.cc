@@ -21,6 +21,8 @@ using Failure = net::HttpResponse::Failure;
 
 // A /connz response with 1024 connections has about 1 MiB.
 constexpr std::size_t kMaxResponseBytes = 32 * 1024 * 1024;
+// /jsz cannot split an account, and has 2 kB for each consumer.
+constexpr std::size_t kMaxJszBytes = 512 * 1024 * 1024;
 
 // Maps an option name of the system account to its HTTP name where they differ. Source: nats-server
 // server/monitor.go: JSzOptions, HandleJsz and similar.
@@ -46,7 +48,7 @@ std::string make_query(MonitoringEndpoint endpoint, const Json& options) {
   return query;
 }
 
-Error make_error(const net::HttpResponse& response, base::nanoseconds timeout) {
+Error make_error(const net::HttpResponse& response, const net::HttpRequest& request) {
   switch (response.failure) {
     case Failure::refused:
       return {ErrorCode::refused, "connection refused"};
@@ -54,9 +56,11 @@ Error make_error(const net::HttpResponse& response, base::nanoseconds timeout) {
       return {ErrorCode::timeout, response.body};
     case Failure::lost:
       return {ErrorCode::timeout,
-              "connected, but no response within " + base::format_duration(timeout)};
+              "connected, but no response within " + base::format_duration(request.timeout)};
     case Failure::too_large:
-      return {ErrorCode::protocol, "response larger than 32 MiB, or headers larger than 64 KiB"};
+      return {ErrorCode::protocol,
+              fmt::format("response larger than {} MiB, or headers larger than 64 KiB",
+                          request.max_response_bytes >> 20U)};
     default:
       return {ErrorCode::io, response.body};
   }
@@ -100,7 +104,10 @@ Result<Json> HttpMonitoringClient::request(MonitoringEndpoint endpoint,
                                            const Json& options,
                                            base::nanoseconds timeout) {
   const std::string path = base_path_ + "/" + endpoint_name(endpoint);
-  const net::HttpRequest get{.path = path + make_query(endpoint, options), .timeout = timeout};
+  const net::HttpRequest get{
+      .path = path + make_query(endpoint, options),
+      .timeout = timeout,
+      .max_response_bytes = endpoint == MonitoringEndpoint::jsz ? kMaxJszBytes : kMaxResponseBytes};
   const auto started = std::chrono::steady_clock::now();
   auto response = client_.request(get);
   // The server may have closed a connection kept from an earlier poll, which says nothing about its
@@ -108,7 +115,7 @@ Result<Json> HttpMonitoringClient::request(MonitoringEndpoint endpoint,
   const bool may_be_stale = response.failure == Failure::lost || response.failure == Failure::other;
   if (may_be_stale && std::chrono::steady_clock::now() - started < timeout / 2)
     response = client_.request(get);
-  if (response.failure != Failure::none) return make_error(response, timeout);
+  if (response.failure != Failure::none) return make_error(response, get);
   if (endpoint == MonitoringEndpoint::healthz) return parse_health(response);
   if (response.status != 200) {
     return Error(ErrorCode::protocol, fmt::format("{}: HTTP status {}", path, response.status));

@@ -13,7 +13,7 @@ namespace cluster {
 // similar. Reuses one connection for as long as the server keeps it open.
 //
 // Errors: ErrorCode::refused if the dialer (net/dialer.h) finds that nothing listens, which means that
-// the server is not running. Responses larger than 32 MiB are an error.
+// the server is not running. Responses larger than 32 MiB are an error; for /jsz, 512 MiB.
 class HttpMonitoringClient final : public MonitoringClient {
  public:
   // `auth` verifies a monitoring port with TLS.

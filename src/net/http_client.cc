@@ -300,7 +300,10 @@ HttpResponse HttpClient::attempt(const HttpRequest& request) {
   client_->set_read_timeout(request.timeout);
   client_->set_write_timeout(request.timeout);
   auto response = request.file.empty()
-                      ? send(*client_, request, server_.max_response_bytes, watchdog)
+                      ? send(*client_,
+                             request,
+                             std::max(server_.max_response_bytes, request.max_response_bytes),
+                             watchdog)
                       : send_file(*client_, request, watchdog);
   next_socket_ = nullptr;
   if (!socket) return not_dialed(socket.error());

@@ -26,6 +26,7 @@ struct HttpRequest {
   std::string type = {};                                 // content type of the body
   std::filesystem::path file = {};                       // sends this file as the body
   base::nanoseconds timeout = std::chrono::seconds(30);  // max time without data from the server
+  std::size_t max_response_bytes = 0;  // of the body, if more than the client's limit
 };
 
 struct HttpResponse {
