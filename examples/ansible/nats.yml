@@ -26,12 +26,13 @@
         owner: root
         group: nats
         mode: "0640"
-      notify: Restart one server at a time
+      register: config
 
-  handlers:
-    # This takes the place of `service: state=restarted`, which restarts all servers at once.
+    # This takes the place of `service: state=restarted`, which restarts all servers at once. It is not a handler, since Ansible 2.14 may
+    # run one more than once despite run_once.
     - name: Restart one server at a time
       ansible.builtin.command: "{{ natsctl }} restart {{ cluster }} --yes --accept config-edited"
       delegate_to: localhost
       run_once: true
+      when: ansible_play_hosts | map('extract', hostvars, 'config') | select('changed') | list | length > 0
       changed_when: true

@@ -105,7 +105,7 @@ TEST_SUITE("rehearsal: hosts behind ssh") {
     auto text =
         std::regex_replace(config, std::regex("(listen|http): 10.78.0.1"), "$1: {{ host }}");
     text.replace(0, text.find('\n'), "server_name: {{ 'ABC'[groups.nats.index(host)] }}");
-    text = "{% set host = inventory_hostname %}\n" + text + "max_subscriptions: 7777\n";
+    text = "{% set host = inventory_hostname %}\n" + text + "# Ansible has its mark.\n";
     REQUIRE(base::write_file(dir / "nats.conf.j2", text));
     const auto variables = fmt::format(
         "natsctl={0} nats_version={1} nats_template={2}/nats.conf.j2 "
