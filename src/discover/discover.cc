@@ -208,12 +208,23 @@ class Discovery {
     return {host, port};
   }
 
+  // Returns whether a process of this host can join the containers without their files. In a cluster of
+  // this size it takes no clients, and only gives access to the system account.
+  bool can_join_containers() const {
+    constexpr std::size_t kMinMembers = 3;
+    const auto& first = *servers_.front();
+    return first.installation.is_in_local_network && !first.varz.cluster.tls_required &&
+           first.varz.gateway["name"].text().empty() && first.varz.trusted_operators_jwt.empty() &&
+           servers_.size() >= kMinMembers;
+  }
+
   void add_temp_node() {
     const auto& model = result_.plan.nodes.front();
     if (!model.route) return;
     // It runs as a process next to the member.
     const bool has_host = !platform::traits_of(model.executor).has_ephemeral_address;
-    if (!has_host || (!has_processes_ && result_.plan.release.binary.empty())) return;
+    const bool has_binary = has_processes_ || !result_.plan.release.binary.empty();
+    if (!has_host || (!has_binary && !can_join_containers())) return;
     std::string name = "temp";
     while (result_.plan.find(name) != nullptr)
       name += "-node";

@@ -35,7 +35,7 @@ std::string image_with_version(const std::string& image, const std::string& vers
   const auto variant = tag.substr(number);  // "-alpine3.17", "alpine", "latest"
   if (repository.empty()) return {};
   if (variant.empty() || variant == "latest") return repository + ":" + version;
-  for (const std::string known : {"alpine", "scratch"}) {
+  for (const std::string known : {"alpine", "scratch", "linux"}) {
     if (variant.starts_with(number == 0 ? known : "-" + known))
       return repository + ":" + version + "-" + known;
   }

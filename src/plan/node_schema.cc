@@ -79,10 +79,6 @@ const MapSchema<ExecutorSpec>& executor_map() {
                 path_value(),
                 "Socket of the container engine; default /var/run/docker.sock or "
                 "/run/podman/podman.sock"),
-      key<Spec>("update_compose",
-                &Spec::update_compose,
-                flag_value(),
-                "Also update the image of the service in the container's Compose file"),
       key<Spec>("pod",
                 &Spec::pod,
                 argument_value(),
@@ -203,8 +199,6 @@ void check_executor(const Node& node, const base::Yaml& yaml) {
                        : "executor.container requires type: docker, podman or kubernetes",
                    spec.is_container() ? "add container: NAME to executor" : "add type: docker");
   }
-  if (spec.update_compose && !spec.is_container())
-    at.add_problem("executor.update_compose requires type: docker or podman", "remove it");
   const bool may_have_unit = spec.type == "podman" || !spec.runs_image();
   if ((!spec.service.empty() && !may_have_unit) || (!spec.start.empty() && spec.runs_image())) {
     at.add_problem(
@@ -287,7 +281,6 @@ void read_temp_node(TempNode& temp, const base::Yaml& yaml, Source& source) {
     if (temp.node.executor.runs_image()) {
       temp.node.executor.type = ExecutorSpec().type;
       temp.node.executor.host.clear();
-      temp.node.executor.update_compose = false;
     }
   }
   read_map(temp_node_map(), temp, yaml, source);

@@ -62,14 +62,13 @@ struct ExecutorSpec {
   std::string type = "process";  // "process" (this host), "ssh", "docker", "podman" or "kubernetes"
   // natsctl's directory for the node on its host: releases, PID record, log; absolute
   fs::path dir = {};
-  std::string host = {};        // ssh destination: a name from ~/.ssh/config, or user@host
-  fs::path ssh_config = {};     // replaces ~/.ssh/config
-  bool sudo = false;            // run privileged commands through sudo -n
-  bool update_compose = false;  // update the image in the container's Compose file
-  std::string service = {};     // systemd unit of the server
-  bool user_unit = false;       // unit of the user's service manager: systemctl --user
-  std::string start = {};       // the operator's command that starts DIR/current/nats-server
-  std::string stop = {};        // the operator's stop command, instead of a signal
+  std::string host = {};     // ssh destination: a name from ~/.ssh/config, or user@host
+  fs::path ssh_config = {};  // replaces ~/.ssh/config
+  bool sudo = false;         // run privileged commands through sudo -n
+  std::string service = {};  // systemd unit of the server
+  bool user_unit = false;    // unit of the user's service manager: systemctl --user
+  std::string start = {};    // the operator's command that starts DIR/current/nats-server
+  std::string stop = {};     // the operator's stop command, instead of a signal
   // Keeps a supervisor from restarting the server until the next start.
   std::string hold = {};
   int keep_releases = 3;       // releases kept in addition to the active and the previous one
@@ -83,7 +82,7 @@ struct ExecutorSpec {
   std::string kubectl = {};    // replaces the `kubectl` binary
   std::string copy_from = {};  // not in the plan file; member whose Pod a temporary Pod copies
   // Not in the plan file. For runbooks: a command prefix that runs a program in the context of the
-  // node's server.
+  // node's server. For a container, the command with which Compose starts it.
   std::string launcher = {};
   // Not in the plan file. For runbooks: the file of the server's output; empty: DIR/server.log.
   fs::path log = {};

@@ -22,7 +22,6 @@ struct Search {
   // With a StatefulSet, the first one is the server's container in its Pods.
   std::vector<std::string> containers = {};
   std::string project = {};  // Compose project
-  bool update_compose = false;
   bool podman = false;
   std::string socket = {};
 
@@ -46,6 +45,9 @@ struct Installation {
   std::string address = {};
   std::string image = {};
   std::string gateway = {};  // address of the engine's host in the container's network
+  // The container and the processes of this host can connect to each other. That is not so with a
+  // rootless engine, or one in a virtual machine.
+  bool is_in_local_network = false;
 };
 
 // Something that runs, and may be a NATS server.

@@ -4,6 +4,7 @@
 #include "plan/image_reference.h"
 #include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
+#include "release/binary_version.h"
 
 #include <algorithm>
 #include <map>
@@ -59,6 +60,37 @@ void complete_image(plan::Node& node,
   node.release = std::move(release);
 }
 
+// Copies the binary of the member's running image into the cache, and checks that it runs here.
+Result<plan::fs::path> copy_from_image(platform::Executor& executor, const plan::Node& member) {
+  const auto facts = TRY(executor.facts());
+  if (!facts.running) return Error(ErrorCode::not_found, "no server is running");
+  const auto file = cached_binary_of_image(facts.running->binary.string());
+  std::error_code failed;
+  plan::fs::create_directories(file.parent_path(), failed);
+  if (!plan::fs::exists(file, failed)) TRY(platform::copy_server_binary(executor, member, file));
+  TRY(version_of(file));
+  return file;
+}
+
+// A temporary process next to containers of this host runs their binary, so that an upgrade of images
+// needs no download. If that fails, it gets the official binary like any other process.
+void complete_temp_binary(plan::Plan& plan, platform::Executors& executors) {
+  auto& temp = plan.temp_node;
+  if (!temp || temp->use == plan::TempNode::Use::never || !temp->binary.empty() ||
+      !plan.release.binary.empty() || platform::traits_of(temp->node.executor).has_foreign_paths)
+    return;
+  for (const auto& member : plan.nodes) {
+    const auto traits = platform::traits_of(member.executor);
+    if (!traits.uses_images || traits.is_behind_ssh || traits.has_ephemeral_address ||
+        !executors.contains(member.name))
+      return;
+    if (const auto binary = copy_from_image(*executors.at(member.name), member)) {
+      temp->binary = *binary;
+      return;
+    }
+  }
+}
+
 bool is_staged(const platform::Facts& facts, const std::string& version) {
   return std::find(facts.releases.begin(), facts.releases.end(), version) != facts.releases.end();
 }
@@ -97,6 +129,7 @@ findings::Findings complete_releases(plan::Plan& plan,
                                      const cluster::Snapshot& now,
                                      platform::Executors& executors,
                                      DownloadOptions options) {
+  complete_temp_binary(plan, executors);
   std::map<std::string, plan::Node*> incomplete;
   std::vector<const plan::Node*> inspected;
   for (auto* node : nodes_with_release(plan)) {

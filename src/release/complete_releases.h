@@ -14,7 +14,8 @@ extern const findings::Kind kReleaseUnavailable;
 // Determines what a plan leaves open about the release, and sets Node::release accordingly:
 // - without release.binary, the package that a host's apt offers, or else the official binary of the
 //   version for the host's platform, downloaded if it is not in the cache yet;
-// - without release.image, the image that each container or Pod runs, with the release's version.
+// - without release.image, the image that each container or Pod runs, with the release's version;
+// - for a temporary process next to containers of this host, TempNode::binary: a copy of their binary.
 // Skips nodes that already run the version or whose release is complete, so repeated calls are
 // cheap. Does not change the cluster. Returns an error for each binary or image that is needed and
 // cannot be determined; unreachable hosts are skipped, because other checks report them.

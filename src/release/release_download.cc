@@ -359,4 +359,8 @@ Result<ReleaseBinary> fetch_release(const std::string& version,
   return Fetch(version, platform, TRY(base_url_of(options)), options).run();
 }
 
+fs::path cached_binary_of_image(const std::string& image_id) {
+  return cache_directory() / "images" / image_id.substr(image_id.find(':') + 1) / "nats-server";
+}
+
 }  // namespace release

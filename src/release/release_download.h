@@ -80,4 +80,7 @@ base::Result<std::string> resolve_version(const std::string& name,
 // Returns the binary if it is in the cache and undamaged. Does not use the network.
 std::optional<ReleaseBinary> cached_release(const std::string& version, const Platform& platform);
 
+// Returns where the cache keeps the binary from the image with this ID.
+std::filesystem::path cached_binary_of_image(const std::string& image_id);
+
 }  // namespace release

@@ -3,10 +3,11 @@
 
 #include "base/files.h"
 #include "base/process.h"
-#include "tests/project_paths.h"
 
 #include <csignal>
+#include <utility>
 
+#include <doctest/doctest.h>
 #include <sys/wait.h>
 
 namespace containers {
@@ -15,10 +16,32 @@ Natsctl::~Natsctl() {
   if (pid_ != 0) kill();
 }
 
+void Natsctl::become_ordinary_user(const std::filesystem::path& socket) {
+  const auto home = (dir_ / "").string();
+  // The user may have no access to the build directory.
+  std::filesystem::copy_file(program_, dir_ / "natsctl");
+  program_ = dir_ / "natsctl";
+  std::filesystem::permissions(socket, std::filesystem::perms::all);
+  const auto given = base::run_command({{"chown", "-R", "nobody:", home}});
+  REQUIRE((given && given->ok()));
+  as_user_ = {
+      "/usr/bin/setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", "env", "-i"};
+  as_user_.insert(as_user_.end(),
+                  {"--chdir=" + home,
+                   "HOME=" + home,
+                   "PATH=/usr/bin:/bin",
+                   "LANG=C.UTF-8",
+                   "DOCKER_HOST=unix://" + socket.string()});
+}
+
 void Natsctl::start(const std::vector<std::string>& words) {
-  std::vector<std::string> argv = {
-      support::in_build("natsctl"), "--verbose", "--state-dir", (dir_ / "state").string()};
+  std::vector<std::string> argv = {program_, "--verbose", "--state-dir", (dir_ / "state").string()};
   argv.insert(argv.end(), words.begin(), words.end());
+  start_program(std::move(argv));
+}
+
+void Natsctl::start_program(std::vector<std::string> argv) {
+  argv.insert(argv.begin(), as_user_.begin(), as_user_.end());
   const auto log = dir_ / "natsctl.log";
   std::filesystem::remove(log);
   pid_ = *base::start_detached({.argv = argv, .log = log, .directory = {}, .environment = {}});
@@ -34,8 +57,17 @@ Natsctl::CommandOutput Natsctl::wait() {
   int status = 0;
   ::waitpid(pid_, &status, 0);
   pid_ = 0;
+  return {WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status), output()};
+}
+
+std::string Natsctl::output() const {
   const auto text = base::read_file(dir_ / "natsctl.log");
-  return {WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status), text ? *text : ""};
+  return text ? *text : "";
+}
+
+Natsctl::CommandOutput Natsctl::run_other(std::vector<std::string> argv) {
+  start_program(std::move(argv));
+  return wait();
 }
 
 Natsctl::CommandOutput Natsctl::run(const std::vector<std::string>& words) {

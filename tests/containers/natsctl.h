@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "tests/project_paths.h"
 #include "tests/support/temp_dir.h"
 
+#include <filesystem>
 #include <string>
 #include <vector>
 
@@ -25,15 +27,25 @@ class Natsctl {
   Natsctl(const Natsctl&) = delete;
   Natsctl& operator=(const Natsctl&) = delete;
 
+  // From now on, commands run as the user nobody, in dir() as the home directory. That user gets the
+  // files that are there, and may open this socket of an engine, but has no other rights.
+  void become_ordinary_user(const std::filesystem::path& socket);
+
+  CommandOutput run_other(std::vector<std::string> argv);    // a program other than natsctl
   CommandOutput run(const std::vector<std::string>& words);  // waits for its exit
 
   void start(const std::vector<std::string>& words);
   void kill();  // as kill -9 does
   CommandOutput wait();
+  std::string output() const;  // of the last command, so far
 
   const support::TempDir& dir() const { return dir_; }
 
  private:
+  void start_program(std::vector<std::string> argv);
+
+  std::string program_ = support::in_build("natsctl");
+  std::vector<std::string> as_user_;  // the prefix of each command
   support::TempDir dir_;
   pid_t pid_ = 0;
 };

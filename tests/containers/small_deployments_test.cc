@@ -43,8 +43,7 @@ void upgrade(Natsctl& natsctl) {
   REQUIRE_MESSAGE(done.exit_code == 0, done.text);
 }
 
-// A minimal Compose project: the services know each other by name, and the engine assigns the
-// network and the addresses.
+// The containers know each other by name, and the engine assigns the network and the addresses.
 class PlainProject {
  public:
   PlainProject() {
@@ -89,9 +88,6 @@ class PlainProject {
         Json::object(
             {{"Image", image_of(old_server())},
              {"Cmd", Json(command)},
-             {"Labels",
-              Json::object({{"com.docker.compose.project", "plain"},
-                            {"com.docker.compose.service", service}})},
              {"HostConfig",
               Json::object(
                   {{"NetworkMode", "plain_default"},
@@ -142,12 +138,15 @@ class PodmanUnits {
 }  // namespace
 
 TEST_SUITE("rehearsal: small deployments in containers") {
-  TEST_CASE("a Compose project without published ports or fixed addresses is upgraded") {
+  TEST_CASE("containers without published ports or fixed addresses are upgraded") {
     PlainProject project;
     const auto before = project.address_of("a");
-    discover_and_check(
-        project.natsctl,
-        {"discover", "--compose", "plain", "--socket", project.engine.socket().string()});
+    discover_and_check(project.natsctl,
+                       {"discover",
+                        "--container",
+                        "plain-a-1,plain-b-1",
+                        "--socket",
+                        project.engine.socket().string()});
     upgrade(project.natsctl);
     for (const std::string service : {"a", "b"})
       CHECK(project.image_now(service) == image_of(new_server()));

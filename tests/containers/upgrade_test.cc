@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// End-to-end upgrades of three containers of a Compose project, under traffic.
+// End-to-end upgrades of three containers without Compose, under traffic.
 #include "cluster/http_monitoring_client.h"
 #include "net/nats_connection.h"
-#include "platform/container/container_set.h"
 #include "probe/probe_connection.h"
-#include "tests/containers/compose_cluster.h"
+#include "tests/containers/container_cluster.h"
 #include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
-#include "tests/support/findings.h"
 #include "tests/support/wire.h"
 
 #include <cstdlib>
@@ -21,7 +19,7 @@
 namespace {
 
 using base::Json;
-using containers::ComposeCluster;
+using containers::ContainerCluster;
 using support::new_server;
 using support::old_server;
 using CommandOutput = containers::Natsctl::CommandOutput;
@@ -49,8 +47,7 @@ void check_is_like(const Json& now, const Json& before) {
   const auto network = now["NetworkSettings"]["Networks"]["shop_default"];
   CHECK(network["IPAddress"].text() ==
         before["NetworkSettings"]["Networks"]["shop_default"]["IPAddress"].text());
-  CHECK(now["Config"]["Labels"]["com.docker.compose.service"].text() ==
-        before["Config"]["Labels"]["com.docker.compose.service"].text());
+  CHECK(now["Config"]["Labels"]["member"].text() == before["Config"]["Labels"]["member"].text());
   const auto data = [](const Json& reported) {
     for (const auto& mount : reported["Mounts"].items()) {
       if (mount["Destination"].text() == "/data") return mount["Name"].text();
@@ -61,12 +58,12 @@ void check_is_like(const Json& now, const Json& before) {
 }
 
 void upgrade_and_be_killed(const std::string& type) {
-  ComposeCluster cluster(type, "SIGUSR2");
-  cluster.write_plan(cluster.archive_of(new_server()));
+  ContainerCluster cluster(type, "SIGUSR2");
+  cluster.engine().load(cluster.archive_of(new_server()));
+  cluster.write_plan("");
+  cluster.natsctl.become_ordinary_user(cluster.engine().socket());
   const auto check = cluster.natsctl.run({"check", cluster.plan()});
-  CHECK_MESSAGE(check.exit_code == 0, check.text);
-  const bool by_natsctl = type == "docker";  // only if the plan requests it
-  CHECK(support::finds(check.text, "compose-image") != by_natsctl);
+  REQUIRE_MESSAGE(check.exit_code == 0, check.text);
   cluster.natsctl.start({"upgrade", cluster.plan(), "--yes"});
   support::eventually(
       "the first member is drained and has ended",
@@ -75,45 +72,35 @@ void upgrade_and_be_killed(const std::string& type) {
   cluster.natsctl.kill();
   const auto resumed = cluster.natsctl.run({"resume"});
   CHECK_MESSAGE(resumed.exit_code == 0, resumed.text);
-  const auto report = cluster.natsctl.run({"report"});
-  const auto image = containers::image_of(new_server());
-  CHECK_MESSAGE(
-      report.has(by_natsctl ? cluster.compose_file() + " now has " + image + " for service a"
-                            : "change the image of service a in " + cluster.compose_file() +
-                                  " to " + image),
-      report.text);
-  CHECK(cluster.compose() ==
-        ComposeCluster::compose_with(by_natsctl ? new_server() : old_server()));
-  for (const auto& name : ComposeCluster::kNames) {
+  for (const auto& name : ContainerCluster::kNames) {
     CAPTURE(name);
     CHECK(cluster.version(name) == new_server().version);
     CHECK(cluster.restarted(name));
-    const auto now = cluster.engine().inspect(ComposeCluster::container_of(name));
+    const auto now = cluster.engine().inspect(ContainerCluster::container_of(name));
     check_is_like(now, cluster.before(name));
-    const auto previous = cluster.engine().inspect(
-        platform::previous_container_name(ComposeCluster::container_of(name)));
-    CHECK(previous["Id"].text() == cluster.before(name)["Id"].text());
-    CHECK_FALSE(previous["State"]["Running"].boolean());
   }
+  // No container is left that could bring back the old release.
   CHECK(cluster.engine().get("/containers/json?all=1").items().size() ==
-        2 * ComposeCluster::kNames.size());
-  // A rollback restores the original containers.
+        ContainerCluster::kNames.size());
   const auto back = cluster.natsctl.run({"rollback", "--yes"});
   CHECK_MESSAGE(support::ended_with(back, run::Reason::rolled_back), back.text);
-  CHECK(cluster.compose() == ComposeCluster::compose_with(old_server()));
-  for (const auto& name : ComposeCluster::kNames) {
+  for (const auto& name : ContainerCluster::kNames) {
     CAPTURE(name);
     CHECK(cluster.version(name) == old_server().version);
-    const auto now = cluster.engine().inspect(ComposeCluster::container_of(name));
-    CHECK(now["Id"].text() == cluster.before(name)["Id"].text());
+    const auto now = cluster.engine().inspect(ContainerCluster::container_of(name));
+    CHECK(now["Image"].text() == cluster.before(name)["Image"].text());
     check_is_like(now, cluster.before(name));
   }
+  CHECK(cluster.engine().get("/containers/json?all=1").items().size() ==
+        ContainerCluster::kNames.size());
 }
 
-void refuse(const ComposeCluster& cluster, const CommandOutput& output, const std::string& reason) {
+void refuse(const ContainerCluster& cluster,
+            const CommandOutput& output,
+            const std::string& reason) {
   CHECK_MESSAGE(output.exit_code == 3, output.text);
   CHECK_MESSAGE(output.has(reason), output.text);
-  for (const auto& name : ComposeCluster::kNames)
+  for (const auto& name : ContainerCluster::kNames)
     CHECK_FALSE(cluster.restarted(name));
 }
 
@@ -122,13 +109,13 @@ std::jthread old_clients() {
   return std::jthread([](const std::stop_token& stop) {
     for (std::size_t i = 0; !stop.stop_requested(); ++i) {
       try {
-        const auto port = ComposeCluster::address_of(
-                              ComposeCluster::kNames[i % ComposeCluster::kNames.size()], 4222)
+        const auto port = ContainerCluster::address_of(
+                              ContainerCluster::kNames[i % ContainerCluster::kNames.size()], 4222)
                               .port;
         auto client = support::Wire::client(
             port,
             fmt::format(R"({{"verbose":false,"user":"old","pass":"old","name":"client-{}"}})",
-                        i / ComposeCluster::kNames.size() % 3));
+                        i / ContainerCluster::kNames.size() % 3));
         client.send("PING");
         client.next();
       } catch (const std::exception&) {  // it is down, or refuses
@@ -139,12 +126,12 @@ std::jthread old_clients() {
 }
 
 // The first member's old container serves again, and no other one was touched.
-void check_one_recovered(ComposeCluster& cluster) {
+void check_one_recovered(ContainerCluster& cluster) {
   int touched = 0;
-  for (const auto& name : ComposeCluster::kNames) {
+  for (const auto& name : ContainerCluster::kNames) {
     CAPTURE(name);
     CHECK(cluster.version(name) == old_server().version);
-    const auto now = cluster.engine().inspect(ComposeCluster::container_of(name));
+    const auto now = cluster.engine().inspect(ContainerCluster::container_of(name));
     CHECK(now["Id"].text() == cluster.before(name)["Id"].text());
     check_is_like(now, cluster.before(name));
     if (cluster.restarted(name)) ++touched;
@@ -153,7 +140,7 @@ void check_one_recovered(ComposeCluster& cluster) {
 }
 
 void fail_and_recover(const std::string& type) {
-  ComposeCluster cluster(type, "");
+  ContainerCluster cluster(type, "");
   // The config is valid, but the server exits: this image lacks its log directory.
   cluster.write_plan(cluster.engine().archive_of(new_server(), containers::image_of(new_server())));
   const auto failed = cluster.natsctl.run({"upgrade", cluster.plan(), "--yes"});
@@ -165,8 +152,7 @@ void fail_and_recover(const std::string& type) {
 }  // namespace
 
 TEST_SUITE("rehearsal: containers") {
-  TEST_CASE(
-      "three Docker containers are upgraded from 2.9 to 2.10 under traffic, and rolled back") {
+  TEST_CASE("three Docker containers are upgraded under traffic, and rolled back") {
     upgrade_and_be_killed("docker");
   }
 
@@ -178,13 +164,13 @@ TEST_SUITE("rehearsal: containers") {
   TEST_CASE("a rehearsal takes the old binary and the configs from containers") {
     for (const std::string engine : {"docker", "podman"}) {
       CAPTURE(engine);
-      ComposeCluster cluster(engine, "SIGUSR2");
+      ContainerCluster cluster(engine, "SIGUSR2");
       cluster.write_plan(cluster.archive_of(new_server()), true);
       const auto done = cluster.natsctl.run({"rehearse", cluster.plan()});
       CAPTURE(done.text);
       CHECK(done.exit_code == 0);
       CHECK_FALSE(done.has("downloading"));
-      for (const auto& name : ComposeCluster::kNames)
+      for (const auto& name : ContainerCluster::kNames)
         CHECK_FALSE(cluster.restarted(name));
     }
   }
@@ -192,11 +178,11 @@ TEST_SUITE("rehearsal: containers") {
   TEST_CASE("a temporary process next to containers gives access to the system account") {
     for (const std::string engine : {"docker", "podman"}) {
       CAPTURE(engine);
-      ComposeCluster cluster(engine, "SIGUSR2");
-      cluster.write_plan(cluster.archive_of(new_server()), true);
+      ContainerCluster cluster(engine, "SIGUSR2");
+      cluster.write_plan(cluster.archive_of(new_server()));  // it runs the binary of the image
       net::ConnectSettings settings;
       settings.servers = {
-          net::client_url(ComposeCluster::address_of(ComposeCluster::kNames[0], 4222))};
+          net::client_url(ContainerCluster::address_of(ContainerCluster::kNames[0], 4222))};
       settings.reconnect = net::ConnectSettings::Reconnect::forever;
       const auto client = net::NatsConnection::open(settings);
       REQUIRE(client);
@@ -209,7 +195,7 @@ TEST_SUITE("rehearsal: containers") {
   }
 
   TEST_CASE("an image that is missing, or of another architecture: no container is touched") {
-    ComposeCluster cluster("docker", "SIGUSR2");
+    ContainerCluster cluster("docker", "SIGUSR2");
     const auto image = containers::image_of(new_server());
     cluster.write_plan("");
     refuse(cluster, cluster.natsctl.run({"upgrade", cluster.plan(), "--yes"}), image);
@@ -229,11 +215,11 @@ TEST_SUITE("rehearsal: containers") {
   }
 
   TEST_CASE("a mounted config that was replaced is pending, also after a reload") {
-    ComposeCluster cluster("docker", "SIGUSR2");
+    ContainerCluster cluster("docker", "SIGUSR2");
     cluster.write_plan(cluster.archive_of(new_server()));
     const auto reload_and_check = [&] {
-      for (const auto& name : ComposeCluster::kNames) {
-        const auto address = ComposeCluster::address_of(name, 8222);
+      for (const auto& name : ContainerCluster::kNames) {
+        const auto address = ContainerCluster::address_of(name, 8222);
         const auto loaded = [&] {
           cluster::HttpMonitoringClient server(address);
           const auto varz =
@@ -242,7 +228,7 @@ TEST_SUITE("rehearsal: containers") {
           return (*varz)["config_load_time"].text();
         };
         const auto before = loaded();
-        cluster.engine().post("/containers/" + ComposeCluster::container_of(name) +
+        cluster.engine().post("/containers/" + ContainerCluster::container_of(name) +
                               "/kill?signal=HUP");
         support::eventually(name + " has reloaded", [&] { return loaded() != before; });
       }
@@ -251,7 +237,7 @@ TEST_SUITE("rehearsal: containers") {
     cluster.remove_old_user();  // in place
     const auto reloaded = reload_and_check();
     CHECK_MESSAGE(!reloaded.has("config-maybe-edited"), reloaded.text);
-    const auto file = cluster.natsctl.dir() / (ComposeCluster::kNames.front() + ".conf");
+    const auto file = cluster.natsctl.dir() / (ContainerCluster::kNames.front() + ".conf");
     std::filesystem::copy_file(file, file.string() + ".new");
     std::filesystem::rename(file.string() + ".new", file);
     const auto replaced = reload_and_check();
@@ -259,7 +245,7 @@ TEST_SUITE("rehearsal: containers") {
   }
 
   TEST_CASE("the old container is restored if the new one rejects its clients") {
-    ComposeCluster cluster("docker", "SIGUSR2");
+    ContainerCluster cluster("docker", "SIGUSR2");
     cluster.write_plan(cluster.archive_of(new_server()));
     const auto clients = old_clients();
     cluster.remove_old_user();

@@ -48,8 +48,8 @@ TEST_SUITE("plan: plan reader") {
   TEST_CASE("a remote engine has natsctl's directory on its host") {
     const auto text =
         with("nodes:",
-             "defaults: { executor: { type: docker, host: 'h-{node}', container: nats, "
-             "update_compose: true } }\nnodes:",
+             "defaults: { executor: { type: docker, host: 'h-{node}', container: nats } }"
+             "\nnodes:",
              with("  version: 2.10.28", "  version: 2.10.28\n  image: 'nats:2'"));
     const auto [plan, problems] = read(text);
     REQUIRE_MESSAGE(plan, problems);
@@ -57,7 +57,6 @@ TEST_SUITE("plan: plan reader") {
     CHECK(executor.is_container());
     CHECK(executor.is_remote());
     CHECK(executor.host == "h-B");
-    CHECK(executor.update_compose);
     CHECK(executor.dir == "/var/lib/natsctl/B");
     CHECK(plan->temp_node->node.executor.is_plain_process());  // on this host
     CHECK(plan->temp_node->node.executor.dir == "/cluster/state/C");

@@ -57,6 +57,7 @@ struct ContainerFixture {
 
   ContainerFixture() {
     node.name = "A";
+    node.client = {"127.0.0.1", 4222};
     node.executor.type = "docker";
     node.executor.container = "shop-a";
     node.executor.dir = dir / "A";
@@ -192,6 +193,33 @@ TEST_SUITE("platform: images are staged") {
     CHECK_FALSE(is_found(id.substr(0, 2), recorded("container")));
     CHECK_FALSE(
         is_found("a", base::Error(ErrorCode::io, "more than one result for container ID a")));
+  }
+
+  TEST_CASE("a server that /proc does not show has the plan's ports until natsctl drains it") {
+    ContainerFixture fixture;
+    const auto running = fixture.executor->facts()->running;
+    CHECK(running->listens == std::vector{4222});
+    fixture.respond("POST /containers/", std::string());
+    REQUIRE(fixture.executor->signal(platform::Signal::lame_duck, running->id));
+    CHECK(fixture.executor->facts()->running->listens.empty());
+  }
+
+  TEST_CASE("a container that an interrupted Compose has not renamed yet is the node's") {
+    ContainerFixture fixture;
+    auto left = *Json::parse(recorded("container"));
+    const auto path = "/containers/" + left["Id"].text();
+    REQUIRE(fixture.executor->adopt("2.9.10"));
+    left.set("Name", "/0123456789ab_shop-a");
+    left.set("State", Json::object());
+    fixture.engine->answers.erase("GET /containers/shop-a/json");
+    fixture.respond("GET /containers/json",
+                    R"([{"Id":")" + left["Id"].text() + R"(","Names":["/0123456789ab_shop-a"]}])");
+    fixture.respond("GET " + path + "/json", left.dump());
+    const auto facts = fixture.executor->facts();
+    REQUIRE(facts);
+    CHECK_FALSE(facts->running);
+    static_cast<void>(fixture.executor->start({}));
+    CHECK(fixture.engine->was_requested("POST /containers/0123456789ab_shop-a/rename?name=shop-a"));
   }
 
   TEST_CASE("the error for a missing container names it") {

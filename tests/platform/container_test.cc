@@ -93,7 +93,7 @@ TEST_SUITE("platform: container inspection") {
       CHECK(platform::addresses_by_network(reported) ==
             std::map<std::string, std::string>{{"shop_default", "10.98.7.11"}});
       CHECK(platform::compose_of(reported)->project == "shop");
-      CHECK(platform::compose_of(reported)->file == "/srv/shop/compose.yaml");
+      CHECK(platform::compose_of(reported)->files.at(0) == "/srv/shop/compose.yaml");
       const auto ports = platform::published_ports(reported);
       REQUIRE(ports.size() == 2);
       CHECK(ports[0].container_port == 4222);
@@ -140,6 +140,21 @@ TEST_SUITE("platform: container inspection") {
     CHECK(platform::to_plan_ports(on_host, inside, "127.0.0.1") == inside);
     // In lame duck mode the client port is closed.
     CHECK(platform::to_plan_ports(reported, {6222, 8222}, "127.0.0.1") == std::vector{6222, 18222});
+  }
+
+  TEST_CASE("a user who cannot see the container's sockets gets the listeners of its network") {
+    const std::string tables =
+        "sl local_address rem_address st tx_queue rx_queue tr tm->when retrnsmt uid timeout inode\n"
+        "0: 00000000:107E 00000000:0000 0A 00000000:00000000 00:00000000 00000000 0 0 11 1\n"
+        "1: 00000000:1E61 00000000:0000 0A 00000000:00000000 00:00000000 00000000 0 0 12 1\n"
+        "2: 0B00007F:A001 00000000:0000 0A 00000000:00000000 00:00000000 00000000 0 0 13 1\n";
+    const auto own_network = container("docker");
+    CHECK(platform::select_ports(own_network, tables, {11}).numbers == std::vector{4222});
+    CHECK(platform::select_ports(own_network, tables, {}).numbers == std::vector{4222, 7777});
+    CHECK_FALSE(platform::select_ports(own_network, tables, {}).include_others);
+    const auto on_host = changed("docker", {"HostConfig", "NetworkMode"}, "host");
+    CHECK(platform::select_ports(on_host, tables, {}).include_others);
+    CHECK_FALSE(platform::select_ports(on_host, tables, {11}).include_others);
   }
 
   TEST_CASE("logs are read whole, with the engine's frames or without") {
@@ -286,17 +301,10 @@ TEST_SUITE("platform: container spec") {
 }
 
 TEST_SUITE("platform: container audit") {
-  TEST_CASE("a well-configured container has no findings except its Compose file") {
+  TEST_CASE("a well-configured container has no findings") {
     for (const auto& engine : kEngines) {
       CAPTURE(engine);
-      const auto found = platform::audit_container(container(engine), node(engine), {});
-      REQUIRE(found.size() == 1);
-      CHECK(reports(found, "compose-image", "/srv/shop/compose.yaml"));
-      CHECK(platform::audit_container(container(engine), node(engine), {.compose_error = ""})
-                .empty());
-      const auto shut =
-          platform::audit_container(container(engine), node(engine), {.compose_error = "no way"});
-      CHECK(reports(shut, "compose-image", "no way"));
+      CHECK(platform::audit_container(container(engine), node(engine), {}).empty());
     }
   }
 

@@ -49,6 +49,13 @@ TEST_SUITE("platform: runbook") {
     CHECK(runbook->signal(platform::Signal::reload) == "docker kill --signal SIGHUP a");
   }
 
+  TEST_CASE("a container of a Compose project is recreated by Compose, and is not renamed") {
+    const auto runbook =
+        runbook_with({.type = "docker", .container = "a", .launcher = "docker compose up a"});
+    CHECK(runbook->start() == platform::Lines{"docker compose up a"});
+    CHECK(runbook->activate().at(0).find("rename") == std::string::npos);
+  }
+
   TEST_CASE("a Pod is deleted only after its template has changed, and a reload does not stop it") {
     const auto runbook = runbook_with({.type = "kubernetes", .container = "nats", .pod = "nats-0"});
     const auto drain = runbook->drain();

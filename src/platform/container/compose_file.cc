@@ -1,9 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/container/compose_file.h"
 
+#include "base/contains.h"
+#include "base/shell.h"
+#include "base/text.h"
 #include "base/yaml.h"
 
-#include <fmt/core.h>
+#include <algorithm>
+#include <map>
+#include <regex>
+
+#include <fmt/format.h>
 
 namespace platform {
 
@@ -12,69 +19,270 @@ namespace {
 using base::Error;
 using base::ErrorCode;
 using base::Result;
+using base::Yaml;
 
-base::Yaml field(const base::Yaml& map, const std::string& name) {
-  if (map.kind() != base::Yaml::Kind::map) return {};
+constexpr int kMaxReferences = 8;  // nested anchors, files or variables; more are taken for a cycle
+constexpr std::string_view kYamlSpace = " \t\r\n";
+
+// Returns the value of a key, also from the maps that `<<` merges.
+Yaml merged_field(const Yaml& map, const std::string& name, int depth = 0) {
+  if (map.kind() != Yaml::Kind::map || depth > kMaxReferences) return {};
+  std::vector<Yaml> merged;
   for (const auto& [key, value] : map.fields()) {
     if (key == name) return value;
+    if (key == "<<") merged = value.kind() == Yaml::Kind::list ? value.items() : std::vector{value};
+  }
+  for (const auto& other : merged) {
+    if (auto value = merged_field(other, name, depth + 1)) return value;
   }
   return {};
 }
 
-// Returns the offset of a 1-based line.
-std::size_t line_offset(const std::string& text, int line) {
-  std::size_t offset = 0;
-  for (; line > 1 && offset != std::string::npos; --line) {
-    offset = text.find('\n', offset);
-    if (offset != std::string::npos) ++offset;
+// Returns the offset of the scalar that belongs to the key at `key`, or npos.
+std::size_t scalar_offset(const std::string& text, const base::Place& key) {
+  std::size_t at = 0;
+  for (int line = 1; line < key.line; ++line)
+    at = text.find('\n', at) + 1;
+  at = text.find(':', at + static_cast<std::size_t>(key.column) - 1) + 1;
+  for (int word = 0; word <= kMaxReferences; ++word) {
+    at = text.find_first_not_of(kYamlSpace, at);
+    if (at == std::string::npos) return at;
+    if (text[at] == '"' || text[at] == '\'') return at + 1;
+    const auto end = text.find_first_of(" \t\r\n,}", at);
+    if (text[at] == '*') {
+      at = text.rfind("&" + text.substr(at + 1, end - at - 1) + " ", at);
+    } else if (text[at] == '&' || text[at] == '!') {
+      at = end;
+    } else {
+      return at;
+    }
   }
-  return offset;
+  return std::string::npos;
 }
 
-// Returns the offset of the value for the key at `key`, after the colon and an opening quote.
-std::size_t value_offset(const std::string& text, std::size_t key) {
-  const auto colon = text.find(':', key);
-  const auto value = colon == std::string::npos ? colon : text.find_first_not_of(" \t", colon + 1);
-  if (value == std::string::npos) return value;
-  return text[value] == '"' || text[value] == '\'' ? value + 1 : value;
+// Returns the last assignment of a variable in the text of an env file.
+std::optional<ImageSource> find_assignment(const std::string& text, const std::string& name) {
+  const std::regex assignment(R"(^\s*(export\s+)?)" + name + R"(\s*[=:]\s*["']?([^\s"']*))");
+  std::optional<ImageSource> found;
+  std::size_t offset = 0;
+  for (const auto& line : base::split(text, '\n')) {
+    if (std::smatch match; std::regex_search(line, match, assignment)) {
+      found = {.value = match[2],
+               .key = name,
+               .offset = offset + static_cast<std::size_t>(match.position(2))};
+    }
+    offset += line.size() + 1;
+  }
+  return found;
+}
+
+ImageSource part_of(ImageSource whole, std::size_t begin, std::size_t size) {
+  whole.value = whole.value.substr(begin, size);
+  whole.offset += begin;
+  return whole;
+}
+
+// Returns the part in which the tag or the digest begins, or the last part if there is neither.
+ImageSource part_with_tag(const std::vector<ImageSource>& parts) {
+  std::string image;
+  for (const auto& part : parts)
+    image += part.value;
+  const auto separator = image.find_first_of(":@", image.rfind('/') + 1);
+  const auto tag = separator == std::string::npos ? image.size() : separator + 1;
+  std::size_t begin = 0;
+  auto found = parts.begin();
+  for (; std::next(found) != parts.end() && begin + found->value.size() <= tag; ++found)
+    begin += found->value.size();
+  auto source = *found;
+  source.before = image.substr(0, begin);
+  source.after = image.substr(begin + source.value.size());
+  return source;
+}
+
+class ImageSearch {
+ public:
+  ImageSearch(const ComposeService& project, const ComposeInput& input)
+      : project_(project), input_(input) {}
+
+  Result<ImageSource> find(const std::string& service) {
+    // The last file that names the image takes precedence.
+    for (auto file = project_.files.rbegin(); file != project_.files.rend(); ++file) {
+      const auto written = TRY(find_in_file(*file, service, 0));
+      if (!written) continue;
+      const auto parts = TRY(expand(*written, 0));
+      if (!parts.empty()) return part_with_tag(parts);
+    }
+    return Error(ErrorCode::not_found, fmt::format("service {} has no image", service));
+  }
+
+  // Returns the services of all files that find() has read.
+  std::vector<std::string> services() const {
+    std::vector<std::string> names;
+    for (const auto& [path, file] : files_) {
+      const auto services = merged_field(file.document, "services");
+      if (services.kind() != Yaml::Kind::map) continue;
+      for (const auto& [name, definition] : services.fields()) {
+        if (!base::contains(names, name)) names.push_back(name);
+      }
+    }
+    return names;
+  }
+
+ private:
+  using Written = std::optional<ImageSource>;  // a text whose variables are not replaced yet
+
+  struct File {
+    std::string text;
+    Yaml document;
+  };
+
+  Result<const File*> load(const plan::fs::path& path) {
+    if (const auto known = files_.find(path); known != files_.end()) return &known->second;
+    const auto text = TRY(input_.read(path));
+    const auto document = Yaml::read(path.string(), text, problems_);
+    if (!document) return Error(ErrorCode::invalid, path.string() + " is not valid YAML");
+    return &files_.emplace(path, File{text, document}).first->second;
+  }
+
+  Result<Written> find_in_file(const plan::fs::path& path, const std::string& service, int depth) {
+    if (depth > kMaxReferences) return Written();
+    const auto* file = TRY(load(path));
+    const auto definition = merged_field(merged_field(file->document, "services"), service);
+    if (!definition) return find_in_included_files(path, service, depth);
+    if (const auto image = merged_field(definition, "image"); image.kind() == Yaml::Kind::scalar) {
+      const auto value = image.text();
+      const auto offset = scalar_offset(file->text, image.place());
+      if (offset != std::string::npos && file->text.compare(offset, value.size(), value) == 0)
+        return Written({.value = value, .key = "image", .file = path, .offset = offset});
+      return Error(ErrorCode::invalid,
+                   fmt::format("line {} of {} has an unusual notation",
+                               image.place().line,
+                               path.filename().string()));
+    }
+    const auto extends = merged_field(definition, "extends");
+    if (!extends) return find_in_included_files(path, service, depth);
+    if (extends.kind() == Yaml::Kind::scalar) return find_in_file(path, extends.text(), depth + 1);
+    const auto other = merged_field(extends, "file");
+    return find_in_file(other ? (path.parent_path() / other.text()).lexically_normal() : path,
+                        merged_field(extends, "service").text(),
+                        depth + 1);
+  }
+
+  Result<Written> find_in_included_files(const plan::fs::path& path,
+                                         const std::string& service,
+                                         int depth) {
+    for (const auto& entry : merged_field(TRY(load(path))->document, "include").items()) {
+      auto names = (entry.kind() == Yaml::Kind::map ? merged_field(entry, "path") : entry).texts();
+      std::reverse(names.begin(), names.end());
+      for (const auto& name : names) {
+        const auto included = (path.parent_path() / name).lexically_normal();
+        if (auto found = TRY(find_in_file(included, service, depth + 1))) return found;
+      }
+    }
+    return Written();
+  }
+
+  Result<Written> find_variable(const std::string& name) const {
+    if (const auto value = input_.variable(name)) return Written({.value = *value, .key = name});
+    const auto& named = project_.env_files;
+    const auto files = named.empty() ? std::vector{project_.directory / ".env"} : named;
+    for (auto file = files.rbegin(); file != files.rend(); ++file) {
+      const auto text = input_.read(*file);
+      if (!text && text.error().code != ErrorCode::not_found) return text.error();
+      auto found = text ? find_assignment(*text, name) : std::nullopt;
+      if (!found) continue;
+      found->file = *file;
+      return found;
+    }
+    return Written();
+  }
+
+  // Splits a text into its literal parts and the values of its variables. No part is empty.
+  Result<std::vector<ImageSource>> expand(ImageSource rest, int depth) const {
+    // $NAME, ${NAME}, ${NAME:-default} or ${NAME:?error}; the colons are optional.
+    static const std::regex reference(R"(\$(?:(\w+)|\{(\w+)(?:(:?-)([^${}]*)|:?\?[^${}]*)?\}))");
+    std::vector<ImageSource> parts;
+    std::smatch match;
+    while (depth <= kMaxReferences && std::regex_search(rest.value, match, reference)) {
+      const auto offset_of = [&](std::size_t group) {
+        return static_cast<std::size_t>(match.position(group));
+      };
+      if (offset_of(0) > 0) parts.push_back(part_of(rest, 0, offset_of(0)));
+      const auto name = match[1].str() + match[2].str();
+      auto value = TRY(find_variable(name));
+      if (match[3].matched && (!value || (value->value.empty() && match[3] == ":-")))
+        value = part_of(rest, offset_of(4), match.str(4).size());
+      if (!value) return Error(ErrorCode::not_found, fmt::format("{} is not set", name));
+      for (auto& part : TRY(expand(*value, depth + 1)))
+        parts.push_back(std::move(part));
+      rest = part_of(rest, offset_of(0) + match.str().size(), std::string::npos);
+    }
+    if (!rest.value.empty()) parts.push_back(std::move(rest));
+    for (const auto& part : parts) {
+      if (part.value.find('$') != std::string::npos)
+        return Error(ErrorCode::invalid, "the image has nested variables");
+    }
+    return parts;
+  }
+
+  const ComposeService& project_;
+  const ComposeInput& input_;
+  base::Problems problems_;  // Compose itself reports the mistakes in its files
+  std::map<plan::fs::path, File> files_;
+};
+
+std::string escape_for_sed(const std::string& text) {
+  return std::regex_replace(text, std::regex(R"([.*^$\[\]\\|&])"), R"(\$&)");
 }
 
 }  // namespace
 
-Result<std::string> replace_image(const std::string& file,
-                                  const std::string& text,
-                                  const std::string& service,
-                                  const std::string& image) {
-  base::Problems problems;
-  const auto definition = field(field(base::Yaml::read(file, text, problems), "services"), service);
-  const auto image_value = field(definition, "image");
-  const auto refuse = [&](const base::Place& place) {
-    return Error(ErrorCode::refused,
-                 fmt::format("{}:{}: cannot update the image of service {}: it contains variables "
-                             "or is shared with other services",
-                             file,
-                             place.line,
-                             service));
-  };
-  if (image_value.kind() != base::Yaml::Kind::scalar) {
-    const auto merged = field(definition, "<<");
-    if (merged.kind() != base::Yaml::Kind::missing) return refuse(merged.place());
-    return Error(ErrorCode::not_found, fmt::format("{}: service {} has no image", file, service));
+Result<ImageSource> find_image_source(const ComposeService& service, const ComposeInput& input) {
+  ImageSearch search(service, input);
+  auto source = TRY(search.find(service.service));
+  for (const auto& name : search.services()) {
+    const auto other = search.find(name);
+    if (other && other->file == source.file && other->offset == source.offset &&
+        other->key == source.key)
+      source.services.emplace_back(name, other->image());
   }
-  const auto old_image = image_value.text();
-  const auto place = image_value.place();
-  const auto line = line_offset(text, place.line);
-  const auto offset = line == std::string::npos
-                          ? line
-                          : value_offset(text, line + static_cast<std::size_t>(place.column) - 1);
-  // An alias is defined elsewhere, or its text differs from its value.
-  const bool is_own_value = place.line >= definition.place().line && offset != std::string::npos &&
-                            text.compare(offset, old_image.size(), old_image) == 0;
-  if (!is_own_value || old_image.empty() || old_image.find('$') != std::string::npos)
-    return refuse(place);
-  auto updated = text;
-  updated.replace(offset, old_image.size(), image);
-  return updated;
+  return source;
+}
+
+Result<std::string> value_for_image(const ImageSource& source, const std::string& image) {
+  if (source.file.empty())
+    return Error(ErrorCode::refused, source.key + " is set in the environment");
+  for (const auto& [service, own_image] : source.services) {
+    if (repository_of(own_image) == repository_of(source.image())) continue;
+    return Error(ErrorCode::refused,
+                 fmt::format("{} also selects the image of service {}", source.key, service));
+  }
+  // Podman reports "nats" as "docker.io/library/nats". The file keeps its own spelling.
+  const auto respelled = repository_of(source.image()) + image.substr(repository_of(image).size());
+  const auto& wanted = is_same_image(respelled, image) ? respelled : image;
+  const auto fixed = source.before.size() + source.after.size();
+  if (wanted.size() > fixed && wanted.starts_with(source.before) && wanted.ends_with(source.after))
+    return wanted.substr(source.before.size(), wanted.size() - fixed);
+  return Error(ErrorCode::refused,
+               fmt::format("the new image does not match {}…{}", source.before, source.after));
+}
+
+std::string with_value(std::string text, const ImageSource& source, const std::string& value) {
+  text.replace(source.offset, source.value.size(), value);
+  return text;
+}
+
+std::string edit_command(const std::string& text,
+                         const ImageSource& source,
+                         const std::string& value) {
+  const auto preceding = text.substr(0, source.offset);
+  const auto line = std::count(preceding.begin(), preceding.end(), '\n') + 1;
+  // The value can also be in a key before it, as in `nats: { image: nats }`.
+  const auto left = preceding.substr(preceding.rfind('\n') + 1);
+  const auto anchor = left.find(source.value) == std::string::npos ? "" : left;
+  const auto script = fmt::format(
+      "{}s|{}|{}|", line, escape_for_sed(anchor + source.value), escape_for_sed(anchor + value));
+  return base::shell_line({"sed", "-i", script, source.file.string()});
 }
 
 }  // namespace platform

@@ -32,12 +32,37 @@ constexpr auto kSignals = std::to_array<SignalName>({{"1", "SIGHUP"},
                                                      {"12", "SIGUSR2"},
                                                      {"15", "SIGTERM"}});
 
-std::string label(const Container& container, const std::string& name) {
+std::string full_name(std::string image) {
+  for (const std::string_view prefix : {"docker.io/", "localhost/", "library/"}) {
+    if (image.starts_with(prefix)) image.erase(0, prefix.size());
+  }
+  return repository_of(image) == image ? image + ":latest" : image;
+}
+
+// Reads a label that lists files. "-" stands for Compose's standard input.
+std::vector<plan::fs::path> listed_files(const std::string& list, const plan::fs::path& directory) {
+  std::vector<plan::fs::path> files;
+  for (const auto& name : base::split(list, ',')) {
+    const auto file = (directory / name).lexically_normal();
+    if (!name.empty() && file.filename() != "-" && file.is_absolute()) files.push_back(file);
+  }
+  return files;
+}
+
+}  // namespace
+
+std::string label_of(const Container& container, const std::string& name) {
   const auto at = container.labels.find(name);
   return at == container.labels.end() ? std::string() : at->second;
 }
 
-}  // namespace
+std::string repository_of(const std::string& image) {
+  return image.substr(0, image.find_first_of(":@", image.rfind('/') + 1));
+}
+
+bool is_same_image(const std::string& one, const std::string& other) {
+  return full_name(one) == full_name(other);
+}
 
 std::string image_id(const std::string& id) {
   return id.empty() || id.starts_with(kDigest) ? id : std::string(kDigest) + id;
@@ -52,6 +77,7 @@ Container read_container(const Json& response) {
   Container container{.id = response["Id"].text(),
                       .name = response["Name"].text(),
                       .image = image_id(response["Image"].text()),
+                      .image_name = response["Config"]["Image"].text(),
                       .restarts = static_cast<int>(response["RestartCount"].integer()),
                       .pid = static_cast<int>(state["Pid"].integer()),
                       .started_text = state["StartedAt"].text(),
@@ -158,15 +184,19 @@ std::vector<std::string> persistent_directories(const Container& container) {
 }
 
 std::string unit_of(const Container& container) {
-  return label(container, "PODMAN_SYSTEMD_UNIT");
+  return label_of(container, "PODMAN_SYSTEMD_UNIT");
 }
 
 std::optional<ComposeService> compose_of(const Container& container) {
-  ComposeService service{label(container, "com.docker.compose.project"),
-                         label(container, "com.docker.compose.service"),
-                         label(container, "com.docker.compose.project.config_files")};
+  const auto label = [&](const std::string& name) {
+    return label_of(container, "com.docker.compose." + name);
+  };
+  ComposeService service{label("project"), label("service"), label("project.working_dir")};
   if (service.project.empty()) return std::nullopt;
-  if (service.file.empty()) service.file = "its Compose file";
+  service.files = listed_files(label("project.config_files"), service.directory);
+  service.env_files = listed_files(label("project.environment_file"), service.directory);
+  if (service.directory.empty() && !service.files.empty())
+    service.directory = service.files.front().parent_path();
   return service;
 }
 

@@ -23,6 +23,7 @@ struct Container {
   std::string id;
   std::string name = {};                  // without the leading slash
   std::string image = {};                 // image ID: "sha256:5f0c…"
+  std::string image_name = {};            // as it was requested: "nats:2.10.27"
   bool running = false;                   // has a process, even if it is exiting
   bool stopping = false;                  // Podman is stopping it and will not restart it
   int restarts = 0;                       // number of automatic restarts by the engine
@@ -37,6 +38,9 @@ struct Container {
 };
 
 Container read_container(const base::Json& response);
+
+// Returns the value of a label; empty if the container lacks it.
+std::string label_of(const Container& container, const std::string& name);
 
 // Identifies the first process by the container's start time, because PIDs are reused.
 base::ProcessId process_of(const Container& container);
@@ -87,10 +91,20 @@ std::string unit_of(const Container& container);
 struct ComposeService {
   std::string project;
   std::string service;
-  std::string file;  // "/srv/shop/compose.yaml"; several files are separated by commas
+  // How the project was started. The paths are absolute.
+  plan::fs::path directory = {};
+  std::vector<plan::fs::path> files = {};      // later ones override earlier ones; empty: unknown
+  std::vector<plan::fs::path> env_files = {};  // of --env-file; empty: .env in the directory
 };
 
 std::optional<ComposeService> compose_of(const Container& container);
+
+// Returns an image reference without its tag and digest: "example.com:5000/nats".
+std::string repository_of(const std::string& image);
+
+// Returns whether two names refer to the same image, such as "nats:2.10" and
+// "docker.io/library/nats:2.10".
+bool is_same_image(const std::string& one, const std::string& other);
 
 // Adds the prefix "sha256:" if the engine omitted it.
 std::string image_id(const std::string& id);

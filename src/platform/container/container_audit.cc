@@ -21,8 +21,8 @@ const findings::Kind kContainerUnsupported(
      .severity = findings::Severity::error,
      .why = "natsctl cannot drain this container and replace it safely.",
      .explanation =
-         "natsctl drains the server, keeps its stopped container for a rollback, and creates a "
-         "copy with the new image. The container must therefore outlive its process, and have a "
+         "natsctl drains the server, and creates the new container from the stopped one. The "
+         "container must therefore outlive its process, and have a "
          "network of its own or that of the host. Podman restarts a container that has a restart "
          "policy unless Podman itself stops it, so its stop signal must be SIGUSR2 or SIGTERM. "
          "Recreating a container by hand disconnects its clients, so do that one server at a "
@@ -49,14 +49,6 @@ const findings::Kind kContainerArguments(
      .explanation =
          "natsctl changes only the image of a container. It uses `config` and `args` of "
          "the plan for its checks, which are meaningful only if both match the container."});
-
-const findings::Kind kComposeImage(
-    {.id = "compose-image",
-     .severity = findings::Severity::note,
-     .why = "The next `compose up` restores the old image.",
-     .explanation = "natsctl replaces containers through the engine, without Compose. With "
-                    "`update_compose: true` in executor, it also changes the image in the Compose "
-                    "file, and nothing else in that file."});
 
 std::string network_mode(const Container& container) {
   return container.response["HostConfig"]["NetworkMode"].text();
@@ -148,7 +140,7 @@ void check_stop(AuditReport& report, const Container& container, const plan::Nod
   // A plain `compose up` would recreate all changed containers at once.
   const auto* remedy = compose_of(container)
                            ? "Set stop_signal: SIGUSR2 and stop_grace_period: 150s in the Compose "
-                             "file, and recreate one service at a time."
+                             "file, and run `natsctl restart`."
                            : "Recreate it with --stop-signal SIGUSR2 --stop-timeout 150.";
   if (signal != "SIGUSR2") {
     report.add(kAbruptStop, fmt::format("The container's stop signal is {}.", signal), remedy);
@@ -177,7 +169,9 @@ void check_restart(AuditReport& report,
   } else if (!has_restart_policy(container) && executor.service.empty()) {
     report.add(kNoAutostart,
                "The container has no restart policy.",
-               executor.type == "podman"
+               compose_of(container)
+                   ? "Set restart: unless-stopped in the Compose file, and run `natsctl restart`."
+               : executor.type == "podman"
                    ? "Recreate it with --restart always, or use a systemd unit."
                    : "Run `docker update --restart unless-stopped CONTAINER`.");
   }
@@ -204,22 +198,6 @@ void check_command(AuditReport& report, const Container& container, const plan::
              "Use the container's arguments in the plan.");
 }
 
-void check_compose(AuditReport& report,
-                   const Container& container,
-                   const std::optional<std::string>& error) {
-  const auto compose = compose_of(container);
-  if (!compose || error == "") return;
-  if (error) {
-    report.add(kComposeImage,
-               fmt::format("The Compose file cannot be updated: {}.", *error),
-               "Change the image there after the upgrade.");
-    return;
-  }
-  report.add(kComposeImage,
-             fmt::format("natsctl does not change the image in {}.", compose->file),
-             "Change it after the upgrade, or set `update_compose: true` in executor.");
-}
-
 }  // namespace
 
 findings::Findings audit_container(const Container& container,
@@ -232,7 +210,6 @@ findings::Findings audit_container(const Container& container,
   check_stop(report, container, node);
   check_restart(report, container, node.executor, context.is_held);
   check_command(report, container, node);
-  check_compose(report, container, context.compose_error);
   return report.found;
 }
 

@@ -3,10 +3,6 @@
 
 #include "platform/container/container.h"
 
-#include <optional>
-#include <string>
-#include <vector>
-
 // Checks the configuration of a container that runs a NATS server. Pure.
 namespace platform {
 
@@ -14,8 +10,6 @@ namespace platform {
 struct AuditContext {
   base::Json containers = {};  // /containers/json?all=1
   bool is_held = false;        // natsctl has disabled its restart policy
-  // Why the Compose file cannot be updated; empty: it can; absent: not requested.
-  std::optional<std::string> compose_error = {};
 };
 
 findings::Findings audit_container(const Container& container,

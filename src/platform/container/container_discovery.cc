@@ -2,14 +2,17 @@
 #include "platform/container/container_discovery.h"
 
 #include "base/contains.h"
-#include "base/environment.h"
 #include "base/text.h"
+#include "net/listeners.h"
+#include "net/transport.h"
 #include "platform/container/container_executor.h"
+#include "platform/container/container_files.h"
 #include "platform/container/container_ports.h"
 #include "platform/container/engine.h"
 #include "platform/host/host_discovery.h"
 
 #include <algorithm>
+#include <regex>
 #include <set>
 
 #include <fmt/core.h>
@@ -23,13 +26,46 @@ using base::ErrorCode;
 using base::Json;
 using base::Result;
 
-// Returns the engine socket from DOCKER_HOST (unix:///run/user/1000/docker.sock), like the engine's
-// own CLI. The plan records it because natsctl may later run in another environment.
-std::string socket_in_environment(const plan::ExecutorSpec& spec) {
-  constexpr std::string_view kUnix = "unix://";
-  const char* name = spec.type == "podman" ? "CONTAINER_HOST" : "DOCKER_HOST";
-  const auto text = base::environment_variable(name);
-  return text.starts_with(kUnix) ? text.substr(kUnix.size()) : std::string();
+// Argument: "docker" or "podman". Prints the address of the engine that this program would use, which
+// may be a rootless one.
+constexpr const char* kEngineAddressScript = R"sh(if [ "$1" = docker ]; then
+  echo "${DOCKER_HOST:-$(docker context inspect --format '{{.Endpoints.docker.Host}}' 2>/dev/null)}"
+else
+  own=$XDG_RUNTIME_DIR/podman/podman.sock
+  echo "${CONTAINER_HOST:-$([ ! -S "$own" ] || echo "unix://$own")}"
+fi)sh";
+
+// Prints a directory for natsctl that the user can create without sudo.
+constexpr const char* kOwnDirectoryScript = R"sh(shared=/var/lib/natsctl
+if [ -w $shared ] || [ -w /var/lib ]; then echo $shared
+else echo "${XDG_STATE_HOME:-$HOME/.local/state}/natsctl/nodes"; fi)sh";
+
+Result<std::string> ask_engine_host(const plan::ExecutorSpec& spec, const char* script) {
+  const auto transport = spec.is_remote() ? net::ssh_transport(spec) : net::local_transport();
+  const auto result =
+      TRY(transport->run({.argv = {"sh", "-c", script, "sh", spec.type}, .separate_stderr = true}));
+  const auto output = base::trim(result.output);
+  return std::string(output.substr(output.rfind('\n') + 1));  // after the output of a login script
+}
+
+// Completes the spec with the engine that its own command line program would use. The plan records it,
+// because natsctl may later run in another environment.
+Result<void> choose_engine(plan::ExecutorSpec& spec) {
+  static const std::regex ssh_url("ssh://([^/:]+)(:[0-9]+)?(/.*)?");
+  const auto address = TRY(ask_engine_host(spec, kEngineAddressScript));
+  if (std::smatch match; !spec.is_remote() && std::regex_match(address, match, ssh_url)) {
+    spec.host = match[2].matched ? "ssh://" + match.str(1) + match.str(2) : match.str(1);
+    spec.socket = match.str(3);
+    return spec.socket.empty() ? choose_engine(spec) : Result<void>();
+  }
+  if (constexpr std::string_view kUnix = "unix://"; address.starts_with(kUnix)) {
+    if (const auto socket = address.substr(kUnix.size()); socket != engine_socket(spec))
+      spec.socket = socket;
+    return {};
+  }
+  if (address.empty()) return {};
+  return Error(ErrorCode::invalid,
+               address + ": natsctl needs the engine's socket; name its host with --ssh");
 }
 
 // Returns the TCP ports that a container declares, with or without a listener.
@@ -44,12 +80,34 @@ std::vector<int> exposed_ports(const Container& container) {
   return {ports.begin(), ports.end()};
 }
 
+// Returns those of the ports that the container's arguments, environment or config file mention.
+std::vector<int> mentioned_ports(std::vector<int> ports,
+                                 const Container& container,
+                                 const plan::ExecutorSpec& spec) {
+  const auto engine = make_engine(spec);
+  const auto host = engine_host_executor({.executor = spec});
+  const auto& config = container.response["Config"];
+  auto text = base::join(container.command, " ") + " " + base::join(config["Env"].texts(), " ");
+  static const std::regex option(R"((?:^| )--?c(?:onfig)?[= ](\S+))");
+  if (std::smatch match; std::regex_search(text, match, option)) {
+    const auto file = plan::fs::path(config["WorkingDir"].text("/")) / match.str(1);
+    if (const auto content = ContainerFiles(*engine, *host, container).read(file))
+      text += " " + *content;
+  }
+  std::erase_if(ports, [&](int port) {
+    return !std::regex_search(text, std::regex(fmt::format(R"(\b{}\b)", port)));
+  });
+  return ports;
+}
+
 std::vector<int> read_listening_ports(const Container& container, const plan::ExecutorSpec& spec) {
   const auto ports = spec.is_remote()
                          ? container_listening_ports(
                                container, *engine_host_executor({.executor = spec}), spec.sudo)
                          : container_listening_ports(container);
-  return ports ? *ports : exposed_ports(container);
+  if (!ports) return exposed_ports(container);
+  // The monitoring port of another server would make this container pass for that server.
+  return ports->include_others ? mentioned_ports(ports->numbers, container, spec) : ports->numbers;
 }
 
 std::vector<plan::Address> reachable_addresses(const Container& container,
@@ -98,8 +156,12 @@ Candidate candidate_of(const Container& container,
                             .working_directory = config["WorkingDir"].text("/"),
                             .host = host,
                             .address = addresses_of(container).empty() ? "" : container.name,
-                            .image = config["Image"].text(),
+                            .image = container.image_name,
                             .gateway = gateway_of(container)};
+  installation.is_in_local_network =
+      !spec.is_remote() && container_listening_ports(container) &&
+      (has_host_network(container) ||
+       (!installation.gateway.empty() && net::is_own_host(installation.gateway)));
   for (const auto& port : published_ports(container))
     installation.published.emplace(port.container_port, port.host_address);
   return {.name = "container " + container.name,
@@ -132,10 +194,12 @@ Result<void> search_engine(std::vector<Candidate>& candidates,
                            const Search& search,
                            plan::ExecutorSpec spec) {
   spec.type = search.podman ? "podman" : "docker";
-  spec.update_compose = search.update_compose;
-  const auto socket =
-      search.socket.empty() && !spec.is_remote() ? socket_in_environment(spec) : search.socket;
-  if (!socket.empty()) spec.socket = plan::fs::absolute(socket);
+  if (search.socket.empty()) {
+    TRY(choose_engine(spec));
+  } else {
+    spec.socket = plan::fs::absolute(search.socket);
+  }
+  if (spec.is_remote() && !spec.sudo) spec.dir = TRY(ask_engine_host(spec, kOwnDirectoryScript));
   const auto engine = make_engine(spec);
   const auto host = spec.is_remote() ? TRY(ssh_address(spec)) : std::string("127.0.0.1");
   std::vector<Container> containers;

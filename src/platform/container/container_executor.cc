@@ -2,11 +2,12 @@
 #include "platform/container/container_executor.h"
 
 #include "base/files.h"
+#include "base/log.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "nats/version.h"
 #include "net/dialer.h"
 #include "platform/audit.h"
-#include "platform/container/compose_update.h"
 #include "platform/container/container_audit.h"
 #include "platform/container/container_names.h"
 #include "platform/container/container_ports.h"
@@ -15,7 +16,9 @@
 #include "platform/last_output.h"
 #include "platform/platform.h"
 
-#include <fmt/core.h>
+#include <algorithm>
+
+#include <fmt/format.h>
 
 namespace platform {
 
@@ -31,6 +34,12 @@ constexpr base::nanoseconds kRemoveRetryInterval = std::chrono::milliseconds(500
 
 constexpr base::nanoseconds kContainerStartTimeout =
     std::chrono::seconds(15);  // usually takes one second
+
+bool is_older_release(const std::string& one, const std::string& other) {
+  const auto first = nats::Version::parse(one);
+  const auto second = nats::Version::parse(other);
+  return first && second && *first < *second;
+}
 
 }  // namespace
 
@@ -67,10 +76,17 @@ Result<void> ContainerExecutor::write_record(const ContainerRecord& record) {
   return host_->write_file(dir_ / "container.json", to_string(record), false);
 }
 
-std::optional<std::vector<int>> ContainerExecutor::listening_ports(const Container& container) {
-  return node_.executor.is_remote()
-             ? container_listening_ports(container, *host_, node_.executor.sudo)
-             : container_listening_ports(container);
+std::vector<int> ContainerExecutor::listening_ports(const Container& container,
+                                                    const ContainerRecord& record) {
+  const auto ports = node_.executor.is_remote()
+                         ? container_listening_ports(container, *host_, node_.executor.sudo)
+                         : container_listening_ports(container);
+  if (ports) return to_plan_ports(container, ports->numbers, node_.client.host);
+  // The container cannot be inspected from here, so assume the ports of the plan.
+  std::vector assumed = {node_.route.port, node_.monitor.port};
+  if (record.draining != container.started_text) assumed.push_back(node_.client.port);
+  std::erase(assumed, 0);
+  return assumed;
 }
 
 Result<std::optional<Container>> ContainerExecutor::find(const std::string& name) {
@@ -97,6 +113,7 @@ Result<Container> ContainerExecutor::container() {
   for (const auto& name : {name_, previous_container_name(name_)}) {
     if (auto found = TRY(find(name))) return *std::move(found);
   }
+  if (auto found = TRY(compose_replacement())) return *std::move(found);
   return Error(ErrorCode::not_found,
                fmt::format("{}: container {} not found; list the containers with `{} ps -a`",
                            engine_socket(node_.executor).string(),
@@ -130,20 +147,14 @@ Result<Facts> ContainerExecutor::facts() {
   RunningServer server{.id = process_of(*found),
                        .binary = found->image,
                        .command = found->command,
-                       .listens = {},
+                       .listens = listening_ports(*found, record),
                        .release = {},
-                       .image = found->response["Config"]["Image"].text()};
+                       .image = found->image_name};
   if (found->id == record.container) server.release = record.release;
   // A unit creates a new container at each start, so the image identifies the release.
   const auto active = record.releases.find(record.active);
   if (unit_ && active != record.releases.end() && active->second.id == found->image)
     server.release = record.active;
-  if (const auto container_ports = listening_ports(*found)) {
-    server.listens = to_plan_ports(*found, *container_ports, node_.client.host);
-  } else {
-    // The container cannot be inspected from here, so assume the ports of the plan.
-    server.listens = {node_.client.port, node_.monitor.port};
-  }
   facts.running = std::move(server);
   return facts;
 }
@@ -154,12 +165,9 @@ Result<findings::Findings> ContainerExecutor::audit(const ConfigSummary& /*confi
   const auto record = TRY(this->record());
   const auto current = TRY(container());
   audit_context.is_held = record.restart.contains(current.id);
-  if (node_.executor.update_compose) {
-    const auto updated = update_compose(
-        *host_, current, current.response["Config"]["Image"].text(), ComposeUpdate::dry_run);
-    audit_context.compose_error = updated ? "" : updated.error().what;
-  }
-  return audit_container(current, node_, audit_context);
+  auto found = audit_container(current, node_, audit_context);
+  if (auto project = TRY(compose_project())) findings::append(found, project->audit());
+  return found;
 }
 
 Result<void> ContainerExecutor::adopt(const std::string& running_version) {
@@ -168,9 +176,10 @@ Result<void> ContainerExecutor::adopt(const std::string& running_version) {
   auto record = TRY(this->record());
   if (found->id == record.container) return {};
   // The engine keeps an image as long as a container uses it.
-  record.releases[running_version] = {found->image, found->response["Config"]["Image"].text()};
+  record.releases[running_version] = {found->image, found->image_name};
   if (record.active != running_version) record.previous = record.active;
   record.active = running_version;
+  record.is_switching = false;
   record.container = found->id;
   record.release = running_version;
   record.addresses = addresses_by_network(*found);
@@ -183,6 +192,7 @@ Result<void> ContainerExecutor::activate(const std::string& version) {
   if (record.active == version) return {};
   if (!record.active.empty()) record.previous = record.active;
   record.active = version;
+  record.is_switching = true;
   return write_record(record);
 }
 
@@ -193,22 +203,35 @@ Result<void> ContainerExecutor::revert() {
   }
   TRY(program(record.previous));
   record.active = record.previous;
+  record.is_switching = true;
   return write_record(record);
+}
+
+// Prefers the name that users and Compose know. A tag such as "latest" may have moved to another image.
+std::string ContainerExecutor::name_of(const ContainerRecord::Staged& staged) {
+  std::vector<std::string> names = {display_name(staged)};
+  if (const auto image = images_.inspect(staged.id)) {
+    for (const auto* key : {"RepoDigests", "RepoTags"}) {
+      for (auto& name : (*image)[key].texts())
+        names.push_back(std::move(name));
+    }
+  }
+  for (const auto& name : names) {
+    const auto image = images_.inspect(name);
+    if (image && image_id((*image)["Id"].text()) == staged.id) return name;
+  }
+  return staged.id;
 }
 
 Result<void> ContainerExecutor::create(const Container& model, const ContainerRecord& record) {
   const auto& staged = record.releases.at(record.active);
-  // Prefer the image name, which users and Compose know, if it still refers to this image.
-  const auto named_image =
-      staged.image.empty() ? Result<Json>(Json()) : images_.inspect(staged.image);
-  const bool same = named_image && image_id((*named_image)["Id"].text()) == staged.id;
   const auto old_image = images_.inspect(model.image);
   if (!old_image && old_image.error().code != ErrorCode::not_found) return old_image.error();
   const auto held_policy = record.restart.find(model.id);
   const auto spec = copy_container_spec(
       model,
       old_image ? *old_image : Json(),
-      {.image = same ? staged.image : staged.id,
+      {.image = name_of(staged),
        .image_id = staged.id,
        .defaults = TRY(images_.inspect(staged.id))["Config"],
        .restart =
@@ -276,7 +299,70 @@ Result<void> ContainerExecutor::forget() {
   return host_->forget();
 }
 
+// ---- Compose
+
+Result<std::optional<ComposeProject>> ContainerExecutor::compose_project() {
+  auto current = TRY(container());
+  if (unit_ || !compose_of(current)) return std::optional<ComposeProject>();
+  auto containers = TRY(engine_->get("/containers/json?all=1"));
+  return std::optional(ComposeProject(node_, std::move(current), std::move(containers)));
+}
+
+// Returns the new container of a Compose that was interrupted before it had renamed it.
+Result<std::optional<Container>> ContainerExecutor::compose_replacement() {
+  const auto containers = TRY(engine_->get("/containers/json?all=1"));
+  for (const auto& listed : containers.items()) {
+    for (const auto& name : listed["Names"].texts()) {
+      if (is_compose_replacement(name.substr(name.find('/') + 1), name_))
+        return find(listed["Id"].text());
+    }
+  }
+  return std::optional<Container>();
+}
+
+// Undoes an interrupted replacement, or completes it if Compose has removed the old container.
+Result<void> ContainerExecutor::settle_compose_replacement() {
+  const auto replacement = TRY(compose_replacement());
+  if (!replacement) return {};
+  using What = ContainerChange::What;
+  const bool has_original = TRY(find(name_)).has_value();
+  return apply_changes({{has_original ? What::remove : What::rename, replacement->name, name_}},
+                       {});
+}
+
+// A failure of the edit or of Compose must not keep the server down (I7). The caller then copies the
+// container, and manual_follow_ups() names what is left to do.
+Result<void> ContainerExecutor::recreate_through_compose(const ContainerRecord& record) {
+  TRY(settle_compose_replacement());
+  auto project = TRY(compose_project());
+  if (!project) return {};
+  const auto& staged = record.releases.at(record.active);
+  const auto image = name_of(staged);
+  if (record.is_switching) {
+    using Direction = ComposeProject::Direction;
+    const bool is_newer = is_older_release(record.previous, record.active);
+    const auto edited = project->set_image(image, is_newer ? Direction::newer : Direction::older);
+    if (!edited) base::log::debug("{}: the image is not edited: {}", name_, edited.error().what);
+  }
+  // A restart applies the pending changes of the files. A recovery that still has the old container
+  // does not.
+  const bool has_image = TRY(container()).image == staged.id;
+  if (has_image && (record.is_switching || !project->has_pending_changes())) return {};
+  const auto recreated = project->recreate(image);
+  if (!recreated && recreated.error().code == ErrorCode::canceled) return recreated.error();
+  if (!recreated) base::log::debug("{}: not recreated: {}", name_, recreated.error().what);
+  return settle_compose_replacement();
+}
+
 // ---- lifecycle
+
+// Ensures that the container with the node's name has the image of the active release.
+Result<void> ContainerExecutor::replace(const ContainerRecord& record) {
+  TRY(recreate_through_compose(record));
+  const auto& image = record.releases.at(record.active).id;
+  const auto existing = TRY(container_set());
+  return apply_changes(TRY(plan_container_swap(name_, existing, image)), record);
+}
 
 Result<void> ContainerExecutor::hold(const Container& container) {
   auto record = TRY(this->record());
@@ -288,6 +374,12 @@ Result<void> ContainerExecutor::hold(const Container& container) {
   TRY(engine_->post(container_path(container.id) + "/update",
                     Json::object({{"RestartPolicy", off}})));
   return {};
+}
+
+Result<void> ContainerExecutor::record_drain(const Container& container) {
+  auto record = TRY(this->record());
+  record.draining = container.started_text;
+  return write_record(record);
 }
 
 Result<void> ContainerExecutor::restore(const Container& container, ContainerRecord& record) {
@@ -331,17 +423,15 @@ Result<base::ProcessId> ContainerExecutor::start(const StartSpec&) {
     return Error(ErrorCode::refused,
                  fmt::format("{}: container {} is already running", node_.name, found->name));
   }
-  const auto staged = record.releases.find(record.active);
-  if (staged == record.releases.end())
+  if (!record.releases.contains(record.active))
     return Error(ErrorCode::not_found, node_.name + ": no release is active");
   if (unit_) return start_through_unit(std::move(record));
-  const auto existing = TRY(container_set());
-  const auto steps = TRY(plan_container_swap(name_, existing, staged->second.id));
-  TRY(apply_changes(steps, record));
+  TRY(replace(record));
   const auto created = TRY(container());
   // Record the container before it starts: a running container without a record counts as foreign.
   record.container = created.id;
   record.release = record.active;
+  record.is_switching = false;
   TRY(write_record(record));
   TRY(restore(created, record));
   // Podman may not respond while the server keeps exiting, so the state is checked below.
@@ -356,10 +446,6 @@ Result<base::ProcessId> ContainerExecutor::start(const StartSpec&) {
   if (started && started->running) {
     record.addresses = addresses_by_network(*started);
     TRY(write_record(record));
-    // An error is ignored here, because manual_follow_ups() reports the remaining manual steps.
-    if (node_.executor.update_compose)
-      static_cast<void>(
-          update_compose(*host_, created, display_name(staged->second), ComposeUpdate::write));
     return process_of(*started);
   }
   const auto lines = last_output(5);
@@ -378,14 +464,14 @@ Result<void> ContainerExecutor::signal(Signal signal, const base::ProcessId& exp
   if (would_restart && !is_podman()) TRY(hold(*found));
   if (unit_ && stops_server(signal)) TRY(unit_->hold());
   const auto send = [&]() -> Result<void> {
-    if (would_restart && is_podman()) {
-      const auto read_ports = [&] { return listening_ports(*found); };
-      return PodmanStop(*engine_, *found, net::client_address(node_), read_ports).send(signal);
-    }
+    if (would_restart && is_podman())
+      return PodmanStop(*engine_, *found, net::client_address(node_)).send(signal);
     TRY(engine_->post(container_path(found->id) + "/kill?signal=SIG" + shell_signal_name(signal)));
     return {};
   };
   auto sent = send();
+  // Only facts() of a container that /proc does not show depends on this, so an error is ignored.
+  if (sent && signal == Signal::lame_duck) static_cast<void>(record_drain(*found));
   if (sent) return {};
   const auto after = TRY(find(found->id));
   if (!after || !after->running) return not_running;  // it exited concurrently
@@ -413,10 +499,48 @@ Result<ServerContext> ContainerExecutor::context() {
 
 Result<findings::Findings> ContainerExecutor::audit_release(const plan::Release& release) {
   const auto response = images_.inspect(release.image);
-  if (response) return images_.audit(*response, release);
-  if (response.error().code != ErrorCode::not_found) return response.error();
-  return findings::Findings{
-      kImageUntested.at(node_.name, fmt::format("{} has not been pulled yet.", release.image))};
+  if (!response && response.error().code != ErrorCode::not_found) return response.error();
+  auto found = response ? TRY(images_.audit(*response, release))
+                        : findings::Findings{kImageUntested.at(
+                              node_.name, release.image + " has not been pulled yet.")};
+  if (auto project = TRY(compose_project()))
+    findings::append(found, project->audit_image(release.image));
+  return found;
+}
+
+std::vector<std::string> ContainerExecutor::describe_change(const plan::Release& release) {
+  if (release.image.empty()) return {};
+  if (unit_) return {"a drop-in of each unit selects the image " + release.image};
+  if (auto project = compose_project(); project && *project)
+    return {(*project)->describe_edit(release.image)};
+  return {"each container is replaced by a copy with the image " + release.image};
+}
+
+void ContainerExecutor::add_runbook_details(plan::ExecutorSpec& spec) {
+  const auto current = container();
+  const auto service = current ? compose_of(*current) : std::nullopt;
+  if (!service) return;
+  // A new container has the restart policy again, also if its image is the same.
+  spec.launcher =
+      ComposeHost(spec, *service)
+          .compose_line({"up", "-d", "--no-deps", "--force-recreate", service->service});
+}
+
+// The engine has no logins for registries. Its command line program has those of the user.
+Result<void> ContainerExecutor::fetch(const plan::Release& release) {
+  auto fetched = images_.fetch(release);
+  if (fetched || !release.image_archive.empty()) return fetched;
+  const auto mentions = [&](const char* word) {
+    return base::lower(fetched.error().what).find(word) != std::string::npos;
+  };
+  if (!mentions("auth") && !mentions("denied")) return fetched;
+  const auto socket = "unix://" + engine_socket(node_.executor).string();
+  const auto pulled = host_->run(
+      {.argv =
+           {node_.executor.type, is_podman() ? "--url" : "--host", socket, "pull", release.image},
+       .timeout = kImagePullTimeout,
+       .progress = "waiting for the download of " + release.image});
+  return pulled && pulled->ok() ? Result<void>() : fetched;
 }
 
 Result<void> ContainerExecutor::stage(const plan::Release& release) {
@@ -425,7 +549,7 @@ Result<void> ContainerExecutor::stage(const plan::Release& release) {
   }
   auto response = images_.inspect(release.image);
   if (!response && response.error().code == ErrorCode::not_found) {
-    TRY(images_.fetch(release));
+    TRY(fetch(release));
     response = images_.inspect(release.image);
   }
   if (!response) return Error(response.error()).in(release.image);
@@ -469,42 +593,19 @@ Result<base::CommandResult> ContainerExecutor::run(const base::Command& command)
 }
 
 std::vector<std::string> ContainerExecutor::manual_follow_ups() {
-  const auto current = container();
   const auto record = this->record();
-  if (!current || !record) return {};
-  const auto compose = compose_of(*current);
-  const auto staged = record->releases.find(record->active);
-  if (unit_ && staged != record->releases.end()) {
-    const auto step = unit_->manual_follow_ups(display_name(staged->second));
+  if (!record || !record->releases.contains(record->active)) return {};
+  if (unit_) {
+    const auto step = unit_->manual_follow_ups(display_name(record->releases.at(record->active)));
     return step.empty() ? std::vector<std::string>() : std::vector{node_.name + ": " + step};
   }
-  const bool is_created_by_natsctl =
-      current->labels.contains(kSourceLabel);  // otherwise it was created by Compose
-  if (!is_created_by_natsctl || !compose || staged == record->releases.end()) return {};
-  const auto image = display_name(staged->second);
-  const auto updated = node_.executor.update_compose
-                           ? update_compose(*host_, *current, image, ComposeUpdate::write)
-                           : Result<void>(Error(ErrorCode::refused, ""));
-  if (updated) {
-    return {
-        fmt::format("{}: Compose project {}: {} now has {} for service {}; the next `compose up` "
-                    "recreates the container without a drain, which disconnects its clients",
-                    node_.name,
-                    compose->project,
-                    compose->file,
-                    image,
-                    compose->service)};
+  std::vector<std::string> newer_images;
+  for (const auto& [version, staged] : record->releases) {
+    if (is_older_release(record->release, version)) newer_images.push_back(display_name(staged));
   }
-  const auto& reason = updated.error().what;
-  return {
-      fmt::format("{}: Compose project {}: change the image of service {} in {} to {}; until then "
-                  "`compose up` restores another image{}",
-                  node_.name,
-                  compose->project,
-                  compose->service,
-                  compose->file,
-                  image,
-                  reason.empty() ? "" : " (natsctl could not update it: " + reason + ")")};
+  auto project = compose_project();
+  if (!project || !*project) return {};
+  return (*project)->manual_follow_ups(newer_images);
 }
 
 // ---- files and the lease
@@ -557,8 +658,19 @@ Result<std::optional<Executor::Lease>> ContainerExecutor::read_lease() {
   return host_->read_lease();
 }
 
+// A stopped container of the older release has the volumes, the labels and the restart policy of the
+// server, so Compose or a reboot could start it (I26).
 Result<void> ContainerExecutor::release_lease(const std::string& owner) {
-  return host_->release_lease(owner);
+  const auto remove_previous = [&]() -> Result<void> {
+    const auto containers = TRY(container_set());
+    if (!containers.previous || !containers.current || !containers.current->running) return {};
+    const auto held = TRY(read_lease());
+    if (!held || held->owner != owner) return {};
+    return apply_changes(plan_container_cleanup(name_, containers), {});
+  };
+  auto removed = remove_previous();
+  TRY(host_->release_lease(owner));
+  return removed;
 }
 
 }  // namespace platform

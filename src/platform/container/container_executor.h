@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "platform/container/compose_project.h"
 #include "platform/container/container_files.h"
 #include "platform/container/container_images.h"
 #include "platform/container/container_record.h"
@@ -15,9 +16,10 @@
 #include <string>
 
 // Executor for servers in Docker or Podman containers, on this host or on one behind ssh. A release
-// is an image. Changing the release creates a container that copies everything but the image from
-// the node's container, and replaces that one (container_set.h). The previous container is kept,
-// stopped, until the next change.
+// is an image. If the container belongs to a Compose project, changing the release edits the image in
+// the project's files and lets Compose recreate the container (compose_project.h). Any other container
+// is replaced by a copy with the new image (container_set.h), and so is one that Compose fails to
+// recreate. The model of a copy is kept, stopped, until the run releases its lease.
 //
 // A container keeps its command line. The arguments in the plan are only compared with it
 // (audit()).
@@ -53,6 +55,8 @@ class ContainerExecutor final : public Executor {
   base::Result<ServerContext> context() override;
   base::Result<findings::Findings> audit(const ConfigSummary& config) override;
   base::Result<findings::Findings> audit_release(const plan::Release& release) override;
+  std::vector<std::string> describe_change(const plan::Release& release) override;
+  void add_runbook_details(plan::ExecutorSpec& spec) override;
   base::Result<void> stage(const plan::Release& release) override;
   base::Result<void> adopt(const std::string& running_version) override;
   base::Result<void> activate(const std::string& version) override;
@@ -83,16 +87,26 @@ class ContainerExecutor final : public Executor {
   base::Result<Container> container();
   base::Result<ContainerRecord> record();
   base::Result<void> write_record(const ContainerRecord& record);
-  std::optional<std::vector<int>> listening_ports(const Container& container);
+  std::vector<int> listening_ports(const Container& container, const ContainerRecord& record);
+  base::Result<void> fetch(const plan::Release& release);
+  std::string name_of(const ContainerRecord::Staged& staged);
   base::Result<void> force_remove(const std::string& name);
   base::Result<void> apply_changes(const std::vector<ContainerChange>& changes,
                                    const ContainerRecord& record);
   base::Result<void> create(const Container& model, const ContainerRecord& record);
+  base::Result<void> replace(const ContainerRecord& record);
+
+  // absent for a container that Compose does not manage
+  base::Result<std::optional<ComposeProject>> compose_project();
+  base::Result<std::optional<Container>> compose_replacement();
+  base::Result<void> settle_compose_replacement();
+  base::Result<void> recreate_through_compose(const ContainerRecord& record);
 
   bool is_podman() const { return node_.executor.type == "podman"; }
 
   base::Result<base::ProcessId> start_through_unit(ContainerRecord record);
   base::Result<void> hold(const Container& container);
+  base::Result<void> record_drain(const Container& container);
   base::Result<void> restore(const Container& container, ContainerRecord& record);
   base::Result<ContainerFiles> files();
   bool is_host_file(const plan::fs::path& file) const;

@@ -24,8 +24,6 @@ using base::ErrorCode;
 using base::Json;
 using base::Result;
 
-constexpr base::nanoseconds kImagePullTimeout =
-    std::chrono::minutes(10);  // an image of 20 MiB over a slow connection
 constexpr base::nanoseconds kImageTrialTimeout = std::chrono::seconds(30);
 constexpr std::string_view kTrialSuffix = ".natsctl-trial-";
 
@@ -36,9 +34,7 @@ std::string image_path(const std::string& name) {
 
 // Adds the default tag. Without a tag or digest, engines pull all tags.
 std::string with_tag(const std::string& image) {
-  const auto last = image.rfind('/');
-  const auto tag = image.find_first_of(":@", last == std::string::npos ? 0 : last);
-  return tag == std::string::npos ? image + ":latest" : image;
+  return repository_of(image) == image ? image + ":latest" : image;
 }
 
 // Returns the error in the progress output of an engine, which has one JSON object per line.

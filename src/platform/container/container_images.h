@@ -10,6 +10,9 @@
 
 namespace platform {
 
+// An image of 20 MiB over a slow connection.
+inline constexpr base::nanoseconds kImagePullTimeout = std::chrono::minutes(10);
+
 // The images of a node's container engine. `engine` must outlive this object.
 class ContainerImages {
  public:

@@ -34,27 +34,34 @@ std::vector<int> processes_of(const Container& container) {
 
 }  // namespace
 
-std::optional<std::vector<int>> container_listening_ports(const Container& container) {
+ContainerPorts select_ports(const Container& container,
+                            const std::string& tables,
+                            const std::set<std::uint64_t>& sockets) {
+  constexpr std::string_view kDockerNameServer = "127.0.0.11";  // in every user-defined network
+  std::set<int> ports;
+  for (const auto& listener : net::parse_listeners(tables)) {
+    if (sockets.empty() ? listener.host != kDockerNameServer : sockets.contains(listener.inode))
+      ports.insert(listener.port);
+  }
+  return {{ports.begin(), ports.end()}, sockets.empty() && has_host_network(container)};
+}
+
+std::optional<ContainerPorts> container_listening_ports(const Container& container) {
   const auto pids = processes_of(container);
   // If the PID reported by the engine is not among them, they are not the container's processes.
   if (container.id.empty() || !base::contains(pids, container.pid)) return std::nullopt;
   std::set<std::uint64_t> sockets;
   for (const auto pid : pids)
     sockets.merge(net::read_sockets(pid));
-  std::set<int> ports;
-  for (const auto* file : {"tcp", "tcp6"}) {
-    const auto text = base::read_file(fmt::format("/proc/{}/net/{}", container.pid, file));
-    if (!text) continue;
-    for (const auto& listener : net::parse_listeners(*text)) {
-      if (sockets.contains(listener.inode)) ports.insert(listener.port);
-    }
-  }
-  return std::vector<int>(ports.begin(), ports.end());
+  const auto tcp = base::read_file(fmt::format("/proc/{}/net/tcp", container.pid));
+  const auto tcp6 = base::read_file(fmt::format("/proc/{}/net/tcp6", container.pid));
+  if (!tcp) return std::nullopt;
+  return select_ports(container, *tcp + (tcp6 ? *tcp6 : ""), sockets);
 }
 
-std::optional<std::vector<int>> container_listening_ports(const Container& container,
-                                                          Executor& host,
-                                                          bool sudo) {
+std::optional<ContainerPorts> container_listening_ports(const Container& container,
+                                                        Executor& host,
+                                                        bool sudo) {
   const auto script = fmt::format(
       "grep -q {0} /proc/{1}/cgroup || exit 1\n"
       "cat /proc/{1}/net/tcp /proc/{1}/net/tcp6 2>/dev/null\n"
@@ -71,11 +78,7 @@ std::optional<std::vector<int>> container_listening_ports(const Container& conta
     if (line.starts_with("open "))
       open_sockets.insert(std::strtoull(line.c_str() + 5, nullptr, 10));
   }
-  std::set<int> ports;
-  for (const auto& listener : net::parse_listeners(result->output)) {
-    if (open_sockets.empty() || open_sockets.contains(listener.inode)) ports.insert(listener.port);
-  }
-  return std::vector<int>(ports.begin(), ports.end());
+  return select_ports(container, result->output, open_sockets);
 }
 
 std::vector<int> to_plan_ports(const Container& container,

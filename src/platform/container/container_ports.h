@@ -3,23 +3,36 @@
 
 #include "platform/container/container.h"
 
+#include <cstdint>
 #include <optional>
+#include <set>
+#include <string>
 #include <vector>
 
 // The TCP ports of a container's server.
 namespace platform {
 
-// Returns the ports that the container listens on in its own network, read from /proc. Returns
-// nothing if its processes are not visible, because the engine is remote or permissions are
-// missing.
-std::optional<std::vector<int>> container_listening_ports(const Container& container);
+struct ContainerPorts {
+  std::vector<int> numbers;
+  // The container has the network of its host, and these are the ports of all programs there.
+  bool include_others = false;
+};
 
-// As above, for a container on the host `host`. Without `sudo` the sockets of processes may be
-// hidden; then this returns all listening ports of the container's network, which are more than its
-// own with host networking.
-std::optional<std::vector<int>> container_listening_ports(const Container& container,
-                                                          Executor& host,
-                                                          bool sudo);
+// Returns the ports that the container listens on in its own network, read from /proc. Only root may
+// see which sockets its processes have. For other users, all listeners of that network count. Returns
+// nothing if /proc does not show the container, as with an engine in a virtual machine.
+std::optional<ContainerPorts> container_listening_ports(const Container& container);
+
+// As above, for a container on the host `host`.
+std::optional<ContainerPorts> container_listening_ports(const Container& container,
+                                                        Executor& host,
+                                                        bool sudo);
+
+// Selects the container's ports from /proc/PID/net/tcp and tcp6. `sockets` has the inodes of its
+// sockets, and is empty if they are hidden. Pure.
+ContainerPorts select_ports(const Container& container,
+                            const std::string& tables,
+                            const std::set<std::uint64_t>& sockets);
 
 // Maps ports of the container to those that the plan uses at `host`: the published ports, or the
 // container's own if they are not published or if `host` is one of its addresses. Pure.

@@ -12,6 +12,8 @@ base::Result<ContainerRecord> parse_container_record(const std::string& text) {
     record.releases[version] = {staged["id"].text(), staged["image"].text()};
   record.active = json["active"].text();
   record.previous = json["previous"].text();
+  record.is_switching = json["switching"].boolean();
+  record.draining = json["draining"].text();
   record.container = json["container"].text();
   record.release = json["release"].text();
   for (const auto& [network, address] : json["addresses"].fields())
@@ -34,6 +36,8 @@ std::string to_string(const ContainerRecord& record) {
   const auto json = Json::object({{"releases", releases},
                                   {"active", record.active},
                                   {"previous", record.previous},
+                                  {"switching", record.is_switching},
+                                  {"draining", record.draining},
                                   {"container", record.container},
                                   {"release", record.release},
                                   {"addresses", addresses},

@@ -22,10 +22,13 @@ struct ContainerRecord {
   std::map<std::string, Staged> releases;        // by version
   std::string active;                            // release that start() uses
   std::string previous;                          // release that revert() activates
+  bool is_switching = false;                     // no container was made for `active` yet
   std::string container;                         // ID of the managed container
   std::string release;                           // release of that container
   std::map<std::string, std::string> addresses;  // its addresses while it ran, by network
   std::map<std::string, base::Json> restart;  // restart policies disabled by natsctl, by container
+  // The process that natsctl has sent into lame duck mode, by its start time.
+  std::string draining;
 
   bool operator==(const ContainerRecord&) const = default;
 };

@@ -2,6 +2,8 @@
 #include "platform/container/container_runbook.h"
 
 #include "base/shell.h"
+#include "plan/secret_arguments.h"
+#include "platform/platform.h"
 
 #include <fmt/core.h>
 
@@ -24,29 +26,31 @@ class ContainerRunbook final : public Runbook {
   }
 
   std::string test_config() const override {
-    return fmt::format("{} run --rm --network none --volumes-from {}:ro {} -t -c {}",
+    return fmt::format("{} run --rm --network none --volumes-from {}:ro {} -t {}",
                        engine(),
                        name(),
                        image(),
-                       shell_word(node().config.string()));
+                       base::shell_line(plan::without_secrets(start_spec(node()).args)));
   }
 
   Lines activate() const override {
     if (has_unit()) return {change_unit(release().version)};
+    if (has_compose()) return {change_compose_file(release().image)};
     return {fmt::format(
-        "{0} rename {1} {1}.natsctl-previous   # kept for a rollback; the next container runs {2}",
+        "{0} rename {1} {1}.natsctl-previous   # for a rollback; remove it after the upgrade",
         engine(),
-        name(),
-        release().version)};
+        name())};
   }
 
   Lines revert() const override {
     if (has_unit()) return {change_unit("the previous release")};
+    if (has_compose()) return {change_compose_file("the previous one")};
     return {fmt::format("{0} rm {1} && {0} rename {1}.natsctl-previous {1}", engine(), name())};
   }
 
   Lines start() const override {
     if (has_unit()) return {as_root(systemctl() + " start " + spec().service)};
+    if (has_compose()) return {spec().launcher};
     return {
         fmt::format("{0} run --detach --name {1} … {2}   # other options as in `{0} inspect "
                     "{1}.natsctl-previous`",
@@ -77,6 +81,8 @@ class ContainerRunbook final : public Runbook {
  private:
   bool has_unit() const { return !spec().service.empty(); }
 
+  bool has_compose() const { return !spec().launcher.empty(); }
+
   std::string name() const { return shell_word(spec().container); }
 
   std::string image() const { return shell_word(release().image); }
@@ -86,6 +92,14 @@ class ContainerRunbook final : public Runbook {
     if (!spec().is_remote()) return spec().type;
     return spec().type == "podman" ? fmt::format("ssh {} podman", shell_word(spec().host))
                                    : fmt::format("docker --host ssh://{}", spec().host);
+  }
+
+  std::string change_compose_file(const std::string& image) const {
+    return fmt::format(
+        "{} inspect {} | grep compose.project.config_files   # there, set the image to {}",
+        engine(),
+        name(),
+        image);
   }
 
   std::string change_unit(const std::string& version) const {

@@ -29,6 +29,12 @@ std::string previous_container_name(const std::string& name) {
   return name + ".natsctl-previous";
 }
 
+// Source: docker/compose, tmpName in pkg/compose/reconcile.go.
+bool is_compose_replacement(const std::string& other, const std::string& name) {
+  const auto id = short_id(other);
+  return other == id + "_" + name && id.find_first_not_of("0123456789abcdef") == std::string::npos;
+}
+
 base::Result<std::vector<ContainerChange>> plan_container_swap(const std::string& name,
                                                                const ContainerSet& container_set,
                                                                const std::string& image) {

@@ -10,8 +10,10 @@
 // Plans the replacement of a node's container by that of another release, and its reversal. Pure.
 //
 //   NAME                    the node's container, as known to users and Compose
-//   NAME.natsctl-previous   the previous container, stopped; kept for a rollback
+//   NAME.natsctl-previous   the previous container, stopped; kept until the run stops
 //   NAME.natsctl-new        under construction; ignored until it is renamed
+//
+// Compose replaces a container in the same way, but calls the new one OLD-ID_NAME.
 //
 // Engines cannot exchange two names atomically, so there are moments in which no container has the
 // name. natsctl may be killed at any time. The remaining changes are therefore always derived from
@@ -43,6 +45,9 @@ struct ContainerChange {
 
 std::string new_container_name(const std::string& name);
 std::string previous_container_name(const std::string& name);
+
+// Returns whether `other` is what Compose calls a container that is to get the name `name`.
+bool is_compose_replacement(const std::string& other, const std::string& name);
 
 // Returns the changes after which a container of this image has the name; empty if it already does.
 // Fails if there is no container to use as a model.

@@ -2,6 +2,7 @@
 #include "platform/container/container_unit.h"
 
 #include "base/text.h"
+#include "platform/container/container.h"
 #include "platform/host/host_executor.h"
 
 #include <algorithm>
@@ -37,21 +38,7 @@ std::string start_command(const std::string& unit) {
   return found;
 }
 
-std::string full_name(std::string image) {
-  for (const std::string_view prefix : {"docker.io/", "localhost/", "library/"}) {
-    if (image.starts_with(prefix)) image.erase(0, prefix.size());
-  }
-  const auto last = image.rfind('/');
-  const bool is_exact =
-      image.find_first_of(":@", last == std::string::npos ? 0 : last) != std::string::npos;
-  return is_exact ? image : image + ":latest";
-}
-
 }  // namespace
-
-bool is_same_image(const std::string& one, const std::string& other) {
-  return full_name(one) == full_name(other);
-}
 
 Result<std::string> drop_in_for(const std::string& unit,
                                 const std::vector<std::string>& known_images,

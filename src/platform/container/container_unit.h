@@ -41,10 +41,6 @@ class ContainerUnit {
   std::unique_ptr<net::Transport> transport_;
 };
 
-// Returns whether two names refer to the same image, such as "nats:2.10" and
-// "docker.io/library/nats:2.10".
-bool is_same_image(const std::string& one, const std::string& other);
-
 // Returns the drop-in that replaces the image in a unit, which must be one of `known_images`, by
 // `image`. Empty if the unit already uses it. Fails if the unit uses none of the known images.
 // Pure.

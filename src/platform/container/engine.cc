@@ -6,7 +6,10 @@
 #include "net/http_client.h"
 #include "net/ssh_socket.h"
 
+#include <cerrno>
+
 #include <fmt/core.h>
+#include <unistd.h>
 
 namespace platform {
 
@@ -107,6 +110,12 @@ class SocketEngine final : public Engine {
   }
 
   Error connection_error(const net::HttpResponse& response, const EngineRequest& request) const {
+    if (!forwarding_ && ::access(address_.c_str(), W_OK) != 0 && errno == EACCES) {
+      return {ErrorCode::refused,
+              fmt::format("{}: permission denied; join the group of this socket, for Docker with "
+                          "`sudo usermod -aG docker $USER`, and log in again",
+                          address_)};
+    }
     if (is_unavailable(response)) {
       return {ErrorCode::refused,
               fmt::format("no container engine responds at {}; start it, or set executor.socket; "

@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/container/podman_stop.h"
 
-#include "base/contains.h"
 #include "base/descriptor.h"
 #include "base/wait.h"
 #include "net/dialer.h"
 #include "net/socket.h"
 #include "platform/container/container_names.h"
-#include "platform/container/container_ports.h"
 
 #include <utility>
 
@@ -48,14 +46,8 @@ class IdleClient {
 
 }  // namespace
 
-PodmanStop::PodmanStop(Engine& engine,
-                       Container container,
-                       plan::Address client,
-                       ReadPorts read_ports)
-    : engine_(engine),
-      container_(std::move(container)),
-      client_(std::move(client)),
-      read_ports_(std::move(read_ports)) {}
+PodmanStop::PodmanStop(Engine& engine, Container container, plan::Address client)
+    : engine_(engine), container_(std::move(container)), client_(std::move(client)) {}
 
 // Sends the signal, and stops the container through Podman once lame duck mode has started, because
 // the server then ignores the SIGTERM.
@@ -72,12 +64,7 @@ Result<void> PodmanStop::start_lame_duck() {
   }
   TRY(engine_.post("/containers/" + container_.id + "/kill?signal=SIGUSR2"));
   const Error failed(ErrorCode::timeout, container_.name + " did not enter lame duck mode");
-  const auto has_closed_port = [&]() -> Result<bool> {
-    const auto container_ports = read_ports_();
-    if (!container_ports) return failed;
-    return !base::contains(
-        to_plan_ports(container_, *container_ports, net::without_zone(client_.host)), client_.port);
-  };
+  const auto has_closed_port = [&] { return !IdleClient().connect(client_); };
   const base::Wait wait{container_.name + ": waiting for lame duck mode",
                         kLameDuckStartTimeout,
                         kLameDuckPollInterval};

@@ -6,9 +6,6 @@
 #include "platform/executor.h"
 
 #include <chrono>
-#include <functional>
-#include <optional>
-#include <vector>
 
 namespace platform {
 
@@ -19,11 +16,8 @@ namespace platform {
 // must be SIGUSR2 or SIGTERM for a drain. The audit checks this.
 class PodmanStop {
  public:
-  // Returns the ports on which the container listens; see container_ports.h.
-  using ReadPorts = std::function<std::optional<std::vector<int>>()>;
-
   // `client` is the server's client address in the plan. `engine` must outlive this object.
-  PodmanStop(Engine& engine, Container container, plan::Address client, ReadPorts read_ports);
+  PodmanStop(Engine& engine, Container container, plan::Address client);
 
   // Sends a signal that stops the server. Does not wait for its exit.
   base::Result<void> send(Signal signal);
@@ -35,7 +29,6 @@ class PodmanStop {
   Engine& engine_;
   Container container_;
   plan::Address client_;
-  ReadPorts read_ports_;
 };
 
 }  // namespace platform

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "tests/containers/compose_cluster.h"
+#include "tests/containers/container_cluster.h"
 
 #include "base/files.h"
 #include "cluster/http_monitoring_client.h"
@@ -31,20 +31,19 @@ std::string own_address(const std::string& name) {
 
 }  // namespace
 
-const std::vector<std::string> ComposeCluster::kNames = {"a", "b", "c"};
+const std::vector<std::string> ContainerCluster::kNames = {"a", "b", "c"};
 
-std::string ComposeCluster::container_of(const std::string& name) {
+std::string ContainerCluster::container_of(const std::string& name) {
   return "shop-" + name;
 }
 
-plan::Address ComposeCluster::address_of(const std::string& name, int port) {
+plan::Address ContainerCluster::address_of(const std::string& name, int port) {
   return {"127.0.0.1", 10'000 + 10 * (name.front() - 'a') + port};
 }
 
-ComposeCluster::ComposeCluster(const std::string& engine, std::string stop_signal)
+ContainerCluster::ContainerCluster(const std::string& engine, std::string stop_signal)
     : engine_(engine), stop_signal_(std::move(stop_signal)) {
   engine_.load(engine_.archive_of(old_server(), image_of(old_server()), {kLogDirectory}));
-  compose_ = natsctl.dir().file("compose.yaml", compose_with(old_server()));
   make_network();
   for (const auto& name : kNames)
     make(name);
@@ -60,15 +59,15 @@ ComposeCluster::ComposeCluster(const std::string& engine, std::string stop_signa
   }
 }
 
-fs::path ComposeCluster::archive_of(const support::Release& release) const {
+fs::path ContainerCluster::archive_of(const support::Release& release) const {
   return engine_.archive_of(release, image_of(release), {kLogDirectory});
 }
 
-void ComposeCluster::write_plan(const fs::path& archive, bool with_temp_node) {
+void ContainerCluster::write_plan(const fs::path& archive, bool with_temp_node) {
   fs::remove(plan());
   std::vector<std::string> words = {"discover",
-                                    "--compose",
-                                    "shop",
+                                    "--container",
+                                    "shop-a,shop-b,shop-c",
                                     "--socket",
                                     engine_.socket().string(),
                                     "--release",
@@ -77,7 +76,7 @@ void ComposeCluster::write_plan(const fs::path& archive, bool with_temp_node) {
                                     image_of(new_server()),
                                     "-o",
                                     plan()};
-  words.emplace_back(engine_.type() == "podman" ? "--podman" : "--update-compose");
+  if (engine_.type() == "podman") words.emplace_back("--podman");
   if (with_temp_node) words.insert(words.end(), {"--binary", new_server().binary.string()});
   const auto found = natsctl.run(words);
   REQUIRE_MESSAGE(found.exit_code == 0, found.text);
@@ -93,20 +92,7 @@ void ComposeCluster::write_plan(const fs::path& archive, bool with_temp_node) {
   REQUIRE(base::write_file(plan(), text));
 }
 
-std::string ComposeCluster::compose_with(const support::Release& release) {
-  std::string text = "services:  # of the shop\n";
-  for (const auto& name : kNames)
-    text += fmt::format("  {}:\n    image: {}  # one for all\n    command: -c /etc/nats.conf\n",
-                        name,
-                        image_of(release));
-  return text;
-}
-
-std::string ComposeCluster::compose() const {
-  return *base::read_file(compose_);
-}
-
-void ComposeCluster::remove_old_user() const {
+void ContainerCluster::remove_old_user() const {
   for (const auto& name : kNames) {
     const auto file = natsctl.dir() / (name + ".conf");
     auto text = *base::read_file(file);
@@ -114,17 +100,17 @@ void ComposeCluster::remove_old_user() const {
   }
 }
 
-std::string ComposeCluster::version(const std::string& name) const {
+std::string ContainerCluster::version(const std::string& name) const {
   const auto sample = fetch_sample(name);
   return sample.varz ? sample.varz->version : "";
 }
 
-bool ComposeCluster::restarted(const std::string& name) const {
+bool ContainerCluster::restarted(const std::string& name) const {
   const auto sample = fetch_sample(name);
   return sample.varz && sample.varz->server_id != ids_.at(name);
 }
 
-bool ComposeCluster::all_run() {
+bool ContainerCluster::all_run() {
   const auto running = engine_.get("/containers/json");
   return std::all_of(kNames.begin(), kNames.end(), [&](const std::string& name) {
     return std::any_of(running.items().begin(), running.items().end(), [&](const Json& container) {
@@ -134,7 +120,7 @@ bool ComposeCluster::all_run() {
   });
 }
 
-void ComposeCluster::make_network() {
+void ContainerCluster::make_network() {
   const auto pool = Json::object({{"Subnet", "10.98.7.0/24"}, {"Gateway", "10.98.7.1"}});
   engine_.post("/networks/create",
                Json::object({{"Name", "shop_default"},
@@ -142,7 +128,7 @@ void ComposeCluster::make_network() {
                              {"IPAM", Json::object({{"Config", Json(Json::Array{pool})}})}}));
 }
 
-void ComposeCluster::make(const std::string& name) {
+void ContainerCluster::make(const std::string& name) {
   std::string routes;
   for (const auto& other : kNames)
     routes += fmt::format("{}nats-route://{}:6222", routes.empty() ? "" : ", ", own_address(other));
@@ -180,10 +166,7 @@ void ComposeCluster::make(const std::string& name) {
        {"StopSignal", stop_signal_},
        {"ExposedPorts", Json::object({{"4222/tcp", nothing}, {"8222/tcp", nothing}})},
        {"Volumes", Json::object({{"/data", nothing}})},
-       {"Labels",
-        Json::object({{"com.docker.compose.project", "shop"},
-                      {"com.docker.compose.service", name},
-                      {"com.docker.compose.project.config_files", compose_.string()}})},
+       {"Labels", Json::object({{"member", name}})},
        {"HostConfig", host},
        {"NetworkingConfig",
         Json::object({{"EndpointsConfig", Json::object({{"shop_default", endpoint}})}})}});
@@ -191,7 +174,7 @@ void ComposeCluster::make(const std::string& name) {
   engine_.post("/containers/" + container_of(name) + "/start");
 }
 
-cluster::Sample ComposeCluster::fetch_sample(const std::string& name) const {
+cluster::Sample ContainerCluster::fetch_sample(const std::string& name) const {
   const auto clock = base::system_clock();
   cluster::HttpMonitoringClient server(address_of(name, 8222));
   cluster::SampleHistory memory;

@@ -12,14 +12,14 @@
 
 namespace containers {
 
-// A Compose project with three nats-server 2.9 containers in a user-defined network, using many
-// container settings, and a natsctl for it.
-class ComposeCluster {
+// Three nats-server 2.9 containers without Compose in a user-defined network, using many container
+// settings, and a natsctl for them.
+class ContainerCluster {
  public:
   static const std::vector<std::string> kNames;  // of the servers
 
   // An empty stop signal is the engine's default, SIGTERM.
-  ComposeCluster(const std::string& engine, std::string stop_signal);
+  ContainerCluster(const std::string& engine, std::string stop_signal);
 
   static std::string container_of(const std::string& name);
   static plan::Address address_of(const std::string& name, int port);
@@ -34,13 +34,6 @@ class ComposeCluster {
   std::string plan() const { return (natsctl.dir() / "plan.yaml").string(); }
 
   EngineLab& engine() { return engine_; }
-
-  // Returns the Compose file for a release.
-  static std::string compose_with(const support::Release& release);
-
-  std::string compose_file() const { return compose_.string(); }
-
-  std::string compose() const;
 
   // Edits the mounted configs; the change takes effect at each server's next start.
   void remove_old_user() const;
@@ -60,7 +53,6 @@ class ComposeCluster {
   cluster::Sample fetch_sample(const std::string& name) const;
 
   EngineLab engine_;
-  std::filesystem::path compose_;
   std::string stop_signal_;
   std::map<std::string, std::string> ids_;
   std::map<std::string, base::Json> before_;

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/container/compose_host.h"
+
+#include "base/shell.h"
+#include "base/text.h"
+#include "net/transport.h"
+#include "platform/container/engine.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace platform {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
+
+constexpr base::nanoseconds kComposeTimeout = std::chrono::minutes(1);  // it takes about a second
+
+// Arguments: DIRECTORY ENGINE ARGUMENT...
+constexpr const char* kComposeScript = R"sh(cd "$1" || exit
+export DOCKER_HOST="$2" COMPOSE_REMOVE_ORPHANS=false COMPOSE_IGNORE_ORPHANS=true
+unset DOCKER_CONTEXT
+shift 2
+docker compose --dry-run version >/dev/null 2>&1 && exec docker compose "$@"
+docker-compose --dry-run version >/dev/null 2>&1 && exec docker-compose "$@"
+echo '`docker compose` is missing or older than 2.19' >&2
+exit 1)sh";
+
+// Arguments: FILE [BYTES]. Without BYTES, only tests the permission. The size reveals an input that
+// has ended early.
+constexpr const char* kReplaceFileScript = R"sh(file=$(readlink -f -- "$1") || exit
+[ -w "$file" ] || { echo "permission denied" >&2; exit 1; }
+[ -n "$2" ] || exit 0
+text=$(cat; echo .) && text=${text%.} && [ "$(printf %s "$text" | wc -c)" -eq "$2" ] || exit
+if [ -w "$(dirname "$file")" ] && { [ -O "$file" ] || [ "$(id -u)" = 0 ]; }; then
+  part=$file.natsctl-new
+  cp -p "$file" "$part" && printf %s "$text" >"$part" && sync "$part" && mv -f "$part" "$file" && exit
+  rm -f "$part"
+  exit 1
+fi
+printf %s "$text" >"$file" && sync "$file")sh";
+
+bool has_failed_with(const base::CommandResult& result, std::string_view cause) {
+  return !result.ok() && base::lower(result.errors).find(cause) != std::string::npos;
+}
+
+Error failure_of(const base::CommandResult& result) {
+  const auto lines = base::split(base::trim(result.errors), '\n');
+  return {has_failed_with(result, "no such file") ? ErrorCode::not_found : ErrorCode::io,
+          lines.empty() || lines.back().empty() ? fmt::format("exit code {}", result.status)
+                                                : std::string(base::trim(lines.back()))};
+}
+
+}  // namespace
+
+std::vector<std::string> project_options(const ComposeService& service) {
+  std::vector<std::string> options = {"-p", service.project};
+  if (service.files.empty()) return options;
+  if (service.files.front().parent_path() != service.directory)
+    options.insert(options.end(), {"--project-directory", service.directory.string()});
+  for (const auto& file : service.env_files)
+    options.insert(options.end(), {"--env-file", file.string()});
+  for (const auto& file : service.files)
+    options.insert(options.end(), {"-f", file.string()});
+  return options;
+}
+
+ComposeHost::ComposeHost(plan::ExecutorSpec spec, ComposeService service)
+    : spec_(std::move(spec)), service_(std::move(service)) {}
+
+bool ComposeHost::is_remote() {
+  if (is_remote_) return *is_remote_;
+  is_remote_ = spec_.is_remote();
+  std::error_code failed;
+  if (*is_remote_ && !service_.files.empty() && plan::fs::exists(service_.files.front(), failed)) {
+    const auto text = read(service_.files.front());
+    is_remote_ = text || text.error().code != ErrorCode::not_found;
+  }
+  return *is_remote_;
+}
+
+Result<base::CommandResult> ComposeHost::run(base::Command command) {
+  const auto transport = is_remote() ? net::ssh_transport(spec_) : net::local_transport();
+  command.separate_stderr = true;
+  command.argv.insert(command.argv.begin(), {"env", "LC_ALL=C"});
+  auto result = TRY(transport->run(command));
+  const bool is_denied =
+      has_failed_with(result, "permission denied") || has_failed_with(result, "can't cd");
+  if (is_denied && spec_.sudo && is_remote() == spec_.is_remote()) {
+    command.argv.insert(command.argv.begin(), {"sudo", "-n"});
+    if (auto as_root = TRY(transport->run(command)); as_root.ok()) return as_root;
+  }
+  if (!result.ok()) return failure_of(result);
+  return result;
+}
+
+Result<std::string> ComposeHost::read(const plan::fs::path& file) {
+  auto result = run({{"cat", "--", file.string()}});
+  if (result) return std::move(result->output);
+  auto error = std::move(result).error();
+  if (error.what.starts_with("cat: ")) error.what.erase(0, error.what.find('/'));
+  return error;
+}
+
+bool ComposeHost::may_write(const plan::fs::path& file) {
+  return static_cast<bool>(run({{"sh", "-c", kReplaceFileScript, "sh", file.string()}}));
+}
+
+Result<void> ComposeHost::write(const plan::fs::path& file, const std::string& text) {
+  const auto size = std::to_string(text.size());
+  auto written =
+      run({.argv = {"sh", "-c", kReplaceFileScript, "sh", file.string(), size}, .input = text});
+  if (!written) return std::move(written).error().in(file.string());
+  return {};
+}
+
+std::optional<std::string> ComposeHost::variable(const std::string& name) {
+  const auto result = run({{"printenv", name}});
+  if (!result) return std::nullopt;
+  return std::string(base::trim(result->output));
+}
+
+Result<base::CommandResult> ComposeHost::compose(const std::vector<std::string>& arguments,
+                                                 const std::string& overrides) {
+  // Compose would look for a file in the working directory.
+  if (service_.files.empty()) return Error(ErrorCode::not_found, "the project's files are unknown");
+  const auto engine = is_remote() == spec_.is_remote()   ? "unix://" + engine_socket(spec_).string()
+                      : spec_.host.starts_with("ssh://") ? spec_.host
+                                                         : "ssh://" + spec_.host;
+  base::Command command{{"sh", "-c", kComposeScript, "sh", service_.directory.string(), engine},
+                        kComposeTimeout};
+  auto words = project_options(service_);
+  if (!overrides.empty()) {
+    words.insert(words.end(), {"-f", "-"});
+    command.input = fmt::format("services: {{ '{}': {} }}", service_.service, overrides);
+  }
+  words.insert(words.end(), {"--ansi", "never", "--progress", "plain"});
+  words.insert(words.end(), arguments.begin(), arguments.end());
+  command.argv.insert(command.argv.end(), words.begin(), words.end());
+  command.logged_as = "docker compose " + base::shell_line(words);
+  command.progress = "waiting for Compose: service " + service_.service;
+  return run(std::move(command));
+}
+
+std::string ComposeHost::compose_line(const std::vector<std::string>& arguments) {
+  return command_line(fmt::format("{} compose {} {}",
+                                  spec_.type,
+                                  base::shell_line(project_options(service_)),
+                                  base::shell_line(arguments)));
+}
+
+std::string ComposeHost::command_line(const std::string& command) {
+  return is_remote() ? base::shell_line({"ssh", spec_.host, command}) : command;
+}
+
+}  // namespace platform

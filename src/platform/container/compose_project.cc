@@ -1,0 +1,343 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/container/compose_project.h"
+
+#include "base/contains.h"
+#include "base/files.h"
+#include "base/first_few.h"
+#include "base/text.h"
+#include "platform/container/container_set.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace platform {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Json;
+using base::Result;
+
+constexpr const char* kConfigHashLabel = "com.docker.compose.config-hash";
+constexpr std::size_t kMaxServiceNames = 4;
+
+const findings::Kind kComposeUnavailable(
+    {.id = "compose-unavailable",
+     .severity = findings::Severity::risk,
+     .why = "natsctl then copies the containers, and the next `compose up` recreates all at once.",
+     .explanation =
+         "natsctl lets Compose recreate one service at a time, so that a later `docker compose "
+         "up` has nothing to change. That needs Compose 2.19 or later on the host of the "
+         "project's files, read access to these files, and one container for each service. The "
+         "project must have been started by Compose 2 or later, and its networks and volumes must "
+         "be as the files describe them.\n\n"
+         "Otherwise natsctl replaces each container by a copy with the new image, and still edits "
+         "the image in the files if it can. Compose takes the copies for outdated. The last lines "
+         "of the run have the commands that recreate them one at a time."});
+
+const findings::Kind kComposePending(
+    {.id = "compose-pending",
+     .severity = findings::Severity::risk,
+     .why = "The server gets the settings of the file untested, and a rollback keeps them.",
+     .explanation =
+         "Compose creates the new container from the project's files as they are now. They were "
+         "edited after the container was created, a variable has another value than it had then, "
+         "or the container was changed by hand. natsctl's other checks see only the running "
+         "container. `docker compose config SERVICE` prints what the new one will get.\n\n"
+         "If the change is intended, accept the risk. `natsctl restart` applies it to one server "
+         "at a time, without a change of the release."});
+
+const findings::Kind kComposeImage(
+    {.id = "compose-image",
+     .severity = findings::Severity::risk,
+     .why = "Until you edit it, `docker compose up` brings back the old release.",
+     .explanation =
+         "natsctl changes the text that selects a service's image, and nothing else. That text can "
+         "be in a Compose file or in an env file. natsctl needs the permission to write that file, "
+         "or --sudo. It does not change a variable that also selects the image of another "
+         "program.\n\n"
+         "The upgrade also works without the edit. The last lines of the run then show it."});
+
+bool is_of_service(const Json& listed, const ComposeService& service) {
+  const auto& labels = listed["Labels"];
+  return labels["com.docker.compose.project"].text() == service.project &&
+         labels["com.docker.compose.service"].text() == service.service &&
+         labels["com.docker.compose.oneoff"].text() != "True";
+}
+
+// Returns the number of replicas. The copies that natsctl keeps have the number of their model.
+std::size_t count_replicas(const Json& containers, const ComposeService& service) {
+  std::vector<std::string> numbers;
+  for (const auto& listed : containers.items()) {
+    const auto number = listed["Labels"]["com.docker.compose.container-number"].text();
+    if (is_of_service(listed, service) && !base::contains(numbers, number))
+      numbers.push_back(number);
+  }
+  return numbers.size();
+}
+
+// Returns the images of the containers of the other services with this source.
+std::vector<std::string> images_of_others(const ImageSource& source,
+                                          const Json& containers,
+                                          const ComposeService& own) {
+  std::vector<std::string> images;
+  for (const auto& [name, image] : source.services) {
+    for (const auto& listed : containers.items()) {
+      if (name != own.service && is_of_service(listed, {own.project, name}))
+        images.push_back(listed["Image"].text());
+    }
+  }
+  return images;
+}
+
+std::size_t count_image(const std::vector<std::string>& images, const std::string& image) {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(images, [&](const auto& one) { return is_same_image(one, image); }));
+}
+
+bool is_from_compose_v2(const Container& container) {
+  return container.labels.contains(kConfigHashLabel) &&
+         !label_of(container, "com.docker.compose.version").starts_with("1.") &&
+         !container.labels.contains("io.podman.compose.project");
+}
+
+}  // namespace
+
+ComposeProject::ComposeProject(const plan::Node& node, Container container, Json containers)
+    : node_(node),
+      container_(std::move(container)),
+      service_(compose_of(container_).value_or(ComposeService())),
+      containers_(std::move(containers)),
+      host_(node.executor, service_) {}
+
+// ---- the files
+
+Result<ImageSource> ComposeProject::image_source() {
+  if (service_.files.empty()) return Error(ErrorCode::not_found, "its path is unknown");
+  // The search visits every service, and many have the same variables.
+  std::map<std::string, std::optional<std::string>> variables;
+  std::map<plan::fs::path, Result<std::string>> files;
+  const auto read = [&](const plan::fs::path& file) {
+    if (!files.contains(file)) files.emplace(file, host_.read(file));
+    return files.at(file);
+  };
+  const auto variable = [&](const std::string& name) {
+    if (!variables.contains(name)) variables.emplace(name, host_.variable(name));
+    return variables.at(name);
+  };
+  return find_image_source(service_, {read, variable});
+}
+
+Result<ComposeProject::Edit> ComposeProject::plan_edit(const std::string& image) {
+  const auto source = TRY(image_source());
+  if (is_same_image(source.image(), image)) return Edit{source, source.value};
+  const auto value = TRY(value_for_image(source, image));
+  if (host_.may_write(source.file)) return Edit{source, value};
+  return Error(ErrorCode::refused, source.file.string() + " is not writable");
+}
+
+std::string ComposeProject::short_name(const plan::fs::path& file) const {
+  return (base::is_below(file, service_.directory) ? file.lexically_relative(service_.directory)
+                                                   : file)
+      .string();
+}
+
+findings::Findings ComposeProject::audit_image(const std::string& image) {
+  if (is_same_image(image, container_.image_name)) return {};
+  const auto edit = plan_edit(image);
+  // audit() reports files that cannot be read.
+  if (edit || (!service_.files.empty() && !host_.read(service_.files.front()))) return {};
+  return {kComposeImage.at(
+      node_.name,
+      fmt::format("natsctl cannot change the image in the Compose file: {}.", edit.error().what),
+      "Correct that, or make the edit that the last lines of the run show.")};
+}
+
+std::string ComposeProject::describe_edit(const std::string& image) {
+  const auto edit = plan_edit(image);
+  if (!edit) return fmt::format("you must set the image {} in the Compose file afterwards", image);
+  const auto& source = edit->source;
+  if (edit->value == source.value) return "the Compose file has the image " + image + " already";
+  std::vector<std::string> services;
+  for (const auto& [service, own_image] : source.services)
+    services.push_back(service);
+  return fmt::format(
+      "{}: {} {} → {}{}",
+      short_name(source.file),
+      source.key,
+      source.value,
+      edit->value,
+      services.size() > 1 ? " (for " + base::first_few(services, kMaxServiceNames) + ")" : "");
+}
+
+Result<void> ComposeProject::set_image(const std::string& image, Direction direction) {
+  const auto edit = TRY(plan_edit(image));
+  const auto& source = edit.source;
+  if (edit.value == source.value) return {};
+  const auto others = images_of_others(source, containers_, service_);
+  if (direction == Direction::older && count_image(others, source.image()) > 0) return {};
+  const auto text = TRY(host_.read(source.file));
+  if (text.size() < source.offset ||
+      text.compare(source.offset, source.value.size(), source.value) != 0)
+    return Error(ErrorCode::refused, source.file.string() + " is being edited by somebody else");
+  config_.reset();
+  return host_.write(source.file, with_value(text, source, edit.value));
+}
+
+// ---- Compose
+
+Result<Json> ComposeProject::config() {
+  if (!config_) {
+    const auto result = TRY(host_.compose({"config", "--format", "json", service_.service}));
+    config_ = TRY(Json::parse(result.output));
+  }
+  return *config_;
+}
+
+// Compose records in a container which files it was given, so the image is overridden only if needed.
+Result<base::CommandResult> ComposeProject::compose_with(
+    const std::string& image, const std::vector<std::string>& arguments) {
+  const auto configured = TRY(config())["services"][service_.service]["image"].text();
+  const auto overrides = Json::object({{"image", image}}).dump();
+  return host_.compose(arguments, is_same_image(configured, image) ? "" : overrides);
+}
+
+// Returns whether the service has the hash that Compose recorded in the container. Most releases of
+// Compose ignore env_file in `config --hash`, so this passes the variables instead.
+// Source: docker/compose, runHash in cmd/compose/config.go.
+Result<bool> ComposeProject::has_same_hash() {
+  const auto service = TRY(config())["services"][service_.service];
+  const auto& image = container_.image_name;
+  const auto overrides = fmt::format(
+      "{{ image: {}, env_file: !reset [], environment: {} }}",
+      (is_same_image(service["image"].text(), image) ? service["image"] : Json(image)).dump(),
+      Json(service["environment"].fields()).dump());
+  const auto hash =
+      TRY(host_.compose({"--profile", "*", "config", "--hash", service_.service}, overrides));
+  return hash.output.find(label_of(container_, kConfigHashLabel)) != std::string::npos;
+}
+
+std::vector<std::string> ComposeProject::up_arguments(Dependencies dependencies) const {
+  std::vector<std::string> arguments = {"up", "--no-start", "--no-build", "--pull", "never"};
+  if (dependencies == Dependencies::omitted) arguments.emplace_back("--no-deps");
+  arguments.push_back(service_.service);
+  return arguments;
+}
+
+Result<ComposeEffect> ComposeProject::dry_run(const std::string& image, Dependencies dependencies) {
+  auto arguments = up_arguments(dependencies);
+  arguments.insert(arguments.begin(), "--dry-run");
+  const auto result = TRY(compose_with(image, arguments));
+  return read_dry_run(result.output + result.errors, container_.name);
+}
+
+// Fails unless Compose can replace the container without an effect on others.
+Result<void> ComposeProject::check_recreation() {
+  const auto refuse = [](std::string why) { return Error(ErrorCode::refused, std::move(why)); };
+  if (service_.files.empty()) return refuse("its labels name no Compose file");
+  if (const auto text = host_.read(service_.files.front()); !text) return refuse(text.error().what);
+  if (!is_from_compose_v2(container_)) return refuse("it was not created by Compose 2 or later");
+  if (count_replicas(containers_, service_) > 1) return refuse("its service has several replicas");
+  const auto effect = dry_run(container_.image_name, Dependencies::omitted);
+  if (!effect) return refuse(effect.error().what);
+  if (effect->others.empty()) return {};
+  return refuse("it would also change " + base::first_few(effect->others, 1));
+}
+
+// Each of the three tests alone has false alarms. A dry run also recreates a container whose tag names
+// another image by now. Before Compose 2.29.3, the hash of a service depends on --no-deps.
+// Source: docker/compose, pkg/compose/hash.go.
+bool ComposeProject::has_pending_changes() {
+  const auto& image = container_.image_name;
+  for (const auto dependencies : {Dependencies::omitted, Dependencies::included}) {
+    if (const auto effect = dry_run(image, dependencies); effect && !effect->recreates)
+      return false;
+  }
+  const auto is_same = has_same_hash();
+  return !is_same || !*is_same;
+}
+
+findings::Findings ComposeProject::audit() {
+  if (const auto usable = check_recreation(); !usable) {
+    return {kComposeUnavailable.at(
+        node_.name,
+        fmt::format("Compose cannot recreate the container: {}.", usable.error().what),
+        "Correct that on the host of the project's files.")};
+  }
+  auto keys = manual_settings(*config_, container_);
+  if (has_pending_changes()) {
+    const auto changed = changed_settings(*config_, container_);
+    keys.insert(keys.end(), changed.begin(), changed.end());
+    if (keys.empty()) keys.emplace_back("see `docker compose config`");
+  }
+  if (keys.empty()) return {};
+  return {kComposePending.at(
+      node_.name,
+      fmt::format("The Compose file differs from the container ({}).", base::join(keys, ", ")),
+      "Make the file describe the container, unless you intend the change.")};
+}
+
+Result<void> ComposeProject::recreate(const std::string& image) {
+  TRY(check_recreation());
+  // With --no-deps, Compose forgets the dependencies of the container, and releases before 2.29.3
+  // recreate it at the next `up`.
+  const auto effect = dry_run(image, Dependencies::included);
+  const bool is_alone = effect && effect->recreates && effect->others.empty();
+  TRY(compose_with(image, up_arguments(is_alone ? Dependencies::included : Dependencies::omitted)));
+  return {};
+}
+
+// ---- what is left to the operator
+
+std::string ComposeProject::edit_by_hand(const std::string& image) {
+  const auto source = image_source();
+  const auto value = source ? value_for_image(*source, image) : source.error();
+  const auto text = value ? host_.read(source->file) : value.error();
+  if (text) {
+    const auto* sudo = host_.may_write(source->file) ? "" : "sudo ";
+    return "run: " + host_.command_line(sudo + edit_command(*text, *source, *value));
+  }
+  const auto where = source && source->file.empty() ? "the variable " + source->key
+                     : service_.files.empty()       ? std::string("its Compose file")
+                                                    : service_.files.back().string();
+  return fmt::format("select the image {} for service {} in {}.", image, service_.service, where);
+}
+
+std::vector<std::string> ComposeProject::manual_follow_ups(
+    const std::vector<std::string>& newer_images) {
+  const auto& image = container_.image_name;
+  const auto source = image_source();
+  const auto known = config();
+  const auto selected = known    ? (*known)["services"][service_.service]["image"].text()
+                        : source ? source->image()
+                                 : std::string();
+  const bool is_selected = is_same_image(selected, image);
+  const auto others =
+      source ? images_of_others(*source, containers_, service_) : std::vector<std::string>();
+  if (is_selected ? count_image(others, image) < others.size()
+                  : count_image(newer_images, selected) > 0) {
+    return {
+        fmt::format("The Compose file has {} also for servers that do not run it. Upgrade "
+                    "them before the next `docker compose up`, which would not drain them.",
+                    selected)};
+  }
+  std::vector<std::string> sentences;
+  const bool is_copy = container_.labels.contains(kSourceLabel);
+  if (!is_selected && (is_copy || known || source))
+    sentences.push_back("Before the next `docker compose up`, " + edit_by_hand(image));
+  // A container that Compose has created as a replacement has this label.
+  const auto effect = !is_copy && container_.labels.contains("com.docker.compose.replace")
+                          ? dry_run(image, Dependencies::included)
+                          : ComposeEffect();
+  if (is_copy || (effect && effect->recreates)) {
+    sentences.push_back("Compose would recreate the container. Do that for one server at a time: " +
+                        host_.compose_line({"up", "-d", "--no-deps", service_.service}));
+  }
+  return sentences;
+}
+
+}  // namespace platform

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Upgrades of projects of the real Compose by an ordinary user, and the everyday commands afterwards.
+#include "tests/containers/compose_project.h"
+#include "tests/support/ended_with.h"
+#include "tests/support/eventually.h"
+#include "tests/support/findings.h"
+
+#include <doctest/doctest.h>
+
+namespace {
+
+using containers::ComposeProject;
+using containers::image_of;
+using support::new_server;
+using support::old_server;
+
+// Each service has its own image. `more` is added to the keys of b.
+std::string file_with(const std::string& image, const std::string& more = "") {
+  std::string text = "services:  # of the shop\n";
+  for (const std::string name : {"a", "b", "c"}) {
+    text += "  " + name + ":\n    image: " + image + "  # pinned\n" + ComposeProject::server(name) +
+            (name == "b" ? more : "");
+  }
+  return text;
+}
+
+std::string anonymous_volume(ComposeProject& project, const std::string& service) {
+  return project.engine.inspect("shop-" + service + "-1")["Mounts"].items().at(0)["Name"].text();
+}
+
+void run_with_success(ComposeProject& project, const std::vector<std::string>& words) {
+  const auto done = project.natsctl.run(words);
+  REQUIRE_MESSAGE(done.exit_code == 0, done.text);
+}
+
+void roll_back(ComposeProject& project) {
+  const auto back = project.natsctl.run({"rollback", "--yes"});
+  REQUIRE_MESSAGE(support::ended_with(back, run::Reason::rolled_back), back.text);
+}
+
+}  // namespace
+
+TEST_SUITE("rehearsal: Compose") {
+  TEST_CASE("a Compose project is upgraded from 2.9 to 2.10 by one command, and stays so") {
+    if (!containers::has_compose()) return;
+    const auto file = [](const support::Release& release) {
+      return file_with(image_of(release), "    depends_on: [a]\n");
+    };
+    ComposeProject project({{"compose.yaml", file(old_server())}});
+    const auto volume = anonymous_volume(project, "b");
+    project.natsctl.start({"upgrade", "--to", new_server().version, "--compose", "shop", "--yes"});
+    support::eventually(
+        "the file is edited for the first member, which Compose then recreates",
+        [&] { return project.text_of("compose.yaml") != file(old_server()); },
+        std::chrono::minutes(2));
+    project.natsctl.kill();
+    CHECK(project.natsctl.output().find("compose.yaml: image " + image_of(old_server()) + " → " +
+                                        image_of(new_server())) != std::string::npos);
+    run_with_success(project, {"resume"});
+    CHECK(project.text_of("compose.yaml") == file(new_server()));
+    CHECK(anonymous_volume(project, "b") == volume);
+    project.check_is_settled_on(new_server());
+    project.compose({"restart"});
+    project.check_is_settled_on(new_server());
+    project.compose({"down"});
+    CHECK(project.images().empty());
+  }
+
+  TEST_CASE("a variable that all services share is changed in its env file, and back") {
+    if (!containers::has_compose()) return;
+    const auto file = file_with("natsctl-lab:${TAG}", "    profiles: [more]\n");
+    ComposeProject project(
+        {{"base.yaml", file},
+         {"prod.yaml", "services: { a: { env_file: [prod.env] }, c: { depends_on: [a] } }\n"},
+         {"prod.env", "SHOP=open\n"},
+         {"tag.env", "TAG=" + old_server().version + "\n"}},
+        {"-f", "base.yaml", "-f", "prod.yaml", "--env-file", "tag.env", "--profile", "more"});
+    run_with_success(project, {"upgrade", project.write_plan(new_server()), "--yes"});
+    CHECK(project.text_of("base.yaml") == file);
+    CHECK(project.text_of("tag.env") == "TAG=" + new_server().version + "\n");
+    project.check_is_settled_on(new_server());
+    roll_back(project);
+    CHECK(project.text_of("tag.env") == "TAG=" + old_server().version + "\n");
+    project.check_is_settled_on(old_server());
+  }
+
+  TEST_CASE("a read-only Compose file is a risk, and its edit is all that is left to do") {
+    if (!containers::has_compose()) return;
+    ComposeProject project({{"compose.yaml", file_with(image_of(old_server()))}});
+    const auto file = project.natsctl.dir() / "compose.yaml";
+    std::filesystem::permissions(file, std::filesystem::perms::owner_read);
+    const auto plan = project.write_plan(new_server());
+    const auto before = project.images();
+    const auto refused = project.natsctl.run({"upgrade", plan, "--yes"});
+    CHECK_MESSAGE(support::finds(refused.text, "compose-image"), refused.text);
+    CHECK(project.images() == before);
+    const auto done = project.natsctl.run({"upgrade", plan, "--yes", "--accept", "compose-image"});
+    CHECK_MESSAGE(done.exit_code == 0, done.text);
+    CHECK_MESSAGE(done.has("sudo sed -i"), done.text);
+    project.natsctl.dir().file("compose.yaml", file_with(image_of(new_server())));
+    project.check_is_settled_on(new_server());
+  }
+
+  TEST_CASE("another change of the Compose file is a risk, and a restart applies it") {
+    if (!containers::has_compose()) return;
+    ComposeProject project({{"compose.yaml", file_with(image_of(old_server()))}});
+    const auto plan = project.write_plan(old_server());
+    project.natsctl.dir().file("compose.yaml",
+                               file_with(image_of(old_server()), "    environment: [SHOP=open]\n"));
+    const auto refused = project.natsctl.run({"restart", plan, "--yes"});
+    CHECK_MESSAGE(support::finds(refused.text, "compose-pending"), refused.text);
+    CHECK(refused.exit_code != 0);
+    run_with_success(project, {"restart", plan, "--yes", "--accept", "compose-pending"});
+    project.check_is_settled_on(old_server());
+  }
+
+  TEST_CASE("without Compose, the containers are copied and the file is edited all the same") {
+    if (!containers::has_compose()) return;
+    ComposeProject project({{"compose.yaml", file_with(image_of(old_server()))}});
+    project.natsctl.dir().file(".docker/cli-plugins/docker-compose", "#!/bin/sh\nexit 1\n");
+    const auto plan = project.write_plan(new_server());
+    CHECK(support::finds(project.natsctl.run({"check", plan}).text, "compose-unavailable"));
+    run_with_success(project, {"upgrade", plan, "--yes", "--accept", "compose-unavailable"});
+    CHECK(project.text_of("compose.yaml") == file_with(image_of(new_server())));
+    CHECK(project.images().size() == 3);
+  }
+
+  TEST_CASE("the file and the container are restored if the new image does not start") {
+    if (!containers::has_compose()) return;
+    std::string file = "x-image: &image " + image_of(old_server()) + "\nservices:\n";
+    for (const std::string name : {"a", "b", "c"})
+      file += "  " + name + ":\n    image: *image\n" + ComposeProject::server(name, "-l /tmp/log");
+    ComposeProject project({{"compose.yaml", file}});
+    // The server cannot open its log file, which is a directory in this image.
+    project.engine.load(
+        project.engine.archive_of(new_server(), image_of(new_server()), {"tmp/log"}));
+    const auto failed = project.natsctl.run({"upgrade", project.write_plan(new_server()), "--yes"});
+    CHECK_MESSAGE(support::ended_with(failed, run::Reason::step_failed), failed.text);
+    CHECK(project.text_of("compose.yaml") == file);
+    project.check_is_settled_on(old_server());
+  }
+}
