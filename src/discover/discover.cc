@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
 
 #include <fmt/format.h>
 
@@ -22,6 +23,7 @@ constexpr std::size_t kNuidLength = 22;
 constexpr int kFirstEphemeralPort = 32768;  // start of Linux' ephemeral port range
 // Offset from a member's ports at which the search for the temporary node's ports starts.
 constexpr int kTempPortOffset = 100;
+constexpr const char* kTempName = "temp";
 
 bool is_generated_name(const std::string& name) {
   return name.size() == kNuidLength && std::all_of(name.begin(), name.end(), [](char c) {
@@ -57,19 +59,40 @@ std::string inner_host(const std::string& host, const DiscoveredServer& server) 
   return is_ssh_name && !server.peer_address.empty() ? server.peer_address : host;
 }
 
+// Returns the config file of a server; empty if it has none.
+fs::path config_of(const DiscoveredServer& server) {
+  const auto& place = server.installation;
+  return config::read_command_line(place.command, place.working_directory).config;
+}
+
+// Recognizes the temporary node of an earlier command by its file: see plan::TempNode::config_file().
+bool is_temp_node(const DiscoveredServer& server) {
+  const auto& name = server.varz.server_name;
+  return name.starts_with(kTempName) &&
+         config_of(server).string().ends_with(fmt::format("/{0}/{0}.conf", name));
+}
+
+// A server without a name keeps its place when a restart changes its ID.
+std::tuple<std::string, std::string, int> place_in_plan(const DiscoveredServer* server) {
+  const auto& varz = server->varz;
+  const auto address = client_address(*server);
+  return {varz.server_name == varz.server_id ? "" : varz.server_name, address.host, address.port};
+}
+
 class Discovery {
  public:
   Discovery(const std::vector<DiscoveredServer>& servers, const DiscoveryOptions& options)
       : options_(options), missing_(missing_peers(servers)) {
     std::set<std::string> server_ids;
     for (const auto& server : servers) {
-      if (server_ids.insert(server.varz.server_id).second) servers_.push_back(&server);
+      if (!server_ids.insert(server.varz.server_id).second) continue;
+      if (is_temp_node(server)) {
+        running_temp_ = &server;
+      } else {
+        servers_.push_back(&server);
+      }
     }
-    std::stable_sort(
-        servers_.begin(), servers_.end(), [](const DiscoveredServer* a, const DiscoveredServer* b) {
-          return std::tie(a->varz.server_name, a->varz.port) <
-                 std::tie(b->varz.server_name, b->varz.port);
-        });
+    std::ranges::stable_sort(servers_, {}, place_in_plan);
   }
 
   DiscoveredPlan take() {
@@ -79,7 +102,11 @@ class Discovery {
     if (servers_.empty()) return std::move(result_);
     name_clusters();
     choose_release();
-    add_temp_node();
+    if (running_temp_ != nullptr) {
+      add_running_temp_node(*running_temp_);
+    } else {
+      add_temp_node();
+    }
     read_policy();
     add_notes();
     return std::move(result_);
@@ -225,7 +252,7 @@ class Discovery {
     const bool has_host = !platform::traits_of(model.executor).has_ephemeral_address;
     const bool has_binary = has_processes_ || !result_.plan.release.binary.empty();
     if (!has_host || (!has_binary && !can_join_containers())) return;
-    std::string name = "temp";
+    std::string name = kTempName;
     while (result_.plan.find(name) != nullptr)
       name += "-node";
     auto& temp = result_.plan.temp_node.emplace();
@@ -242,6 +269,19 @@ class Discovery {
     result_.comments["temp_node"] =
         "An additional server during the upgrade, to which clients can reconnect.\n"
         "Its ports must be free on its host, and clients must be able to reach it.";
+  }
+
+  void add_running_temp_node(const DiscoveredServer& server) {
+    const auto& model = result_.plan.nodes.front();
+    auto& temp = result_.plan.temp_node.emplace();
+    temp.copy_from = model.name;
+    temp.node = {
+        .name = server.varz.server_name,
+        .client = client_address(server),
+        .route = reachable(server.varz.cluster.addr, server.varz.cluster.cluster_port, server),
+        .monitor = server.monitor,
+        .executor = platform::process_on_host_of(server.installation.executor)};
+    temp.node.executor.dir = config_of(server).parent_path();
   }
 
   // Reads lame duck settings from the config files, because monitoring does not report them.
@@ -283,7 +323,8 @@ class Discovery {
 
   const DiscoveryOptions& options_;
   const std::vector<nats::RoutePeer> missing_;
-  std::vector<const DiscoveredServer*> servers_;
+  std::vector<const DiscoveredServer*> servers_;  // the members
+  const DiscoveredServer* running_temp_ = nullptr;
   std::vector<std::string> unmonitored_nodes_;  // nodes known only from other servers
   std::vector<std::string> nodes_without_process_;
   bool has_processes_ = false;  // some nodes are neither containers nor Pods

@@ -91,9 +91,25 @@ Path recommended_path(const Rules& rules, const Facts& facts) {
   return best_path(rules, facts, every_series);
 }
 
+// Returns the last release of each known series between two releases, in their direction.
+Hops series_between(const Rules& rules, const Version& from, const Version& to) {
+  const auto [older, newer] = std::minmax(from, to);
+  std::set<Version> between;
+  for (const auto& milestone : rules.milestones) {
+    const Version first{milestone.since.major, milestone.since.minor, 0};
+    const Version last{first.major, first.minor, kLastPatch};
+    if (older < first && last < newer) between.insert(last);
+  }
+  return from < to ? Hops(between.begin(), between.end()) : Hops(between.rbegin(), between.rend());
+}
+
+// A downgrade has no recommended hops, and neither has an upgrade whose config they would reject.
 std::string recommended_path_text(const Rules& rules, const Facts& facts) {
-  std::vector<std::string> names = {running_releases(facts).begin()->text()};
-  for (const auto& hop : recommended_hops(rules, facts))
+  const auto from = *running_releases(facts).begin();
+  auto hops = recommended_hops(rules, facts);
+  if (hops.empty()) hops = series_between(rules, from, *Version::parse(facts.target));
+  std::vector<std::string> names = {from.text()};
+  for (const auto& hop : hops)
     names.push_back(name_of_hop(hop));
   names.push_back(facts.target);
   return base::join(names, " → ");

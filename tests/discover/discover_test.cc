@@ -126,7 +126,7 @@ TEST_SUITE("discover: discover") {
     CHECK(node.config == "/etc/nats/nats.conf");
     CHECK(node.args == std::vector<std::string>{"-D"});
     CHECK(node.executor.container == "shop-a-1");
-    CHECK(plan->release.image == "registry.example:5000/nats:2.10.28-alpine");
+    CHECK(plan->release.image.empty());
     CHECK(plan->release.binary.empty());
     CHECK_FALSE(plan->temp_node);  // it would be a plain process, and the plan has no binary
     a.varz.host = "10.0.0.1";      // as reported with client_advertise

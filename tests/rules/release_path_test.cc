@@ -46,6 +46,10 @@ TEST_CASE("a cluster without JetStream, a downgrade and a restart go directly") 
   CHECK(recommended_for(cluster("2.10.27", "2.10.27")).empty());
 }
 
+TEST_CASE("a downgrade that skips releases is told to go through the series between them") {
+  CHECK(names(cluster("2.15.1", "2.11.9"), "skip-releases", "2.15.1 → 2.14.x → 2.12.x → 2.11.9"));
+}
+
 TEST_CASE("servers with different releases first reach the newer one") {
   auto facts = core("2.10.27", "2.15.1");
   facts.servers.back().version = "2.11.3";

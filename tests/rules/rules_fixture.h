@@ -3,6 +3,7 @@
 
 #include "nats/config_parser.h"
 #include "rules/evaluate_rules.h"
+#include "rules/release_path.h"
 #include "rules/rule_reader.h"
 #include "tests/support/findings.h"
 
@@ -53,7 +54,7 @@ inline Facts with_config(Facts facts, const std::string& text) {
 }
 
 inline findings::Findings evaluate(const Facts& facts) {
-  return rules::evaluate_rules(rules::built_in_rules(), facts);
+  return rules::evaluate_upgrade(rules::built_in_rules(), facts);
 }
 
 // Returns "error", "risk", "note", or "" if there is no finding with this ID.

@@ -106,8 +106,8 @@ TEST_CASE("all running releases and all rules of an ID yield one finding") {
   facts.servers[2].version = "2.10.27";
   CHECK(names(facts, "strict-api", "2.9.10"));
   CHECK(names(facts, "strict-api", "2.10.27"));
-  CHECK(names(cluster("2.10.27", "2.15.1"), "skip-releases", "last 2.12"));
-  CHECK(names(cluster("2.10.27", "2.15.1"), "skip-releases", "last 2.14"));
+  CHECK(names(cluster("2.10.27", "2.15.1"), "skip-releases", "Nats-Expected-Last-Sequence"));
+  CHECK(names(cluster("2.10.27", "2.15.1"), "skip-releases", "mirror"));
 }
 
 TEST_CASE("no rule blocks the same release or a patch upgrade") {
