@@ -1,5 +1,5 @@
 # Entry points for developers. CMake (CMakePresets.json) does the work.
-.PHONY: all with-tests dist image demo test test-dist test-streams test-scale test-faults test-seeds test-lab test-containers test-kubernetes sweep bench bench-disruption bench-rehearsal sanitize docs lint format clean
+.PHONY: all with-tests dist image demo test test-dist test-streams test-scale test-faults test-seeds test-lab test-containers test-kubernetes sweep bench bench-disruption bench-helm bench-rehearsal sanitize docs lint format clean
 
 # Both programs, in build/: natsctl, and releases/VERSION/nats-broker.
 all: build/build.ninja
@@ -56,13 +56,12 @@ test-containers: with-tests
 	@tests/containers/engine sweep
 	@ctest --preset release -L containers $(if $(ONLY),-R '$(ONLY)') --no-tests=error
 
-# Upgrades and failures of a StatefulSet in a private Kubernetes, which is built once (five minutes). Needs root.
+# Upgrades and failures of a Helm release in a private Kubernetes. Needs root and micromamba. NATS_CHART names the official chart.
 test-kubernetes: with-tests
 	@.ci/install-packages test kubernetes
 	@tests/support/get-nats-servers
-	@tests/kubernetes/build >/dev/null
 	@tests/kubernetes/cluster sweep
-	@ctest --preset release -L kubernetes --no-tests=error
+	@ctest --preset release -L kubernetes -j $$(nproc) $(if $(ONLY),-R '$(ONLY)') --no-tests=error
 
 # Upgrades with faults: natsctl keeps its invariants, and planted defects are detected. It takes eight minutes.
 test-faults: with-tests
@@ -117,6 +116,14 @@ bench-disruption: build/build.ninja
 	@tests/support/get-nats-servers
 	@cmake --build --preset release --target disruption_bench
 	@build/tests/e2e/disruption_bench $(if $(ONLY),-tc='$(ONLY)')
+	@$(if $(ONLY),$(if $(findstring helm,$(ONLY)),$(MAKE) -s bench-helm),$(MAKE) -s bench-helm)
+
+# Only its table about the Helm chart, which needs what test-kubernetes needs. Takes 15 minutes.
+bench-helm: build/build.ninja
+	@.ci/install-packages test kubernetes
+	@tests/support/get-nats-servers
+	@cmake --build --preset release --target kubernetes_tests
+	@build/tests/kubernetes/kubernetes_tests --no-skip -tc=helm || [ $$? -eq 77 ]
 
 # The tests with the address, undefined behavior and thread sanitizers.
 sanitize:

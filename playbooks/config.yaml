@@ -11,6 +11,7 @@ order: [unhealthy-first, cluster-by-cluster, meta-leader-last, fewest-clients-fi
 
 steps:
   - preflight                                                      # every server validates its file
+  - stage-release: { when: template }                              # tries the template of a StatefulSet in a trial Pod
   - add-temp-node: { only_for: system-account, gate: access-joined } # takes no clients; gives natsctl access to every account
   - add-replicas                                                   # keeps streams with one or two replicas online
   - each-node:

@@ -1,4 +1,5 @@
-# For changed kernels, host limits, or settings that require a restart.
+# For changed kernels, host limits, or settings that require a restart. The Pods of a StatefulSet get its template, with whatever is
+# pending in it, also another release.
 apiVersion: natsctl/v1
 kind: Playbook
 name: restart
@@ -9,6 +10,7 @@ order: [unhealthy-first, cluster-by-cluster, meta-leader-last, fewest-clients-fi
 
 steps:
   - preflight
+  - stage-release: { when: template }                              # tries the template of a StatefulSet in a trial Pod
   - add-temp-node: { only_for: system-account, gate: access-joined } # takes no clients; gives natsctl access to every account
   - backup-streams                                                 # with policy.jetstream.backup
   - verify-content                                                 # with policy.jetstream.verify_content
@@ -20,6 +22,7 @@ steps:
       - stop-node
       - start-node: { gate: node-healthy }
       - wait-for-reconnects                                        # reports missing clients
+      - lead-work-queues: { when: template }                       # only if the template brings an upgrade across 2.11
       - wait: { gate: jetstream-healthy, when: jetstream }         # on failure the run pauses and the member keeps the release
       - compare-interest                                           # messages reach the subscribers of every server
   - verify-content
@@ -35,4 +38,8 @@ recover:
   - stop-node
   - start-node: { gate: node-recovered }
 
-# The gates are in common/gates.yaml.
+# The other gates are in common/gates.yaml.
+gates:
+  node-recovered:
+    all: [new-server-id, on-target-version, identity-matches-plan, full-mesh, route-pools-complete, routes-stable,
+          healthz-ok-or-catching-up, jetstream-enabled]

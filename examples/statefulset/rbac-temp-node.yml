@@ -1,6 +1,6 @@
 # Required in addition to ./rbac.yml if the temporary node C is a Pod (temp_node: { executor: { type: kubernetes } }). Its
 # configuration with the users is a Secret, its name a Service; both are called natsctl-NAME. `create` cannot be restricted
-# to a name.
+# to a name. Bind this Role like the other.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: { name: natsctl-temp-node }
@@ -9,10 +9,3 @@ rules:
 - { apiGroups: [""], resources: [secrets, services], verbs: [create] }
 # Lame duck mode.
 - { apiGroups: [""], resources: [pods/exec], verbs: [create] }
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata: { name: natsctl-temp-node }
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: natsctl-temp-node }
-subjects:
-- { kind: ServiceAccount, name: natsctl }

@@ -1,9 +1,6 @@
 # All privileges of natsctl in the namespace of the StatefulSet, for release "nats" of the official chart. Verbs that
-# resourceNames cannot restrict (list, create) are limited to the namespace.
-apiVersion: v1
-kind: ServiceAccount
-metadata: { name: natsctl }
----
+# resourceNames cannot restrict (list, create) are limited to the namespace. Give the Role to a user with:
+#   kubectl create rolebinding natsctl --role natsctl --user NAME
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: { name: natsctl }
@@ -13,6 +10,8 @@ rules:
 # Holds and deletes Pods of nodes; creates short-lived Pods that validate images.
 - { apiGroups: [""], resources: [pods], verbs: [get, list, create, patch, delete] }
 - { apiGroups: [""], resources: [pods/log], verbs: [get] }
+# Connections to the servers, unless natsctl runs where it reaches the Pods directly.
+- { apiGroups: [""], resources: [pods/portforward], verbs: [create] }
 # Locks of the nodes: natsctl-nats-0, natsctl-nats-1, …
 - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update, delete] }
 # Read by `natsctl check`.
@@ -22,10 +21,3 @@ rules:
 # - { apiGroups: [""], resources: [secrets], resourceNames: [nats-users], verbs: [get] }
 # Only if the Pods have no preStop hook that starts lame duck mode: natsctl then signals the server itself.
 # - { apiGroups: [""], resources: [pods/exec], verbs: [create] }
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata: { name: natsctl }
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: natsctl }
-subjects:
-- { kind: ServiceAccount, name: natsctl }

@@ -25,6 +25,8 @@ std::vector<const plan::Node*> nodes_of(const plan::Plan& plan, const playbook::
 }
 
 base::Result<bool> is_staged(Context& context, const plan::Node& node) {
+  // Its template may have changed since an earlier run has tried the release.
+  if (platform::traits_of(node.executor).starts_from_template) return false;
   auto* executor = TRY(executor_of(context, node.name));
   const auto facts = TRY(executor->facts());
   const auto& staged = facts.releases;

@@ -17,9 +17,21 @@ base::Result<ActionStatus> probe(Context& context) {
   return facts.running->release == facts.active_release ? ActionStatus::yes : ActionStatus::partly;
 }
 
+// The platform's owner may have replaced the release. The gate would then wait in vain.
+base::Result<void> check_started_release(Context& context, const plan::Node& node) {
+  if (context.step.id.starts_with("recover/")) return {};
+  auto* executor = TRY(executor_of(context, node.name));
+  auto change = executor->find_foreign_change();
+  if (change.empty()) return {};
+  const auto facts = TRY(executor->facts());
+  if (facts.running && facts.running->release == context.plan.release.version) return {};
+  return base::Error(base::ErrorCode::refused, std::move(change));
+}
+
 base::Result<void> apply(Context& context) {
   const auto* node = TRY(node_of(context));
   TRY(start_and_wait(context, *node));
+  TRY(check_started_release(context, *node));
   return restart_if_raft_responses_lost(context, *node);
 }
 

@@ -9,6 +9,7 @@
 #include "net/dialer.h"
 #include "net/port_check.h"
 #include "platform/for_each_node_parallel.h"
+#include "platform/platform.h"
 
 #include <algorithm>
 #include <mutex>
@@ -51,10 +52,12 @@ using ClientsByNode = std::map<std::string, std::vector<nats::ConnInfo>>;
 
 // Reports the clients that learn of no other server, or whose library may ignore them.
 void check_single_url_clients(findings::Findings& found,
+                              const plan::Plan& plan,
                               const std::vector<std::string>& not_advertising,
                               const ClientsByNode& clients) {
   std::vector<nats::ConnInfo> ignoring;
   for (const auto& [node, connections] : clients) {
+    if (platform::traits_of(plan.find(node)->executor).is_behind_service) continue;
     if (base::contains(not_advertising, node)) {
       if (connections.empty()) continue;
       found.push_back(kSingleUrlClients.at(
@@ -150,7 +153,7 @@ findings::Findings check_clients(const Input& input) {
                                "Add the excluded servers to `nodes`, too."));
   }
   if (has_others) {
-    check_single_url_clients(found, not_advertising, by_node);
+    check_single_url_clients(found, plan, not_advertising, by_node);
     check_advertised_addresses(found, plan, snapshot);
   }
   return found;

@@ -7,6 +7,7 @@
 #include "checks/host_checks.h"
 #include "checks/jetstream_checks.h"
 #include "checks/version_checks.h"
+#include "platform/audit.h"
 #include "platform/for_each_node_parallel.h"
 #include "release/complete_releases.h"
 
@@ -38,6 +39,7 @@ const std::vector<Check>& check_table() {
 
       // Compatibility of the releases
       {check_release_change, snapshot, {before_run}},
+      {check_pending_release, live_cluster, {before_run, before_node}},
       {check_versions, snapshot, {before_run, before_rollback}},
 
       // Configs
@@ -79,6 +81,13 @@ findings::Findings run_checks(const Input& input) {
     for (auto& finding : check.run(input)) {
       if (lines.insert(findings::to_line(finding)).second) found.push_back(std::move(finding));
     }
+  }
+  // What natsctl may not read looks broken.
+  const auto& denied = platform::kKubernetesPermissions.id;
+  if (!findings::with_id(found, denied).empty()) {
+    std::erase_if(found, [&](const findings::Finding& finding) {
+      return finding.severity == findings::Severity::error && finding.id != denied;
+    });
   }
   return found;
 }

@@ -114,6 +114,8 @@ plan::ClusterView observe(const plan::Plan& plan, const Snapshot& snapshot) {
     const auto* sample = snapshot.find(plan.temp_node->node.name);
     if (sample && sample->varz) view.nodes[plan.temp_node->node.name] = make_node_view(sample);
   }
+  for (const auto& node : plan.nodes)
+    view.nodes[node.name].has_template = platform::traits_of(node.executor).starts_from_template;
   return view;
 }
 

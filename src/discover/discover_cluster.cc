@@ -60,6 +60,20 @@ base::Result<std::vector<std::string>> urls_of(const Request& request) {
   return urls;
 }
 
+// Without a target, the plan has the release that the servers get at their next start.
+base::Result<void> choose_pending_release(DiscoveryOptions& options,
+                                          const std::vector<DiscoveredServer>& servers) {
+  const auto pending = std::ranges::find_if(
+      servers, [](const auto& server) { return !server.installation.pending_image.empty(); });
+  if (!options.version.empty() || !options.image.empty() || pending == servers.end()) return {};
+  options.image = pending->installation.pending_image;
+  const auto running = std::ranges::find_if(
+      servers, [&](const auto& server) { return server.installation.image == options.image; });
+  options.version = running == servers.end() ? TRY(pending->installation.find_pending_version())
+                                             : running->varz.version;
+  return {};
+}
+
 }  // namespace
 
 base::Result<DiscoveredPlan> discover_cluster(const Request& request) {
@@ -77,12 +91,13 @@ base::Result<DiscoveredPlan> discover_cluster(const Request& request) {
       has_two_logins ? with_tls_from(request.system_auth, request.auth) : request.auth;
   const auto urls = TRY(urls_of(request));
   const auto found = TRY(find_running_servers(urls, request.search, system));
-  auto result = discover(found.servers,
-                         {.file = request.file,
-                          .version = request.version,
-                          .binary = request.binary,
-                          .image = request.image,
-                          .is_free = is_free_port});
+  DiscoveryOptions options{.file = request.file,
+                           .version = request.version,
+                           .binary = request.binary,
+                           .image = request.image,
+                           .is_free = is_free_port};
+  TRY(choose_pending_release(options, found.servers));
+  auto result = discover(found.servers, options);
   if (!request.is_draft && !result.gaps.empty()) {
     auto problems = found.obstacles;
     problems.insert(problems.end(), result.gaps.begin(), result.gaps.end());

@@ -24,6 +24,7 @@ struct NodeView {
   bool healthy = false;        // /healthz returns 200
   bool meta_leader = false;    // leader of the JetStream meta group
   bool jetstream = false;      // JetStream is enabled
+  bool has_template = false;   // its next start takes its settings from a template
   bool advertises = true;      // it advertises the other servers to its clients
   bool operator_mode = false;  // accounts and users are JWTs
   bool access_only = false;    // a temporary node that accepts only natsctl

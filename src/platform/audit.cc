@@ -43,6 +43,15 @@ const findings::Kind kInterruptedRun(
          "from starting the old release again. A run was interrupted before it had restored the "
          "usual settings. `natsctl resume` continues that run and restores them."});
 
+const findings::Kind kKubernetesPermissions(
+    {.id = "kubernetes-permissions",
+     .severity = findings::Severity::error,
+     .why = "The run would fail when it needs them.",
+     .explanation = "natsctl works through kubectl, as the user of its current context. "
+                    "examples/statefulset/rbac.yml has a role with all that an upgrade needs. A "
+                    "temporary node in a Pod also needs the role in rbac-temp-node.yml. Other "
+                    "errors may be a consequence, so they are shown when this one is resolved."});
+
 const findings::Kind kNoAutostart(
     {.id = "no-autostart",
      .severity = findings::Severity::note,

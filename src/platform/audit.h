@@ -13,6 +13,7 @@ extern const findings::Kind kAbruptStop;
 extern const findings::Kind kExecutorMismatch;
 extern const findings::Kind kImageUntested;
 extern const findings::Kind kInterruptedRun;
+extern const findings::Kind kKubernetesPermissions;
 extern const findings::Kind kNoAutostart;
 extern const findings::Kind kUnstableAddress;
 extern const findings::Kind kWrongRelease;

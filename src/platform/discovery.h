@@ -4,6 +4,7 @@
 #include "base/result.h"
 #include "plan/plan.h"
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -44,6 +45,10 @@ struct Installation {
   std::map<int, plan::Address> published = {};
   std::string address = {};
   std::string image = {};
+  // The image of the next start, if that is another one and the platform waits for a manual restart.
+  std::string pending_image = {};
+  // Returns its version. If the tag does not tell, this runs the image once.
+  std::function<base::Result<std::string>()> find_pending_version = {};
   std::string gateway = {};  // address of the engine's host in the container's network
   // The container and the processes of this host can connect to each other. That is not so with a
   // rootless engine, or one in a virtual machine.

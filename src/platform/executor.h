@@ -51,6 +51,8 @@ struct Facts {
   // Directories that outlive the server's container or Pod; absent for a server without one, whose
   // files all persist.
   std::optional<std::vector<std::string>> persistent_directories = {};
+  // With Traits::starts_from_template: the image of the next start.
+  std::string next_image = {};
 };
 
 enum class Signal { interrupt, terminate, kill, lame_duck, reload, reopen_log };
@@ -163,6 +165,18 @@ class Executor {
 
   // Returns whether the process is running.
   virtual base::Result<bool> runs(const base::ProcessId& id) = 0;
+
+  // Says which other servers the platform gives no clients yet, although they may be healthy. Empty:
+  // it can do without this server. Read-only.
+  virtual base::Result<std::string> find_unready_peers() { return std::string(); }
+
+  // Says what somebody else has changed about the server's next start since take_lease(), and what to
+  // do about it. Empty: nothing. Read-only.
+  virtual std::string find_foreign_change() { return {}; }
+
+  // After the last step of a run: restores the settings that it has suspended. Returns
+  // ErrorCode::refused if the platform would not start the running release again. Idempotent.
+  virtual base::Result<void> finish_change() { return {}; }
 
   // Returns the manual steps that remain after the active release was started, one sentence each.
   virtual std::vector<std::string> manual_follow_ups() { return {}; }

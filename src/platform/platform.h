@@ -35,6 +35,10 @@ struct Traits {
   bool takes_plan_arguments = false;
   // The node takes its release from the member that it copies, because it has nothing to inspect yet.
   bool inherits_release = false;
+  // Each start takes the image and the settings from a template, in which changes may be pending.
+  bool starts_from_template = false;
+  // Clients reach all servers at one address, so they need no other URL.
+  bool is_behind_service = false;
 };
 
 Traits traits_of(const plan::ExecutorSpec& spec);

@@ -30,9 +30,11 @@ class StepListBuilder {
         uses_temp_node_(plan.temp_node && temp != Temp::without),
         access_only_(uses_temp_node_ && temp == Temp::access_only),
         needs_replicas_(!view.replication.empty()),
-        has_jetstream_(std::any_of(view.nodes.begin(), view.nodes.end(), [](const auto& node) {
-          return node.second.jetstream;
-        })) {}
+        has_jetstream_(std::any_of(view.nodes.begin(),
+                                   view.nodes.end(),
+                                   [](const auto& node) { return node.second.jetstream; })),
+        has_template_(std::ranges::any_of(
+            view.nodes, [](const auto& node) { return node.second.has_template; })) {}
 
   Steps build() {
     steps_.skipped = node_order_.skipped;
@@ -75,6 +77,7 @@ class StepListBuilder {
     if (step.type().effect == Effect::reads_replicas && jetstream.verify_content.empty())
       return false;
     if (step.type().changes_replicas() && !needs_replicas_) return false;
+    if (step.when == kWhenTemplate) return has_template_;
     if (step.when == kWhenJetStream) return has_jetstream_;
     return step.when != kWhenSystemAccount || plan_.system_auth || access_only_;
   }
@@ -198,6 +201,7 @@ class StepListBuilder {
   const bool access_only_;
   const bool needs_replicas_;
   const bool has_jetstream_;
+  const bool has_template_;
   Steps steps_;
   std::optional<Step> final_step_;
   std::set<std::string> ids_;

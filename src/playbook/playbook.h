@@ -17,6 +17,7 @@ inline constexpr const char* kVerify = "verify";
 // Values of a step's `when`: only in a cluster with JetStream; only if natsctl has access to the
 // system account, by the plan's `system_auth` or through the temporary node.
 inline constexpr const char* kWhenJetStream = "jetstream";
+inline constexpr const char* kWhenTemplate = "template";
 inline constexpr const char* kWhenSystemAccount = "system-account";
 
 // Argument that skips a step and its gate if a condition holds when the step is due, and its only

@@ -77,6 +77,10 @@ Result<Outcome> IncidentHandler::pause_or_roll_back(const StepOutcome& failure) 
     if (!other.empty()) return Outcome::finished(Reason::locked, other);
     return Outcome::finished(Reason::not_ready, cause).unless_accepted(failure.risks);
   }
+  if (const auto change = find_foreign_change()) {
+    return Outcome::paused(
+        Reason::drift, cause.find(*change) == std::string::npos ? cause + "\n" + *change : cause);
+  }
   if (run_.context.plan.policy.on_failure != plan::OnFailure::rollback ||
       keeps_release(state.steps)) {
     return Outcome::paused(Reason::step_failed, cause).unless_accepted(failure.risks);
@@ -309,6 +313,7 @@ Result<EarlyOutcome> IncidentHandler::prepare_rollback(const Step& first,
   const auto& plan = run_.context.plan;
   auto ready =
       run_.steps.wait_for_other_nodes(first, plan.policy.gates.stable_for, run_.options.immediate);
+  if (ready) ready = run_.steps.wait_for_ready_peers(first, run_.options.immediate);
   if (ready) {
     ready = findings::refusal(check_node_rollback(plan, run_.state(), first.node, live_cluster()),
                               plan.policy.accept);
@@ -335,11 +340,19 @@ Result<EarlyOutcome> IncidentHandler::pause_if_requested() {
   return EarlyOutcome(Outcome::paused(Reason::paused, "rollback paused on request"));
 }
 
+std::optional<std::string> IncidentHandler::find_foreign_change() const {
+  for (const auto& [node, executor] : run_.context.executors) {
+    if (auto change = executor->find_foreign_change(); !change.empty()) return change;
+  }
+  return std::nullopt;
+}
+
 Result<EarlyOutcome> IncidentHandler::stop_on_drift() {
   if (run_.state().before.empty()) return EarlyOutcome();
   const auto now = run_.context.poller.poll_now();
-  const auto drift =
-      find_drift(run_.context.plan, run_.state(), now, find_recreated_nodes(run_, now));
+  auto drift = find_foreign_change();
+  if (!drift)
+    drift = find_drift(run_.context.plan, run_.state(), now, find_recreated_nodes(run_, now));
   if (!drift) return EarlyOutcome();
   TRY(recovery_.restart_stopped_server(*drift));
   return EarlyOutcome(Outcome::paused(Reason::drift, *drift));

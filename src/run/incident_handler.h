@@ -62,6 +62,7 @@ class IncidentHandler {
   Outcome reject(Reason reason, std::string cause);
   std::string next_to_roll_back(const std::vector<std::string>& nodes) const;
   checks::LiveCluster live_cluster() const;
+  std::optional<std::string> find_foreign_change() const;
 
   Execution& run_;
   Recovery& recovery_;

@@ -95,6 +95,7 @@ bool Recovery::is_recovered(const std::string& node) const {
 }
 
 std::string Recovery::blocker(const std::string& node) const {
+  if (keeps_release(run_.state().steps)) return {};  // its recovery goes back to no other release
   const auto& context = run_.context;
   return recovery_blocker(context.plan, run_.state(), node, {context.executors, context.poller});
 }

@@ -185,6 +185,7 @@ Result<void> Runner::prepare_change(const Step& step) {
       run_.options.graceful));
   TRY(check_accepts_clients(step.node));
   TRY(check_config(step.node));
+  TRY(run_.steps.wait_for_ready_peers(step, run_.options.graceful));
   const auto snapshot = TRY(run_.wait_for_complete_snapshot(step));
   TRY(run_.record_baseline(snapshot, {step.node}));
   return run_.recorder.reserve();
@@ -320,6 +321,18 @@ std::vector<std::string> Runner::tidy_up(const Outcome& outcome) {
   return left;
 }
 
+// The platform must start the same release again (I26).
+EarlyOutcome Runner::finish_changes() {
+  if (state().command != kUpgrade) return {};
+  for (const auto& node : playbook::members_of(state().steps)) {
+    const auto finished = run_.context.executors.at(node)->finish_change();
+    if (finished) continue;
+    const bool is_drift = finished.error().code == ErrorCode::refused;
+    return Outcome::paused(is_drift ? Reason::drift : Reason::step_failed, finished.error().what);
+  }
+  return {};
+}
+
 // The outcome after the last step.
 Result<Outcome> Runner::final_outcome() {
   if (auto early = TRY(repeat_verification())) return *std::move(early);
@@ -331,6 +344,7 @@ Result<Outcome> Runner::final_outcome() {
         Reason::drill_failed,
         base::count_of(state().failed_drills, "application") + " did not pass the drill");
   }
+  if (auto early = finish_changes()) return *std::move(early);
   if (options.find_outdated_servers && state().command == kUpgrade) {
     if (auto servers = options.find_outdated_servers(); !servers.empty())
       return Outcome::paused(Reason::outdated_servers, std::move(servers));

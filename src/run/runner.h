@@ -64,6 +64,7 @@ class Runner {
   std::vector<std::string> collect_follow_ups() const;
   std::vector<std::string> describe_silent_servers(const Outcome& outcome) const;
   std::vector<std::string> tidy_up(const Outcome& outcome);
+  EarlyOutcome finish_changes();
   base::Result<Outcome> final_outcome();
   base::Result<Outcome> end(Outcome outcome);
 

@@ -222,6 +222,24 @@ Result<void> StepRunner::wait_for_other_nodes(const playbook::Step& step,
   return wait_at_gate(check, stop);
 }
 
+Result<void> StepRunner::wait_for_ready_peers(const playbook::Step& step,
+                                              const std::stop_token& stop) {
+  auto context = action_context(step, stop);
+  auto& executor = *context_.executors.at(step.node);
+  std::string unready;
+  base::Wait wait{.timeout = context_.plan.policy.gates.timeout};
+  const auto are_ready = [&]() -> Result<bool> {
+    unready = TRY(executor.find_unready_peers());
+    wait.progress = fmt::format("{}: waiting, because {}", step.node, unready);
+    return unready.empty();
+  };
+  if (!TRY(context.wait_until(wait, are_ready)))
+    return Error(ErrorCode::timeout, fmt::format("{} was not stopped: {}", step.node, unready));
+  // The wait may have been long.
+  auto change = executor.find_foreign_change();
+  return change.empty() ? Result<void>() : Error(ErrorCode::refused, std::move(change));
+}
+
 // Repeats the gates that the node's earlier steps have passed, such as safe-to-stop, in case that
 // draining took long. Does not apply to the recovery of a failed node, which depends on no other.
 Result<void> StepRunner::wait_until_dispensable(const playbook::Step& step,

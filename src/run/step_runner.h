@@ -57,6 +57,9 @@ class StepRunner {
   base::Result<actions::ActionStatus> probe(const playbook::Step& step,
                                             const std::stop_token& stop);
 
+  // Waits until the platform sends clients to the other servers, so that it can do without the step's.
+  base::Result<void> wait_for_ready_peers(const playbook::Step& step, const std::stop_token& stop);
+
   // Invariant I1: before a node is stopped, waits until all other nodes are healthy in new samples,
   // for the duration `stable_for`.
   base::Result<void> wait_for_other_nodes(const playbook::Step& step,

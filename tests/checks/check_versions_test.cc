@@ -35,6 +35,31 @@ TEST_SUITE("checks: versions") {
     CHECK(found_with(ReleaseChange::none).empty());
   }
 
+  TEST_CASE_FIXTURE(CheckFixture,
+                    "a restart may install the release of the template, and no other") {
+    release_change = playbook::ReleaseChange::none;
+    const auto with_template = [&](const std::string& image) {
+      for (const auto* node : {"A", "B"}) {
+        host(node).state.running->image = "nats:2.9.10";
+        host(node).state.next_image = image;
+      }
+      auto found = findings(checks::check_pending_release);
+      findings::append(found, findings(checks::check_release_change));
+      return support::problem_ids(found);
+    };
+    plan.release.image = "nats:2.10.27";
+    CHECK(with_template("nats:2.10.27").empty());
+    CHECK(with_template("nats:2.11.0") == support::Ids{"pending-release", "wrong-playbook"});
+    plan.release = {"2.9.10", {}, ""};
+    CHECK(with_template("nats:2.9.10").empty());
+    CHECK(with_template("nats:2.10.27") == support::Ids{"pending-release"});
+    // An upgrade that finds all servers up to date.
+    release_change = playbook::ReleaseChange::any;
+    steps.list = {make_step("verify", "")};
+    CHECK(with_template("nats:2.9.10").empty());
+    CHECK(with_template("nats:2.9.9") == support::Ids{"pending-release"});
+  }
+
   TEST_CASE_FIXTURE(CheckFixture, "a config that the running binary rejects is a risk") {
     CHECK(problem_ids(findings(checks::check_versions)).empty());
     host("B").outcome = {1, "b.conf:1:1: unknown field \"new\"\n"};

@@ -3,6 +3,7 @@
 
 #include "base/base64.h"
 #include "base/clock.h"
+#include "base/contains.h"
 #include "base/digest.h"
 #include "base/proc.h"
 #include "base/process.h"
@@ -253,7 +254,10 @@ void FakeCluster::run(Json pod) {
   static_cast<void>(base::create_directory(log.parent_path()));
   mount_secrets(pod);
   if (is_tried(pod)) {
-    const auto output = base::run_command({argv});
+    base::Command command{argv};
+    for (const auto& variable : container_of(pod)["env"].items())
+      command.environment.emplace_back(variable["name"].text(), variable["value"].text());
+    const auto output = base::run_command(command);
     static_cast<void>(base::write_file(log, output->output));
     const auto ended = Json::object({{"terminated", Json::object({{"exitCode", output->status}})}});
     pod.set("status",
@@ -295,9 +299,20 @@ void FakeCluster::signal(const Json& pod, int number) const {
   if (pod.find("process") && base::is_alive(process_of(pod))) ::kill(process_of(pod).pid, number);
 }
 
-std::string FakeCluster::log_of(const Json& pod) const {
-  const auto text = base::read_file(dir_ / "logs" / (pod["metadata"]["uid"].text() + ".log"));
-  return text ? *text : "";
+std::string FakeCluster::log_of(const Json& pod, std::size_t max_lines) const {
+  const auto text = base::read_or_empty(dir_ / "logs" / (pod["metadata"]["uid"].text() + ".log"));
+  auto lines = base::split(base::trim(text), '\n');
+  lines.erase(lines.begin(),
+              lines.end() - static_cast<std::ptrdiff_t>(std::min(max_lines, lines.size())));
+  return base::join(lines, "\n") + "\n";
+}
+
+std::string FakeCluster::setting(const std::string& name) const {
+  return base::read_or_empty(dir_ / name);
+}
+
+bool FakeCluster::allows(const std::string& verb, const std::string& resource) const {
+  return !base::contains(base::split(setting("denied"), '\n'), verb + " " + resource);
 }
 
 void FakeCluster::end_all() {

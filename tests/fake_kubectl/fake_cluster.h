@@ -22,13 +22,18 @@ class FakeCluster {
   base::Json write(const std::string& kind, base::Json object);  // returned with its new version
   void erase(const std::string& kind, const std::string& name);
 
+  // Returns the content of DIRECTORY/NAME: "version" has the response to /version, "denied" has lines
+  // such as "get secrets nats-users" or "delete pods", and any text in "outage" stops the API server.
+  std::string setting(const std::string& name) const;
+  bool allows(const std::string& verb, const std::string& resource) const;
+
   // Runs the controllers and the kubelet: creates missing Pods, restarts exited ones, and removes
   // deleted ones that have exited.
   void work();
 
   void end_pod(base::Json pod, const base::Json& grace);
   void signal(const base::Json& pod, int number) const;
-  std::string log_of(const base::Json& pod) const;
+  std::string log_of(const base::Json& pod, std::size_t max_lines) const;
   std::string program_of(const base::Json& pod) const;
   void end_all();  // stops all servers; blocks until they have exited
 

@@ -1,5 +1,5 @@
-# These tests need root and run serially: `make test-kubernetes`, not `make test`.
-tests(kubernetes_tests DEPENDS run actions cluster probe test_support LABELS kubernetes RUN_SERIAL TRUE TIMEOUT 900)
+# These tests need root: `make test-kubernetes`, not `make test`. Each has a Kubernetes of its own.
+tests(kubernetes_tests DEPENDS run actions cluster probe test_support LABELS kubernetes TIMEOUT 600)
 if(TARGET kubernetes_tests)
   add_dependencies(kubernetes_tests natsctl kill_at)
 endif()

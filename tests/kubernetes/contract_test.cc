@@ -99,12 +99,17 @@ spec:
   support::TempDir dir;
 };
 
+void load_server_images(const kubernetes::KubeLab& lab) {
+  for (const auto& release : {support::old_server(), support::new_server()})
+    lab.image(kubernetes::image_of(release), {"nats-server=" + release.binary.string()});
+}
+
 }  // namespace
 
-TEST_SUITE("exec: kubernetes") {
+TEST_SUITE("kubernetes: executor") {
   TEST_CASE("a Pod of a real StatefulSet meets the executor contract") {
     kubernetes::KubeLab lab;
-    REQUIRE(lab.exec({"kubectl", "create", "namespace", "shop"}).exit_code == 0);
+    load_server_images(lab);
     int number = 0;
     for (const auto& test : support::executor_contract()) {
       INFO(std::string(test.sentence));
@@ -121,17 +126,8 @@ TEST_SUITE("exec: kubernetes") {
   // The kubelet restarts an exited container within a second, unless its Pod was deleted.
   TEST_CASE("a Pod without a preStop does not serve again between its drain and the next release") {
     kubernetes::KubeLab lab;
-    REQUIRE(lab.exec({"kubectl", "create", "namespace", "shop"}).exit_code == 0);
+    load_server_images(lab);
     PodHost host(lab, false, 1);
-    support::TempDir dir;
-    const auto slow = dir.file("kubectl",
-                               fmt::format("#!/bin/sh\n"
-                                           "case \" $* \" in *' delete '*) sleep 2 ;; esac\n"
-                                           "exec {} \"$@\"\n",
-                                           lab.program()));
-    std::filesystem::permissions(slow, std::filesystem::perms::owner_all);
-    host.node.executor.kubectl = slow;
-    host.again();
     host.start_foreign();
     const auto found = host.facts().running;
     REQUIRE(found);

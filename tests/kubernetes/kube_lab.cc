@@ -5,9 +5,11 @@
 #include "base/process.h"
 #include "base/text.h"
 #include "tests/project_paths.h"
+#include "tests/skip.h"
 #include "tests/support/real_servers.h"
 
 #include <cstdio>
+#include <cstdlib>
 #include <stdexcept>
 
 #include <fcntl.h>
@@ -26,19 +28,21 @@ constexpr auto kWaitTimeout = std::chrono::minutes(8);
 
 KubeLab::KubeLab()
     : id_(fmt::format("natsctl-kube-{}", ::getpid())),
+      directory_("/tmp/" + id_),
       own_network_(::open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC)) {
   support::announce_real_servers();
   if (const auto up = script({"up"}); up.exit_code != 0) {
     script({"down"});
-    throw std::runtime_error(up.text);
+    support::skip(up.text);
+    std::_Exit(support::kSkipped);
   }
-  const auto network = "/run/netns/" + id_;
+  const auto network =
+      fmt::format("/proc/{}/ns/net", base::trim(base::read_or_empty(directory_ / "init.pid")));
   const int descriptor = ::open(network.c_str(), O_RDONLY | O_CLOEXEC);
   if (descriptor < 0 || ::setns(descriptor, CLONE_NEWNET) != 0)
     throw std::runtime_error(network + " cannot be entered");
   ::close(descriptor);
-  for (const auto& server : {support::old_server(), support::new_server()})
-    image(server.binary, image_of(server));
+  install(support::in_build("natsctl"));
 }
 
 KubeLab::~KubeLab() {
@@ -51,17 +55,15 @@ KubeLab::~KubeLab() {
 CommandOutput KubeLab::script(const std::vector<std::string>& words) const {
   base::Command command{{kScript}, kWaitTimeout};
   command.argv.insert(command.argv.end(), words.begin(), words.end());
-  command.environment = {{"CLUSTER_ID", id_}, {"CLUSTER_DIR", "/tmp/" + id_}};
+  command.environment = {{"CLUSTER_ID", id_}, {"CLUSTER_DIR", directory_}};
   const auto outcome = base::run_command(command);
   if (!outcome) return {-1, outcome.error().what};
   return {outcome->status, outcome->output};
 }
 
-void KubeLab::image(const std::filesystem::path& binary,
-                    const std::string& name,
-                    const std::vector<std::string>& directories) const {
-  std::vector<std::string> words = {"image", binary.string(), name};
-  words.insert(words.end(), directories.begin(), directories.end());
+void KubeLab::image(const std::string& name, const std::vector<std::string>& parts) const {
+  std::vector<std::string> words = {"image", name};
+  words.insert(words.end(), parts.begin(), parts.end());
   const auto made = script(words);
   if (made.exit_code != 0) throw std::runtime_error(made.text);
 }
@@ -82,7 +84,8 @@ std::string KubeLab::kubectl(const std::vector<std::string>& words) const {
 }
 
 base::Json KubeLab::get(const std::string& kind, const std::string& name) const {
-  const auto json = base::Json::parse(kubectl({"get", kind, name, "-o", "json"}));
+  const auto json =
+      base::Json::parse(kubectl({"get", kind, name, "-o", "json", "--show-managed-fields"}));
   return json ? *json : base::Json();
 }
 
@@ -90,32 +93,31 @@ void KubeLab::apply(const std::string& yaml) const {
   kubectl({"apply", "-f", dir_.file("objects.yaml", yaml).string()});
 }
 
-std::string KubeLab::user() const {
-  const auto made = script({"user"});
-  if (made.exit_code != 0) throw std::runtime_error(made.text);
-  return std::string(base::trim(made.text));
-}
-
 void KubeLab::api(const std::string& what) const {
   const auto done = script({"api", what});
   if (done.exit_code != 0) throw std::runtime_error(done.text);
 }
 
-int KubeLab::start(const std::vector<std::string>& words, const std::filesystem::path& log) const {
-  const auto environment = fmt::format("/tmp/{}", id_);
-  std::vector<std::string> argv = {
-      "/usr/bin/env", "CLUSTER_ID=" + id_, "CLUSTER_DIR=" + environment, kScript, "exec"};
-  argv.insert(argv.end(), words.begin(), words.end());
-  return *base::start_detached({.argv = argv, .log = log, .directory = {}, .environment = {}});
+CommandOutput KubeLab::on_laptop(const std::vector<std::string>& words) const {
+  std::vector<std::string> all = {"laptop"};
+  all.insert(all.end(), words.begin(), words.end());
+  return script(all);
+}
+
+std::filesystem::path KubeLab::install(const std::filesystem::path& file) const {
+  auto copy = directory_ / "bin" / file.filename();
+  const auto copied = base::copy_file(file, copy, base::FileMode::executable);
+  if (!copied) throw std::runtime_error(copied.error().what);
+  return copy;
 }
 
 std::filesystem::path KubeLab::kubeconfig() const {
-  return "/tmp/" + id_ + "/kubeconfig";
+  return directory_ / "admin.kubeconfig";
 }
 
 std::string KubeLab::program() const {
-  const auto built = base::run_command({{support::in_project("tests/kubernetes/build"), "cached"}});
-  return std::string(base::trim(built->output)) + "/kubectl";
+  const auto tools = base::run_command({{support::in_project("tests/kubernetes/tools")}});
+  return std::string(base::trim(tools->output)) + "/bin/kubectl";
 }
 
 std::string image_of(const support::Release& release) {

@@ -20,7 +20,8 @@ struct CommandOutput {
 };
 
 // A private Kubernetes (the script tests/kubernetes/cluster); the destructor removes it. The
-// constructor moves the test into the Pod network. Pod names resolve only for exec() and start().
+// constructor moves the test into the network of the node. If the host cannot run a Kubernetes, it ends
+// the test's process as skipped.
 class KubeLab {
  public:
   KubeLab();
@@ -28,19 +29,22 @@ class KubeLab {
   KubeLab(const KubeLab&) = delete;
   KubeLab& operator=(const KubeLab&) = delete;
 
-  // Loads a server image with these directories.
-  void image(const std::filesystem::path& binary,
-             const std::string& name,
-             const std::vector<std::string>& directories = {}) const;
+  // Loads an image. Its parts are programs ("NAME=FILE") and empty directories.
+  void image(const std::string& name, const std::vector<std::string>& parts) const;
   CommandOutput exec(const std::vector<std::string>& words) const;   // waits for its exit
   std::string kubectl(const std::vector<std::string>& words) const;  // throws on errors
   base::Json get(const std::string& kind, const std::string& name) const;
   void apply(const std::string& yaml) const;
-  std::string user() const;  // kubeconfig of the user natsctl, initially without permissions
   void api(const std::string& what) const;  // "stop", "start"
 
-  // Starts a program in the cluster's namespaces and returns its PID.
-  int start(const std::vector<std::string>& words, const std::filesystem::path& log) const;
+  // Runs a command without root, in home(), where only the API server is reachable. It finds natsctl
+  // and kubectl, whose user has no permissions at first.
+  CommandOutput on_laptop(const std::vector<std::string>& words) const;
+
+  std::filesystem::path home() const { return directory_ / "home"; }
+
+  // Copies a file into the PATH of the laptop, and returns the copy.
+  std::filesystem::path install(const std::filesystem::path& file) const;
 
   std::filesystem::path kubeconfig() const;
   std::string program() const;  // its kubectl
@@ -49,6 +53,7 @@ class KubeLab {
   CommandOutput script(const std::vector<std::string>& words) const;
 
   std::string id_;
+  std::filesystem::path directory_;
   support::TempDir dir_;
   int own_network_;
 };

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// End-to-end upgrades of a StatefulSet like that of the official Helm chart, under traffic. natsctl
-// runs in the cluster's network.
+// End-to-end upgrades of a Helm release. natsctl runs without root, with only the documented Roles, in a
+// network that reaches nothing but the API server.
 #include "base/files.h"
-#include "tests/kubernetes/kube_lab.h"
+#include "net/nats_connection.h"
+#include "tests/kubernetes/helm_release.h"
 #include "tests/project_paths.h"
 #include "tests/support/ended_with.h"
 #include "tests/support/environment.h"
@@ -11,23 +12,26 @@
 #include "tests/support/findings.h"
 
 #include <csignal>
+#include <future>
 #include <map>
 #include <random>
+#include <thread>
 
 #include <doctest/doctest.h>
-#include <fmt/core.h>
-#include <sys/wait.h>
+#include <fmt/format.h>
 
 namespace {
 
 using base::Json;
 using kubernetes::CommandOutput;
+using kubernetes::HelmRelease;
 using kubernetes::image_of;
+using kubernetes::Words;
 using support::new_server;
 using support::old_server;
 
-constexpr auto kLong = std::chrono::minutes(4);
-const std::vector<std::string> kPods = {"nats-0", "nats-1", "nats-2"};
+const Words kUpgradeByPlan = {"upgrade", "plan.yaml", "--yes"};
+const std::string kAdvertising = "config: { cluster: { noAdvertise: false } }";
 
 std::string replaced(std::string text, const std::string& from, const std::string& to) {
   const auto at = text.find(from);
@@ -35,183 +39,106 @@ std::string replaced(std::string text, const std::string& from, const std::strin
   return text.replace(at, from.size(), to);
 }
 
-// Differences from the chart's StatefulSet.
-struct Differences {
-  std::string further_config = {};
-  bool with_temp_node = false;
-  bool with_jetstream = true;
-};
+// Returns the fields of the StatefulSet by their manager, without those of its status.
+std::map<std::string, std::string> field_owners(const Json& set) {
+  std::map<std::string, std::string> owners;
+  for (const auto& entry : set["metadata"]["managedFields"].items()) {
+    if (entry["subresource"].is_null()) owners[entry["manager"].text()] = entry["fieldsV1"].dump();
+  }
+  return owners;
+}
 
-// Three servers, and a natsctl with its own state directory.
-class Cluster {
+// A release that remembers how it was installed.
+class Cluster : public HelmRelease {
  public:
-  explicit Cluster(const Differences& differences = {}) {
-    REQUIRE(lab.exec({"kubectl", "create", "namespace", "shop"}).exit_code == 0);
-    lab.image(old_server().binary, image_of(old_server()), {"logs"});
-    auto yaml = *base::read_file(support::in_project("tests/kubernetes/nats.yaml"));
-    yaml = replaced(yaml, "pid_file:", differences.further_config + "pid_file:");
-    if (differences.with_temp_node)
-      yaml = replaced(yaml, "no_advertise: true", "no_advertise: false");
-    if (!differences.with_jetstream) yaml = replaced(yaml, "jetstream {", "# {");
-    lab.apply(yaml);
-    allow("rbac.yml", "natsctl");
-    if (differences.with_temp_node) allow("rbac-temp-node.yml", "natsctl-temp-node");
-    support::eventually(
-        "its Pods are ready", [&] { return ready() == 3; }, kLong);
-    const auto set = lab.get("statefulset", "nats");
-    strategy_ = set["spec"]["updateStrategy"];
-    template_ = set["spec"]["template"];
-    for (const auto& pod : kPods)
-      uids_[pod] = lab.get("pod", pod)["metadata"]["uid"].text();
+  explicit Cluster(const std::string& values = "{}", const Words& roles = {"rbac.yml"})
+      : HelmRelease({.values = values}), installed_(stateful_set()), uids_(uids()) {
+    for (const auto& role : roles)
+      allow(role);
   }
 
   // Writes the discovered plan with a traffic probe and short gate times.
-  void write_plan(const std::string& image,
-                  const std::string& how = "policy: { playbook: rolling, ") {
-    const auto found = natsctl({"discover",
+  void write_plan(const std::string& image = image_of(new_server()),
+                  const std::string& how = "policy: { playbook: rolling, ") const {
+    const auto file = lab.home() / "plan.yaml";
+    std::filesystem::remove(file);
+    const auto found = natsctl({"check",
                                 "--statefulset",
                                 "nats",
-                                "--namespace",
-                                "shop",
-                                "--release",
+                                "--to",
                                 new_server().version,
                                 "--image",
                                 image,
-                                "-o",
-                                plan()});
+                                "--save",
+                                "plan.yaml"});
     REQUIRE_MESSAGE(found.exit_code == 0, found.text);
-    const auto text = *base::read_file(plan());
-    write(text.substr(0, text.find("\npolicy:")) + "\n" + how);
-  }
-
-  // A plan up to its `policy: {`.
-  void write(const std::string& text) const {
-    const auto rest =
-        "accept: [no-rollback], drain: { duration: 30s, grace: 1s }, "
-        "gates: { stable_for: 1s, timeout: 90s } }\n"
+    const auto text = *base::read_file(file);
+    const auto* rest =
+        "drain: { duration: 30s, grace: 1s }, gates: { stable_for: 1s, timeout: 90s } }\n"
         "probe: { rate: 50, subscribers: 3, max_lost: 0, max_gap: 30s }\n";
-    REQUIRE(base::write_file(plan(), text + rest));
+    REQUIRE(base::write_file(file, text.substr(0, text.find("\npolicy:")) + "\n" + how + rest));
   }
 
-  std::string plan() const { return (dir_ / "plan.yaml").string(); }
-
-  std::vector<std::string> command(const std::vector<std::string>& words,
-                                   const std::vector<std::string>& variables = {}) const {
-    // Runs with only the permissions of examples/statefulset/rbac.yml.
-    std::vector<std::string> all = {"env", "KUBECONFIG=" + lab.user()};
-    all.insert(all.end(), variables.begin(), variables.end());
-    all.insert(
-        all.end(),
-        {support::in_build("natsctl"), "--verbose", "--state-dir", (dir_ / "state").string()});
-    all.insert(all.end(), words.begin(), words.end());
-    return all;
+  // Starts the upgrade, and returns when it has written the template.
+  std::future<CommandOutput> start_upgrade() const {
+    auto done = std::async(std::launch::async, [this] { return natsctl(kUpgradeByPlan); });
+    lab.kubectl({"wait",
+                 "statefulset/nats",
+                 "--timeout=3m",
+                 "--for=jsonpath={.spec.updateStrategy.type}=OnDelete"});
+    return done;
   }
 
-  CommandOutput natsctl(const std::vector<std::string>& words,
-                        const std::vector<std::string>& variables = {}) const {
-    return lab.exec(command(words, variables));
+  int replaced_pods() const {
+    return static_cast<int>(std::ranges::count_if(
+        uids(), [&](const auto& pod) { return uids_.at(pod.first) != pod.second; }));
   }
 
-  void start(const std::vector<std::string>& words) {
-    pid_ = lab.start(command(words), dir_ / "natsctl.log");
+  // Checks that natsctl has reverted its temporary changes, and owns no field.
+  void check_nothing_left() const {
+    const auto set = stateful_set();
+    CHECK(set["spec"]["updateStrategy"] == installed_["spec"]["updateStrategy"]);
+    CHECK_FALSE(field_owners(set).contains("natsctl"));
+    const auto objects = lab.kubectl({"get",
+                                      "pods,leases,services,secrets",
+                                      "-o",
+                                      "jsonpath={.items[*].metadata['name','finalizers']}"});
+    CHECK_MESSAGE(objects.find("natsctl-trial") == std::string::npos, objects);
+    for (const auto* name : {"natsctl/hold", "natsctl-nats", "natsctl-c"})
+      CHECK_MESSAGE(objects.find(name) == std::string::npos, objects);
   }
 
-  CommandOutput wait() {
-    int status = 0;
-    ::waitpid(pid_, &status, 0);
-    const auto text = base::read_file(dir_ / "natsctl.log");
-    return {WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status), text ? *text : ""};
+  void check_all_run(const support::Release& release) const {
+    check_nothing_left();
+    CHECK(images() == std::vector(3, image_of(release)));
+    const auto pods = stateful_set()["spec"]["template"];
+    CHECK(pods["spec"]["containers"].items().front()["image"].text() == image_of(release));
+    if (release.version == old_server().version) CHECK(pods == installed_["spec"]["template"]);
   }
-
-  // Waits until natsctl's output contains the text.
-  void wait_for(const std::string& words) const {
-    support::eventually(
-        "natsctl says " + words,
-        [&] {
-          const auto text = base::read_file(dir_ / "natsctl.log");
-          return text && text->find(words, text->find(" run ")) != std::string::npos;
-        },
-        kLong);
-  }
-
-  int ready() const {
-    return static_cast<int>(lab.get("statefulset", "nats")["status"]["readyReplicas"].integer());
-  }
-
-  std::string image(const std::string& pod) const {
-    return lab.get("pod", pod)["spec"]["containers"].items().front()["image"].text();
-  }
-
-  bool is_another(const std::string& pod) const {
-    return lab.get("pod", pod)["metadata"]["uid"].text() != uids_.at(pod);
-  }
-
-  // Checks that natsctl has reverted its temporary changes.
-  void check_strategy() const {
-    CHECK(lab.get("statefulset", "nats")["spec"]["updateStrategy"] == strategy_);
-    for (const auto& pod : kPods)
-      CHECK(lab.get("pod", pod)["metadata"]["finalizers"].is_null());
-    CHECK(lab.kubectl({"get", "leases", "-o", "name"}).find("natsctl-") == std::string::npos);
-  }
-
-  void check_nothing_changed() const {
-    check_strategy();
-    CHECK(lab.get("statefulset", "nats")["spec"]["template"] == template_);
-    for (const auto& pod : kPods)
-      CHECK_FALSE(is_another(pod));
-  }
-
-  void check_all_old() const {
-    check_strategy();
-    CHECK(lab.get("statefulset", "nats")["spec"]["template"] == template_);
-    for (const auto& pod : kPods)
-      CHECK(image(pod) == image_of(old_server()));
-  }
-
-  void check_all_new() const {
-    check_strategy();
-    for (const auto& pod : kPods)
-      CHECK(image(pod) == image_of(new_server()));
-  }
-
-  bool has(const std::string& kind, const std::string& name) const {
-    const auto names = lab.kubectl({"get", kind, "-o", "name"}) + "\n";
-    return names.find("/" + name + "\n") != std::string::npos;
-  }
-
-  kubernetes::KubeLab lab;
 
  private:
-  void allow(const std::string& file, const std::string& role) const {
-    lab.apply(*base::read_file(support::in_project("examples/statefulset/") + file));
-    lab.kubectl({"create", "rolebinding", role + "-test", "--role=" + role, "--user=natsctl"});
-  }
-
-  support::TempDir dir_;
-  int pid_ = 0;
-  Json strategy_;
-  Json template_;
+  Json installed_;
   std::map<std::string, std::string> uids_;
 };
 
 // Selects a kill point at one of these steps from a seed.
-std::string random_kill_point(const std::vector<std::string>& steps) {
+std::string random_kill_point(const Words& steps) {
   const auto seed = support::number_from("NATSCTL_TEST_SEED", std::random_device{}());
   MESSAGE("NATSCTL_TEST_SEED=" << seed);
   std::mt19937_64 random(seed);
-  const std::vector<std::string> when = {"before", "amid", "after"};
-  const std::vector<std::string> what = {"step_started", "step_finished"};
+  const Words when = {"before", "amid", "after"};
+  const Words what = {"step_started", "step_finished"};
   return fmt::format("{} {} {}",
                      when[random() % when.size()],
                      what[random() % what.size()],
                      steps[random() % steps.size()]);
 }
 
-std::vector<std::string> steps_of_members() {
-  std::vector<std::string> steps;
-  for (const auto& pod : kPods) {
+Words steps_of_members() {
+  Words steps;
+  for (const std::string pod : {"nats-0/", "nats-1/", "nats-2/"}) {
     for (const auto* step : {"lame-duck", "stop-node", "activate-release", "start-node"})
-      steps.push_back(pod + "/" + step);
+      steps.push_back(pod + step);
   }
   return steps;
 }
@@ -226,168 +153,225 @@ std::string with_temporary_pod(const std::string& use) {
 }
 
 // Kills natsctl there and resumes the run.
-void upgrade_killed_at(Cluster& cluster, const std::string& place) {
+void upgrade_killed_at(const Cluster& cluster, const std::string& place) {
   CAPTURE(place);
+  const auto library = cluster.lab.install(support::in_build("tests/e2e/kill_at.so"));
   const auto killed = cluster.natsctl(
-      {"upgrade", cluster.plan(), "--yes"},
-      {"LD_PRELOAD=" + support::in_build("tests/e2e/kill_at.so"), "NATSCTL_TEST_KILL=" + place});
+      kUpgradeByPlan, {"LD_PRELOAD=" + library.string(), "NATSCTL_TEST_KILL=" + place});
   CHECK_MESSAGE(killed.exit_code == 128 + SIGKILL, killed.text);
   const auto resumed = cluster.natsctl({"resume"});
   CHECK_MESSAGE(resumed.exit_code == 0, resumed.text);
-  for (const auto& pod : kPods) {
-    CHECK(cluster.image(pod) == image_of(new_server()));
-    CHECK(cluster.is_another(pod));
-  }
-  cluster.check_strategy();
+  cluster.check_all_run(new_server());
 }
 
 }  // namespace
 
-TEST_SUITE("rehearsal: kubernetes") {
-  TEST_CASE("a StatefulSet is upgraded from 2.9 to 2.10 under traffic although natsctl is killed") {
-    Cluster cluster;
-    cluster.write_plan(image_of(new_server()));
-    const auto check = cluster.natsctl({"check", cluster.plan()});
-    CHECK_MESSAGE(check.exit_code == 0, check.text);
-    cluster.check_nothing_changed();
+TEST_SUITE("kubernetes: upgrades") {
+  TEST_CASE("a Helm release is upgraded from 2.9 with one command, and Helm works afterwards") {
+    const Cluster cluster("{}", {});
+    const auto denied = cluster.natsctl(cluster.upgrade_command());
+    CHECK(denied.exit_code == run::kRefused);
+    CHECK_MESSAGE(support::printed_findings(denied.text).size() == 1, denied.text);
+    CHECK(denied.has("pods/portforward"));
+    CHECK(denied.has("leases"));
+
+    cluster.allow("rbac.yml");
+    net::ConnectSettings settings;
+    settings.servers = {cluster.service_url()};
+    settings.reconnect = net::ConnectSettings::Reconnect::forever;
+    std::unique_ptr<net::NatsConnection> client;
+    support::eventually("the Service accepts a client", [&] {
+      if (auto opened = net::NatsConnection::open(settings)) client = *std::move(opened);
+      return client != nullptr;
+    });
+    const auto owners = field_owners(cluster.stateful_set());
+    auto command = cluster.upgrade_command();
+    command.emplace_back("--verbose");
+    const auto done = cluster.natsctl(command);
+    CAPTURE(done.text);
+    REQUIRE(done.exit_code == 0);
+    CHECK(support::finds(done.text, "statefulset-owner"));
+    CHECK_FALSE(support::finds(done.text, "single-url-clients"));
+    CHECK(done.has("--set container.image.tag=" + new_server().version));
+    cluster.check_all_run(new_server());
+    CHECK(field_owners(cluster.stateful_set()) == owners);
+
+    const auto pods = cluster.stateful_set()["spec"]["template"];
+    const auto same = cluster.helm_upgrade_to(new_server());
+    CHECK_MESSAGE(same.exit_code == 0, same.text);
+    CHECK(cluster.stateful_set()["spec"]["template"] == pods);  // so no Pod is replaced
+    const auto other = cluster.helm_upgrade_to(old_server());
+    CHECK_MESSAGE(other.exit_code == 0, other.text);
+  }
+
+  TEST_CASE("the hook of the example rolls out a new image with a changed config") {
+    const auto hook = *base::read_file(support::in_project("examples/helm-hook/values.yml"));
+    const Cluster cluster(
+        replaced(replaced(hook, "REGISTRY", "localhost"), "config-edited", "no-rollback"), {});
+    cluster.lab.image("localhost/natsctl:0.1.0",
+                      {"natsctl=" + support::in_build("natsctl"),
+                       "kubectl=" + cluster.lab.program(),
+                       "sh=/bin/busybox",
+                       "cat=/bin/busybox",
+                       "rm=/bin/busybox"});
+    const auto done =
+        cluster.helm_upgrade(fmt::format("{{ container: {{ image: {{ tag: {} }} }}, config: {{ "
+                                         "merge: {{ max_payload: 2000000 }} }} }}",
+                                         new_server().version));
+    REQUIRE_MESSAGE(done.exit_code == 0,
+                    (done.text + cluster.lab.kubectl({"logs", "job/natsctl-restart"})));
+    cluster.check_all_run(new_server());
+    CHECK(cluster.stateful_set()["metadata"]["generation"].integer() ==
+          2);  // only Helm wrote the spec
+    for (const auto& [pod, uid] : cluster.uids()) {
+      const auto varz = cluster.lab.kubectl(
+          {"get", "--raw", fmt::format("/api/v1/namespaces/shop/pods/{}:8222/proxy/varz", pod)});
+      CHECK((*Json::parse(varz))["max_payload"].integer() == 2000000);
+    }
+  }
+
+  TEST_CASE("a run pauses when the owner reverts the template, and can be resumed") {
+    const Cluster cluster;
+    cluster.write_plan();
+    auto running = cluster.start_upgrade();
+    REQUIRE(cluster.helm_upgrade_to(old_server()).exit_code == 0);
+    const auto paused = running.get();
+    CHECK_MESSAGE(support::ended_with(paused, run::Reason::drift), paused.text);
+    CHECK(cluster.replaced_pods() == 1);
+    cluster.wait_until_ready();
+    REQUIRE(cluster.helm_upgrade_to(new_server()).exit_code == 0);
+    const auto resumed = cluster.natsctl({"resume"});
+    CHECK_MESSAGE(resumed.exit_code == 0, resumed.text);
+    cluster.check_all_run(new_server());
+  }
+
+  TEST_CASE("a StatefulSet is upgraded under traffic although natsctl is killed") {
+    const Cluster cluster;
+    cluster.write_plan();
+    cluster.check_all_run(old_server());
     upgrade_killed_at(cluster, random_kill_point(steps_of_members()));
     // 2.9 cannot read a store of 2.10, so the rollback is rejected and changes nothing.
     const auto back = cluster.natsctl({"rollback", "--yes"});
     CHECK(back.exit_code == run::kRefused);
     CHECK_MESSAGE(support::finds(back.text, "rollback-impossible"), back.text);
-    CHECK(back.text.find("2.9.10 cannot read the store that 2.10.27 writes") != std::string::npos);
-    cluster.check_strategy();
-    CHECK(cluster.ready() == 3);
+    cluster.check_all_run(new_server());
   }
 
   TEST_CASE("a StatefulSet without JetStream is upgraded to 2.10 and rolled back to 2.9") {
-    Cluster cluster({.with_jetstream = false});
-    cluster.write_plan(image_of(new_server()));
-    const auto there = cluster.natsctl({"upgrade", cluster.plan(), "--yes"});
+    const Cluster cluster("config: { jetstream: { enabled: false } }");
+    cluster.write_plan();
+    const auto there = cluster.natsctl(kUpgradeByPlan);
     CHECK_MESSAGE(there.exit_code == 0, there.text);
-    // The template first, then each Pod.
     const auto back = cluster.natsctl({"rollback", "--yes"});
     CHECK_MESSAGE(support::ended_with(back, run::Reason::rolled_back), back.text);
-    cluster.check_all_old();
+    cluster.check_all_run(old_server());
   }
 
   TEST_CASE("the temporary Pod is removed at the end, also if natsctl was killed") {
-    Cluster cluster({.with_temp_node = true});
+    const Cluster cluster(kAdvertising, {"rbac.yml", "rbac-temp-node.yml"});
     cluster.write_plan(image_of(new_server()), with_temporary_pod("always"));
-    const auto check = cluster.natsctl({"check", cluster.plan()});
+    const auto check = cluster.natsctl({"check", "plan.yaml"});
     CHECK_MESSAGE(check.exit_code == 0, check.text);
-    CHECK_FALSE(cluster.has("secrets", "natsctl-c"));
+    cluster.check_nothing_left();
     upgrade_killed_at(cluster, random_kill_point({"C/add-temp-node", "C/remove-temp-node"}));
-    for (const auto* kind : {"pods", "services", "secrets"}) {
-      CAPTURE(kind);
-      CHECK_FALSE(cluster.has(kind, "natsctl-c"));
-    }
   }
 
   TEST_CASE("a temporary Pod gives access to the system account") {
-    Cluster cluster({.with_temp_node = true});
+    const Cluster cluster(kAdvertising, {"rbac.yml", "rbac-temp-node.yml"});
     cluster.write_plan(image_of(new_server()), with_temporary_pod("auto"));
-    const auto done = cluster.natsctl({"upgrade", cluster.plan(), "--yes"});
+    const auto done = cluster.natsctl({"upgrade", "plan.yaml", "--yes", "--verbose"});
     CAPTURE(done.text);
     CHECK(done.exit_code == 0);
-    CHECK(done.text.find("it gives natsctl access to the system account") != std::string::npos);
-    CHECK(done.text.find("no access to the system account") == std::string::npos);
-    cluster.check_all_new();
-    CHECK_FALSE(cluster.has("secrets", "natsctl-c"));
+    CHECK(done.has("it gives natsctl access to the system account"));
+    CHECK_FALSE(done.has("no access to the system account"));
+    cluster.check_all_run(new_server());
   }
 
   TEST_CASE(
       "a Pod that is evicted during the run restarts with the release and counts as upgraded") {
-    Cluster cluster;
-    cluster.write_plan(image_of(new_server()));
-    cluster.start({"upgrade", cluster.plan(), "--yes"});
-    // The template has the image from here on.
-    cluster.wait_for("/start-node");
+    const Cluster cluster;
+    cluster.write_plan();
+    auto running = cluster.start_upgrade();
     std::string evicted;
-    for (const auto& pod : kPods) {
-      if (!cluster.is_another(pod) && cluster.image(pod) == image_of(old_server())) evicted = pod;
+    for (const auto& [name, uid] : cluster.uids()) {
+      const auto pod = cluster.lab.exec({"kubectl", "get", "pod", name, "-o", "json"});
+      if (pod.has(image_of(old_server())) && !pod.has("deletionTimestamp")) evicted = name;
     }
     CAPTURE(evicted);
     cluster.lab.kubectl({"delete", "pod", evicted, "--wait=false"});
-    auto done = cluster.wait();
+    auto done = running.get();
     // Two unavailable servers may fail a gate; the run then halts and is resumed.
     if (done.exit_code != 0) done = cluster.natsctl({"resume"});
     CHECK_MESSAGE(done.exit_code == 0, done.text);
-    for (const auto& pod : kPods)
-      CHECK(cluster.image(pod) == image_of(new_server()));
-    cluster.check_strategy();
+    cluster.check_all_run(new_server());
   }
 
   TEST_CASE("the run waits for an API server that is unavailable for a minute") {
-    Cluster cluster;
-    cluster.write_plan(image_of(new_server()));
-    cluster.start({"upgrade", cluster.plan(), "--yes"});
-    cluster.wait_for("/activate-release");
+    const Cluster cluster;
+    cluster.write_plan();
+    auto running = cluster.start_upgrade();
     cluster.lab.api("stop");
     std::this_thread::sleep_for(std::chrono::minutes(1));  // the failure itself, not a wait for it
     cluster.lab.api("start");
-    const auto done = cluster.wait();
+    const auto done = running.get();
     CHECK_MESSAGE(done.exit_code == 0, done.text);
-    for (const auto& pod : kPods)
-      CHECK(cluster.image(pod) == image_of(new_server()));
-    cluster.check_strategy();
+    cluster.check_all_run(new_server());
   }
 
-  TEST_CASE("an image that is missing, or of another architecture, is found before a change") {
-    Cluster cluster;
+  TEST_CASE("a wrong image, template or password is found before a change") {
+    const auto* users =
+        "{ config: { merge: { no_auth_user: app, authorization: { users: [ { user: app }, "
+        "{ user: billing, password: right } ] } } }, "
+        "statefulSet: { merge: { spec: { updateStrategy: { type: OnDelete } } } } }";
+    const Cluster cluster(users);
+    const auto is_refused = [&](const Words& command, const std::string& cause) {
+      const auto refused = cluster.natsctl(command);
+      CHECK_MESSAGE(refused.exit_code == run::kRefused, refused.text);
+      CHECK_MESSAGE(refused.has(cause), refused.text);
+      CHECK(cluster.replaced_pods() == 0);
+      cluster.check_nothing_left();
+    };
     cluster.write_plan("localhost/nats:none");
-    const auto missing = cluster.natsctl({"upgrade", cluster.plan(), "--yes"});
-    CHECK_MESSAGE(missing.exit_code == 3, missing.text);
-    CHECK_MESSAGE(missing.has("localhost/nats:none"), missing.text);
-    cluster.check_nothing_changed();
-    support::TempDir dir;
-    const auto foreign = dir.file("nats-server",
-                                  "\x7f"
-                                  "ELF of some other machine");
-    std::filesystem::permissions(foreign, std::filesystem::perms::owner_all);
-    cluster.lab.image(foreign, "localhost/nats:foreign");
-    std::filesystem::remove(cluster.plan());
+    is_refused(kUpgradeByPlan, "localhost/nats:none");
+    const support::TempDir dir;
+    const auto foreign = dir.file("nats-server", "\177ELF of some other machine");
+    cluster.lab.image("localhost/nats:foreign", {"nats-server=" + foreign.string()});
     cluster.write_plan("localhost/nats:foreign");
-    const auto wrong = cluster.natsctl({"upgrade", cluster.plan(), "--yes"});
-    CHECK_MESSAGE(wrong.exit_code == 3, wrong.text);
-    CHECK_MESSAGE(wrong.has("exec format error"), wrong.text);
-    cluster.check_nothing_changed();
-  }
+    is_refused(kUpgradeByPlan, "exec format error");
+    cluster.check_all_run(old_server());
 
-  TEST_CASE("a password that was changed in the ConfigMap is noted before a change") {
-    Cluster cluster({.further_config = "authorization { users: [ { user: app }, { user: billing, "
-                                       "password: right } ] }\n    no_auth_user: app\n    "});
-    cluster.lab.image(new_server().binary, image_of(new_server()), {"logs"});
-    cluster.write_plan(image_of(new_server()));
-    const auto config_map = cluster.lab.get("configmap", "nats-config").dump();
-    cluster.lab.apply(replaced(config_map, "password: right", "password: typo"));
-    const auto after = cluster.natsctl({"--output", "json", "check", cluster.plan()});
-    CHECK_MESSAGE(after.has("config-maybe-edited"), after.text);
+    REQUIRE(cluster.helm_upgrade(replaced(users, "password: right", "password: typo")).exit_code ==
+            0);
+    const auto edited = cluster.natsctl({"--output", "json", "check", "plan.yaml"});
+    CHECK_MESSAGE(edited.has("config-maybe-edited"), edited.text);
+
+    REQUIRE(cluster.helm_upgrade("container: { env: { GOMEMLIMIT: 1Gi } }").exit_code == 0);
+    is_refused({"restart", "--statefulset", "nats", "--yes"}, "GOMEMLIMIT");
   }
 
   TEST_CASE("a Pod is recovered if the new image does not start") {
-    Cluster cluster({.further_config = "log_file: \"/logs/nats.log\"\n    "});
+    const Cluster cluster("config: { merge: { log_file: /logs/nats.log } }");
     // The config is valid, but the server exits: this image lacks its log directory.
-    cluster.lab.image(new_server().binary, "localhost/nats:no-log");
+    cluster.lab.image("localhost/nats:no-log", {"nats-server=" + new_server().binary.string()});
     cluster.write_plan("localhost/nats:no-log");
-    const auto failed = cluster.natsctl({"upgrade", cluster.plan(), "--yes"});
+    const auto failed = cluster.natsctl(kUpgradeByPlan);
     CHECK_MESSAGE(support::ended_with(failed, run::Reason::step_failed), failed.text);
     CHECK_MESSAGE(failed.has("/logs/nats.log"), failed.text);
-    cluster.check_all_old();
+    cluster.check_all_run(old_server());
   }
 
   // The old release must not open a store that the new one may have written.
   TEST_CASE(
       "an unschedulable Pod is reported with the scheduler's message, and the run can be resumed") {
-    Cluster cluster;
-    cluster.write_plan(image_of(new_server()));
+    const Cluster cluster;
+    cluster.write_plan();
     cluster.lab.kubectl({"cordon", "machine-1"});
-    const auto stuck = cluster.natsctl({"upgrade", cluster.plan(), "--yes"});
+    const auto stuck = cluster.natsctl(kUpgradeByPlan);
     CHECK_MESSAGE(support::ended_with(stuck, run::Reason::recovery_failed), stuck.text);
     CHECK_MESSAGE(stuck.has("nodes are available"), stuck.text);
     cluster.lab.kubectl({"uncordon", "machine-1"});
     const auto resumed = cluster.natsctl({"resume"});
     CHECK_MESSAGE(resumed.exit_code == 0, resumed.text);
-    cluster.check_all_new();
+    cluster.check_all_run(new_server());
   }
 }

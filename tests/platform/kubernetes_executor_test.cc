@@ -1,13 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/files.h"
 #include "base/json.h"
+#include "base/wait.h"
+#include "platform/discovery.h"
 #include "platform/kubernetes/kubectl.h"
 #include "platform/platform.h"
 #include "tests/project_paths.h"
 #include "tests/support/eventually.h"
 #include "tests/support/executor_contract.h"
+#include "tests/support/fake_clock.h"
+#include "tests/support/findings.h"
 #include "tests/support/ports.h"
 #include "tests/support/temp_dir.h"
+
+#include <stop_token>
 
 #include <doctest/doctest.h>
 
@@ -42,25 +48,57 @@ struct Pods : support::TestHost {
     REQUIRE(base::write_file(dir / "nats.conf", "lame_duck_grace_period: \"1s\"\n"));
     REQUIRE(base::create_directory(dir / "cluster"));
     REQUIRE(base::write_file(dir / "cluster" / "images.json", images.dump()));
-    kubectl({"create", "-o", "json", "-f", "-"}, stateful_set().dump());
+    REQUIRE(api().create(stateful_set()));
     again();
   }
 
-  ~Pods() override { static_cast<void>(base::run_command(command({"end-all"}))); }
+  ~Pods() override { static_cast<void>(base::run_command({api().command_line({"end-all"})})); }
 
-  base::Command command(const std::vector<std::string>& words, const std::string& input = {}) {
-    base::Command command{{node.executor.kubectl, "--kubeconfig", node.executor.kubeconfig}};
-    command.argv.insert(command.argv.end(), words.begin(), words.end());
-    command.input = input;
-    return command;
+  platform::Kubectl api() const { return platform::Kubectl(node.executor); }
+
+  Json get(const std::string& kind, const std::string& name) const {
+    const auto object = api().get(kind, name);
+    REQUIRE(object);
+    return *object;
   }
 
-  Json kubectl(const std::vector<std::string>& words, const std::string& input = {}) {
-    const auto outcome = base::run_command(command(words, input));
-    REQUIRE(outcome);
-    REQUIRE_MESSAGE(outcome->ok(), outcome->output);
-    const auto json = Json::parse(outcome->output);
-    return json ? *json : Json();
+  void configure(const std::string& setting, const std::string& text) const {
+    REQUIRE(base::write_file(dir / "cluster" / setting, text));
+  }
+
+  // Changes the StatefulSet as its owner would.
+  void change(const std::string& spec) const {
+    REQUIRE(api().patch("statefulset", "nats", Json::object({{"spec", *Json::parse(spec)}})));
+  }
+
+  void change_container(const std::string& fields) const {
+    change(R"({"template":{"spec":{"containers":[{"name":"nats",)" + fields + "}]}}}");
+  }
+
+  void set_image(const std::string& image) const {
+    change_container(R"("image":")" + image + "\"");
+  }
+
+  // Begins a run on the old release, and stages the new one.
+  void begin_run() {
+    start_foreign();
+    take_lease();
+    REQUIRE(executor->adopt(old_server().version));
+    REQUIRE(executor->stage(to_stage(new_server())));
+  }
+
+  // A run has other executors for its leases than for its steps.
+  void take_lease() const {
+    const auto now = base::WallTime(std::chrono::hours(1));
+    REQUIRE(platform::make_executor(node)->take_lease(
+        {"run", "here", now + std::chrono::minutes(1)}, now));
+  }
+
+  void drain() {
+    until_listening();
+    const auto id = facts().running->id;
+    REQUIRE(executor->signal(platform::Signal::lame_duck, id));
+    until_gone(id);
   }
 
   Json stateful_set() {
@@ -86,12 +124,9 @@ struct Pods : support::TestHost {
                         {"template", pods}})}});
   }
 
-  Json set() { return kubectl({"get", "statefulset", "nats", "-o", "json"}); }
+  Json set() { return get("statefulset", "nats"); }
 
-  void scale(int replicas) {
-    const auto change = Json::object({{"spec", Json::object({{"replicas", replicas}})}});
-    kubectl({"patch", "statefulset", "nats", "--type", "merge", "-o", "json", "-p", change.dump()});
-  }
+  void scale(int replicas) { change(Json::object({{"replicas", replicas}}).dump()); }
 
   void start_foreign() override {
     scale(1);
@@ -151,7 +186,7 @@ TEST_SUITE("platform: kubernetes executor") {
     REQUIRE(host.executor->signal(platform::Signal::lame_duck, found->id));
     host.until_gone(found->id);
     CHECK_FALSE(host.facts().running);
-    const auto pod = host.kubectl({"get", "pod", "nats-0", "-o", "json"});
+    const auto pod = host.get("pod", "nats-0");
     const auto& server = pod["status"]["containerStatuses"].items().front();
     CHECK(server["restartCount"].integer() == 0);
     CHECK(server["state"].find("terminated") != nullptr);
@@ -200,6 +235,174 @@ TEST_SUITE("platform: kubernetes executor") {
     CHECK(host.set()["spec"]["template"] == before);
   }
 
+  TEST_CASE("a finished run has restored the strategy, and leaves the new image to the owner") {
+    Pods host;
+    host.begin_run();
+    CHECK(host.executor->manual_follow_ups().empty());
+    host.drain();
+    REQUIRE(host.executor->activate(new_server().version));
+    REQUIRE(host.executor->start({}));
+    CHECK(host.executor->find_foreign_change().empty());
+    REQUIRE(host.executor->finish_change());
+    REQUIRE(host.executor->finish_change());
+    CHECK(strategy(host.set()).text() == "RollingUpdate");
+    const auto left = host.executor->manual_follow_ups();
+    REQUIRE(left.size() == 1);
+    CHECK(left.front().find(image_of(new_server())) != std::string::npos);
+    REQUIRE(host.executor->release_lease("run"));
+    CHECK_FALSE(host.set()["metadata"]["annotations"].find("natsctl/rollout"));
+  }
+
+  TEST_CASE("a template that its owner has reverted is not overwritten, and the server starts") {
+    Pods host;
+    host.begin_run();
+    host.drain();
+    REQUIRE(host.executor->activate(new_server().version));
+    host.set_image(image_of(old_server()));
+    CHECK_FALSE(host.executor->find_foreign_change().empty());
+    CHECK_FALSE(host.executor->activate(new_server().version));
+    REQUIRE(host.executor->start({}));
+    CHECK(host.facts().running->release == old_server().version);
+    CHECK(template_image(host.set()) == image_of(old_server()));
+    CHECK_FALSE(host.executor->finish_change());
+    // The operator resumes the run.
+    REQUIRE(host.executor->release_lease("run"));
+    host.take_lease();
+    CHECK(host.executor->find_foreign_change().empty());
+    CHECK(host.executor->activate(new_server().version));
+  }
+
+  TEST_CASE("every change of the template or the strategy by somebody else is noticed") {
+    Pods host;
+    host.begin_run();
+    REQUIRE(host.executor->activate(new_server().version));
+    REQUIRE(host.api().patch(
+        "statefulset", "nats", *Json::parse(R"({"metadata":{"labels":{"team":"shop"}}})")));
+    CHECK(host.executor->find_foreign_change().empty());
+    SUBCASE("a variable") {
+      host.change_container(R"("env":[{"name":"A","value":"1"}])");
+    }
+    SUBCASE("the strategy") {
+      host.change(R"({"updateStrategy":{"type":"RollingUpdate"}})");
+    }
+    CHECK_FALSE(host.executor->find_foreign_change().empty());
+  }
+
+  TEST_CASE("a run that is resumed after its template was reverted does not finish") {
+    Pods host;
+    host.begin_run();
+    host.drain();
+    REQUIRE(host.executor->activate(new_server().version));
+    REQUIRE(host.executor->start({}));
+    host.set_image(image_of(old_server()));
+    host.again();
+    host.take_lease();
+    CHECK_FALSE(host.executor->finish_change());
+    CHECK(strategy(host.set()).text() == "OnDelete");  // any other would downgrade the Pod
+    host.set_image(image_of(new_server()));
+    host.again();
+    host.take_lease();
+    CHECK(host.executor->finish_change());
+  }
+
+  TEST_CASE("a restart brings a Pod to the pending template, and does not write it") {
+    Pods host;
+    host.start_foreign();
+    host.change(R"({"updateStrategy":{"type":"OnDelete"}})");
+    host.set_image(image_of(new_server()));
+    const auto spec = host.set()["spec"];
+    CHECK(host.facts().next_image == image_of(new_server()));
+    host.begin_run();
+    host.drain();
+    REQUIRE(host.executor->start({}));
+    CHECK(host.facts().running->release == new_server().version);
+    CHECK(host.facts().active_release == new_server().version);
+    CHECK(host.executor->finish_change());
+    CHECK(host.executor->manual_follow_ups().empty());
+    CHECK(host.set()["spec"] == spec);
+  }
+
+  TEST_CASE("discovery finds the version of a pending image, also if its tag has none") {
+    Pods host;
+    host.start_foreign();
+    const auto discover = [&] {
+      const auto found =
+          platform::find_candidates({.stateful_set = "nats", .kubernetes = host.node.executor});
+      REQUIRE_MESSAGE(found, (found ? "" : found.error().what));
+      return found->at(0).installation;
+    };
+    host.change(R"({"updateStrategy":{"type":"OnDelete"}})");
+    CHECK(discover().pending_image.empty());
+    host.set_image("registry:5000/nats:2.14.7-alpine3.22");
+    CHECK(*discover().find_pending_version() == "2.14.7");
+    host.configure("images.json",
+                   Json::object({{"nats:stable", new_server().binary.string()}}).dump());
+    host.set_image("nats:stable");
+    CHECK(discover().pending_image == "nats:stable");
+    CHECK(*discover().find_pending_version() == new_server().version);
+  }
+
+  TEST_CASE("a template with which the staged release does not start is rejected") {
+    Pods host;
+    host.begin_run();
+    std::string cause;
+    SUBCASE("a variable") {
+      host.change_container(R"("env":[{"name":"GOMEMLIMIT","value":"1Gi"}])");
+      cause = "GOMEMLIMIT";
+    }
+    SUBCASE("an argument") {
+      host.change_container(R"("args":["--jetstrem"])");
+      cause = "jetstrem";
+    }
+    const auto refused = host.executor->stage(host.to_stage(new_server()));
+    REQUIRE_FALSE(refused);
+    CHECK_MESSAGE(refused.error().what.find(cause) != std::string::npos, refused.error().what);
+  }
+
+  TEST_CASE("a trial is repeated only if one of the template's ConfigMaps has changed") {
+    Pods host;
+    host.start_foreign();
+    REQUIRE(host.api().create(*Json::parse(R"({"kind":"ConfigMap","metadata":{"name":"conf"}})")));
+    host.change(
+        R"({"template":{"spec":{"volumes":[{"name":"conf","configMap":{"name":"conf"}}]}}})");
+    REQUIRE(host.executor->stage(host.to_stage(new_server())));
+    host.configure("images.json", Json::object({{image_of(new_server()), "/bin/false"}}).dump());
+    CHECK(host.executor->stage(host.to_stage(new_server())));
+    REQUIRE(host.api().patch("configmap", "conf", *Json::parse(R"({"data":{"a":"1"}})")));
+    CHECK_FALSE(host.executor->stage(host.to_stage(new_server())));
+  }
+
+  TEST_CASE("a Pod waits for the readiness of the others that the run has touched") {
+    Pods host;
+    host.begin_run();
+    auto other = host.node;
+    other.executor.pod = "nats-1";
+    const auto peer = platform::make_executor(other);
+    CHECK(host.executor->find_unready_peers()->empty());
+    CHECK_FALSE(peer->find_unready_peers()->empty());
+    const auto* ready = R"({"status":{"conditions":[{"type":"Ready","status":"True"}]}})";
+    REQUIRE(host.api().patch("pod", "nats-0", *Json::parse(ready)));
+    CHECK(peer->find_unready_peers()->empty());
+  }
+
+  TEST_CASE("all missing permissions are one finding") {
+    Pods host;
+    host.start_foreign();
+    CHECK_FALSE(support::finds(*host.executor->audit({}), "kubernetes-permissions"));
+    host.configure("denied", "delete pods\nupdate leases\nlist poddisruptionbudgets");
+    const auto found = *host.executor->audit({});
+    REQUIRE(found.size() == 1);
+    CHECK(found.front().id == "kubernetes-permissions");
+    CHECK(found.front().subject.empty());
+    for (const auto* missing : {"delete pods", "update leases", "list poddisruptionbudgets"})
+      CHECK(found.front().what.find(missing) != std::string::npos);
+    host.configure("denied", "get statefulsets nats\nget statefulsets\ndelete pods");
+    host.again();
+    const auto facts = host.executor->facts();
+    REQUIRE_FALSE(facts);
+    CHECK(facts.error().what.find("delete pods, get statefulsets") != std::string::npos);
+  }
+
   TEST_CASE("a missing image is detected before any change") {
     Pods host;
     host.start_foreign();
@@ -224,7 +427,7 @@ TEST_SUITE("platform: kubernetes executor") {
     node.executor.pod = "natsctl-c";
     node.executor.copy_from = "nats-0";
     const auto as_new = [&] { return platform::make_executor(node); };
-    const auto members = host.kubectl({"get", "pods", "-o", "json"})["items"];
+    const auto members = *host.api().list("pod");
     CHECK_FALSE(as_new()->facts()->running);
     REQUIRE(as_new()->stage(host.to_stage(new_server())));
     REQUIRE(as_new()->activate(new_server().version));
@@ -239,7 +442,7 @@ TEST_SUITE("platform: kubernetes executor") {
     CHECK(running->id == *id);
     CHECK(running->release == new_server().version);
     // No selector of the members matches it.
-    const auto pod = host.kubectl({"get", "pod", "natsctl-c", "-o", "json"});
+    const auto pod = host.get("pod", "natsctl-c");
     CHECK(pod["metadata"]["labels"].find("app") == nullptr);
     CHECK(pod["metadata"]["finalizers"].is_null());
     REQUIRE(as_new()->signal(platform::Signal::lame_duck, *id));
@@ -249,36 +452,63 @@ TEST_SUITE("platform: kubernetes executor") {
     CHECK(as_new()->last_output(5).find("Server Exiting") != std::string::npos);
     REQUIRE(as_new()->remove_file(node.config));
     REQUIRE(as_new()->remove_file(node.config));
-    for (const auto* kind : {"pods", "services", "secrets"}) {
-      CAPTURE(kind);
-      const auto all = host.kubectl({"get", kind, "-o", "json"});
-      for (const auto& one : all["items"].items())
-        CHECK(one["metadata"]["name"].text() != "natsctl-c");
-    }
-    CHECK(host.kubectl({"get", "pods", "-o", "json"})["items"] == members);
+    for (const auto* kind : {"pod", "service", "secret"})
+      CHECK_MESSAGE(!host.api().get(kind, "natsctl-c"), kind);
+    CHECK(*host.api().list("pod") == members);
   }
 }
 
-TEST_CASE("the time of a ConfigMap's last edit is known from Kubernetes 1.25 on") {
-  const support::TempDir dir;
-  const auto change_time = [&](const std::string& minor) {
-    plan::ExecutorSpec spec;
-    spec.kubectl = dir.file("kubectl-" + minor, "#!/bin/sh\nminor=" + minor + R"sh(
-case "$*" in
-  */version*) echo "{\"minor\":\"$minor\"}" ;;
-  */api/v1/namespaces/shop/configmaps/nats*) echo '{"metadata":{"managedFields":[
-    {"time":"2026-01-02T00:00:00Z","fieldsV1":{"f:data":{}}},
-    {"time":"2026-01-03T00:00:00Z","fieldsV1":{"f:metadata":{}}},
-    {"time":"2026-01-01T00:00:00Z","fieldsV1":{"f:data":{}}}]}}' ;;
-esac
-)sh")
-                       .string();
-    std::filesystem::permissions(spec.kubectl, std::filesystem::perms::owner_all);
-    return platform::Kubectl(spec).change_time(*base::Json::parse(
-        R"({"kind":"ConfigMap","metadata":{"name":"nats","namespace":"shop"}})"));
-  };
-  const auto known = change_time("28+");
-  REQUIRE(known);
-  CHECK(*known == *base::parse_time("2026-01-02T00:00:01Z"));  // the end of that second
-  CHECK_FALSE(change_time("24"));
+TEST_SUITE("platform: kubectl") {
+  TEST_CASE("a wait for the API server says so, keeps the leases and can be canceled") {
+    const Pods host;
+    auto kubectl = host.api();
+    REQUIRE(kubectl.get("statefulset", "nats"));
+    host.configure("outage", "yes");
+    CHECK(host.api().list("pod").error().code == base::ErrorCode::timeout);  // it never responded
+
+    support::FakeClock clock(support::FakeClock::Waits::jump);
+    std::stop_source stop;
+    int renewals = 0;
+    const auto cancel_when_told = [&](const std::string& text) {
+      if (text.find("API server") != std::string::npos) stop.request_stop();
+    };
+    const base::WaitScope scope({.clock = &clock,
+                                 .stop = stop.get_token(),
+                                 .on_progress = cancel_when_told,
+                                 .keep_alive = [&] { ++renewals; }});
+    const auto result = kubectl.list("pod");
+    REQUIRE_FALSE(result);
+    CHECK(result.error().code == base::ErrorCode::canceled);
+    CHECK(renewals > 0);
+  }
+
+  TEST_CASE("a denied request is retried only if the same one was allowed before") {
+    const Pods host;
+    auto kubectl = host.api();
+    REQUIRE(kubectl.create(*Json::parse(R"({"kind":"Secret","metadata":{"name":"users"}})")));
+    REQUIRE(kubectl.get("secret", "users"));
+    host.configure("denied", "get secrets tls\nget secrets users");
+    support::FakeClock clock(support::FakeClock::Waits::jump);
+    const base::WaitScope scope({.clock = &clock});
+    const auto start = clock.now();
+    CHECK(kubectl.get("secret", "tls").error().code == base::ErrorCode::refused);
+    CHECK(clock.now() == start);
+    CHECK(kubectl.get("secret", "users").error().code == base::ErrorCode::refused);
+    CHECK(clock.now() - start == std::chrono::seconds(10));
+  }
+
+  TEST_CASE("the time of a ConfigMap's last edit is known from Kubernetes 1.25 on") {
+    const Pods host;
+    const auto change_time = [&](const std::string& minor) {
+      host.configure("version", Json::object({{"minor", minor}}).dump());
+      return host.api().change_time(*Json::parse(R"({"metadata":{"managedFields":[
+          {"time":"2026-01-02T00:00:00Z","fieldsV1":{"f:data":{}}},
+          {"time":"2026-01-03T00:00:00Z","fieldsV1":{"f:metadata":{}}},
+          {"time":"2026-01-01T00:00:00Z","fieldsV1":{"f:data":{}}}]}})"));
+    };
+    const auto known = change_time("28+");
+    REQUIRE(known);
+    CHECK(*known == *base::parse_time("2026-01-02T00:00:01Z"));  // the end of that second
+    CHECK_FALSE(change_time("24"));
+  }
 }

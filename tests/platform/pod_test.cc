@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/kubernetes/pod.h"
 
+#include "base/contains.h"
 #include "base/files.h"
 #include "platform/kubernetes/kubectl.h"
+#include "platform/kubernetes/owner.h"
+#include "platform/kubernetes/permissions.h"
 #include "platform/kubernetes/pod_audit.h"
+#include "platform/kubernetes/rollout.h"
 #include "platform/kubernetes/trial_pod.h"
 #include "tests/platform/audit_findings.h"
 #include "tests/project_paths.h"
@@ -35,8 +39,20 @@ Json changed(Json object, const std::vector<std::string>& path, const Json& valu
   return object;
 }
 
+// Without Helm's annotations, so that it has no owner.
 platform::StatefulSet set_of(const Json& reported = recorded("statefulset")) {
-  return platform::read_stateful_set(reported, "nats");
+  auto annotations = reported["metadata"]["annotations"].fields();
+  std::erase_if(annotations,
+                [](const auto& one) { return one.first.starts_with("meta.helm.sh/"); });
+  return platform::read_stateful_set(
+      changed(reported, {"metadata", "annotations"}, Json(annotations)), "nats");
+}
+
+platform::StatefulSet set_with_metadata(const std::string& metadata) {
+  auto meta = *Json::parse(metadata);
+  meta.set("name", "nats");
+  meta.set("namespace", "shop");
+  return platform::read_stateful_set(changed(recorded("statefulset"), {"metadata"}, meta), "nats");
 }
 
 platform::Pod pod_of(const Json& reported = recorded("pod")) {
@@ -122,7 +138,8 @@ TEST_SUITE("platform: pods") {
     CHECK(audit_pod(set_of(), pod_of(), node(), healthy_context()).empty());
   }
 
-  TEST_CASE("the Pods of one StatefulSet have equal findings, which can be merged") {
+  TEST_CASE(
+      "a finding about the StatefulSet has no subject, and those about its Pods can be merged") {
     auto around = healthy_context();
     around.budgets = Json::array();
     around.config.lame_duck_duration = std::chrono::minutes(2);
@@ -132,10 +149,10 @@ TEST_SUITE("platform: pods") {
     other_pod.name = "nats-1";
     auto found = audit_pod(set_of(), other_pod, other, around);
     REQUIRE(found.size() == 2);
-    for (auto& finding : found) {
-      CHECK(finding.subject == "nats-1");
-      finding.subject = node().name;
-    }
+    CHECK(found.front().id == "disruption-budget");
+    CHECK(found.front().subject.empty());
+    CHECK(found.back().subject == "nats-1");
+    found.back().subject = node().name;
     CHECK(found == audit_pod(set_of(), pod_of(), node(), around));
   }
 
@@ -224,35 +241,81 @@ TEST_SUITE("platform: pods") {
     CHECK(problem_ids(audit_pod(set_of(), pod_of(), node(), around)) == Ids{"pod-unreachable"});
   }
 
-  TEST_CASE("missing permissions are named") {
-    const auto rule = [](const char* group, const char* resource, std::vector<std::string> verbs) {
-      return Json::object({{"apiGroups", Json(std::vector<std::string>{group})},
-                           {"resources", Json(std::vector<std::string>{resource})},
-                           {"verbs", Json(std::move(verbs))}});
+  TEST_CASE("the needed permissions follow from the template") {
+    const auto needs = [](const Json& set, const platform::Permission& permission) {
+      auto member = node();
+      member.config = "/etc/nats-config/nats.conf";
+      return base::contains(platform::member_permissions(set_of(set), member), permission);
     };
-    Json::Array rules = {rule("apps", "statefulsets", {"get", "patch"}),
-                         rule("", "pods", {"get", "list", "create", "patch"}),
-                         rule("", "pods/log", {"get"}),
-                         rule("coordination.k8s.io", "leases", {"*"})};
-    auto around = healthy_context();
-    const auto lacks = [&](const platform::Pod& pod, const std::string& permissions) {
-      return reports(
-          audit_pod(set_of(), pod, node(), around), "kubernetes-permissions", permissions);
+    const auto plain = recorded("statefulset");
+    const auto with = [&](const std::string& key, const Json& value) {
+      return changed(
+          plain, {"spec", "template"}, with_container(plain["spec"]["template"], key, value));
     };
-    const auto without_hook = pod_of(with_container(recorded("pod"), "lifecycle", nullptr));
-    CHECK_FALSE(lacks(without_hook, ""));  // the response has no rules
-    around.permissions = Json::object({{"resourceRules", Json(rules)}});
-    CHECK(lacks(pod_of(), ": delete pods."));
-    CHECK(lacks(without_hook, ": delete pods, create pods/exec."));
-    rules.push_back(rule("*", "*", {"*"}));
-    around.permissions = Json::object({{"resourceRules", Json(rules)}});
-    CHECK_FALSE(lacks(without_hook, ""));
+    CHECK(needs(plain, {"get", "configmaps", "nats-config"}));
+    CHECK_FALSE(needs(plain, {"create", "pods/exec", "nats-0"}));
+    CHECK(needs(with("lifecycle", nullptr), {"create", "pods/exec", "nats-0"}));
+    const auto* variables = R"([{"name":"A","valueFrom":{"secretKeyRef":{"name":"users"}}}])";
+    CHECK(needs(with("env", *Json::parse(variables)), {"get", "secrets", "users"}));
+  }
+
+  TEST_CASE("Helm, Argo CD and Flux are named as the owner, in a note") {
+    const auto names = [](const std::string& owner, const std::string& metadata) {
+      const auto found =
+          audit_pod(set_with_metadata(metadata), pod_of(), node(), healthy_context());
+      return problem_ids(found).empty() && reports(found, "statefulset-owner", owner);
+    };
+    CHECK_FALSE(names("", "{}"));
+    CHECK(names("Helm release bus", R"({"annotations":{"meta.helm.sh/release-name":"bus"}})"));
+    CHECK(names("Flux HelmRelease bus", R"({"annotations":{"meta.helm.sh/release-name":"bus"},
+                                            "labels":{"helm.toolkit.fluxcd.io/name":"bus"}})"));
+    CHECK(names("Flux Kustomization apps",
+                R"({"labels":{"kustomize.toolkit.fluxcd.io/name":"apps"}})"));
+    CHECK(names(
+        "Argo CD application bus.",
+        R"({"annotations":{"argocd.argoproj.io/tracking-id":"bus:apps/StatefulSet:shop/nats"}})"));
+    CHECK(names("Argo CD", R"({"managedFields":[{"manager":"argocd-controller"}]})"));
+  }
+
+  TEST_CASE("the command for Helm keeps the chart and the other values") {
+    auto set = set_with_metadata(R"({"annotations":{"meta.helm.sh/release-name":"bus"},
+                                     "labels":{"helm.sh/chart":"nats-1.3.9"}})");
+    const auto advice = [&](const std::string& image) {
+      set.image = image;
+      return platform::how_to_keep_image(set, "hub:5000/nats:2.10.27-alpine", {});
+    };
+    CHECK(advice("hub:5000/nats:2.11.9-alpine")
+              .ends_with("helm upgrade bus nats/nats --version 1.3.9 -n shop --reuse-values --set "
+                         "container.image.tag=2.11.9-alpine"));
+    CHECK(advice("nats:2.11.9").ends_with("container.image.fullImageName=nats:2.11.9"));
+    CHECK(has(advice("hub:5000/nats@sha256:5f0c"), "fullImageName=hub:5000/nats@sha256:5f0c"));
+  }
+
+  TEST_CASE("the fields that natsctl has patched go back to their managers") {
+    const auto before = *Json::parse(R"([
+        {"manager":"helm","time":"1","fieldsV1":{"f:image":{},"f:args":{}}},
+        {"manager":"other","time":"1","fieldsV1":{"f:labels":{}}},
+        {"manager":"kubectl-patch","time":"1","fieldsV1":{"f:updateStrategy":{}}}])");
+    const auto now = *Json::parse(R"([
+        {"manager":"helm","time":"1","fieldsV1":{"f:args":{}}},
+        {"manager":"other","time":"2","fieldsV1":{"f:labels":{},"f:replicas":{}}},
+        {"manager":"natsctl","time":"2","fieldsV1":{"f:image":{},"f:updateStrategy":{}}}])");
+    CHECK(platform::with_former_owners(before, now).items() ==
+          Json::Array{before.items()[0], now.items()[1], before.items()[2]});
+    CHECK(platform::with_former_owners({}, Json::Array{now.items()[2]}).dump() == "[{}]");
+  }
+
+  TEST_CASE("a server is known by its image also after another image of its version was staged") {
+    platform::PodRecord record;
+    record.stage("2.10.27", "nats:2.10.27");
+    record.stage("2.10.27", "nats:2.10.27-alpine");
+    CHECK(record.releases.at("2.10.27") == "nats:2.10.27-alpine");
+    CHECK(platform::release_of(record, "nats:2.10.27") == "2.10.27");
   }
 
   TEST_CASE("a trial has the server's config and variables, none of its storage, and no service") {
     const auto trial = platform::trial_pod(set_of(),
-                                           {.name = "natsctl-trial-nats-0-7",
-                                            .target_pod = "nats-0",
+                                           {.target_pod = "nats-0",
                                             .container = "nats",
                                             .image = "nats:2.10.27",
                                             .args = {"-v"},
@@ -267,20 +330,16 @@ TEST_SUITE("platform: pods") {
     CHECK(trial["spec"]["volumes"].dump().find("laim") == std::string::npos);
   }
 
-  TEST_CASE("kubectl errors are classified") {
-    const auto code = [](const char* text) { return platform::kubectl_error(text).code; };
-    CHECK(code("Error from server (NotFound): pods \"nats-0\" not found") == ErrorCode::not_found);
-    CHECK(code("Error from server (Conflict): Operation cannot be fulfilled") ==
-          ErrorCode::protocol);
-    CHECK(code("Error from server (AlreadyExists): leases \"x\" already exists") ==
-          ErrorCode::protocol);
-    CHECK(code("Error from server (Forbidden): pods is forbidden") == ErrorCode::refused);
-    CHECK(code("The connection to the server 127.0.0.1:6443 was refused - did you specify the "
-               "right host or port?") == ErrorCode::timeout);
-    CHECK(platform::is_unavailable("Unable to connect to the server: dial tcp: i/o timeout"));
-    CHECK_FALSE(platform::is_unavailable(
-        "Unable to connect to the server: dial tcp: lookup k: no such host"));
-    CHECK_FALSE(platform::is_unavailable("error: context \"prod\" does not exist"));
-    CHECK(has(platform::kubectl_error("Error from server (Forbidden): x").what, "rbac.yml"));
+  TEST_CASE("the responses of the API server and of kubectl's proxy are classified") {
+    const auto code = [](int status, const char* body) {
+      return platform::api_error({.status = status, .body = body}).code;
+    };
+    CHECK(code(404, R"({"message":"pods \"nats-0\" not found"})") == ErrorCode::not_found);
+    CHECK(code(409, R"({"message":"Operation cannot be fulfilled"})") == ErrorCode::protocol);
+    CHECK(code(403, R"({"message":"pods is forbidden"})") == ErrorCode::refused);
+    CHECK(code(401, "Unauthorized") == ErrorCode::refused);
+    CHECK(code(503, R"({"message":"apiserver not ready"})") == ErrorCode::timeout);
+    CHECK(code(500, "dial tcp 127.0.0.1:6443: connect: connection refused") == ErrorCode::timeout);
+    CHECK(code(500, "dial tcp: lookup k: no such host") == ErrorCode::io);
   }
 }

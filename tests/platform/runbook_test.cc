@@ -60,7 +60,8 @@ TEST_SUITE("platform: runbook") {
     const auto runbook = runbook_with({.type = "kubernetes", .container = "nats", .pod = "nats-0"});
     const auto drain = runbook->drain();
     REQUIRE(drain.size() == 2);
-    CHECK(drain[0].ends_with("set image statefulset/nats nats=nats:2.10.27"));
+    CHECK(drain[0].find("set image statefulset/nats --field-manager=natsctl nats=nats:2.10.27") !=
+          std::string::npos);
     CHECK(drain[1].starts_with("kubectl delete pod nats-0"));
     CHECK(runbook->signal(platform::Signal::reload).ends_with("nats-server --signal reload=1"));
   }

@@ -98,7 +98,7 @@ TEST_SUITE("playbook: playbook reader") {
     };
     CHECK(problems_of(for_when("jetstream")) == "");
     CHECK(problems_of(for_when("system-account")) == "");
-    CHECK(problems_of(for_when("full-moon")).find("expected 'jetstream' or 'system-account'") !=
+    CHECK(problems_of(for_when("full-moon")).find("expected 'jetstream', 'system-account' or") !=
           std::string::npos);
   }
 

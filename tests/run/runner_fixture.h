@@ -92,6 +92,17 @@ class FakeExecutor final : public platform::Executor {
     return {};
   }
 
+  base::Result<std::string> find_unready_peers() override { return unready_peers; }
+
+  std::string find_foreign_change() override { return foreign_change; }
+
+  base::Result<void> finish_change() override {
+    if (foreign_change.empty()) return {};
+    return base::Error(base::ErrorCode::refused, foreign_change);
+  }
+
+  std::string unready_peers;
+  std::string foreign_change;
   std::optional<Lease> held;
   bool lock_fails = false;
   bool forgotten = false;

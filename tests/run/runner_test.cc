@@ -575,3 +575,27 @@ TEST_CASE("findings and acceptances are journaled, and a resumed run adds only t
 }
 
 TEST_SUITE_END();
+
+TEST_CASE("a change by the platform's owner pauses the run, also during the last node") {
+  for (const std::string node : {"A", "B"}) {
+    RunnerFixture fixture;
+    fixture.when_waiting = [&](const std::string& step) {
+      if (step == node + "/start-node") fixture.executor("A").foreign_change = "another template";
+    };
+    CHECK(fixture.upgrade().reason == Reason::drift);
+    CHECK(fixture.servers["B"].version == (node == "A" ? "1.0" : "2.0"));
+    fixture.when_waiting = [](const std::string&) {};
+    fixture.executor("A").foreign_change.clear();
+    CHECK(fixture.resume().reason == Reason::succeeded);
+    check_upgraded(fixture);
+  }
+}
+
+TEST_CASE("a server is not stopped while its platform sends no clients to the others") {
+  RunnerFixture fixture;
+  fixture.executor("B").unready_peers = "Pod A is not ready";
+  CHECK(fixture.upgrade().reason == Reason::step_failed);
+  CHECK(fixture.servers["B"].starts.empty());
+  fixture.executor("B").unready_peers.clear();
+  CHECK(fixture.resume().reason == Reason::succeeded);
+}

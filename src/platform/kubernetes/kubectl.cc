@@ -5,10 +5,12 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "platform/kubernetes/api_proxy.h"
 
 #include <algorithm>
+#include <map>
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace platform {
 
@@ -23,85 +25,78 @@ using base::Result;
 constexpr base::nanoseconds kOutageTimeout = std::chrono::minutes(2);
 constexpr base::nanoseconds kRetryInterval = std::chrono::seconds(1);
 // until its authorization rules are loaded
-constexpr base::nanoseconds kAuthorizationStartTimeout = std::chrono::minutes(1);
+constexpr base::nanoseconds kAuthorizationStartTimeout = std::chrono::seconds(10);
+constexpr base::nanoseconds kApiResponseTimeout = std::chrono::seconds(15);
+constexpr const char* kJsonType = "application/json";
 
-std::vector<std::string> base_command(const plan::ExecutorSpec& spec) {
-  std::vector<std::string> command_line = {spec.kubectl.empty() ? "kubectl" : spec.kubectl};
-  const auto add = [&](const char* flag, const std::string& value) {
-    if (!value.empty()) command_line.insert(command_line.end(), {flag, value});
-  };
-  add("--kubeconfig", spec.kubeconfig.string());
-  add("--context", spec.context);
-  add("--namespace", spec.name_space);
-  return command_line;
+enum HttpStatus {
+  unauthorized = 401,
+  forbidden = 403,
+  not_found = 404,
+  conflict = 409,
+  too_many_requests = 429,
+  server_error = 500
+};
+
+// Returns the API group of a resource that natsctl uses; empty for the core group.
+std::string group_of(const std::string& resource) {
+  static const std::map<std::string, std::string> groups = {{"statefulsets", "apps"},
+                                                            {"leases", "coordination.k8s.io"},
+                                                            {"poddisruptionbudgets", "policy"}};
+  const auto group = groups.find(resource);
+  return group == groups.end() ? "" : group->second;
 }
 
-// Returns the API path of an object. Supports only the namespaced kinds that natsctl deletes.
-std::string path_of(const Json& object) {
-  const auto version = object["apiVersion"].text();
-  auto kind = base::lower(object["kind"].text()) + "s";
-  return fmt::format("{}/{}/namespaces/{}/{}/{}",
-                     version.find('/') == std::string::npos ? "/api" : "/apis",
-                     version,
-                     object["metadata"]["namespace"].text(),
-                     kind,
-                     object["metadata"]["name"].text());
+bool is_success(const net::HttpResponse& response) {
+  return response.status / 100 == 2;
 }
 
-bool has_any(const std::string& text, const std::vector<std::string>& fragments) {
-  return std::any_of(fragments.begin(), fragments.end(), [&](const std::string& part) {
-    return text.find(part) != std::string::npos;
-  });
+net::HttpRequest with_body(std::string method,
+                           std::string path,
+                           const Json& body,
+                           std::string type = kJsonType) {
+  return {.method = std::move(method),
+          .path = std::move(path),
+          .body = body.dump(),
+          .type = std::move(type)};
+}
+
+std::string as_natsctl(const std::string& path) {
+  return fmt::format("{}?fieldManager={}", path, kFieldManager);
 }
 
 }  // namespace
 
-bool is_unavailable(const std::string& errors) {
-  return has_any(errors,
-                 {"was refused",
-                  "connection refused",
-                  "Unable to connect to the server",
-                  "connection reset by peer",
-                  "unexpected EOF",
-                  "http2: ",
-                  "i/o timeout",
-                  "TLS handshake timeout",
-                  "Client.Timeout",
-                  "context deadline exceeded",
-                  "(ServiceUnavailable)",
-                  "(Timeout)",
-                  "(ServerTimeout)",
-                  "(TooManyRequests)",
-                  "apiserver not ready",
-                  "etcdserver: "}) &&
-         errors.find("no such host") == std::string::npos &&
-         errors.find("x509: ") == std::string::npos;
-}
-
-Error kubectl_error(const std::string& errors) {
-  const auto text = std::string(base::trim(errors));
-  const auto code = [&] {
-    if (has_any(text, {"(NotFound)", "not found in pod"})) return ErrorCode::not_found;
-    if (has_any(text, {"(Conflict)", "(AlreadyExists)"})) return ErrorCode::protocol;
-    if (is_unavailable(text)) return ErrorCode::timeout;
-    if (has_any(text, {"Error from server", "must be logged in", "error: context "}))
-      return ErrorCode::refused;
-    return ErrorCode::io;
-  }();
-  if (text.find("(Forbidden)") != std::string::npos)
-    return {code, text + "; examples/statefulset/rbac.yml grants the required permissions"};
-  return {code, text};
+Error api_error(const net::HttpResponse& response) {
+  using Failure = net::HttpResponse::Failure;
+  if (response.failure == Failure::canceled) return {ErrorCode::canceled, "canceled"};
+  if (response.failure != Failure::none)
+    return {ErrorCode::timeout, "the Kubernetes API server does not respond"};
+  const auto status = Json::parse(response.body);
+  const auto text = status ? (*status)["message"].text() : std::string(base::trim(response.body));
+  if (response.status == HttpStatus::not_found) return {ErrorCode::not_found, text};
+  if (response.status == HttpStatus::conflict) return {ErrorCode::protocol, text};
+  if (response.status == HttpStatus::unauthorized)
+    return {ErrorCode::refused, "Kubernetes rejects the credentials of kubectl; log in again"};
+  if (response.status == HttpStatus::too_many_requests) return {ErrorCode::timeout, text};
+  if (response.status < HttpStatus::server_error) return {ErrorCode::refused, text};
+  // kubectl reports its own failures as plain text.
+  const auto has = [&](const char* part) { return text.find(part) != std::string::npos; };
+  const bool is_permanent = has("no such host") || has("x509: ") || has("admission webhook");
+  return {is_permanent ? ErrorCode::io : ErrorCode::timeout,
+          status ? text : "the Kubernetes API server cannot be reached: " + text};
 }
 
 Kubectl::Kubectl(const plan::ExecutorSpec& spec)
-    : base_command_(base_command(spec)),
+    : base_command_(kubectl_command(spec)),
       scope_(spec.name_space.empty() ? "the namespace of kubectl's context"
-                                     : "namespace " + spec.name_space) {
+                                     : "namespace " + spec.name_space),
+      proxy_(ApiProxy::of(spec)) {
   if (!spec.context.empty()) scope_ += fmt::format(" (context {})", spec.context);
 }
 
 std::string Kubectl::command_prefix(const plan::ExecutorSpec& spec) {
-  return base::shell_line(base_command(spec));
+  return base::shell_line(kubectl_command(spec));
 }
 
 std::vector<std::string> Kubectl::command_line(const std::vector<std::string>& args) const {
@@ -110,105 +105,84 @@ std::vector<std::string> Kubectl::command_line(const std::vector<std::string>& a
   return all;
 }
 
-bool Kubectl::may_be_starting(const std::string& request, const std::string& errors) const {
-  if (errors.find("(Forbidden)") == std::string::npos) return false;
-  return succeeded_requests_.contains(request) ||
-         (last_outage_ &&
-          std::chrono::steady_clock::now() - *last_outage_ < kAuthorizationStartTimeout);
-}
-
-Result<std::string> Kubectl::run(const std::vector<std::string>& args,
-                                 const std::string& input,
-                                 base::nanoseconds timeout) {
-  base::Command command{.argv = command_line(args), .timeout = timeout};
-  command.input = input;
-  command.separate_stderr = true;
-  command.progress = "waiting for kubectl " + args.front();
-
-  const auto request = args.front() + " " + (args.size() > 1 ? args[1] : "");
-  Result<base::CommandResult> result = base::CommandResult();
-  const auto is_final = [&] {
-    result = base::run_command(command);
-    const bool is_down = result ? !result->ok() && is_unavailable(result->errors)
-                                : result.error().code == ErrorCode::timeout;
-    if (is_down) last_outage_ = std::chrono::steady_clock::now();
-    const bool is_starting = result && !result->ok() && may_be_starting(request, result->errors);
-    return (!is_down && !is_starting) || succeeded_requests_.empty();
+Result<std::string> Kubectl::send(const net::HttpRequest& request) {
+  const auto& clock = *base::wait_context().clock;
+  const auto key = request.method + " " + request.path;
+  auto limited = request;
+  limited.timeout = kApiResponseTimeout;
+  // Until then, a denial may come from an API server that is starting.
+  auto denials_end = clock.now();
+  if (allowed_requests_.contains(key)) denials_end += kAuthorizationStartTimeout;
+  net::HttpResponse response;
+  const auto is_final = [&]() -> Result<bool> {
+    response = TRY(proxy_->request(limited));
+    if (is_success(response) || !has_responded_) return true;
+    if (response.status == HttpStatus::forbidden) return clock.now() >= denials_end;
+    denials_end = clock.now() + kAuthorizationStartTimeout;
+    return api_error(response).code != ErrorCode::timeout;
   };
   TRY(base::wait_until({"waiting for the Kubernetes API server", kOutageTimeout, kRetryInterval},
                        is_final));
-  if (!result && result.error().code == ErrorCode::not_found) {
-    return Error(
-        ErrorCode::not_found,
-        fmt::format(
-            "{} not found; install kubectl (Debian: kubernetes-client), or set executor.kubectl",
-            base_command_.front()));
-  }
-  if (!result) return std::move(result).error();
-  if (!result->ok()) return kubectl_error(result->errors);
-  succeeded_requests_.insert(request);
-  return std::move(result->output);
+  if (!is_success(response)) return api_error(response);
+  has_responded_ = true;
+  allowed_requests_.insert(key);
+  return std::move(response.body);
 }
 
-Result<Json> Kubectl::run_json(const std::vector<std::string>& args, const std::string& input) {
-  const auto text = TRY(run(args, input));
-  auto json = Json::parse(text);
-  if (!json) return std::move(json).error().in("kubectl " + args.front());
+Result<Json> Kubectl::send_json(const net::HttpRequest& request) {
+  auto json = Json::parse(TRY(send(request)));
+  if (!json) return std::move(json).error().in("the response to " + request.path);
   return json;
 }
 
-Result<Json> Kubectl::get(const std::string& kind, const std::string& name) {
-  return run_json({"get", kind, name, "-o", "json"});
+Result<std::string> Kubectl::path_of(const std::string& kind, const std::string& name) {
+  const auto resource = base::lower(kind) + "s";
+  const auto group = group_of(resource);
+  const auto own_namespace = TRY(proxy_->location()).name_space;
+  return fmt::format("{}/v1/namespaces/{}/{}{}",
+                     group.empty() ? "/api" : "/apis/" + group,
+                     base::url_encode(own_namespace),
+                     resource,
+                     name.empty() ? "" : "/" + base::url_encode(name));
 }
 
-// kubectl hides managedFields from 1.21 on, except in raw responses.
-Result<base::WallTime> Kubectl::change_time(const Json& object) {
-  // Before 1.25, the time stays when a manager changes a value again. Source: kubernetes PR 110058.
-  constexpr int kMinMinorVersion = 25;
-  const std::string minor(TRY(run_json({"get", "--raw", "/version"}))["minor"].text());  // or "28+"
-  if (TRY(base::parse_int(minor.substr(0, minor.find('+')))) < kMinMinorVersion)
-    return Error(ErrorCode::io, "Kubernetes before 1.25 does not record the time of each change");
-  const auto path = fmt::format("/api/v1/namespaces/{}/{}s/{}",
-                                object["metadata"]["namespace"].text(),
-                                base::lower(object["kind"].text()),
-                                object["metadata"]["name"].text());
-  const auto raw = TRY(run_json({"get", "--raw", path}));
-  std::string latest;  // RFC 3339 in UTC sorts by time
-  for (const auto& entry : raw["metadata"]["managedFields"].items()) {
-    if (entry["fieldsV1"].find("f:data"))
-      latest = std::max(latest, std::string(entry["time"].text()));
-  }
-  if (latest.empty()) return Error(ErrorCode::io, path + ": has no managedFields");
-  return TRY(base::parse_time(latest)) + std::chrono::seconds(1);  // it has whole seconds
+Result<Json> Kubectl::get(const std::string& kind, const std::string& name) {
+  auto path = TRY(path_of(kind, name));
+  return send_json({.path = std::move(path)});
 }
 
 Result<Json> Kubectl::list(const std::string& kind, const std::string& selector) {
-  std::vector<std::string> args = {"get", kind, "-o", "json"};
-  if (!selector.empty()) args.insert(args.end(), {"-l", selector});
-  return run_json(args);
+  auto path = TRY(path_of(kind));
+  if (!selector.empty()) path += "?labelSelector=" + base::url_encode(selector);
+  const auto all = TRY(send_json({.path = std::move(path)}));
+  auto items = Json::array();
+  for (auto item : all["items"].items()) {
+    item.set("kind", kind);  // the items of a list have none, but remove() needs it
+    items.push(std::move(item));
+  }
+  return items;
 }
 
 Result<Json> Kubectl::create(const Json& object) {
-  return run_json({"create", "-o", "json", "-f", "-"}, object.dump());
-}
-
-Result<Json> Kubectl::permissions_in(const std::string& name_space) {
-  const auto review = Json::object({{"apiVersion", "authorization.k8s.io/v1"},
-                                    {"kind", "SelfSubjectRulesReview"},
-                                    {"spec", Json::object({{"namespace", name_space}})}});
-  const auto response = TRY(create(review));
-  return response["status"];
+  const auto path = TRY(path_of(object["kind"].text()));
+  return send_json(with_body("POST", as_natsctl(path), object));
 }
 
 Result<Json> Kubectl::replace(const Json& object) {
-  return run_json({"replace", "-o", "json", "-f", "-"}, object.dump());
+  const auto path = TRY(path_of(object["kind"].text(), object["metadata"]["name"].text()));
+  return send_json(with_body("PUT", as_natsctl(path), object));
 }
 
 Result<Json> Kubectl::patch(const std::string& kind,
                             const std::string& name,
                             const Json& change,
-                            const std::string& patch_type) {
-  return run_json({"patch", kind, name, "--type", patch_type, "-o", "json", "-p", change.dump()});
+                            Merge merge) {
+  const auto path = TRY(path_of(kind, name));
+  return send_json(with_body("PATCH",
+                             as_natsctl(path),
+                             change,
+                             merge == Merge::strategic ? "application/strategic-merge-patch+json"
+                                                       : "application/merge-patch+json"));
 }
 
 Result<void> Kubectl::remove_if(const Json& object,
@@ -217,7 +191,8 @@ Result<void> Kubectl::remove_if(const Json& object,
   auto options = Json::object(
       {{"apiVersion", "v1"}, {"kind", "DeleteOptions"}, {"preconditions", preconditions}});
   if (grace) options.set("gracePeriodSeconds", std::int64_t{grace->count()});
-  const auto removed = run({"delete", "--raw", path_of(object), "-f", "-"}, options.dump());
+  const auto path = TRY(path_of(object["kind"].text(), object["metadata"]["name"].text()));
+  const auto removed = send(with_body("DELETE", path, options));
   if (removed || removed.error().code == ErrorCode::not_found) return {};
   return removed.error();
 }
@@ -235,6 +210,67 @@ Result<void> Kubectl::remove_unchanged(const Json& object) {
                    Json::object({{"uid", meta["uid"].text()},
                                  {"resourceVersion", meta["resourceVersion"].text()}}),
                    std::nullopt);
+}
+
+// Not retried, because the API server also reports a kubelet that it cannot reach as its own error.
+Result<std::string> Kubectl::logs(const std::string& pod,
+                                  const std::string& container,
+                                  int lines,
+                                  Instance instance) {
+  const auto path = TRY(path_of("pod", pod));
+  auto response =
+      TRY(proxy_->request({.path = fmt::format("{}/log?container={}&tailLines={}&previous={}",
+                                               path,
+                                               container,
+                                               lines,
+                                               instance == Instance::previous),
+                           .timeout = kApiResponseTimeout}));
+  if (!is_success(response)) return api_error(response);
+  return std::move(response.body);
+}
+
+Result<std::string> Kubectl::exec(const std::string& pod,
+                                  const std::string& container,
+                                  const std::vector<std::string>& command) const {
+  base::Command process{.argv = command_line({"exec", pod, "-c", container, "--"}),
+                        .separate_stderr = true,
+                        .progress = "waiting for a command in Pod " + pod};
+  process.argv.insert(process.argv.end(), command.begin(), command.end());
+  auto result = TRY(base::run_command(process));
+  if (!result.ok()) return Error(ErrorCode::io, std::string(base::trim(result.errors)));
+  return std::move(result.output);
+}
+
+Result<base::WallTime> Kubectl::change_time(const Json& object) {
+  // Before 1.25, the time stays when a manager changes a value again. Source: kubernetes PR 110058.
+  constexpr int kMinMinorVersion = 25;
+  const auto minor = TRY(send_json({.path = "/version"}))["minor"].text();  // or "28+"
+  if (TRY(base::parse_int(minor.substr(0, minor.find('+')))) < kMinMinorVersion)
+    return Error(ErrorCode::io, "Kubernetes before 1.25 does not record the time of each change");
+  std::string latest;  // RFC 3339 in UTC sorts by time
+  for (const auto& entry : object["metadata"]["managedFields"].items()) {
+    if (entry["fieldsV1"].find("f:data")) latest = std::max(latest, entry["time"].text());
+  }
+  if (latest.empty())
+    return Error(ErrorCode::io, object["metadata"]["name"].text() + ": has no managedFields");
+  return TRY(base::parse_time(latest)) + std::chrono::seconds(1);  // it has whole seconds
+}
+
+Result<bool> Kubectl::is_allowed(const Permission& permission) {
+  const auto parts = base::split(permission.resource, '/');
+  const auto own_namespace = TRY(proxy_->location()).name_space;
+  const auto attributes = Json::object({{"namespace", own_namespace},
+                                        {"verb", permission.verb},
+                                        {"group", group_of(parts.front())},
+                                        {"resource", parts.front()},
+                                        {"subresource", parts.size() > 1 ? parts.back() : ""},
+                                        {"name", permission.name}});
+  const auto review = Json::object({{"apiVersion", "authorization.k8s.io/v1"},
+                                    {"kind", "SelfSubjectAccessReview"},
+                                    {"spec", Json::object({{"resourceAttributes", attributes}})}});
+  const auto response = TRY(send_json(
+      with_body("POST", "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", review)));
+  return response["status"]["allowed"].boolean();
 }
 
 }  // namespace platform

@@ -2,8 +2,13 @@
 #include "platform/kubernetes/kubernetes_discovery.h"
 
 #include "base/contains.h"
+#include "net/reachability.h"
+#include "plan/image_reference.h"
 #include "platform/kubernetes/kubectl.h"
+#include "platform/kubernetes/permissions.h"
 #include "platform/kubernetes/pod.h"
+#include "platform/kubernetes/trial_run.h"
+#include "platform/version_line.h"
 
 #include <map>
 
@@ -53,6 +58,23 @@ std::vector<std::string> server_command(const Pod& pod, const Json& container) {
   return command;
 }
 
+// The tag of an image of one's own may be another version than the server's.
+Result<std::string> version_in_template(const StatefulSet& set, const plan::ExecutorSpec& spec) {
+  if (auto tagged = plan::version_of_image(set.image); tagged.starts_with("2.")) return tagged;
+  Kubectl kubectl(spec);
+  const Trial trial{
+      .target_pod = spec.pod, .container = spec.container, .image = set.image, .args = {"-v"}};
+  const auto tried = TrialRunner(kubectl).run(set, {trial});
+  const auto version = tried ? version_in(tried->output) : std::string();
+  if (!version.empty()) return version;
+  return Error(
+      ErrorCode::refused,
+      fmt::format("StatefulSet {}: its image {} fails in a trial Pod: {}; correct the template",
+                  set.name,
+                  set.image,
+                  tried ? first_line_of(*tried) : tried.error().what));
+}
+
 // Uses the Pod's name in the headless service, which is stable, unlike its address.
 Candidate candidate_of(const StatefulSet& set, const Pod& pod, plan::ExecutorSpec spec) {
   spec.pod = pod.name;
@@ -70,13 +92,19 @@ Candidate candidate_of(const StatefulSet& set, const Pod& pod, plan::ExecutorSpe
   }
   const plan::Address default_monitor{host, kDefaultMonitorPort};
   if (!base::contains(listens, default_monitor)) listens.push_back(default_monitor);
+  // The config is read as the next start will find it.
+  const auto& next = container_in(set.object["spec"]["template"]["spec"], spec.container);
+  const bool is_pending = set.strategy == kOnDelete && set.image != pod.image;
   return {.name = "Pod " + pod.name,
           .installation = {.executor = spec,
-                           .command = server_command(pod, container),
+                           .command = server_command(pod, next),
                            .working_directory = "/",
                            .host = host,
                            .address = host,
-                           .image = pod.image},
+                           .image = pod.image,
+                           .pending_image = is_pending ? set.image : "",
+                           .find_pending_version =
+                               [set, spec] { return version_in_template(set, spec); }},
           .listens = std::move(listens)};
 }
 
@@ -85,7 +113,16 @@ Candidate candidate_of(const StatefulSet& set, const Pod& pod, plan::ExecutorSpe
 Result<std::vector<Candidate>> find_pods(const Search& search) {
   Kubectl kubectl(search.kubernetes);
   const auto& stateful_set = search.stateful_set;
-  const auto object = TRY(kubectl.get("statefulset", stateful_set));
+  plan::Node first{.name = stateful_set + "-0", .executor = search.kubernetes};
+  first.executor.pod = first.name;
+  const auto get = [&](const std::string& kind, const std::string& object_name) -> Result<Json> {
+    auto found = kubectl.get(kind, object_name);
+    if (found) return found;
+    return found.error().code == ErrorCode::not_found
+               ? Error(found.error()).in(kubectl.scope())
+               : explain_denial(kubectl, first, found.error());
+  };
+  const auto object = TRY(get("statefulset", stateful_set));
   const auto name = search.containers.empty() ? server_container(object["spec"]["template"]["spec"])
                                               : search.containers.front();
   const auto set = read_stateful_set(object, name);
@@ -99,16 +136,18 @@ Result<std::vector<Candidate>> find_pods(const Search& search) {
   }
   auto spec = search.kubernetes;
   spec.type = "kubernetes";
-  spec.container = name;
+  first.executor.container = spec.container = name;
   std::vector<Candidate> candidates;
   for (int ordinal = 0; ordinal < set.replicas; ++ordinal) {
-    const auto pod =
-        read_pod(TRY(kubectl.get("pod", fmt::format("{}-{}", set.name, ordinal))), name);
+    const auto pod = read_pod(TRY(get("pod", fmt::format("{}-{}", set.name, ordinal))), name);
     if (!pod.running)
       return Error(ErrorCode::refused,
                    fmt::format("Pod {} is not running: {}", pod.name, pod.message));
     candidates.push_back(candidate_of(set, pod, spec));
   }
+  if (!candidates.empty() && !TRY(kubectl.is_allowed(tunnel_permission(first.name))) &&
+      !net::is_reachable(candidates.front().listens.front()))
+    return explain_denial(kubectl, first, {ErrorCode::refused, "its Pods cannot be reached"});
   return candidates;
 }
 

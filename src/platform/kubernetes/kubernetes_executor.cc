@@ -1,22 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/kubernetes/kubernetes_executor.h"
 
+#include "base/contains.h"
 #include "base/files.h"
+#include "base/first_few.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "net/dialer.h"
 #include "net/reachability.h"
 #include "platform/audit.h"
 #include "platform/kubernetes/kubernetes_lease.h"
+#include "platform/kubernetes/owner.h"
+#include "platform/kubernetes/permissions.h"
 #include "platform/kubernetes/pod_audit.h"
 #include "platform/kubernetes/pod_start_timeout.h"
 #include "platform/kubernetes/template_sources.h"
 #include "platform/kubernetes/trial_pod.h"
-#include "platform/kubernetes/trial_run.h"
 #include "platform/last_output.h"
 #include "platform/version_line.h"
 
 #include <fmt/core.h>
-#include <unistd.h>
 
 namespace platform {
 
@@ -31,15 +35,12 @@ constexpr base::nanoseconds kOutputPollInterval = std::chrono::milliseconds(50);
 constexpr const char* kLastOutput = "last-output";
 constexpr base::nanoseconds kOutputTimeout = std::chrono::seconds(5);
 
-constexpr base::nanoseconds kPodPollInterval = std::chrono::milliseconds(300);
+constexpr base::nanoseconds kPodPollInterval = std::chrono::milliseconds(100);
 constexpr base::nanoseconds kControllerTimeout = std::chrono::minutes(1);
 // min grace period after which the kubelet kills the process
 constexpr std::chrono::seconds kMinGracePeriod(1);
 constexpr base::nanoseconds kDrainPollInterval = std::chrono::milliseconds(20);
 constexpr int kMaxPodErrorLines = 15;
-
-constexpr base::nanoseconds kPodImagePullTimeout =
-    std::chrono::minutes(10);  // an image of 20 MiB over a slow connection
 
 // Returns whether the output is the kubelet's message that it has deleted the log. The message
 // takes the place of the log.
@@ -57,7 +58,18 @@ KubernetesExecutor::KubernetesExecutor(const plan::Node& node)
       pod_(node.executor.pod),
       container_(node.executor.container),
       kubectl_(node.executor),
-      client_(kubectl_, node) {}
+      client_(kubectl_, node_) {}
+
+// Through a tunnel, it takes a while to tell that a silent port is open. A server never closes its
+// monitoring port.
+std::vector<int> KubernetesExecutor::open_ports(const base::ProcessId& server) {
+  auto probed = node_;
+  if (monitored_ == server) probed.monitor = {};
+  auto ports = net::reachable_ports(probed);
+  if (monitored_ == server) ports.push_back(node_.monitor.port);
+  if (base::contains(ports, node_.monitor.port)) monitored_ = server;
+  return ports;
+}
 
 Result<Facts> KubernetesExecutor::facts() {
   const auto stateful_set = TRY(client_.set());
@@ -67,7 +79,8 @@ Result<Facts> KubernetesExecutor::facts() {
   facts.os = "linux";
   TRY(base::create_directory(dir_));
   facts.free_bytes = TRY(base::free_space(dir_));
-  facts.active_release = record.active;
+  facts.active_release = active_release(stateful_set, record);
+  facts.next_image = stateful_set.image;
   for (const auto& [version, image] : record.releases)
     facts.releases.push_back(version);
   if (found)
@@ -76,7 +89,7 @@ Result<Facts> KubernetesExecutor::facts() {
   RunningServer server{.id = process_of(*found),
                        .binary = kImagePrefix + found->image,
                        .command = container_in(found->object["spec"], container_)["args"].texts(),
-                       .listens = net::reachable_ports(node_),
+                       .listens = open_ports(process_of(*found)),
                        .release = {},
                        .image = found->image};
   if (!record.active.empty()) server.release = release_of(record, found->image);
@@ -89,21 +102,24 @@ Result<void> KubernetesExecutor::adopt(const std::string& running_version) {
   if (!found || !found->running) return {};
   return client_.write_record([&](PodRecord& record) {
     if (!release_of(record, found->image).empty() && !record.active.empty()) return;
-    record.releases[running_version] = found->image;
+    if (release_of(record, found->image).empty()) record.stage(running_version, found->image);
     if (record.active != running_version) record.previous = record.active;
     record.active = running_version;
   });
 }
 
-Result<void> KubernetesExecutor::make_active(const std::string& version) {
+Result<std::string> KubernetesExecutor::staged_image(const std::string& version) {
   const auto stateful_set = TRY(client_.set());
   const auto record = TRY(read_record(stateful_set, pod_));
-  return client_.update_template_image(record.releases.at(version));
+  const auto staged = record.releases.find(version);
+  if (staged != record.releases.end()) return staged->second;
+  return Error(ErrorCode::not_found,
+               fmt::format("{}: release {} is not staged", node_.name, version));
 }
 
 Result<void> KubernetesExecutor::activate(const std::string& version) {
-  TRY(program(version));
-  TRY(make_active(version));
+  const auto image = TRY(staged_image(version));
+  TRY(client_.update_template_image(image));
   return client_.write_record([&](PodRecord& record) { record.make_active(version); });
 }
 
@@ -113,18 +129,13 @@ Result<void> KubernetesExecutor::revert() {
   if (record.previous.empty()) {
     return Error(ErrorCode::not_found, node_.name + ": there is no previous release");
   }
-  TRY(program(record.previous));
-  TRY(make_active(record.previous));
+  const auto image = TRY(staged_image(record.previous));
+  TRY(client_.update_template_image(image));
   return client_.write_record([](PodRecord& latest) { latest.active = latest.previous; });
 }
 
 Result<plan::fs::path> KubernetesExecutor::program(const std::string& version) {
-  const auto stateful_set = TRY(client_.set());
-  const auto record = TRY(read_record(stateful_set, pod_));
-  const auto staged = record.releases.find(version);
-  if (staged != record.releases.end()) return plan::fs::path(kImagePrefix + staged->second);
-  return Error(ErrorCode::not_found,
-               fmt::format("{}: release {} is not staged", node_.name, version));
+  return plan::fs::path(kImagePrefix + TRY(staged_image(version)));
 }
 
 Result<bool> KubernetesExecutor::runs(const base::ProcessId& id) {
@@ -133,9 +144,8 @@ Result<bool> KubernetesExecutor::runs(const base::ProcessId& id) {
 }
 
 std::string KubernetesExecutor::last_output(int lines) {
-  for (const auto* option : {"--previous=false", "--previous=true"}) {
-    const auto text =
-        kubectl_.run({"logs", pod_, "-c", container_, fmt::format("--tail={}", lines), option});
+  for (const auto instance : {Kubectl::Instance::current, Kubectl::Instance::previous}) {
+    const auto text = kubectl_.logs(pod_, container_, lines, instance);
     if (text && !base::trim(*text).empty() && !is_log_deleted(*text))
       return std::string(base::trim(*text));
   }
@@ -165,15 +175,76 @@ Result<void> KubernetesExecutor::save_output() const {
   return {};
 }
 
-std::vector<std::string> KubernetesExecutor::manual_follow_ups() {
+// ---- the owner of the StatefulSet
+
+std::vector<std::string> KubernetesExecutor::describe_change(const plan::Release& release) {
+  const auto stateful_set = client_.set();
+  if (!stateful_set || release.image.empty()) return {};
+  if (stateful_set->image == release.image)
+    return {fmt::format("each Pod is replaced; the template already has {}", release.image)};
+  const auto owner = owner_of(*stateful_set).name;
+  return {fmt::format("StatefulSet {} gets the image {}, and each Pod is replaced{}",
+                      stateful_set->name,
+                      release.image,
+                      owner.empty() ? "" : "; you then update " + owner)};
+}
+
+// A failed request is no evidence of a change, and the next step reports it.
+std::string KubernetesExecutor::find_foreign_change() {
   const auto stateful_set = client_.set();
   if (!stateful_set) return {};
-  const auto pods = client_.find_pods(*stateful_set);
-  const bool all = pods && std::all_of(pods->begin(), pods->end(), [&](const Pod& one) {
-                     return one.image == stateful_set->image;
-                   });
-  if (!all) return {};
-  return {source_to_change(*stateful_set)};
+  const auto unchanged = client_.check_unchanged(*stateful_set);
+  return unchanged ? "" : unchanged.error().what;
+}
+
+Result<void> KubernetesExecutor::finish_change() {
+  const auto stateful_set = TRY(client_.set());
+  const auto found = TRY(client_.pod());
+  if (!found || found->image == stateful_set.image) return client_.finish_run();
+  return Error(ErrorCode::refused,
+               fmt::format("Pod {} has the image {}, but the template of StatefulSet {} has {}. "
+                           "Give its owner the new image before you continue.",
+                           pod_,
+                           found->image,
+                           stateful_set.name,
+                           stateful_set.image));
+}
+
+std::vector<std::string> KubernetesExecutor::manual_follow_ups() {
+  const auto stateful_set = client_.set();
+  const auto rollout = stateful_set ? read_rollout(*stateful_set) : stateful_set.error();
+  const auto pods = rollout ? client_.find_pods(*stateful_set) : rollout.error();
+  if (!pods) return {};
+  std::vector<std::string> left;
+  const bool has_new_image =
+      stateful_set->image == rollout->image && rollout->image != rollout->former_image;
+  if (has_new_image)
+    left.push_back(how_to_keep_image(*stateful_set, rollout->former_image, node_.executor));
+  std::vector<std::string> outdated;
+  for (const auto& pod : *pods) {
+    if (pod.revision != stateful_set->revision) outdated.push_back(pod.name);
+  }
+  if (outdated.empty() || rollout->former_strategy.is_null() || stateful_set->strategy != kOnDelete)
+    return left;
+  if (!has_new_image) {
+    left.push_back(
+        fmt::format("StatefulSet {} keeps the update strategy OnDelete. Another one "
+                    "would restart {} with {}.",
+                    stateful_set->name,
+                    base::first_few(outdated, 3),
+                    stateful_set->image));
+    return left;
+  }
+  const auto patch =
+      Json::object({{"spec", Json::object({{"updateStrategy", rollout->former_strategy}})}});
+  left.push_back(fmt::format(
+      "The update strategy stays OnDelete until a run has replaced {}. To leave that to "
+      "Kubernetes: {} patch statefulset {} -p {}",
+      base::first_few(outdated, 3),
+      Kubectl::command_prefix(node_.executor),
+      stateful_set->name,
+      base::shell_word(patch.dump())));
+  return left;
 }
 
 Result<void> KubernetesExecutor::forget() {
@@ -194,16 +265,27 @@ Result<void> KubernetesExecutor::forget() {
 
 // ---- lifecycle: deleting the Pod stops the server, and the next Pod of that name starts it
 
+// The readiness probe follows the server's health with a delay, ten seconds in the official chart.
+// Pods that no run has touched are left to the gates, because the plan may exclude them.
+Result<std::string> KubernetesExecutor::find_unready_peers() {
+  const auto stateful_set = TRY(client_.set());
+  std::vector<std::string> names;
+  for (const auto& pod : TRY(client_.find_pods(stateful_set))) {
+    if (pod.name != pod_ && !pod.ready && !TRY(read_record(stateful_set, pod.name)).active.empty())
+      names.push_back(pod.name);
+  }
+  if (names.empty()) return std::string();
+  return fmt::format("Pod {} {} not ready, so no Service sends clients there",
+                     base::first_few(names, 3),
+                     names.size() == 1 ? "is" : "are");
+}
+
 Result<void> KubernetesExecutor::signal_server(const Pod& pod, Signal signal) {
   const auto process = node_.pid_file.empty() ? std::string("1") : node_.pid_file.string();
-  const auto result = kubectl_.run({"exec",
-                                    pod.name,
-                                    "-c",
-                                    container_,
-                                    "--",
-                                    "nats-server",
-                                    "--signal",
-                                    fmt::format("{}={}", signal_name(signal), process)});
+  const auto result = kubectl_.exec(
+      pod.name,
+      container_,
+      {"nats-server", "--signal", fmt::format("{}={}", signal_name(signal), process)});
   if (!result) return Error(result.error()).in(fmt::format("{}: Pod {}", node_.name, pod.name));
   return {};
 }
@@ -256,7 +338,7 @@ Result<void> KubernetesExecutor::signal(Signal signal, const base::ProcessId& ex
         fmt::format("{}: the server of Pod {} has exited or was replaced", node_.name, pod_));
   }
   if (!stops_server(signal)) return signal_server(*found, signal);
-  TRY(save_output());
+  static_cast<void>(save_output());  // only error reports need it
   TRY(client_.hold(*found, true));
   const bool has_prestop = has_lame_duck_prestop(container_in(found->object["spec"], container_));
   if (signal == Signal::lame_duck && !has_prestop) {
@@ -283,24 +365,8 @@ Error KubernetesExecutor::start_error(const Pod& pod) {
                       format_last_lines(lines))};
 }
 
-// Deletes the existing Pod if it is outdated. Returns true if the next Pod must be awaited, and
-// false if the existing one is already the next.
-Result<bool> KubernetesExecutor::delete_outdated_pod(const std::optional<Pod>& found,
-                                                     const std::string& image) {
-  if (!found) return true;
-  if (found->terminating) {
-    if (!found->running) TRY(client_.hold(*found, false));
-    return true;
-  }
-  if (found->image == image) return false;
-  TRY(kubectl_.remove(found->object));
-  return true;
-}
-
-// Waits until the controller has processed the template. Otherwise it could create a Pod from the
-// previous one.
-Result<void> KubernetesExecutor::prepare_next_pod(const std::string& image) {
-  TRY(client_.update_template_image(image));
+// Otherwise the controller could create the next Pod from the previous template.
+Result<void> KubernetesExecutor::wait_for_controller() {
   StatefulSet stateful_set;
   const auto is_observed = [&]() -> Result<bool> {
     stateful_set = TRY(client_.set());
@@ -316,50 +382,39 @@ Result<void> KubernetesExecutor::prepare_next_pod(const std::string& image) {
                              node_.name,
                              stateful_set.name));
   }
-  if (stateful_set.replicas > ordinal_of(pod_)) return {};
-  if (stateful_set.replicas < ordinal_of(pod_)) {
-    return Error(ErrorCode::refused,
-                 fmt::format("{}: StatefulSet {} was scaled to {} and no longer has Pod {}",
-                             node_.name,
-                             stateful_set.name,
-                             stateful_set.replicas,
-                             pod_));
-  }
-  // The StatefulSet was scaled down and no longer includes this Pod.
-  auto patch = stateful_set.change();
-  patch.set("spec", Json::object({{"replicas", ordinal_of(pod_) + 1}}));
-  const auto scaled = kubectl_.patch("statefulset", stateful_set.name, patch);
-  if (!scaled && scaled.error().code != ErrorCode::protocol) return scaled.error();
   return {};
 }
 
+// The next Pod gets the template as it is, even if somebody else has changed it or has removed
+// natsctl's annotations. The server must not stay down (I7).
 Result<base::ProcessId> KubernetesExecutor::start(const StartSpec&) {
   const auto stateful_set = TRY(client_.set());
-  const auto record = TRY(read_record(stateful_set, pod_));
-  const auto staged = record.releases.find(record.active);
-  if (staged == record.releases.end())
-    return Error(ErrorCode::not_found, node_.name + ": no release is active");
-  const auto& image = staged->second;
   const auto found = TRY(client_.pod());
+  if (!(found && found->held) && TRY(read_record(stateful_set, pod_)).active.empty())
+    return Error(ErrorCode::not_found, node_.name + ": no release is active");
+  const bool is_outdated = found && found->image != stateful_set.image;
   // The kubelet restarts a failing new server repeatedly, so it may be running briefly when the old
   // release is started again.
-  const bool is_failing = found && found->image != image && found->restarts > 0;
+  const bool is_failing = is_outdated && found->restarts > 0;
   if (found && found->running && !found->terminating && !is_failing)
     return Error(ErrorCode::refused,
                  fmt::format("{}: Pod {} is already running", node_.name, pod_));
-  TRY(prepare_next_pod(image));
-  // Delete a failed Pod, because the kubelet's restart backoff may be long.
-  if (found && !found->terminating && found->exited) TRY(kubectl_.remove(found->object));
-  return wait_for_next_pod(image);
+  TRY(wait_for_controller());
+  TRY(client_.scale_up());
+  // A failed Pod is deleted, too, because the kubelet's restart backoff may be long.
+  if (found && !found->terminating && (is_outdated || found->exited))
+    TRY(kubectl_.remove(found->object));
+  return wait_for_next_pod();
 }
 
-Result<base::ProcessId> KubernetesExecutor::wait_for_next_pod(const std::string& image) {
+Result<base::ProcessId> KubernetesExecutor::wait_for_next_pod() {
   PodStartTimeout timeout;
   base::Wait wait{.interval = kPodPollInterval};
   std::optional<Pod> found;
   const auto is_running = [&]() -> Result<bool> {
     found = TRY(client_.pod());
-    const bool is_next = !TRY(delete_outdated_pod(found, image));
+    const bool is_next = found && !found->terminating;
+    if (found && found->terminating && !found->running) TRY(client_.hold(*found, false));
     if (is_next && found->running) return true;
     if (is_next && timeout.has_failed(*found)) return start_error(*found);
     if (!is_next) timeout.restart();
@@ -392,23 +447,36 @@ Result<findings::Findings> KubernetesExecutor::audit_release(const plan::Release
       fmt::format("{} has not been run on the Pod's Kubernetes node yet.", release.image))};
 }
 
-Result<void> KubernetesExecutor::stage(const plan::Release& release) {
-  if (release.image.empty()) {
-    return Error(ErrorCode::invalid, "release.image is missing: a Pod needs an image");
-  }
+// Runs the trial also for a staged release, because the rest of the template may have changed. It
+// does not while the server is down.
+Result<void> KubernetesExecutor::stage(const plan::Release& planned) {
   const auto stateful_set = TRY(client_.set());
   const auto record = TRY(read_record(stateful_set, pod_));
+  const auto found = TRY(client_.pod());
+  auto release = planned;
+  if (release.image.empty()) release.image = stateful_set.image;  // the plan keeps the release
   const auto existing = record.releases.find(release.version);
   const bool same = existing != record.releases.end() && existing->second == release.image;
-  if (same && release.image_id.empty()) return {};
-  if (!same && existing != record.releases.end() && record.active == release.version) {
+  if (same && found && !found->running) return {};
+  if (stateful_set.image != release.image &&
+      active_release(stateful_set, record) == release.version) {
     return Error(ErrorCode::refused,
                  fmt::format("release {} is already active with the image {}, not {}",
                              release.version,
-                             existing->second,
+                             stateful_set.image,
                              release.image));
   }
-  const auto tried = try_image(release.image, {"-v"}, kPodImagePullTimeout);
+  TRY(verify_image(release, version_arguments(stateful_set, container_)));
+  return client_.write_record(
+      [&](PodRecord& latest) { latest.stage(release.version, release.image); });
+}
+
+Result<void> KubernetesExecutor::verify_image(const plan::Release& release,
+                                              const std::vector<std::string>& args) {
+  std::vector<std::vector<std::string>> arguments = {args};
+  // The config is tested next.
+  if (!node_.config.empty()) arguments.push_back({"-t", "-c", node_.config.string()});
+  const auto tried = try_image(release.image, arguments);
   if (!tried) {
     return Error(ErrorCode::refused,
                  fmt::format("{}: {} cannot be run on the Pod's Kubernetes node: {}",
@@ -417,6 +485,12 @@ Result<void> KubernetesExecutor::stage(const plan::Release& release) {
                              tried.error().what));
   }
   const auto version = version_in(tried->output);
+  if (!tried->ok()) {
+    return Error(ErrorCode::refused,
+                 fmt::format("{} fails in a trial Pod with the StatefulSet's template: {}",
+                             release.image,
+                             first_line_of(*tried)));
+  }
   if (version != release.version) {
     return Error(
         ErrorCode::refused,
@@ -435,30 +509,29 @@ Result<void> KubernetesExecutor::stage(const plan::Release& release) {
                              tried->errors,
                              release.image_id));
   }
-  return client_.write_record(
-      [&](PodRecord& latest) { latest.releases[release.version] = release.image; });
+  return {};
 }
 
 Result<base::CommandResult> KubernetesExecutor::run(const base::Command& command) {
   if (command.argv.empty() || !command.argv.front().starts_with(kImagePrefix))
     return base::run_command(command);
   return try_image(command.argv.front().substr(std::string_view(kImagePrefix).size()),
-                   {std::next(command.argv.begin()), command.argv.end()},
-                   std::max(command.timeout, kPodImagePullTimeout));
+                   {std::vector<std::string>(std::next(command.argv.begin()), command.argv.end())});
 }
 
-Result<base::CommandResult> KubernetesExecutor::try_image(const std::string& image,
-                                                          const std::vector<std::string>& args,
-                                                          base::nanoseconds timeout) {
+Result<base::CommandResult> KubernetesExecutor::try_image(
+    const std::string& image, const std::vector<std::vector<std::string>>& arguments) {
   const auto stateful_set = TRY(client_.set());
   const auto server_pod = TRY(client_.pod());
-  const Trial trial{.name = fmt::format("natsctl-trial-{}-{}", pod_, ::getpid()),
-                    .target_pod = pod_,
-                    .container = container_,
-                    .image = image,
-                    .args = args,
-                    .node_name = server_pod ? server_pod->node_name : ""};
-  return run_trial(kubectl_, stateful_set, trial, timeout);
+  std::vector<Trial> trials;
+  for (const auto& args : arguments) {
+    trials.push_back({.target_pod = pod_,
+                      .container = container_,
+                      .image = image,
+                      .args = args,
+                      .node_name = server_pod ? server_pod->node_name : ""});
+  }
+  return trials_.run(stateful_set, trials);
 }
 
 // ---- audit: collects the input for pod_audit.h
@@ -466,12 +539,15 @@ Result<base::CommandResult> KubernetesExecutor::try_image(const std::string& ima
 Result<findings::Findings> KubernetesExecutor::audit(const ConfigSummary& config) {
   const auto stateful_set = TRY(client_.set());
   const auto server_pod = TRY(client_.pod());
+  auto needed = member_permissions(stateful_set, node_);
+  if (!net::tunnel_status(std::vector{node_}).failure.empty())
+    needed.push_back(tunnel_permission(pod_));
+  auto denied = TRY(check_permissions(kubectl_, needed, "rbac.yml"));
+  if (!denied.empty()) return denied;
   PodAuditContext audit_context;
   audit_context.pods = TRY(client_.find_pods(stateful_set));
-  audit_context.budgets = TRY(kubectl_.list("poddisruptionbudgets"))["items"];
+  audit_context.budgets = TRY(kubectl_.list("poddisruptionbudget"));
   audit_context.is_reachable = net::is_reachable(node_.client);
-  audit_context.permissions =
-      TRY(kubectl_.permissions_in(stateful_set.object["metadata"]["namespace"].text()));
   audit_context.config = config;
   return audit_pod(stateful_set, server_pod, node_, audit_context);
 }
@@ -501,7 +577,7 @@ Result<std::string> KubernetesExecutor::read_file(const plan::fs::path& file) {
   auto mounted = read_mounted_file(kubectl_, stateful_set, node_.executor, file);
   if (!mounted) return std::move(mounted).error().in(file.string());
   if (*mounted) return std::move((*mounted)->text);
-  auto read = kubectl_.run({"exec", pod_, "-c", container_, "--", "cat", file.string()});
+  auto read = kubectl_.exec(pod_, container_, {"cat", file.string()});
   if (read) return read;
   return Error(read.error())
       .in(fmt::format("{}: not in a ConfigMap or Secret of Pod {}, and not readable in the Pod",
@@ -514,10 +590,8 @@ Result<std::string> KubernetesExecutor::read_file(const plan::fs::path& file) {
 Result<Resources> KubernetesExecutor::resources(const base::ProcessId&,
                                                 const plan::fs::path& directory,
                                                 const plan::fs::path&) {
-  std::vector<std::string> arguments = {"exec", pod_, "-c", container_, "--"};
   const auto command = resources_command(1, directory, "/");
-  arguments.insert(arguments.end(), command.argv.begin(), command.argv.end());
-  return read_resources(TRY(kubectl_.run(arguments)));
+  return read_resources(TRY(kubectl_.exec(pod_, container_, command.argv)));
 }
 
 Result<void> KubernetesExecutor::write_file(const plan::fs::path& file,
@@ -557,14 +631,14 @@ Result<std::optional<Executor::Lease>> KubernetesExecutor::read_lease() {
 Result<void> KubernetesExecutor::take_lease(const Lease& lease, base::WallTime now) {
   auto taken = take_lease_object(kubectl_, lease_of(pod_), lease, now);
   if (!taken) return std::move(taken).error().in(node_.name);
-  return {};
+  return client_.begin_run();
 }
 
 // A run releases its lease when it ends or pauses, so this also restores the update strategy.
 Result<void> KubernetesExecutor::release_lease(const std::string& owner) {
   const auto held = TRY(read_lease());
   if (!held || held->owner != owner) return {};
-  TRY(client_.restore_update_strategy());
+  TRY(client_.end_run());
   return remove_lease_object(kubectl_, lease_of(pod_));
 }
 

@@ -5,6 +5,7 @@
 #include "platform/kubernetes/kubectl.h"
 #include "platform/kubernetes/pod.h"
 #include "platform/kubernetes/stateful_set_client.h"
+#include "platform/kubernetes/trial_run.h"
 
 #include <optional>
 #include <string>
@@ -13,10 +14,11 @@
 // through the user's kubectl (kubectl.h). A release is an image. The container's arguments, the
 // config and the rest of the template are not changed.
 //
-//   stage     runs a temporary Pod on the Kubernetes node of the server's Pod, to check that the
-//             image can be pulled there, fits the architecture and reports the release's version
+//   stage     runs a trial Pod from the template on the Kubernetes node of the server's Pod, to check
+//             that the image can be pulled there, starts, and reports the release's version
 //   activate  sets the image in the StatefulSet's template and its update strategy to OnDelete, in
-//             a single patch that also records the previous strategy
+//             a single patch that also records the previous ones. Only this and revert() write the
+//             template, and only if it has another image
 //   signal    stops a server by deleting its Pod: the Pod's preStop hook starts lame duck mode, and
 //             terminationGracePeriodSeconds limits it. In a Pod without such a hook, first sends
 //             the signal with `nats-server --signal`. Before that, adds a finalizer to the Pod,
@@ -25,13 +27,15 @@
 //             server is running
 //   revert    restores the previous image in the template; deleting the Pod again completes it
 //
-// All Pods of a StatefulSet share one template, which has the new release from the first
-// activate(). If another node's Pod is deleted outside the run, for example when a Kubernetes node
-// is drained, it is recreated with the new release, and the run reports drift. The previous update
-// strategy is restored when the run releases its leases and every Pod matches the template. Until
-// then the strategy stays OnDelete, because any other would continue the rollout without natsctl.
+// All Pods of a StatefulSet share one template, and its image is the active release of them all. If
+// another node's Pod is deleted outside the run, for example when a Kubernetes node is drained, it is
+// recreated with the new release. The previous update strategy is restored when every Pod matches the
+// template. Until then the strategy stays OnDelete, because any other would continue the rollout without
+// natsctl. While the run holds the lease, it notices if somebody else changes the template or the
+// strategy, and does not overwrite that.
+//
 // All state is stored in the cluster, so a run can be resumed from another host: in annotations of
-// the StatefulSet (pod.h) and in a Lease natsctl-POD. If a run is never resumed, a held Pod stays
+// the StatefulSet (pod.h, rollout.h) and in a Lease natsctl-POD. If a run is never resumed, a held Pod stays
 // terminated until its finalizer is removed manually.
 //
 // DIR is on this host. It contains only files from write_file() and the output of stopped servers.
@@ -52,13 +56,17 @@ class KubernetesExecutor final : public Executor {
                                     const plan::fs::path& directory,
                                     const plan::fs::path& other) override;
   base::Result<findings::Findings> audit_release(const plan::Release& release) override;
-  base::Result<void> stage(const plan::Release& release) override;
+  std::vector<std::string> describe_change(const plan::Release& release) override;
+  base::Result<void> stage(const plan::Release& planned) override;
   base::Result<void> adopt(const std::string& running_version) override;
   base::Result<void> activate(const std::string& version) override;
   base::Result<void> revert() override;
   base::Result<base::ProcessId> start(const StartSpec& spec) override;
   base::Result<void> signal(Signal signal, const base::ProcessId& expected) override;
   base::Result<bool> runs(const base::ProcessId& id) override;
+  base::Result<std::string> find_unready_peers() override;
+  std::string find_foreign_change() override;
+  base::Result<void> finish_change() override;
   std::vector<std::string> manual_follow_ups() override;
   std::string last_output(int lines) override;
   base::Result<base::CommandResult> run(const base::Command& command) override;
@@ -75,20 +83,22 @@ class KubernetesExecutor final : public Executor {
   base::Result<void> release_lease(const std::string& owner) override;
 
  private:
-  base::Result<void> make_active(const std::string& version);
+  base::Result<std::string> staged_image(const std::string& version);
+  base::Result<void> verify_image(const plan::Release& release,
+                                  const std::vector<std::string>& args);
 
   base::Result<void> signal_server(const Pod& pod, Signal signal);
   base::Result<void> save_output() const;
   base::Result<void> start_lame_duck(const Pod& pod);
   base::Result<void> drain_without_prestop(const Pod& held);
-  base::Result<void> prepare_next_pod(const std::string& image);
-  base::Result<base::ProcessId> wait_for_next_pod(const std::string& image);
-  base::Result<bool> delete_outdated_pod(const std::optional<Pod>& found, const std::string& image);
+  base::Result<void> wait_for_controller();
+  base::Result<base::ProcessId> wait_for_next_pod();
   base::Error start_error(const Pod& pod);
 
-  base::Result<base::CommandResult> try_image(const std::string& image,
-                                              const std::vector<std::string>& args,
-                                              base::nanoseconds timeout);
+  // Returns the result of the first of several command lines.
+  base::Result<base::CommandResult> try_image(
+      const std::string& image, const std::vector<std::vector<std::string>>& arguments);
+  std::vector<int> open_ports(const base::ProcessId& server);
 
   bool is_local_file(const plan::fs::path& file) const;
 
@@ -98,6 +108,8 @@ class KubernetesExecutor final : public Executor {
   std::string container_;
   Kubectl kubectl_;
   StatefulSetClient client_;
+  TrialRunner trials_{kubectl_};
+  std::optional<base::ProcessId> monitored_;  // a server whose monitoring port was found open
 };
 
 }  // namespace platform

@@ -22,7 +22,9 @@ Traits pod_traits(const plan::ExecutorSpec& spec) {
           .has_ephemeral_address = true,
           .has_read_only_directory = spec.is_temporary_pod(),
           .is_supervised = true,
-          .inherits_release = spec.is_temporary_pod()};
+          .inherits_release = spec.is_temporary_pod(),
+          .starts_from_template = !spec.is_temporary_pod(),
+          .is_behind_service = true};
 }
 
 std::unique_ptr<Executor> make_pod_executor(const plan::Node& node) {
@@ -42,9 +44,9 @@ base::Result<void> copy_pod_binary(Executor& /*executor*/,
                                    const RunningServer& /*server*/,
                                    const plan::fs::path& to) {
   const auto& spec = node.executor;
-  Kubectl kubectl(spec);
+  const Kubectl kubectl(spec);
   const auto run = [&](const std::string& script) {
-    return kubectl.run({"exec", spec.pod, "-c", spec.container, "--", "sh", "-c", script});
+    return kubectl.exec(spec.pod, spec.container, {"sh", "-c", script});
   };
   const auto binary =
       TRY(read_in_parts(run, "cat \"$(command -v nats-server || echo /nats-server)\""));

@@ -17,7 +17,12 @@ class PodRunbook : public Runbook {
  public:
   using Runbook::Runbook;
 
-  Lines stage() const override { return {trial("-v   # " + release().version)}; }
+  Lines stage() const override {
+    return {trial("-v   # " + release().version),
+            kubectl(fmt::format("get statefulset {} -o jsonpath='{{.spec.updateStrategy}}'   # "
+                                "restore this after the last Pod",
+                                shell_word(stateful_set_of(spec().pod))))};
+  }
 
   std::string test_config() const override {
     return trial("-t -c " + shell_word(node().config.string())) +
@@ -78,8 +83,17 @@ class PodRunbook : public Runbook {
     const auto set = shell_word("statefulset/" + stateful_set_of(spec().pod));
     const auto* strategy =
         R"('{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}')";
-    return kubectl(fmt::format("patch {} -p {} && ", set, strategy)) +
-           kubectl(fmt::format("set image {} {}={}", set, spec().container, shell_word(image)));
+    // A field that the manager of these commands owns would be a conflict at the next `helm upgrade`.
+    const auto others = kubectl(
+        fmt::format(R"(get {} --show-managed-fields -o json | jq -c '{{metadata:{{managedFields:)"
+                    R"([.metadata.managedFields[]|select(.manager!="{}")]}}}}')",
+                    set,
+                    kFieldManager));
+    const auto as_manager = fmt::format("{} --field-manager={}", set, kFieldManager);
+    return kubectl(fmt::format("patch {} -p {} && ", as_manager, strategy)) +
+           kubectl(fmt::format(
+               "set image {} {}={} && ", as_manager, spec().container, shell_word(image))) +
+           kubectl(fmt::format("patch {} --type merge -p \"$({})\"", set, others));
   }
 };
 
@@ -87,6 +101,8 @@ class PodRunbook : public Runbook {
 class TemporaryPodRunbook final : public PodRunbook {
  public:
   using PodRunbook::PodRunbook;
+
+  Lines stage() const override { return {PodRunbook::stage().front()}; }
 
   Lines activate() const override { return {}; }
 

@@ -85,6 +85,10 @@ Pod read_pod(const Json& object, const std::string& container) {
   const auto& status = container_status(object, container);
   const auto& running = status["state"]["running"];
   pod.running = running.is_object();
+  pod.ready =
+      std::ranges::any_of(object["status"]["conditions"].items(), [](const Json& condition) {
+        return condition["type"].text() == "Ready" && condition["status"].text() == "True";
+      });
   pod.container_id = status["containerID"].text();
   pod.started_text = running["startedAt"].text();
   pod.restarts = static_cast<int>(status["restartCount"].integer());
@@ -130,6 +134,7 @@ StatefulSet read_stateful_set(const Json& object, const std::string& container) 
   set.replicas = static_cast<int>(object["spec"]["replicas"].integer(1));
   set.image = container_in(object["spec"]["template"]["spec"], container)["image"].text();
   set.revision = object["status"]["updateRevision"].text();
+  set.strategy = object["spec"]["updateStrategy"]["type"].text();
   set.is_observed =
       object["status"]["observedGeneration"].integer() >= meta["generation"].integer();
   return set;
@@ -140,12 +145,6 @@ std::string StatefulSet::selector() const {
   for (const auto& [label, value] : object["spec"]["selector"]["matchLabels"].fields())
     labels.push_back(label + "=" + value.text());
   return base::join(labels, ",");
-}
-
-Json StatefulSet::change() const {
-  return Json::object(
-      {{"metadata",
-        Json::object({{"resourceVersion", object["metadata"]["resourceVersion"].text()}})}});
 }
 
 std::string stateful_set_of(const std::string& pod) {
@@ -191,9 +190,18 @@ Result<PodRecord> read_record(const Json& object, const std::string& pod) {
             "{} {}, annotation {}", object["kind"].text(), meta["name"].text(), record_key(pod)));
   for (const auto& [version, image] : (*json)["releases"].fields())
     record.releases[version] = image.text();
+  for (const auto& [image, version] : (*json)["replaced"].fields())
+    record.replaced[image] = version.text();
   record.active = (*json)["active"].text();
   record.previous = (*json)["previous"].text();
   return record;
+}
+
+void PodRecord::stage(const std::string& version, const std::string& image) {
+  auto& staged = releases[version];
+  if (!staged.empty()) replaced[staged] = version;
+  replaced.erase(image);
+  staged = image;
 }
 
 void PodRecord::make_active(const std::string& version) {
@@ -206,17 +214,12 @@ Json to_json(const PodRecord& record) {
   auto releases = Json::object();
   for (const auto& [version, image] : record.releases)
     releases.set(version, image);
-  return Json::object(
+  auto json = Json::object(
       {{"releases", releases}, {"active", record.active}, {"previous", record.previous}});
-}
-
-Result<Json> former_strategy(const StatefulSet& set) {
-  const auto text = set.object["metadata"]["annotations"][kFormerStrategy].text();
-  if (text.empty()) return Json();
-  auto json = Json::parse(text);
-  if (!json)
-    return std::move(json).error().in(
-        fmt::format("StatefulSet {}, annotation {}", set.name, kFormerStrategy));
+  Json replaced;
+  for (const auto& [image, version] : record.replaced)
+    replaced.set(image, version);
+  if (!replaced.is_null()) json.set("replaced", replaced);
   return json;
 }
 
@@ -228,7 +231,11 @@ std::string release_of(const PodRecord& record, const std::string& image) {
   for (const auto& [version, staged] : record.releases) {
     if (staged == image) return version;
   }
-  return {};
+  return record.replaced.contains(image) ? record.replaced.at(image) : "";
+}
+
+std::string active_release(const StatefulSet& set, const PodRecord& record) {
+  return record.active.empty() ? "" : release_of(record, set.image);
 }
 
 bool has_lame_duck_prestop(const Json& container) {

@@ -19,6 +19,8 @@ namespace platform {
 // create a Pod of the same name while it exists.
 constexpr const char* kHoldFinalizer = "natsctl/hold";
 
+constexpr const char* kOnDelete = "OnDelete";
+
 struct Pod {
   std::string name;
   std::string uid = {};
@@ -29,6 +31,7 @@ struct Pod {
   bool terminating = false;       // deleted, but still existing
   bool held = false;              // has the finalizer kHoldFinalizer
   bool running = false;           // the server's container has a process
+  bool ready = false;             // Services send clients to it
   std::string container_id = {};  // ID of that container: "containerd://5f0c…"
   std::string started_text = {};  // start time for display
   int restarts = 0;               // number of automatic restarts by the kubelet
@@ -52,15 +55,15 @@ const char* signal_name(Signal signal);
 bool is_image_error(const Pod& pod);
 
 struct StatefulSet {
-  std::string name;
+  std::string name = {};
   int replicas = 0;
   std::string image = {};     // image of the server's container in the template
   std::string revision = {};  // revision of the current template, which new Pods get
+  std::string strategy = {};  // type of the update strategy
   bool is_observed = false;   // the controller has processed the current template
   base::Json object = {};
 
   std::string selector() const;  // label selector of its Pods: "app=nats,tier=core"
-  base::Json change() const;  // a patch that fails if the StatefulSet was changed since it was read
 };
 
 StatefulSet read_stateful_set(const base::Json& object, const std::string& container);
@@ -73,8 +76,12 @@ int ordinal_of(const std::string& pod);
 // be resumed from another host.
 struct PodRecord {
   std::map<std::string, std::string> releases = {};  // images of the staged releases, by version
-  std::string active = {};                           // release that start() uses
-  std::string previous = {};                         // release that revert() activates
+  // versions of the images that staging has replaced by another image of the same version
+  std::map<std::string, std::string> replaced = {};
+  std::string active = {};    // release that was last adopted or activated
+  std::string previous = {};  // release that revert() activates
+
+  void stage(const std::string& version, const std::string& image);
 
   // Activates a release. If another one was active, records it for revert().
   void make_active(const std::string& version);
@@ -94,13 +101,12 @@ std::string lease_of(const std::string& pod);
 // Source: kubernetes.io, "Define Dependent Environment Variables".
 std::string expanded(std::string text, const std::map<std::string, std::string>& variables);
 
-// Annotation with the StatefulSet's update strategy before natsctl set it to OnDelete; null if it
-// is unchanged.
-constexpr const char* kFormerStrategy = "natsctl/former-strategy";
-base::Result<base::Json> former_strategy(const StatefulSet& set);
-
 // Returns the staged release with this image; empty if there is none.
 std::string release_of(const PodRecord& record, const std::string& image);
+
+// Returns the release that the next Pod gets, which is that of the template. Empty if natsctl does not
+// manage the Pod yet, or does not know the image.
+std::string active_release(const StatefulSet& set, const PodRecord& record);
 
 // Returns whether the container's preStop hook starts lame duck mode.
 // Source: k8s/helm/charts/nats, stateful-set.

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/kubernetes/pod_audit.h"
 
+#include "base/first_few.h"
 #include "base/text.h"
 #include "platform/audit.h"
+#include "platform/kubernetes/owner.h"
+#include "platform/kubernetes/rollout.h"
 
 #include <algorithm>
 
@@ -82,17 +85,20 @@ const findings::Kind kPodUnreachable(
     {.id = "pod-unreachable",
      .severity = findings::Severity::error,
      .why = "natsctl cannot observe the server.",
-     .explanation = "natsctl connects to the client and monitoring ports of each Pod directly. "
-                    "The names and addresses of Pods are usually reachable only inside the "
-                    "cluster. examples/statefulset/natsctl.yml runs natsctl there."});
+     .explanation = "natsctl connects to the client and monitoring ports of each Pod, directly or "
+                    "through the API server. The way through the API server needs the Pod's name "
+                    "in the headless Service as its address."});
 
-const findings::Kind kKubernetesPermissions(
-    {.id = "kubernetes-permissions",
-     .severity = findings::Severity::error,
-     .why = "The run would fail when it needs them.",
-     .explanation = "natsctl works through kubectl, as the user of its current context. "
-                    "examples/statefulset/rbac.yml has a role with all that an upgrade needs. A "
-                    "temporary node in a Pod also needs the role in rbac-temp-node.yml."});
+const findings::Kind kStatefulSetOwner(
+    {.id = "statefulset-owner",
+     .severity = findings::Severity::note,
+     .why = "It brings back the old image unless it gets the new one, too.",
+     .explanation =
+         "`natsctl upgrade` changes the image in the template of the StatefulSet, but not in the "
+         "values of Helm or in Git. Its last lines say how to do that. If the owner changes the "
+         "template during the run, natsctl pauses.\n\n"
+         "Alternatively, the owner sets the update strategy OnDelete and the new image. Then "
+         "`natsctl restart` replaces the Pods, and does not write the template."});
 
 const Json& template_of(const StatefulSet& set) {
   return set.object["spec"]["template"]["spec"];
@@ -197,14 +203,13 @@ void check_policy(AuditReport& report, const StatefulSet& set) {
 
 // Reports a change made outside natsctl that has not reached every Pod.
 void check_rollout(AuditReport& report, const StatefulSet& set, const std::vector<Pod>& pods) {
-  const auto former = former_strategy(set);
-  if (former && !former->is_null()) {
+  if (const auto rollout = read_rollout(set);
+      rollout && !rollout->former_strategy.is_null() && set.strategy == kOnDelete) {
     report.add(
         kInterruptedRun,
         fmt::format("An interrupted run has left StatefulSet {} with the update strategy OnDelete.",
                     set.name),
-        "Run `natsctl resume`, or restore the strategy from the annotation natsctl/former-strategy "
-        "and remove that.");
+        "A run that brings all Pods to the template restores the former strategy.");
     return;
   }
   std::vector<std::string> outdated;
@@ -214,8 +219,8 @@ void check_rollout(AuditReport& report, const StatefulSet& set, const std::vecto
   if (outdated.empty()) return;
   const auto what = fmt::format("StatefulSet {} has Pods from an earlier template: {}.",
                                 set.name,
-                                base::join(outdated, ", "));
-  if (set.object["spec"]["updateStrategy"]["type"].text() == "OnDelete") {
+                                base::first_few(outdated, 5));
+  if (set.strategy == kOnDelete) {
     report.add(kTemplateChanged, what, "Verify that this is intended.");
   } else {
     report.add(kRolloutInProgress,
@@ -225,6 +230,14 @@ void check_rollout(AuditReport& report, const StatefulSet& set, const std::vecto
 }
 
 void check_owner(AuditReport& report, const StatefulSet& set) {
+  if (const auto deployer = owner_of(set); !deployer.name.empty()) {
+    report.add(
+        kStatefulSetOwner,
+        fmt::format("StatefulSet {} belongs to {}.", set.name, deployer.name),
+        deployer.reconciles()
+            ? "Commit the image and OnDelete, and run `natsctl restart`. Or suspend its sync."
+            : "After an upgrade, set the image in its values.");
+  }
   for (const auto& owner : set.object["metadata"]["ownerReferences"].items()) {
     if (!owner["controller"].boolean()) continue;
     report.add(kManagedStatefulSet,
@@ -248,82 +261,11 @@ void check_address(AuditReport& report,
   } else if (pod.running && !context.is_reachable) {
     report.add(kPodUnreachable,
                "The Pod is running, but its client port is not reachable from this host.",
-               "Run natsctl in the cluster, as examples/statefulset/natsctl.yml does.");
+               "Use the address POD.SERVICE.NAMESPACE.svc.cluster.local, with the server's port.");
   }
-}
-
-struct Permission {
-  const char* group;
-  const char* resource;
-  const char* verb;
-};
-
-// Granted by examples/statefulset/rbac.yml, which also permits reading config files.
-const std::vector<Permission>& required_permissions() {
-  static const std::vector<Permission> all = {{"apps", "statefulsets", "get"},
-                                              {"apps", "statefulsets", "patch"},
-                                              {"", "pods", "get"},
-                                              {"", "pods", "list"},
-                                              {"", "pods", "create"},
-                                              {"", "pods", "patch"},
-                                              {"", "pods", "delete"},
-                                              {"", "pods/log", "get"},
-                                              {"coordination.k8s.io", "leases", "get"},
-                                              {"coordination.k8s.io", "leases", "create"},
-                                              {"coordination.k8s.io", "leases", "update"},
-                                              {"coordination.k8s.io", "leases", "delete"}};
-  return all;
-}
-
-bool contains_word(const Json& list, const std::string& word) {
-  const auto words = list.texts();
-  return std::any_of(words.begin(), words.end(), [&](const std::string& entry) {
-    return entry == word || entry == "*";
-  });
-}
-
-// Granted by examples/statefulset/rbac-temp-node.yml.
-const std::vector<Permission>& temporary_node_permissions() {
-  static const std::vector<Permission> all = {{"", "pods/exec", "create"},
-                                              {"", "secrets", "get"},
-                                              {"", "secrets", "create"},
-                                              {"", "secrets", "update"},
-                                              {"", "secrets", "delete"},
-                                              {"", "services", "get"},
-                                              {"", "services", "create"},
-                                              {"", "services", "delete"}};
-  return all;
-}
-
-// `role` is the file in examples/statefulset that grants them. Unknown permissions are no finding.
-void check_permissions(AuditReport& report,
-                       const Json& permissions,
-                       const std::vector<Permission>& needed,
-                       const char* role) {
-  if (permissions.is_null() || permissions["incomplete"].boolean()) return;
-  std::vector<std::string> missing;
-  for (const auto& permission : needed) {
-    const auto& rules = permissions["resourceRules"].items();
-    const bool is_granted = std::any_of(rules.begin(), rules.end(), [&](const Json& rule) {
-      return contains_word(rule["apiGroups"], permission.group) &&
-             contains_word(rule["resources"], permission.resource) &&
-             contains_word(rule["verbs"], permission.verb);
-    });
-    if (!is_granted) missing.push_back(fmt::format("{} {}", permission.verb, permission.resource));
-  }
-  if (missing.empty()) return;
-  report.add(kKubernetesPermissions,
-             fmt::format("kubectl's user lacks permissions: {}.", base::join(missing, ", ")),
-             fmt::format("Grant the role in examples/statefulset/{}.", role));
 }
 
 }  // namespace
-
-findings::Findings audit_temporary_pod(const plan::Node& node, const Json& permissions) {
-  AuditReport report{node.name};
-  check_permissions(report, permissions, temporary_node_permissions(), "rbac-temp-node.yml");
-  return report.found;
-}
 
 std::optional<int> allowed_by(const Json& budget, int replicas) {
   const auto& spec = budget["spec"];
@@ -343,16 +285,16 @@ findings::Findings audit_pod(const StatefulSet& set,
                              const std::optional<Pod>& pod,
                              const plan::Node& node,
                              const PodAuditContext& context) {
-  AuditReport report{node.name};
+  AuditReport of_set{""};
+  check_owner(of_set, set);
+  check_probes(of_set, container_in(template_of(set), node.executor.container), context);
+  check_budget(of_set, set, context.budgets);
+  check_policy(of_set, set);
+  check_rollout(of_set, set, context.pods);
+  AuditReport report{node.name, std::move(of_set.found)};
   // The existing Pod will be stopped, and its spec may differ from the current template.
   const auto& spec = pod ? pod->object["spec"] : template_of(set);
-  const auto& container = container_in(spec, node.executor.container);
-  check_owner(report, set);
   check_pod_stop(report, spec, node, context.config.lame_duck_duration);
-  check_probes(report, container_in(template_of(set), node.executor.container), context);
-  check_budget(report, set, context.budgets);
-  check_policy(report, set);
-  check_rollout(report, set, context.pods);
   if (pod) check_address(report, *pod, node, context);
   if (pod && pod->held && !pod->running) {
     report.add(
@@ -360,28 +302,7 @@ findings::Findings audit_pod(const StatefulSet& set,
         "An interrupted run keeps the Pod from being recreated.",
         fmt::format("Run `natsctl resume`, or remove the Pod's finalizer {}.", kHoldFinalizer));
   }
-  auto needed = required_permissions();
-  if (!has_lame_duck_prestop(container)) needed.push_back({"", "pods/exec", "create"});
-  check_permissions(report, context.permissions, needed, "rbac.yml");
   return report.found;
-}
-
-std::string source_to_change(const StatefulSet& set) {
-  const auto release = set.object["metadata"]["annotations"]["meta.helm.sh/release-name"].text();
-  const auto tag = set.image.substr(set.image.rfind(':') + 1);
-  if (!release.empty()) {
-    return fmt::format(
-        "StatefulSet {}: Helm release {}: set container.image.tag to {} in its values; until then, "
-        "`helm upgrade` restores the old image",
-        set.name,
-        release,
-        tag);
-  }
-  return fmt::format(
-      "StatefulSet {}: change the image to {} in its manifest; until then, `kubectl apply` "
-      "restores the old image",
-      set.name,
-      set.image);
 }
 
 }  // namespace platform

@@ -16,24 +16,17 @@ struct PodAuditContext {
   std::vector<Pod> pods;    // all Pods of the StatefulSet
   base::Json budgets = {};  // list of the PodDisruptionBudgets in the namespace
   ConfigSummary config = {};
-  bool is_reachable = true;     // the node's client port is reachable from here
-  base::Json permissions = {};  // status of a SelfSubjectRulesReview
+  bool is_reachable = true;  // the node's client port is reachable from here
 };
 
+// Findings about the StatefulSet as a whole have no subject, so they are equal for all its Pods.
 findings::Findings audit_pod(const StatefulSet& set,
                              const std::optional<Pod>& pod,
                              const plan::Node& node,
                              const PodAuditContext& context);
 
-// Checks that kubectl's user may run the temporary node in a Pod of its own.
-findings::Findings audit_temporary_pod(const plan::Node& node, const base::Json& permissions);
-
 // Returns how many of `replicas` a PodDisruptionBudget allows to be unavailable; absent if it does
 // not specify this.
 std::optional<int> allowed_by(const base::Json& budget, int replicas);
-
-// Describes where to change the image permanently, so that the next rollout does not restore the
-// old one.
-std::string source_to_change(const StatefulSet& set);
 
 }  // namespace platform

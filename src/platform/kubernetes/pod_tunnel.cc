@@ -2,19 +2,14 @@
 #include "platform/kubernetes/pod_tunnel.h"
 
 #include "base/json.h"
-#include "base/process.h"
-#include "base/text.h"
 #include "net/http_client.h"
 #include "net/socket.h"
-#include "net/tunnel_process.h"
+#include "platform/kubernetes/api_proxy.h"
 #include "platform/kubernetes/kubectl.h"
 #include "platform/kubernetes/pod.h"
 #include "platform/kubernetes/port_forward.h"
 
-#include <algorithm>
-#include <map>
 #include <memory>
-#include <mutex>
 #include <utility>
 
 #include <fmt/format.h>
@@ -27,66 +22,15 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-net::TunnelProcess::Program proxy_program(const plan::ExecutorSpec& spec) {
-  return {.name = "kubectl proxy",
-          .command =
-              [spec](const plan::fs::path& socket) {
-                return Kubectl(spec).command_line({"proxy", "--unix-socket", socket.string()});
-              },
-          .ready = "Starting to serve",
-          .explain =
-              [](const std::string& errors) {
-                return Error(ErrorCode::io, fmt::format("kubectl proxy: {}", base::trim(errors)));
-              }};
-}
-
-// The API server for one kubeconfig, context and namespace.
-class ForwardingProxy {
- public:
-  explicit ForwardingProxy(const plan::ExecutorSpec& spec)
-      : spec_(spec), process_(proxy_program(spec)) {}
-
-  net::TunnelProcess& process() { return process_; }
-
-  // The proxy adds neither the default namespace nor the path in the URL of the API server.
-  Result<std::string> path_of_pods() {
-    const std::lock_guard guard(mutex_);
-    if (!path_.empty()) return path_;
-    const auto shown = TRY(base::run_command(
-        {.argv = Kubectl(spec_).command_line({"config", "view", "--minify", "-o", "json"}),
-         .separate_stderr = true}));
-    // kubectl in a Pod has no kubeconfig.
-    const auto parsed = base::Json::parse(shown.output);
-    const auto config = parsed ? *parsed : base::Json();
-    std::string prefix;
-    for (const auto& cluster : config["clusters"].items()) {
-      const auto url = cluster["cluster"]["server"].text();
-      prefix = url.substr(std::min(url.size(), url.find('/', url.find("//") + 2)));
-    }
-    if (prefix.ends_with('/')) prefix.pop_back();
-    auto name_space = spec_.name_space;
-    for (const auto& context : config["contexts"].items()) {
-      if (name_space.empty()) name_space = context["context"]["namespace"].text();
-    }
-    if (name_space.empty()) name_space = "default";
-    return path_ = fmt::format("{}/api/v1/namespaces/{}/pods/", prefix, name_space);
-  }
-
- private:
-  const plan::ExecutorSpec spec_;
-  net::TunnelProcess process_;
-  std::mutex mutex_;
-  std::string path_;  // protected by mutex_
-};
-
 class PodTunnel final : public net::Tunnel {
  public:
-  PodTunnel(std::shared_ptr<ForwardingProxy> proxy, plan::ExecutorSpec spec)
+  PodTunnel(std::shared_ptr<ApiProxy> proxy, plan::ExecutorSpec spec)
       : proxy_(std::move(proxy)), spec_(std::move(spec)) {}
 
   Result<base::Descriptor> connect(const plan::Address& address) override {
     const auto proxy = TRY(proxy_->process().open());
-    const auto pod = TRY(proxy_->path_of_pods()) + spec_.pod;
+    const auto [prefix, name_space] = TRY(proxy_->location());
+    const auto pod = fmt::format("{}/api/v1/namespaces/{}/pods/{}", prefix, name_space, spec_.pod);
     auto api = net::connect_local(proxy);
     if (!api) return Error(ErrorCode::io, "kubectl proxy has ended");
     auto socket = forward_port(*std::move(api), pod, address.port);
@@ -115,7 +59,7 @@ class PodTunnel final : public net::Tunnel {
            (*object)["details"]["name"].text() == spec_.pod;
   }
 
-  const std::shared_ptr<ForwardingProxy> proxy_;
+  const std::shared_ptr<ApiProxy> proxy_;
   const plan::ExecutorSpec spec_;
 };
 
@@ -123,13 +67,8 @@ class PodTunnel final : public net::Tunnel {
 
 net::Route pod_route(const plan::ExecutorSpec& spec, const std::string& host) {
   if (host.substr(0, host.find('.')) != spec.pod) return {};
-  static std::mutex mutex;
-  static std::map<std::string, std::shared_ptr<ForwardingProxy>> proxies;
-  const auto cluster = Kubectl::command_prefix(spec);
-  const std::lock_guard guard(mutex);
-  auto& proxy = proxies[cluster];
-  if (!proxy) proxy = std::make_shared<ForwardingProxy>(spec);
-  return {.id = cluster + " " + spec.pod, .tunnel = std::make_shared<PodTunnel>(proxy, spec)};
+  return {.id = Kubectl::command_prefix(spec) + " " + spec.pod,
+          .tunnel = std::make_shared<PodTunnel>(ApiProxy::of(spec), spec)};
 }
 
 }  // namespace platform

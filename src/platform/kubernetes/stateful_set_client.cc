@@ -2,10 +2,13 @@
 #include "platform/kubernetes/stateful_set_client.h"
 
 #include "base/wait.h"
+#include "platform/kubernetes/permissions.h"
 
 #include <algorithm>
+#include <mutex>
+#include <utility>
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace platform {
 
@@ -16,140 +19,244 @@ using base::ErrorCode;
 using base::Json;
 using base::Result;
 
-constexpr int kMaxPatchAttempts =
-    20;  // conflicts with other changes, for example when three nodes are staged at once
+// conflicts with other changes, such as those of the status
+constexpr int kMaxPatchAttempts = 20;
 constexpr base::nanoseconds kPatchRetryInterval = std::chrono::milliseconds(50);
+
+// Repeats `attempt` while it fails because of a concurrent change.
+Result<void> retry_conflicts(const std::function<Result<void>()>& attempt) {
+  int attempts_left = kMaxPatchAttempts;
+  const auto is_done = [&]() -> Result<bool> {
+    const auto done = attempt();
+    if (done) return true;
+    if (done.error().code == ErrorCode::protocol && attempts_left-- > 0) return false;
+    return done.error();
+  };
+  TRY(base::wait_until({.progress = "waiting for others to stop changing the StatefulSet",
+                        .interval = kPatchRetryInterval},
+                       is_done));
+  return {};
+}
+
+// Returns the metadata of a patch that fails if the StatefulSet was changed since it was read.
+Json if_unchanged(const StatefulSet& set, const std::string& key, const Json& value) {
+  auto meta = Json::object({{"resourceVersion", set.object["metadata"]["resourceVersion"]}});
+  if (!value.is_null()) meta.set(key, value);
+  return meta;
+}
+
+Json annotations_with(const Rollout& rollout) {
+  return Json::object({{kRolloutAnnotation, to_annotation(rollout)}});
+}
 
 }  // namespace
 
-StatefulSetClient::StatefulSetClient(Kubectl& kubectl, const plan::Node& node)
-    : kubectl_(kubectl),
-      node_(node.name),
-      pod_(node.executor.pod),
-      container_(node.executor.container) {}
-
 Result<StatefulSet> StatefulSetClient::set() {
-  const auto name = stateful_set_of(pod_);
+  const auto& container = node_.executor.container;
+  const auto name = stateful_set_of(node_.executor.pod);
   auto object = kubectl_.get("statefulset", name);
   if (!object && object.error().code == ErrorCode::not_found) {
     return std::move(object).error().in(
-        fmt::format("{}: no StatefulSet {} in {}", node_, name, kubectl_.scope()));
+        fmt::format("{}: no StatefulSet {} in {}", node_.name, name, kubectl_.scope()));
   }
-  if (!object) return std::move(object).error().in(node_);
-  auto found = read_stateful_set(*object, container_);
+  if (!object) return explain_denial(kubectl_, node_, object.error()).in(node_.name);
+  auto found = read_stateful_set(*object, container);
   if (!found.image.empty()) return found;
   return Error(ErrorCode::not_found,
                fmt::format("{}: the Pods of StatefulSet {} have no container {}; set the server's "
                            "container in executor.container",
-                           node_,
+                           node_.name,
                            name,
-                           container_));
+                           container));
 }
 
 Result<std::optional<Pod>> StatefulSetClient::pod() {
-  auto object = kubectl_.get("pod", pod_);
-  if (object) return std::optional(read_pod(*object, container_));
+  auto object = kubectl_.get("pod", node_.executor.pod);
+  if (object) return std::optional(read_pod(*object, node_.executor.container));
   if (object.error().code == ErrorCode::not_found) return std::optional<Pod>();
-  return std::move(object).error().in(node_);
+  return explain_denial(kubectl_, node_, object.error()).in(node_.name);
 }
 
 Result<std::vector<Pod>> StatefulSetClient::find_pods(const StatefulSet& set) {
-  const auto all = TRY(kubectl_.list("pods", set.selector()));
+  const auto all = TRY(kubectl_.list("pod", set.selector()));
   std::vector<Pod> result;
-  for (const auto& object : all["items"].items()) {
+  for (const auto& object : all.items()) {
     const auto& owners = object["metadata"]["ownerReferences"].items();
     const bool is_owned = std::any_of(owners.begin(), owners.end(), [&](const Json& owner) {
       return owner["uid"].text() == set.object["metadata"]["uid"].text();
     });
-    if (is_owned) result.push_back(read_pod(object, container_));
+    if (is_owned) result.push_back(read_pod(object, node_.executor.container));
   }
   return result;
 }
 
 Result<void> StatefulSetClient::change_set(
-    const std::function<Result<Json>(const StatefulSet& set)>& change) {
-  int attempts_left = kMaxPatchAttempts;
-  const auto try_to_patch = [&]() -> Result<bool> {
-    const auto stateful_set = TRY(set());
-    const auto patch = TRY(change(stateful_set));
-    if (patch.is_null()) return true;
-    const auto changed = kubectl_.patch("statefulset", stateful_set.name, patch, "strategic");
-    if (changed) return true;
-    if (changed.error().code == ErrorCode::protocol && attempts_left-- > 0) return false;
-    return Error(changed.error()).in(fmt::format("{}: StatefulSet {}", node_, stateful_set.name));
-  };
-  TRY(base::wait_until({.progress = node_ + ": waiting for others to stop changing the StatefulSet",
-                        .interval = kPatchRetryInterval},
-                       try_to_patch));
-  return {};
+    const std::function<Result<Change>(const StatefulSet& set)>& change) {
+  // Between the two patches of one change, another one would find the wrong owners. For the same
+  // reason, neither the renewal of a lease nor a cancellation may come in between.
+  static std::mutex mutex;
+  const std::lock_guard lock(mutex);
+  auto waits = base::wait_context();
+  waits.keep_alive = [] {};
+  const base::WaitScope scope(std::move(waits));
+  return retry_conflicts([&]() -> Result<void> {
+    const auto before = TRY(set());
+    const auto wanted = TRY(change(before));
+    if (wanted.annotations.is_null() && wanted.spec.is_null()) return {};
+    auto patch =
+        Json::object({{"metadata", if_unchanged(before, "annotations", wanted.annotations)}});
+    if (!wanted.spec.is_null()) patch.set("spec", wanted.spec);
+    auto patched = kubectl_.patch("statefulset", before.name, patch, Kubectl::Merge::strategic);
+    if (!patched) return std::move(patched).error().in("StatefulSet " + before.name);
+    const base::CleanupScope cleanup;
+    return restore_owners(before);
+  });
+}
+
+// A patch takes over every field that it changes. Only one that changes no field can undo that.
+Result<void> StatefulSetClient::restore_owners(const StatefulSet& before) {
+  return retry_conflicts([&]() -> Result<void> {
+    const auto now = TRY(set());
+    const auto owners = with_former_owners(before.object["metadata"]["managedFields"],
+                                           now.object["metadata"]["managedFields"]);
+    const auto patch = Json::object({{"metadata", if_unchanged(now, "managedFields", owners)}});
+    TRY(kubectl_.patch("statefulset", now.name, patch));
+    return {};
+  });
 }
 
 Result<void> StatefulSetClient::write_record(const std::function<void(PodRecord& record)>& change) {
-  return change_set([&](const StatefulSet& stateful_set) -> Result<Json> {
-    const auto before = TRY(read_record(stateful_set, pod_));
+  const auto& pod = node_.executor.pod;
+  return change_set([&](const StatefulSet& stateful_set) -> Result<Change> {
+    const auto before = TRY(read_record(stateful_set, pod));
     auto record = before;
     change(record);
-    if (record == before) return Json();
-    auto patch = stateful_set.change();
-    auto meta = patch["metadata"];
-    meta.set("annotations", Json::object({{record_key(pod_), to_json(record).dump()}}));
-    patch.set("metadata", meta);
-    return patch;
+    if (record == before) return Change();
+    return Change{.annotations = Json::object({{record_key(pod), to_json(record).dump()}})};
   });
 }
 
 Result<void> StatefulSetClient::remove_record() {
-  return change_set([&](const StatefulSet& stateful_set) -> Result<Json> {
-    if (stateful_set.object["metadata"]["annotations"].find(record_key(pod_)) == nullptr)
-      return Json();
-    auto patch = stateful_set.change();
-    auto meta = patch["metadata"];
-    meta.set("annotations", Json::object({{record_key(pod_), nullptr}}));
-    patch.set("metadata", meta);
-    return patch;
+  const auto key = record_key(node_.executor.pod);
+  return change_set([&](const StatefulSet& stateful_set) -> Result<Change> {
+    if (!stateful_set.object["metadata"]["annotations"].find(key)) return Change();
+    return Change{.annotations = Json::object({{key, nullptr}})};
   });
+}
+
+Result<void> StatefulSetClient::begin_run() {
+  if (has_begun_run_) return {};
+  TRY(change_set([&](const StatefulSet& stateful_set) -> Result<Change> {
+    const auto before = TRY(read_rollout(stateful_set));
+    auto rollout = before;
+    // What the owner has overwritten since an earlier run is no longer natsctl's change.
+    if (stateful_set.image != rollout.image) rollout.former_image = rollout.image = "";
+    if (stateful_set.strategy != kOnDelete) rollout.former_strategy = {};
+    rollout.is_finished = false;
+    rollout.fingerprint = fingerprint_of(
+        stateful_set, node_.executor.container, stateful_set.image, stateful_set.strategy);
+    return rollout == before ? Change() : Change{.annotations = annotations_with(rollout)};
+  }));
+  has_begun_run_ = true;
+  return {};
+}
+
+Result<void> StatefulSetClient::finish_run() {
+  TRY(restore_update_strategy());
+  return change_set([&](const StatefulSet& stateful_set) -> Result<Change> {
+    TRY(check_unchanged(stateful_set));
+    auto rollout = TRY(read_rollout(stateful_set));
+    if (rollout.image.empty() || std::exchange(rollout.is_finished, true)) return Change();
+    return Change{.annotations = annotations_with(rollout)};
+  });
+}
+
+Result<void> StatefulSetClient::end_run() {
+  has_begun_run_ = false;
+  TRY(restore_update_strategy());
+  return change_set([&](const StatefulSet& stateful_set) -> Result<Change> {
+    const auto before = TRY(read_rollout(stateful_set));
+    auto rollout = before;
+    rollout.fingerprint.clear();
+    if (std::exchange(rollout.is_finished, false) || rollout.image == rollout.former_image)
+      rollout.former_image = rollout.image = "";
+    return rollout == before ? Change() : Change{.annotations = annotations_with(rollout)};
+  });
+}
+
+Result<void> StatefulSetClient::check_unchanged(const StatefulSet& set) const {
+  const auto fingerprint = fingerprint_of(set, node_.executor.container, set.image, set.strategy);
+  const auto expected = TRY(read_rollout(set)).fingerprint;
+  if (expected.empty() || expected == fingerprint) return {};
+  const auto writer = last_writer_of_template(set);
+  return Error(ErrorCode::refused,
+               fmt::format("StatefulSet {} was changed during the run{}. It has the image {} and "
+                           "the update strategy {}. natsctl does not overwrite that. Give its "
+                           "owner the new image, or suspend the owner, before you continue.",
+                           set.name,
+                           writer.empty() ? "" : ", last by " + writer,
+                           set.image,
+                           set.strategy));
 }
 
 // Changes the image and the update strategy in one patch, so that no strategy other than OnDelete
 // can recreate Pods with the new image automatically.
 Result<void> StatefulSetClient::update_template_image(const std::string& image) {
-  return change_set([&](const StatefulSet& stateful_set) -> Result<Json> {
-    const auto former = TRY(former_strategy(stateful_set));
-    const auto& strategy = stateful_set.object["spec"]["updateStrategy"];
-    const bool is_managed = !former.is_null() && strategy["type"].text() == "OnDelete";
-    if (is_managed && stateful_set.image == image) return Json();
-    auto patch = stateful_set.change();
-    if (former.is_null()) {
-      auto meta = patch["metadata"];
-      meta.set("annotations", Json::object({{kFormerStrategy, strategy.dump()}}));
-      patch.set("metadata", meta);
-    }
-    const auto container = Json::object({{"name", container_}, {"image", image}});
+  const auto& name = node_.executor.container;
+  return change_set([&](const StatefulSet& stateful_set) -> Result<Change> {
+    if (stateful_set.image == image) return Change();
+    TRY(check_unchanged(stateful_set));
+    auto rollout = TRY(read_rollout(stateful_set));
+    if (stateful_set.strategy != kOnDelete)
+      rollout.former_strategy = stateful_set.object["spec"]["updateStrategy"];
+    if (rollout.former_image.empty()) rollout.former_image = stateful_set.image;
+    rollout.image = image;
+    if (!rollout.fingerprint.empty())
+      rollout.fingerprint = fingerprint_of(stateful_set, name, image, kOnDelete);
+    const auto container = Json::object({{"name", name}, {"image", image}});
     const auto pods = Json::object({{"containers", Json(Json::Array{container})}});
-    patch.set("spec",
-              Json::object({{"updateStrategy",
-                             Json::object({{"type", "OnDelete"}, {"rollingUpdate", nullptr}})},
-                            {"template", Json::object({{"spec", pods}})}}));
-    return patch;
+    const auto strategy = Json::object({{"type", kOnDelete}, {"rollingUpdate", nullptr}});
+    return Change{.annotations = annotations_with(rollout),
+                  .spec = Json::object({{"updateStrategy", strategy},
+                                        {"template", Json::object({{"spec", pods}})}})};
   });
 }
 
+Result<bool> StatefulSetClient::is_rolled_out(const StatefulSet& set) {
+  const auto pods = TRY(find_pods(set));
+  return set.is_observed && std::ssize(pods) == set.replicas &&
+         std::ranges::all_of(pods, [&](const Pod& one) {
+           return one.revision == set.revision && !one.terminating;
+         });
+}
+
 Result<void> StatefulSetClient::restore_update_strategy() {
-  return change_set([&](const StatefulSet& stateful_set) -> Result<Json> {
-    const auto former = TRY(former_strategy(stateful_set));
-    if (former.is_null() || !stateful_set.is_observed) return Json();
-    const auto pods = TRY(find_pods(stateful_set));
-    const bool is_rolled_out = static_cast<int>(pods.size()) == stateful_set.replicas &&
-                               std::all_of(pods.begin(), pods.end(), [&](const Pod& one) {
-                                 return one.revision == stateful_set.revision && !one.terminating;
-                               });
-    if (!is_rolled_out) return Json();
-    auto patch = stateful_set.change();
-    auto meta = patch["metadata"];
-    meta.set("annotations", Json::object({{kFormerStrategy, nullptr}}));
-    patch.set("metadata", meta);
-    patch.set("spec", Json::object({{"updateStrategy", former}}));
-    return patch;
+  return change_set([&](const StatefulSet& stateful_set) -> Result<Change> {
+    auto rollout = TRY(read_rollout(stateful_set));
+    if (rollout.former_strategy.is_null() || !TRY(is_rolled_out(stateful_set))) return Change();
+    const auto former = std::exchange(rollout.former_strategy, {});
+    if (stateful_set.strategy != kOnDelete) return Change{.annotations = annotations_with(rollout)};
+    if (check_unchanged(stateful_set) && !rollout.fingerprint.empty()) {
+      rollout.fingerprint = fingerprint_of(
+          stateful_set, node_.executor.container, stateful_set.image, former["type"].text());
+    }
+    return Change{.annotations = annotations_with(rollout),
+                  .spec = Json::object({{"updateStrategy", former}})};
+  });
+}
+
+Result<void> StatefulSetClient::scale_up() {
+  const int ordinal = ordinal_of(node_.executor.pod);
+  return change_set([&](const StatefulSet& stateful_set) -> Result<Change> {
+    if (stateful_set.replicas > ordinal) return Change();
+    if (stateful_set.replicas == ordinal)
+      return Change{.spec = Json::object({{"replicas", ordinal + 1}})};
+    return Error(ErrorCode::refused,
+                 fmt::format("{}: StatefulSet {} was scaled to {} and no longer has Pod {}",
+                             node_.name,
+                             stateful_set.name,
+                             stateful_set.replicas,
+                             node_.executor.pod));
   });
 }
 
@@ -164,18 +271,19 @@ Result<void> StatefulSetClient::hold(const Pod& pod, bool on) {
         Json::object({{"uid", current.uid},
                       {"resourceVersion", current.object["metadata"]["resourceVersion"].text()},
                       {"finalizers", Json(finalizers)}});
-    const auto changed = kubectl_.patch("pod", pod_, Json::object({{"metadata", meta}}));
+    const auto changed = kubectl_.patch("pod", pod.name, Json::object({{"metadata", meta}}));
     if (changed) return {};
     const auto code = changed.error().code;
     if ((code != ErrorCode::protocol && code != ErrorCode::not_found) || attempts_left == 0)
-      return Error(changed.error()).in(node_);
+      return Error(changed.error()).in(node_.name);
     const auto refreshed = TRY(this->pod());
     if (refreshed && refreshed->uid == pod.uid) {
       current = *refreshed;
       continue;
     }
     if (!on) return {};
-    return Error(ErrorCode::not_found, fmt::format("{}: Pod {} was replaced", node_, pod_));
+    return Error(ErrorCode::not_found,
+                 fmt::format("{}: Pod {} was replaced", node_.name, pod.name));
   }
 }
 

@@ -3,6 +3,7 @@
 
 #include "platform/kubernetes/kubectl.h"
 #include "platform/kubernetes/pod.h"
+#include "platform/kubernetes/rollout.h"
 
 #include <functional>
 #include <optional>
@@ -15,10 +16,11 @@ namespace platform {
 constexpr int kMaxPodUpdateAttempts = 20;
 
 // Reads and changes the Pod of one node and its StatefulSet. Every change is idempotent, and is
-// retried after a concurrent one. `kubectl` must outlive this object.
+// retried after a concurrent one. The fields of the StatefulSet keep their owners, so that Helm and
+// other users of server-side apply meet no conflict. `kubectl` and `node` must outlive this object.
 class StatefulSetClient {
  public:
-  StatefulSetClient(Kubectl& kubectl, const plan::Node& node);
+  StatefulSetClient(Kubectl& kubectl, const plan::Node& node) : kubectl_(kubectl), node_(node) {}
 
   base::Result<StatefulSet> set();
   base::Result<std::optional<Pod>> pod();
@@ -28,23 +30,44 @@ class StatefulSetClient {
   base::Result<void> write_record(const std::function<void(PodRecord& record)>& change);
   base::Result<void> remove_record();
 
-  // Sets the image of future Pods and the update strategy OnDelete, and records the former strategy.
+  // Takes the template and the update strategy as they are now. Until end_run(), natsctl does not
+  // overwrite a change that somebody else makes to them. This also holds for other objects of
+  // this class. Does nothing if this one has begun the run.
+  base::Result<void> begin_run();
+  // After the last step: restores the update strategy, and verifies that nobody has changed it or the
+  // template.
+  base::Result<void> finish_run();
+  // Also after a pause. Restores the update strategy, and forgets the former image of a finished run.
+  base::Result<void> end_run();
+  // Returns ErrorCode::refused if somebody else has made such a change.
+  base::Result<void> check_unchanged(const StatefulSet& set) const;
+
+  // Sets the image of future Pods and the update strategy OnDelete, and records the former ones. Does
+  // nothing if the template has the image.
   base::Result<void> update_template_image(const std::string& image);
-  // Restores the former strategy, but only if there are no Pods left that it would update.
-  base::Result<void> restore_update_strategy();
+  // Adds a replica if the StatefulSet was scaled down and has lost exactly this Pod.
+  base::Result<void> scale_up();
 
   // Adds or removes natsctl's finalizer, and preserves all others.
   base::Result<void> hold(const Pod& pod, bool on);
 
  private:
-  // Applies the patch that `change` returns for the current StatefulSet, unless it is null.
+  struct Change {
+    base::Json annotations = {};
+    base::Json spec = {};
+  };
+
+  // Applies what `change` returns for the current StatefulSet, unless that is empty.
   base::Result<void> change_set(
-      const std::function<base::Result<base::Json>(const StatefulSet& set)>& change);
+      const std::function<base::Result<Change>(const StatefulSet& set)>& change);
+  base::Result<void> restore_owners(const StatefulSet& before);
+  base::Result<bool> is_rolled_out(const StatefulSet& set);
+  // Does nothing while there are Pods that the former strategy would replace.
+  base::Result<void> restore_update_strategy();
 
   Kubectl& kubectl_;
-  std::string node_;
-  std::string pod_;
-  std::string container_;
+  const plan::Node& node_;
+  bool has_begun_run_ = false;
 };
 
 }  // namespace platform

@@ -15,6 +15,8 @@ using base::Result;
 struct Source {
   std::string kind;  // "configmap", "secret"; empty: other
   Json spec;
+
+  std::string name() const { return spec["name"].text(spec["secretName"].text()); }
 };
 
 std::vector<Source> sources_of(const Json& volume) {
@@ -38,12 +40,26 @@ std::string key_of(const Source& source, const std::string& path) {
   return items.empty() ? path : "";
 }
 
-}  // namespace
+std::vector<ConfigSource> variable_sources(const Json& container) {
+  std::vector<ConfigSource> sources;
+  for (const auto& variable : container["env"].items()) {
+    if (const auto* key = variable["valueFrom"].find("secretKeyRef"))
+      sources.push_back({"secret", (*key)["name"].text()});
+    if (const auto* key = variable["valueFrom"].find("configMapKeyRef"))
+      sources.push_back({"configmap", (*key)["name"].text()});
+  }
+  return sources;
+}
 
-Result<std::optional<MountedFile>> read_mounted_file(Kubectl& kubectl,
-                                                     const StatefulSet& set,
-                                                     const plan::ExecutorSpec& spec,
-                                                     const plan::fs::path& file) {
+struct FileKey {
+  ConfigSource source;
+  std::string key;
+};
+
+// Returns where a file of the server's container may be stored.
+std::vector<FileKey> keys_of_file(const StatefulSet& set,
+                                  const plan::ExecutorSpec& spec,
+                                  const plan::fs::path& file) {
   const auto& pods = set.object["spec"]["template"]["spec"];
   const Json* mount_point = nullptr;
   for (const auto& mount : container_in(pods, spec.container)["volumeMounts"].items()) {
@@ -53,23 +69,68 @@ Result<std::optional<MountedFile>> read_mounted_file(Kubectl& kubectl,
         mount_point == nullptr || at.string().size() > (*mount_point)["mountPath"].text().size();
     if (contains_file && is_more_specific) mount_point = &mount;
   }
-  if (mount_point == nullptr) return std::optional<MountedFile>();
+  if (mount_point == nullptr) return {};
   const plan::fs::path at = (*mount_point)["mountPath"].text();
   plan::fs::path inside = (*mount_point)["subPath"].text();
   if (file != at) inside /= file.lexically_relative(at);
+  std::vector<FileKey> keys;
   for (const auto& volume : pods["volumes"].items()) {
     if (volume["name"].text() != (*mount_point)["name"].text()) continue;
     for (const auto& source : sources_of(volume)) {
       const auto key = key_of(source, inside.string());
-      if (key.empty()) continue;
-      const bool secret = source.kind == "secret";
-      const auto name = source.spec["name"].text(source.spec["secretName"].text());
-      const auto object = TRY(kubectl.get(source.kind, name));
-      const auto* data = object["data"].find(key);
-      if (!data) continue;
-      auto text = secret ? TRY(base::from_base64(data->text())) : data->text();
-      return std::optional(MountedFile{.text = std::move(text), .source = object});
+      if (!key.empty()) keys.push_back({{source.kind, source.name()}, key});
     }
+  }
+  return keys;
+}
+
+}  // namespace
+
+std::vector<ConfigSource> config_sources(const StatefulSet& set,
+                                         const plan::ExecutorSpec& spec,
+                                         const plan::fs::path& config) {
+  auto sources =
+      variable_sources(container_in(set.object["spec"]["template"]["spec"], spec.container));
+  for (const auto& key : keys_of_file(set, spec, config))
+    sources.push_back(key.source);
+  return sources;
+}
+
+Result<std::string> read_source_versions(Kubectl& kubectl,
+                                         const StatefulSet& set,
+                                         const std::string& container) {
+  const auto& pods = set.object["spec"]["template"]["spec"];
+  const auto& model = container_in(pods, container);
+  auto sources = variable_sources(model);
+  for (const auto& from : model["envFrom"].items()) {
+    if (const auto* map = from.find("configMapRef"))
+      sources.push_back({"configmap", (*map)["name"].text()});
+    if (const auto* secret = from.find("secretRef"))
+      sources.push_back({"secret", (*secret)["name"].text()});
+  }
+  for (const auto& volume : pods["volumes"].items()) {
+    const auto of_volume = sources_of(volume);
+    if (of_volume.empty() && !volume.find("emptyDir") && !volume.find("persistentVolumeClaim"))
+      return base::Error(base::ErrorCode::not_found, volume["name"].text() + ": has no version");
+    for (const auto& source : of_volume)
+      sources.push_back({source.kind, source.name()});
+  }
+  std::string versions;
+  for (const auto& [kind, name] : sources)
+    versions += TRY(kubectl.get(kind, name))["metadata"]["resourceVersion"].text() + " ";
+  return versions;
+}
+
+Result<std::optional<MountedFile>> read_mounted_file(Kubectl& kubectl,
+                                                     const StatefulSet& set,
+                                                     const plan::ExecutorSpec& spec,
+                                                     const plan::fs::path& file) {
+  for (const auto& [source, key] : keys_of_file(set, spec, file)) {
+    const auto object = TRY(kubectl.get(source.kind, source.name));
+    const auto* data = object["data"].find(key);
+    if (!data) continue;
+    auto text = source.kind == "secret" ? TRY(base::from_base64(data->text())) : data->text();
+    return std::optional(MountedFile{.text = std::move(text), .source = object});
   }
   return std::optional<MountedFile>();
 }

@@ -7,6 +7,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 // Reads what the template of a StatefulSet gives the next server of a Pod, from its ConfigMaps and
 // Secrets. The Pod need not be running. Read-only.
@@ -16,6 +17,22 @@ struct MountedFile {
   std::string text;
   base::Json source;  // its ConfigMap or Secret
 };
+
+struct ConfigSource {
+  std::string kind;  // "configmap" or "secret"
+  std::string name;
+};
+
+// Returns the objects that hold the config file and the variables of the server. Pure.
+std::vector<ConfigSource> config_sources(const StatefulSet& set,
+                                         const plan::ExecutorSpec& spec,
+                                         const plan::fs::path& config);
+
+// Returns a text that changes with every ConfigMap and Secret that a container of the template uses.
+// Fails if one of them cannot be read, or if the container has files from elsewhere.
+base::Result<std::string> read_source_versions(Kubectl& kubectl,
+                                               const StatefulSet& set,
+                                               const std::string& container);
 
 // Returns a file that the template mounts; nothing if it is not from a ConfigMap or Secret.
 base::Result<std::optional<MountedFile>> read_mounted_file(Kubectl& kubectl,

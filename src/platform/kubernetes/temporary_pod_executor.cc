@@ -6,7 +6,7 @@
 #include "base/wait.h"
 #include "net/reachability.h"
 #include "platform/kubernetes/kubernetes_lease.h"
-#include "platform/kubernetes/pod_audit.h"
+#include "platform/kubernetes/permissions.h"
 #include "platform/kubernetes/pod_start_timeout.h"
 #include "platform/kubernetes/trial_pod.h"
 #include "platform/last_output.h"
@@ -22,7 +22,7 @@ using base::ErrorCode;
 using base::Json;
 using base::Result;
 
-constexpr base::nanoseconds kTemporaryPodPollInterval = std::chrono::milliseconds(300);
+constexpr base::nanoseconds kTemporaryPodPollInterval = std::chrono::milliseconds(100);
 // min grace period after which the kubelet kills the process
 constexpr std::chrono::seconds kMinTemporaryPodGracePeriod(1);
 constexpr int kMaxSecretUpdateAttempts = 10;  // conflicts with other changes of the Secret
@@ -115,9 +115,8 @@ Result<Facts> TemporaryPodExecutor::facts() {
 }
 
 Result<findings::Findings> TemporaryPodExecutor::audit(const ConfigSummary& /*config*/) {
-  const auto stateful_set = TRY(set());
-  const auto name_space = stateful_set.object["metadata"]["namespace"].text();
-  return audit_temporary_pod(node_, TRY(kubectl_.permissions_in(name_space)));
+  return check_permissions(
+      kubectl_, temporary_pod_permissions(temporary_.name), "rbac-temp-node.yml");
 }
 
 Result<void> TemporaryPodExecutor::stage(const plan::Release& release) {
@@ -215,14 +214,10 @@ Result<void> TemporaryPodExecutor::signal(Signal signal, const base::ProcessId& 
   const auto pod = TRY(current_pod());
   if (!pod.running || process_of(pod) != expected)
     return Error(ErrorCode::not_found, node_.name + ": the server has exited or was replaced");
-  const auto result = kubectl_.run({"exec",
-                                    pod.name,
-                                    "-c",
-                                    temporary_.container,
-                                    "--",
-                                    "nats-server",
-                                    "--signal",
-                                    fmt::format("{}=1", signal_name(signal))});
+  const auto result =
+      kubectl_.exec(pod.name,
+                    temporary_.container,
+                    {"nats-server", "--signal", fmt::format("{}=1", signal_name(signal))});
   const bool is_graceful = signal == Signal::lame_duck || !stops_server(signal);
   if (is_graceful) return result ? Result<void>() : Error(result.error()).in(node_.name);
   return kubectl_.remove(
@@ -236,8 +231,7 @@ Result<bool> TemporaryPodExecutor::runs(const base::ProcessId& id) {
 }
 
 std::string TemporaryPodExecutor::last_output(int lines) {
-  const auto text = kubectl_.run(
-      {"logs", temporary_.name, "-c", temporary_.container, fmt::format("--tail={}", lines)});
+  const auto text = kubectl_.logs(temporary_.name, temporary_.container, lines);
   return text ? std::string(base::trim(*text)) : std::string();
 }
 

@@ -7,7 +7,6 @@
 #include <vector>
 
 // A temporary Pod that runs a release's binary to determine its version or to validate a config.
-// Pure.
 namespace platform {
 
 // Prefix that marks an image in place of a binary: "image:nats:2.10.27".
@@ -18,7 +17,6 @@ constexpr const char* kTrialLabel = "natsctl/trial";
 constexpr const char* kTrialContainer = "trial";
 
 struct Trial {
-  std::string name;
   std::string target_pod;  // the Pod whose release is tried
   std::string container;   // name of the container in the template
   std::string image;
@@ -29,5 +27,9 @@ struct Trial {
 // Builds a Pod like those of the StatefulSet (pod_template_parts.h). It is not restarted,
 // terminates by itself, and has none of the template's labels, so that no Service selects it.
 base::Json trial_pod(const StatefulSet& set, const Trial& trial);
+
+// Returns the arguments with which a trial prints the version. They include those of the template, so
+// that the release also rejects a flag that it does not know.
+std::vector<std::string> version_arguments(const StatefulSet& set, const std::string& container);
 
 }  // namespace platform

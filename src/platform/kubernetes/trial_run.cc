@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "base/wait.h"
+#include "platform/kubernetes/template_sources.h"
 
 #include <fmt/core.h>
 
@@ -15,22 +16,33 @@ using base::ErrorCode;
 using base::Json;
 using base::Result;
 
+// an image of 20 MiB over a slow connection
+constexpr base::nanoseconds kTrialTimeout = std::chrono::minutes(10);
 // allows for a retry by the kubelet
 constexpr base::nanoseconds kImageErrorTimeout = std::chrono::seconds(20);
-constexpr base::nanoseconds kTrialPollInterval = std::chrono::milliseconds(300);
+constexpr base::nanoseconds kTrialPollInterval = std::chrono::milliseconds(100);
+constexpr int kMaxTrialLines = 1000;
 
 // Deletes terminated trial Pods of killed natsctl processes.
 Result<void> remove_finished_trials(Kubectl& kubectl, const std::string& target_pod) {
-  const auto all = TRY(kubectl.list("pods", fmt::format("{}={}", kTrialLabel, target_pod)));
-  for (const auto& object : all["items"].items()) {
+  const auto all = TRY(kubectl.list("pod", fmt::format("{}={}", kTrialLabel, target_pod)));
+  for (const auto& object : all.items()) {
     const auto phase = object["status"]["phase"].text();
     if (phase == "Succeeded" || phase == "Failed") TRY(kubectl.remove(object));
   }
   return {};
 }
 
+// The Pod exists already if the response to an earlier request was lost.
+Result<Json> create_trial(Kubectl& kubectl, const Json& pod) {
+  auto created = kubectl.create(pod);
+  if (created || created.error().code != ErrorCode::protocol) return created;
+  return kubectl.get("pod", pod["metadata"]["name"].text());
+}
+
 base::CommandResult result_of_trial(Kubectl& kubectl, const Json& object) {
-  const auto logs = kubectl.run({"logs", object["metadata"]["name"].text(), "-c", kTrialContainer});
+  const auto logs =
+      kubectl.logs(object["metadata"]["name"].text(), kTrialContainer, kMaxTrialLines);
   const bool has_failed = object["status"]["phase"].text() == "Failed";
   const auto& status = object["status"]["containerStatuses"].items();
   const auto terminated = status.empty() ? Json() : status.front()["state"]["terminated"];
@@ -41,9 +53,7 @@ base::CommandResult result_of_trial(Kubectl& kubectl, const Json& object) {
   return result;
 }
 
-Result<base::CommandResult> wait_for_trial(Kubectl& kubectl,
-                                           const Json& trial,
-                                           base::nanoseconds timeout) {
+Result<base::CommandResult> wait_for_trial(Kubectl& kubectl, const Json& trial) {
   const auto name = trial["metadata"]["name"].text();
   Json object;
   base::nanoseconds image_error_time{};
@@ -63,28 +73,46 @@ Result<base::CommandResult> wait_for_trial(Kubectl& kubectl,
       return Error(ErrorCode::refused, reason);
     return false;
   };
-  if (!TRY(base::wait_until({"waiting for the trial Pod " + name, timeout, kTrialPollInterval},
-                            has_ended)))
+  if (!TRY(base::wait_until(
+          {"waiting for the trial Pod " + name, kTrialTimeout, kTrialPollInterval}, has_ended)))
     return Error(ErrorCode::refused, reason);
   return result_of_trial(kubectl, object);
 }
 
 }  // namespace
 
-Result<base::CommandResult> run_trial(Kubectl& kubectl,
-                                      const StatefulSet& set,
-                                      const Trial& trial,
-                                      base::nanoseconds timeout) {
-  TRY(remove_finished_trials(kubectl, trial.target_pod));
-  auto created = kubectl.create(trial_pod(set, trial));
-  if (!created && created.error().code == ErrorCode::protocol)
-    created = kubectl.get("pod", trial.name);
-  if (!created) return std::move(created).error();
-  auto result = wait_for_trial(kubectl, *created, timeout);
+std::string first_line_of(const base::CommandResult& result) {
+  const auto text = base::trim(result.output);
+  return std::string(text.substr(0, text.find('\n')));
+}
+
+Result<base::CommandResult> TrialRunner::run(const StatefulSet& set,
+                                             const std::vector<Trial>& trials) {
+  const auto sources = read_source_versions(kubectl_, set, trials.front().container);
+  const auto key_of = [&](const Trial& trial) {
+    return sources ? *sources + trial_pod(set, trial).dump() : std::string();
+  };
+  if (const auto known = passed_.find(key_of(trials.front())); known != passed_.end())
+    return known->second;
+  TRY(remove_finished_trials(kubectl_, trials.front().target_pod));
+  std::vector<Json> pods;
+  std::vector<base::CommandResult> results;
+  const auto run_all = [&]() -> Result<void> {
+    for (const auto& trial : trials)
+      pods.push_back(TRY(create_trial(kubectl_, trial_pod(set, trial))));
+    for (const auto& pod : pods)
+      results.push_back(TRY(wait_for_trial(kubectl_, pod)));
+    return {};
+  };
+  const auto finished = run_all();
   const base::CleanupScope cleanup;
-  const auto removed = kubectl.remove(*created, std::chrono::seconds(0));
-  if (result && !removed) return removed.error();
-  return result;
+  for (const auto& pod : pods)
+    TRY(kubectl_.remove(pod, std::chrono::seconds(0)));
+  if (!finished) return finished.error();
+  for (std::size_t i = 0; i < trials.size() && sources; ++i) {
+    if (results[i].ok()) passed_[key_of(trials[i])] = results[i];
+  }
+  return results.front();
 }
 
 }  // namespace platform

@@ -5,13 +5,29 @@
 #include "platform/kubernetes/kubectl.h"
 #include "platform/kubernetes/trial_pod.h"
 
+#include <map>
+#include <string>
+#include <vector>
+
 namespace platform {
 
-// Creates a trial Pod, waits until it has terminated, and deletes it. In the result, `errors` is the ID
-// of the image as the kubelet reports it. Returns ErrorCode::refused if the Pod cannot be started.
-base::Result<base::CommandResult> run_trial(Kubectl& kubectl,
-                                            const StatefulSet& set,
-                                            const Trial& trial,
-                                            base::nanoseconds timeout);
+// Runs trial Pods, and remembers those that have succeeded. Each takes seconds, so it is repeated only
+// if the template, or one of its ConfigMaps and Secrets, may have changed. Not thread-safe.
+class TrialRunner {
+ public:
+  explicit TrialRunner(Kubectl& kubectl) : kubectl_(kubectl) {}
+
+  // Creates the Pods together, waits until they have terminated, and deletes them. Returns the result
+  // of the first. There, `errors` is the ID of the image as the kubelet reports it. The other trials
+  // save the time of later calls. Returns ErrorCode::refused if a Pod cannot be started.
+  base::Result<base::CommandResult> run(const StatefulSet& set, const std::vector<Trial>& trials);
+
+ private:
+  Kubectl& kubectl_;
+  std::map<std::string, base::CommandResult> passed_;  // by all that they depend on
+};
+
+// Returns the line that says why a trial failed. A usage text or a stack trace may follow it.
+std::string first_line_of(const base::CommandResult& result);
 
 }  // namespace platform

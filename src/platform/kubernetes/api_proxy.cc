@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/kubernetes/api_proxy.h"
+
+#include "base/files.h"
+#include "base/json.h"
+#include "base/process.h"
+#include "base/text.h"
+#include "base/wait.h"
+
+#include <algorithm>
+#include <map>
+
+#include <fmt/format.h>
+
+namespace platform {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
+
+constexpr std::size_t kMaxApiResponseBytes = 64 * 1024 * 1024;
+constexpr const char* kOwnNamespaceFile = "/var/run/secrets/kubernetes.io/serviceaccount/namespace";
+
+net::TunnelProcess::Program proxy_program(const plan::ExecutorSpec& spec) {
+  return {.name = "kubectl proxy",
+          .command =
+              [spec](const plan::fs::path& socket) {
+                auto command = kubectl_command(spec);
+                command.insert(command.end(), {"proxy", "--unix-socket", socket.string()});
+                return command;
+              },
+          .ready = "Starting to serve",
+          .explain =
+              [](const std::string& errors) {
+                return Error(ErrorCode::io, fmt::format("kubectl proxy: {}", base::trim(errors)));
+              }};
+}
+
+}  // namespace
+
+std::vector<std::string> kubectl_command(const plan::ExecutorSpec& spec) {
+  std::vector<std::string> command = {spec.kubectl.empty() ? "kubectl" : spec.kubectl};
+  const auto add = [&](const char* flag, const std::string& value) {
+    if (!value.empty()) command.insert(command.end(), {flag, value});
+  };
+  add("--kubeconfig", spec.kubeconfig.string());
+  add("--context", spec.context);
+  add("--namespace", spec.name_space);
+  return command;
+}
+
+std::shared_ptr<ApiProxy> ApiProxy::of(const plan::ExecutorSpec& spec) {
+  static std::mutex mutex;
+  static std::map<std::vector<std::string>, std::shared_ptr<ApiProxy>> proxies;
+  const std::lock_guard guard(mutex);
+  auto& proxy = proxies[kubectl_command(spec)];
+  if (!proxy) proxy = std::make_shared<ApiProxy>(spec);
+  return proxy;
+}
+
+ApiProxy::ApiProxy(const plan::ExecutorSpec& spec) : spec_(spec), process_(proxy_program(spec)) {}
+
+Result<ApiProxy::Location> ApiProxy::location() {
+  const std::lock_guard guard(mutex_);
+  if (location_) return *location_;
+  // Without keep_alive, because the renewal of a lease needs the mutex.
+  const base::WaitScope scope({.stop = base::wait_context().stop});
+  base::Command view{.argv = kubectl_command(spec_), .separate_stderr = true};
+  view.argv.insert(view.argv.end(), {"config", "view", "--minify", "-o", "json"});
+  const auto parsed = base::Json::parse(TRY(base::run_command(view)).output);
+  const auto config = parsed ? *parsed : base::Json();  // kubectl in a Pod has no kubeconfig
+  Location found{.prefix = {}, .name_space = spec_.name_space};
+  for (const auto& cluster : config["clusters"].items()) {
+    const auto url = cluster["cluster"]["server"].text();
+    found.prefix = url.substr(std::min(url.size(), url.find('/', url.find("//") + 2)));
+  }
+  if (found.prefix.ends_with('/')) found.prefix.pop_back();
+  for (const auto& context : config["contexts"].items()) {
+    if (found.name_space.empty())
+      found.name_space = context["context"]["namespace"].text("default");
+  }
+  if (found.name_space.empty()) found.name_space = base::read_or_empty(kOwnNamespaceFile);
+  if (found.name_space.empty()) found.name_space = "default";
+  location_ = found;
+  return found;
+}
+
+// Each request has its own connection, because a lease may be renewed in the middle of another one.
+Result<net::HttpResponse> ApiProxy::request(net::HttpRequest request) {
+  const auto socket = TRY(process_.open());
+  request.path.insert(0, TRY(location()).prefix);
+  return net::HttpClient({.socket = socket, .max_response_bytes = kMaxApiResponseBytes})
+      .request(request);
+}
+
+}  // namespace platform

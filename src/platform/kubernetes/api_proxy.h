@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/result.h"
+#include "net/http_client.h"
+#include "net/tunnel_process.h"
+#include "plan/plan.h"
+
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+// The way to the API server: a `kubectl proxy` on a local socket. A request through it takes
+// milliseconds, far less than the start of another kubectl. Thread-safe.
+namespace platform {
+
+// Returns kubectl with the options that select the cluster, the user and the namespace.
+std::vector<std::string> kubectl_command(const plan::ExecutorSpec& spec);
+
+class ApiProxy {
+ public:
+  // What the proxy does not add to a request.
+  struct Location {
+    std::string prefix;  // the path in the URL of the API server
+    std::string name_space;
+  };
+
+  // All users of the same cluster and namespace share one object, until natsctl exits. Does no I/O.
+  static std::shared_ptr<ApiProxy> of(const plan::ExecutorSpec& spec);
+
+  explicit ApiProxy(const plan::ExecutorSpec& spec);
+
+  net::TunnelProcess& process() { return process_; }
+
+  base::Result<Location> location();
+
+  // Adds the prefix to the path. Only a failure to start kubectl is an error.
+  base::Result<net::HttpResponse> request(net::HttpRequest request);
+
+ private:
+  const plan::ExecutorSpec spec_;
+  net::TunnelProcess process_;
+  std::mutex mutex_;
+  std::optional<Location> location_;  // protected by mutex_
+};
+
+}  // namespace platform

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/kubernetes/rollout.h"
+
+#include "base/digest.h"
+#include "platform/kubernetes/kubectl.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace platform {
+
+namespace {
+
+using base::Json;
+using base::Result;
+
+constexpr std::size_t kFingerprintLength = 16;
+
+const Json* same_manager_in(const Json& entries, const Json& entry) {
+  const auto same = std::ranges::find_if(entries.items(), [&](const Json& other) {
+    return other["manager"] == entry["manager"] && other["operation"] == entry["operation"] &&
+           other["subresource"] == entry["subresource"];
+  });
+  return same == entries.items().end() ? nullptr : &*same;
+}
+
+}  // namespace
+
+Result<Rollout> read_rollout(const StatefulSet& set) {
+  const auto text = set.object["metadata"]["annotations"][kRolloutAnnotation].text();
+  if (text.empty()) return Rollout();
+  auto json = Json::parse(text);
+  if (!json) {
+    return std::move(json).error().in(
+        fmt::format("StatefulSet {}, annotation {}", set.name, kRolloutAnnotation));
+  }
+  return Rollout{.former_strategy = (*json)["former_strategy"],
+                 .former_image = (*json)["former_image"].text(),
+                 .image = (*json)["image"].text(),
+                 .fingerprint = (*json)["fingerprint"].text(),
+                 .is_finished = (*json)["finished"].boolean()};
+}
+
+Json to_annotation(const Rollout& rollout) {
+  if (rollout == Rollout()) return {};
+  return Json::object({{"former_strategy", rollout.former_strategy},
+                       {"former_image", rollout.former_image},
+                       {"image", rollout.image},
+                       {"fingerprint", rollout.fingerprint},
+                       {"finished", rollout.is_finished}})
+      .dump();
+}
+
+std::string fingerprint_of(const StatefulSet& set,
+                           const std::string& container,
+                           const std::string& image,
+                           const std::string& strategy) {
+  const auto& pods = set.object["spec"]["template"];
+  auto containers = Json::array();
+  for (auto one : pods["spec"]["containers"].items()) {
+    if (one["name"].text() == container) one.set("image", image);
+    containers.push(std::move(one));
+  }
+  auto spec = pods["spec"];
+  spec.set("containers", std::move(containers));
+  return base::sha256(strategy + pods["metadata"].dump() + spec.dump())
+      .substr(0, kFingerprintLength);
+}
+
+std::string last_writer_of_template(const StatefulSet& set) {
+  std::string writer;
+  std::string latest;  // RFC 3339 in UTC sorts by time
+  for (const auto& entry : set.object["metadata"]["managedFields"].items()) {
+    if (!entry["fieldsV1"]["f:spec"].find("f:template") || entry["time"].text() < latest) continue;
+    writer = entry["manager"].text();
+    latest = entry["time"].text();
+  }
+  return writer;
+}
+
+Json with_former_owners(const Json& before, const Json& now) {
+  Json::Array entries;
+  for (const auto& entry : now.items()) {
+    const auto* former = same_manager_in(before, entry);
+    // The time of an entry changes only when its manager writes.
+    const bool is_idle =
+        former && (*former)["time"] == entry["time"] && entry["subresource"].is_null();
+    entries.push_back(is_idle ? *former : entry);
+  }
+  for (const auto& entry : before.items()) {
+    if (!same_manager_in(now, entry)) entries.push_back(entry);  // natsctl took all its fields
+  }
+  std::erase_if(entries,
+                [](const Json& entry) { return entry["manager"].text() == kFieldManager; });
+  // An empty list would change nothing.
+  if (entries.empty()) entries.push_back(Json::object());
+  return entries;
+}
+
+}  // namespace platform

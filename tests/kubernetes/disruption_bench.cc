@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Compares Kubernetes' own rolling update of a Helm release with natsctl, and writes the table "helm"
+// of tests/e2e/bench/README.md. `make bench-disruption` runs it. $ROUNDS is 3 by default.
+#include "base/environment.h"
+#include "base/text.h"
+#include "net/nats_connection.h"
+#include "tests/kubernetes/helm_release.h"
+#include "tests/project_paths.h"
+#include "tests/support/environment.h"
+#include "tests/support/eventually.h"
+#include "tests/support/replace_part.h"
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <thread>
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+namespace {
+
+using Seconds = std::chrono::duration<double>;
+
+constexpr int kBenchClients = 12;
+constexpr auto kPublishInterval = std::chrono::milliseconds(20);
+constexpr auto kPublishTimeout = std::chrono::milliseconds(250);
+
+struct Measurements {
+  std::vector<double> seconds;
+  std::vector<double> gaps;
+};
+
+double median(std::vector<double> values) {
+  std::ranges::sort(values);
+  return values[values.size() / 2];
+}
+
+bool is_acknowledged(net::NatsConnection& client,
+                     const std::string& subject,
+                     const std::string& data) {
+  const auto response = client.request(subject, data, kPublishTimeout);
+  return response && response->data.find("\"error\"") == std::string::npos;
+}
+
+// The time ends when all Pods are ready, whoever has replaced them.
+void measure(Measurements& results,
+             const std::function<void(const kubernetes::HelmRelease&)>& upgrade) {
+  using Clock = std::chrono::steady_clock;
+  const auto to = support::Release::real("newest");
+  const kubernetes::HelmRelease release(
+      {.from = support::new_server(), .to = to, .is_quick = false});
+  release.allow("rbac.yml");
+  net::ConnectSettings settings;
+  settings.servers = {release.service_url()};
+  settings.name = "shop";
+  settings.reconnect = net::ConnectSettings::Reconnect::forever;
+  std::vector<std::unique_ptr<net::NatsConnection>> clients;
+  support::eventually("the clients are connected", [&] {
+    if (auto client = net::NatsConnection::open(settings)) clients.push_back(*std::move(client));
+    return clients.size() == kBenchClients;
+  });
+  auto& publisher = *clients.front();
+  support::eventually("the stream exists", [&] {
+    return is_acknowledged(publisher, "$JS.API.STREAM.CREATE.ORDERS", R"({"name":"ORDERS"})");
+  });
+
+  Seconds longest_gap{};
+  const auto start = Clock::now();
+  std::jthread traffic([&](const std::stop_token& stop) {
+    for (auto last = start; !stop.stop_requested(); std::this_thread::sleep_for(kPublishInterval)) {
+      const bool is_stored = is_acknowledged(publisher, "ORDERS", "order");
+      longest_gap = std::max<Seconds>(longest_gap, Clock::now() - last);
+      if (is_stored) last = Clock::now();
+    }
+  });
+  upgrade(release);
+  release.wait_until_ready();
+  results.seconds.push_back(Seconds(Clock::now() - start).count());
+  traffic = {};
+  results.gaps.push_back(longest_gap.count());
+  CHECK(release.images() == std::vector(3, kubernetes::image_of(to)));
+}
+
+}  // namespace
+
+TEST_CASE("helm" * doctest::skip()) {
+  constexpr double kMaxDurationRatio = 1.2;
+  const auto rounds = support::number_from("ROUNDS", 3);
+  Measurements manual;
+  Measurements natsctl;
+  while (manual.seconds.size() < rounds) {
+    measure(manual, [](const auto& release) {
+      REQUIRE(release.helm_upgrade_to(support::Release::real("newest")).exit_code == 0);
+      release.lab.kubectl({"rollout", "status", "statefulset/nats"});
+    });
+    measure(natsctl, [](const auto& release) {
+      const auto done = release.natsctl(release.upgrade_command());
+      MESSAGE(done.text);
+      REQUIRE(done.exit_code == 0);
+    });
+  }
+  const auto ratio = median(natsctl.seconds) / median(manual.seconds);
+  const auto table = fmt::format(
+      "| method | seconds | longest gap of a single-replica stream, seconds |\n|---|--:|--:|\n"
+      "| rolling update | {:.0f} | {:.1f} |\n| natsctl | {:.0f} ({:.2f} ×) | {:.1f} |\n\n"
+      "Measured with {}, in {}.\n",
+      median(manual.seconds),
+      median(manual.gaps),
+      median(natsctl.seconds),
+      ratio,
+      median(natsctl.gaps),
+      base::environment_variable("NATS_CHART").empty() ? "the chart of the tests"
+                                                       : "the official chart",
+      base::count_of(manual.seconds.size(), "round"));
+  MESSAGE(table);
+  support::replace_part(support::in_project("tests/e2e/bench/README.md"), "helm", table);
+  CHECK(ratio <= kMaxDurationRatio);
+}
