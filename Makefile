@@ -31,6 +31,7 @@ demo: build/build.ninja
 test: with-tests
 	@.ci/install-packages test
 	@tests/support/get-nats-servers
+	@tests/support/get-promtool
 	@ctest --preset release -j $$((4 * $$(nproc))) -LE 'lab|containers|kubernetes'
 
 # Installs and uses the files in dist/ on fresh systems, and builds them again. Needs root. CHECKS='rpm image' selects checks.

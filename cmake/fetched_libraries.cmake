@@ -1,5 +1,5 @@
 # libnats and cpp-httplib are compiled from pinned sources, so that every build has the same releases. Distributions have old ones,
-# or no static archives. The sources are unpacked into the build directory, and their warnings are not shown.
+# or no static archives. Chart.js is pinned likewise. The sources are unpacked into the build directory, and their warnings are not shown.
 include(${CMAKE_CURRENT_LIST_DIR}/fetch_source.cmake)
 
 set(LIBNATS_VERSION 3.10.1)
@@ -13,6 +13,13 @@ fetch_source(httplib_source
   DEBIAN pool/main/c/cpp-httplib/cpp-httplib_${HTTPLIB_VERSION}.orig.tar.xz c88f6495da71e778c82c22995b547a92ceb41cc4016f9028df67106a24b9210d
   UPSTREAM https://raw.githubusercontent.com/yhirose/cpp-httplib/v${HTTPLIB_VERSION}/httplib.h
            4770f8ea3d3fcd27b0b713c783d9b53bce3baddbd5adad13714011df96142526 httplib-${HTTPLIB_VERSION}.h)
+
+set(CHART_JS_VERSION 3.9.1)
+fetch_source(chart_js_archive
+  DEBIAN pool/main/n/node-chart.js/libjs-chart.js_${CHART_JS_VERSION}+~0.2.1-2_all.deb
+         16456ab02ad662f480ae3f4d0769a069f69133d0a957821925bbdd648ae5390a
+  UPSTREAM https://registry.npmjs.org/chart.js/-/chart.js-${CHART_JS_VERSION}.tgz
+           111e0751796f087a51e94dfed910ccfb1278fd30e584a6e48514dba9ae7e72c6 chart.js-${CHART_JS_VERSION}.tgz)
 
 set(FETCHED ${CMAKE_BINARY_DIR}/fetched)
 
@@ -109,6 +116,20 @@ block()
   add_library(httplib STATIC ${FETCHED}/httplib.cc)
   target_include_directories(httplib SYSTEM PUBLIC ${FETCHED}/include)
   target_compile_definitions(httplib PUBLIC CPPHTTPLIB_OPENSSL_SUPPORT)
+  target_compile_definitions(httplib PRIVATE CPPHTTPLIB_USE_POLL)  # select() fails for descriptors above 1023
   target_compile_options(httplib PRIVATE -w)
   target_link_libraries(httplib PRIVATE OpenSSL::SSL Threads::Threads)
+endblock()
+
+# Sets CHART_JS to the file that the web page embeds.
+block(PROPAGATE CHART_JS)
+  set(directory ${FETCHED}/chart.js-${CHART_JS_VERSION})
+  set(CHART_JS package/dist/chart.min.js)
+  if(chart_js_archive MATCHES "\\.deb$")
+    file(ARCHIVE_EXTRACT INPUT ${chart_js_archive} DESTINATION ${directory} PATTERNS data.tar.xz)
+    set(chart_js_archive ${directory}/data.tar.xz)
+    set(CHART_JS usr/share/javascript/chart.js/chart.min.js)
+  endif()
+  file(ARCHIVE_EXTRACT INPUT ${chart_js_archive} DESTINATION ${directory} PATTERNS *${CHART_JS})
+  set(CHART_JS ${directory}/${CHART_JS})
 endblock()

@@ -11,8 +11,9 @@ add_custom_command(OUTPUT ${share}/described DEPENDS natsctl ${broker} describe_
 add_custom_target(installed_files ALL DEPENDS ${share}/described)
 
 # The licenses of the libraries in the programs. Debian has one file for each package. That of Boost demands no notice.
-set(licenses ${FETCHED}/nats.c-${LIBNATS_VERSION}/LICENSE ${CMAKE_CURRENT_SOURCE_DIR}/cpp-httplib.license)
-set(names libnats cpp-httplib)
+set(licenses ${FETCHED}/nats.c-${LIBNATS_VERSION}/LICENSE ${CMAKE_CURRENT_SOURCE_DIR}/cpp-httplib.license
+             ${CMAKE_CURRENT_SOURCE_DIR}/chart.js.license)
+set(names libnats cpp-httplib Chart.js)
 if(CMAKE_SYSROOT)
   foreach(package libc6 gcc-12-base libcli11-dev libcrypt1 libfmt9 libsodium23 libspdlog1.10 libssl3 libyaml-cpp0.7 zlib1g)
     list(APPEND licenses ${CMAKE_SYSROOT}/usr/share/doc/${package}/copyright)

@@ -53,7 +53,7 @@ add_subdirectory(support)
 add_subdirectory(fake_kubectl)
 
 # Unit tests: one directory for each of src/, and one for the broker.
-foreach(directory base nats findings rules plan playbook net platform cluster probe release config clients gates discover checks actions run output rehearsal broker)
+foreach(directory base nats findings rules plan playbook net platform cluster probe release config clients gates discover checks actions run output web rehearsal broker)
   add_subdirectory(${directory})
 endforeach()
 

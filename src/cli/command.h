@@ -7,6 +7,7 @@
 #include "upgrade/review.h"
 #include "upgrade/session.h"
 #include "upgrade/settings.h"
+#include "web/options.h"
 
 #include <functional>
 #include <string>
@@ -83,6 +84,9 @@ void add_plan_options(CLI::App& app, upgrade::PlanSource& source);
 
 // Adds the options of a command that executes or resumes a run.
 void add_run_options(CLI::App& app, upgrade::RunOptions& options);
+
+// Adds --web and the options for its security.
+void add_web_options(CLI::App& app, web::Options& options);
 
 // Adds --take-over to a command that changes nodes.
 void add_take_over_option(CLI::App& app, upgrade::RunOptions& options);

@@ -9,6 +9,7 @@
 #include "base/wait.h"
 #include "cli/completion.h"
 #include "upgrade/acceptance.h"
+#include "web/access.h"
 
 #include <map>
 
@@ -147,6 +148,15 @@ std::vector<std::string> repeatable_arguments(int argc, char** argv) {
   return arguments;
 }
 
+// The address of --web is optional. CLI11 would take any next word for it, also a plan.
+void add_default_web_address(std::vector<const char*>& words) {
+  for (std::size_t at = 0; at < words.size() && std::string_view(words[at]) != "--"; ++at) {
+    const bool has_address = at + 1 < words.size() && web::looks_like_address(words[at + 1]);
+    if (std::string_view(words[at]) == "--web" && !has_address)
+      words.insert(words.begin() + static_cast<std::ptrdiff_t>(at) + 1, web::kDefaultHost);
+  }
+}
+
 void complete_globals(Globals& globals) {
   if (globals.state_dir.empty()) globals.state_dir = run::RunStore::default_directory();
   globals.state_dir = run::fs::absolute(globals.state_dir);
@@ -253,7 +263,8 @@ int run_command_line(int argc, char** argv) {
       words.erase(words.begin() + 1);
       words.push_back("--help");
     }
-    app.parse(argc, words.data());
+    add_default_web_address(words);
+    app.parse(static_cast<int>(words.size()), words.data());
   } catch (const CLI::Success& success) {
     return app.exit(success);
   } catch (const CLI::ParseError& wrong) {

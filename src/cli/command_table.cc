@@ -134,7 +134,25 @@ void add_run_options(CLI::App& app, upgrade::RunOptions& options) {
                    ? ""
                    : "the URL is a secret; write it to a file, or to NATSCTL_NOTIFY";
       });
+  add_web_options(app, options.web);
   add_take_over_option(app, options);
+}
+
+void add_web_options(CLI::App& app, web::Options& options) {
+  auto* web = app.add_option("--web",
+                             options.address,
+                             "Serve the run as a web page and as metrics, on PORT or HOST:PORT; "
+                             "default: a free port of 127.0.0.1")
+                  ->type_name("[ADDR]");
+  app.add_option("--web-cert", options.certificate, "TLS certificate of the web page")
+      ->type_name("FILE")
+      ->needs(web);
+  app.add_option("--web-key", options.key, "Private key of that certificate")
+      ->type_name("FILE")
+      ->needs(web);
+  app.add_flag(
+         "--web-insecure", options.is_insecure, "Serve the web page to other hosts without TLS")
+      ->needs(web);
 }
 
 void add_take_over_option(CLI::App& app, upgrade::RunOptions& options) {

@@ -35,6 +35,7 @@ Command report_command() {
                 ->type_name("FILE");
             app.add_option("--junit", options->junit, "Write the report as JUnit XML to this file")
                 ->type_name("FILE");
+            add_web_options(app, options->web);
             return [options](const Globals& globals) {
               return upgrade::show_report(globals, *options);
             };

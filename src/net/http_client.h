@@ -39,8 +39,8 @@ struct HttpResponse {
   std::string body = {};  // the error message, if failed
 };
 
-// An HTTP client that tolerates broken and hostile servers. The only module that uses cpp-httplib,
-// whose client limits neither the size of headers nor the duration of a response. A request takes
+// An HTTP client that tolerates broken and hostile servers. It uses cpp-httplib, whose client
+// limits neither the size of headers nor the duration of a response. A request takes
 // at most kMaxTimeoutFactor times its timeout, once the dialer has connected. Reuses the connection while the server keeps it open.
 // The WaitContext of the thread cancels a request. Not thread-safe.
 class HttpClient {

@@ -19,18 +19,6 @@ base::nanoseconds whole_seconds(base::nanoseconds duration) {
   return std::chrono::duration_cast<std::chrono::seconds>(duration);
 }
 
-base::nanoseconds remaining_time(const ProgressState& progress, base::WallTime now) {
-  base::nanoseconds left{};
-  for (const auto* step : progress.state.remaining_steps()) {
-    const auto at = progress.forecast.find(step->id);
-    if (at == progress.forecast.end()) continue;
-    const bool current = progress.state.current == step->id;
-    const auto spent = current ? now - progress.step_started : base::nanoseconds{};
-    left += std::max(base::nanoseconds{}, at->second - spent);
-  }
-  return left;
-}
-
 std::string bar(std::size_t done, std::size_t all, std::size_t width) {
   const auto full = all == 0 ? 0 : done * width / all;
   std::string result;
@@ -186,6 +174,18 @@ void ProgressState::apply(const run::Event& event) {
     time_by_node[event.node] += event.time - step_started;
     correct_forecast(*this, event);
   }
+}
+
+base::nanoseconds remaining_time(const ProgressState& progress, base::WallTime now) {
+  base::nanoseconds left{};
+  for (const auto* step : progress.state.remaining_steps()) {
+    const auto at = progress.forecast.find(step->id);
+    if (at == progress.forecast.end()) continue;
+    const bool current = progress.state.current == step->id;
+    const auto spent = current ? now - progress.step_started : base::nanoseconds{};
+    left += std::max(base::nanoseconds{}, at->second - spent);
+  }
+  return left;
 }
 
 std::vector<std::string> render(const ProgressState& progress,

@@ -29,6 +29,9 @@ struct ProgressState {
   void apply(const run::Event& event);
 };
 
+// Returns how long the remaining steps take, according to the forecast.
+base::nanoseconds remaining_time(const ProgressState& progress, base::WallTime now);
+
 // Renders about ten lines: progress of the run, the current step and its gate with actual values,
 // elapsed and forecast time, and a table of the servers. Pure.
 std::vector<std::string> render(const ProgressState& progress,

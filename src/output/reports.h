@@ -13,9 +13,6 @@ namespace output {
 // Returns the plain text report that `natsctl report` prints.
 std::string text_report(const std::vector<run::Event>& events);
 
-// Returns a self-contained HTML page, suitable for tickets and archives.
-std::string html_report(const std::vector<run::Event>& events);
-
 // Returns JUnit XML for CI systems: one test case per step, one for message loss, and one for each
 // finding, which fails if the finding blocks the run. `more`: findings that are not in the journal.
 // `suite` is the name of the test suite: "rehearsal of demo".

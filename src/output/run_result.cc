@@ -3,6 +3,8 @@
 
 #include "base/text.h"
 
+#include <set>
+
 #include <fmt/format.h>
 
 namespace output {
@@ -42,9 +44,12 @@ void apply_event(RunResult& result, const run::Event& event) {
   }
   if (event.is<run::ApprovalRequested>() || event.is<run::HoldStarted>()) return;  // between steps
   auto* step = event.step.empty() ? nullptr : last_of(result.steps, event.step);
-  if (step == nullptr) return;
+  // These name the step that comes next, and an earlier attempt at it is over.
+  if (step == nullptr || event.is<run::ApprovalRequested>() || event.is<run::HoldStarted>()) return;
   step->took = event.time - step->started_at;
   step->reason = event.is<run::StepStarted>() ? "" : event.text;
+  if (const auto* waiting = event.as<run::StepWaiting>()) step->conditions = waiting->conditions;
+  if (event.is<run::StepFinished>()) step->conditions.clear();
   if (event.is<run::StepSkipped>()) step->was_skipped = true;
   if (event.is<run::StepFailed>()) step->end = StepStatus::failed;
   if (event.is<run::StepFinished>())
@@ -53,19 +58,33 @@ void apply_event(RunResult& result, const run::Event& event) {
 
 }  // namespace
 
+void RunResult::apply(const run::Event& event) {
+  run::apply(state, event);
+  apply_event(*this, event);
+  took = state.ended - state.started;
+}
+
+std::vector<StepResult> RunResult::steps_not_started() const {
+  std::set<std::string> started;
+  for (const auto& step : steps)
+    started.insert(step.id);
+  std::vector<StepResult> left;
+  for (const auto* step : state.remaining_steps()) {
+    if (started.contains(step->id)) continue;
+    left.push_back({.id = step->id,
+                    .node = step->node,
+                    .action = step->action,
+                    .gate = step->gate ? step->gate->name : ""});
+  }
+  return left;
+}
+
 RunResult make_run_result(const std::vector<run::Event>& events) {
   RunResult result;
-  for (const auto& event : events) {
-    run::apply(result.state, event);
-    apply_event(result, event);
-  }
-  result.took = result.state.ended - result.state.started;
-  for (const auto* step : result.state.remaining_steps()) {
-    if (last_of(result.steps, step->id) != nullptr) continue;
-    StepResult left{.id = step->id, .node = step->node, .action = step->action};
-    if (step->gate) left.gate = step->gate->name;
-    result.steps.push_back(std::move(left));
-  }
+  for (const auto& event : events)
+    result.apply(event);
+  for (auto& step : result.steps_not_started())
+    result.steps.push_back(std::move(step));
   return result;
 }
 

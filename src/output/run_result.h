@@ -25,6 +25,7 @@ struct StepResult {
   base::WallTime started_at = {};
   base::nanoseconds took{};
   std::string reason = {};  // the error; or what the step was waiting for, if no later event exists
+  std::vector<run::GateCondition> conditions = {};  // of the gate at which it waits, or has failed
 };
 
 struct RunResult {
@@ -34,6 +35,11 @@ struct RunResult {
   std::optional<probe::ProbeResult> traffic;  // nothing if there was no traffic probe
   // At the end of the run; nothing without JetStream.
   std::optional<cluster::JetStreamBaseline> jetstream;
+
+  // Adds an event. `steps` then has the executed steps only.
+  void apply(const run::Event& event);
+
+  std::vector<StepResult> steps_not_started() const;
 };
 
 RunResult make_run_result(const std::vector<run::Event>& events);

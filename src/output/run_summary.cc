@@ -74,21 +74,6 @@ std::string verified_streams(const run::RunState& state, const run::Ending& endi
   return all + (complete == 1 ? " is complete" : " are complete");
 }
 
-std::string what_was_verified(const run::RunState& state, const run::Ending& ending) {
-  std::vector<std::string> parts;
-  if (const auto& [expected, back] = ending.applications; expected > 0) {
-    parts.push_back(fmt::format("{} of {} {} back",
-                                back,
-                                base::count_of(static_cast<std::size_t>(expected), "application"),
-                                back == 1 ? "is" : "are"));
-  }
-  const bool has_verified = std::ranges::any_of(
-      state.steps.list, [](const auto& step) { return step.action == playbook::kVerify; });
-  if (auto streams = verified_streams(state, ending); has_verified && !streams.empty())
-    parts.push_back(std::move(streams));
-  return base::join(parts, "; ");
-}
-
 std::string cause_of_stop(const run::RunState& state,
                           run::Reason reason,
                           const Terminal& terminal) {
@@ -105,6 +90,21 @@ std::string cause_of_stop(const run::RunState& state,
 }
 
 }  // namespace
+
+std::string what_was_verified(const run::RunState& state, const run::Ending& ending) {
+  std::vector<std::string> parts;
+  if (const auto& [expected, back] = ending.applications; expected > 0) {
+    parts.push_back(fmt::format("{} of {} {} back",
+                                back,
+                                base::count_of(static_cast<std::size_t>(expected), "application"),
+                                back == 1 ? "is" : "are"));
+  }
+  const bool has_verified = std::ranges::any_of(
+      state.steps.list, [](const auto& step) { return step.action == playbook::kVerify; });
+  if (auto streams = verified_streams(state, ending); has_verified && !streams.empty())
+    parts.push_back(std::move(streams));
+  return base::join(parts, "; ");
+}
 
 std::string summary_text(const ProgressState& progress,
                          const run::Ending& ending,

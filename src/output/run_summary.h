@@ -18,6 +18,9 @@ std::string summary_text(const ProgressState& progress,
                          const run::Ending& ending,
                          const Terminal& terminal);
 
+// Returns the last line of that example; empty if the run had neither applications nor streams.
+std::string what_was_verified(const run::RunState& state, const run::Ending& ending);
+
 // Returns where the report is, and the commands that lead on.
 //
 //   report  ~/.local/state/natsctl/runs/20261123-082216-prod-5c0f1e/report.html

@@ -2,6 +2,7 @@
 #include "probe/message_ledger.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace probe {
 
@@ -127,8 +128,10 @@ void MessageLedger::received(int subscriber, int connection, std::int64_t number
   if (!mark(receiver.has, number)) return;
   const auto& first = sent_messages_[static_cast<std::size_t>(receiver.from)];
   if (++receiver.received == 1) receiver.last = first.sent;
-  if (const base::nanoseconds gap = now - receiver.last;
-      gap > receiver.longest_gap && !overlaps_outage(receiver.last, now)) {
+  const auto gap = overlaps_outage(receiver.last, now) ? base::nanoseconds{} : now - receiver.last;
+  auto& recent = receiver.kind == Kind::handover ? recent_gaps_.handover : recent_gaps_.plain;
+  recent = std::max(recent, std::chrono::duration_cast<base::milliseconds>(gap));
+  if (gap > receiver.longest_gap) {
     receiver.longest_gap = gap;
     receiver.gap_start = receiver.last;
   }
@@ -195,6 +198,11 @@ ProbeResult MessageLedger::result(base::Time now, bool final) const {
     }
   }
   return result;
+}
+
+Gaps MessageLedger::take_gaps() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(recent_gaps_, {});
 }
 
 bool MessageLedger::complete() const {

@@ -49,6 +49,12 @@ struct ProbeResult {
   bool operator==(const ProbeResult&) const = default;
 };
 
+// The longest time between two messages at one subscriber of each kind.
+struct Gaps {
+  base::milliseconds handover{};
+  base::milliseconds plain{};
+};
+
 // Thread-safe.
 class MessageLedger {
  public:
@@ -80,6 +86,9 @@ class MessageLedger {
   // With `final`, every missing message counts as lost.
   ProbeResult result(base::Time now, bool final) const;
 
+  // Returns the longest gaps that have ended since the previous call.
+  Gaps take_gaps();
+
   // Returns whether every subscriber has received all confirmed messages.
   bool complete() const;
 
@@ -110,6 +119,7 @@ class MessageLedger {
   std::vector<SentMessage> sent_messages_;
   std::vector<Subscriber> subscribers_;
   std::map<std::string, std::set<int>> greetings_;  // subscribers that received each greeting
+  Gaps recent_gaps_;
   std::int64_t resent_ = 0;
   std::int64_t confirmed_ = 0;
 };

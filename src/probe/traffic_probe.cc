@@ -210,6 +210,10 @@ ProbeResult TrafficProbe::result() const {
   return state_->ledger.result(state_->clock.now(), false);
 }
 
+Gaps TrafficProbe::take_gaps() {
+  return state_->ledger.take_gaps();
+}
+
 ProbeResult TrafficProbe::finish() {
   State::stop_threads(state_->sender_threads);
   const auto is_complete = [this] { return state_->ledger.complete(); };

@@ -53,6 +53,8 @@ class TrafficProbe {
 
   ProbeResult result() const;
 
+  Gaps take_gaps();  // see MessageLedger; any thread may call it
+
   // Stops the traffic, waits up to five seconds for confirmations and then two for arrivals, and
   // returns the final result.
   ProbeResult finish();

@@ -22,14 +22,16 @@ bool have_same_states(const cluster::ServerStatuses& one, const cluster::ServerS
 
 ClusterSampler::ClusterSampler(Journal& journal,
                                base::Clock& clock,
-                               std::function<cluster::Snapshot()> latest)
-    : thread_([&journal, &clock, latest = std::move(latest)](const std::stop_token& stop) {
+                               std::function<cluster::Snapshot()> latest,
+                               std::function<std::optional<probe::Gaps>()> take_gaps)
+    : thread_([&journal, &clock, latest = std::move(latest), take_gaps = std::move(take_gaps)](
+                  const std::stop_token& stop) {
         cluster::ServerStatuses written;
         auto due = clock.now();
         while (clock.wait(kComparisonInterval, stop)) {
           auto servers = cluster::server_statuses(latest());
           if (clock.now() < due && have_same_states(servers, written)) continue;
-          if (!journal.append_sample({servers})) continue;
+          if (!journal.append_sample({servers, take_gaps()})) continue;
           due = clock.now() +
                 std::max(kMinSampleInterval, kSampleIntervalPerServer * std::ssize(servers));
           written = std::move(servers);

@@ -6,6 +6,7 @@
 #include "run/journal.h"
 
 #include <functional>
+#include <optional>
 #include <thread>
 
 namespace run {
@@ -17,8 +18,11 @@ namespace run {
 // servers the interval grows with the cluster, which limits the samples to about 3 MB per hour.
 class ClusterSampler {
  public:
-  // The journal and the clock must outlive the sampler. `latest` must not send requests.
-  ClusterSampler(Journal& journal, base::Clock& clock, std::function<cluster::Snapshot()> latest);
+  // The journal and the clock must outlive the sampler. The functions must not send requests.
+  ClusterSampler(Journal& journal,
+                 base::Clock& clock,
+                 std::function<cluster::Snapshot()> latest,
+                 std::function<std::optional<probe::Gaps>()> take_gaps);
 
  private:
   std::jthread thread_;

@@ -61,8 +61,14 @@ void map_fields(BaselineRecorded& data, auto&& field) {
   field("baseline", data.baseline);
 }
 
+void map_fields(probe::Gaps& data, auto&& field) {
+  field("handover", data.handover);
+  field("plain", data.plain);
+}
+
 void map_fields(ClusterSampled& data, auto&& field) {
   field("servers", data.servers);
+  field("gaps", data.gaps);
 }
 
 void map_fields(OrderChanged& data, auto&& field) {
@@ -179,13 +185,17 @@ struct JsonWriter {
 
   // An array, because the journal has one for each server every few seconds.
   static Json write(const cluster::ServerStatus& value) {
-    return Json::Array{value.state,
-                       value.version,
-                       value.clients,
-                       value.routes,
-                       value.in_msgs,
-                       value.out_msgs,
-                       value.error};
+    Json json = Json::Array{value.state,
+                            value.version,
+                            value.clients,
+                            value.routes,
+                            value.in_msgs,
+                            value.out_msgs,
+                            value.error,
+                            write(value.uptime)};
+    if (const auto& leads = value.leadership)
+      json.push(Json::Array{leads->of_meta_group, leads->groups, leads->lag});
+    return json;
   }
 
   template <class Value>
@@ -272,14 +282,17 @@ struct JsonReader {
 
   static void read(const Json& json, cluster::ServerStatus& value) {
     auto items = json.items();
-    items.resize(7);
+    items.resize(9);
     value = {items[0].text(),
              items[1].text(),
              items[2].integer(),
              items[3].integer(),
              items[4].integer(),
              items[5].integer(),
-             items[6].text()};
+             items[6].text(),
+             base::milliseconds(items[7].integer())};
+    if (const auto& leads = items[8].items(); leads.size() == 3)
+      value.leadership = {leads[0].boolean(), leads[1].integer(), leads[2].integer()};
   }
 
   template <class Value>

@@ -84,6 +84,7 @@ struct BaselineRecorded {
 struct ClusterSampled {
   static constexpr std::string_view kName = "cluster_sampled";
   cluster::ServerStatuses servers = {};
+  std::optional<probe::Gaps> gaps = {};  // since the previous sample; nothing without the probe
 };
 
 struct OrderChanged {

@@ -14,6 +14,7 @@
 #include "upgrade/execute_run.h"
 #include "upgrade/review.h"
 #include "upgrade/upgrade.h"
+#include "upgrade/web_page.h"
 
 #include <optional>
 
@@ -117,26 +118,27 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
         fmt::format("run {} stopped before its first step; start a new one with: natsctl upgrade",
                     *run));
   }
+  if ((state.question || state.hold) && store.is_active(*run))
+    return answer_waiting_run(settings, state, options.run_options);
+  const auto run_options = with_site(settings, options.run_options);
+  if (!run_options) return run::kUsageError;
   if (has_next_hop(settings, state)) {
-    return follow_path(settings,
-                       {.reason = run::Reason::succeeded, .run = *run, .events = *events},
-                       options.run_options);
+    return follow_path(
+        settings, {.reason = run::Reason::succeeded, .run = *run, .events = *events}, *run_options);
   }
   if (state.phase == run::Phase::finished) {
     return output::fail(settings.output,
                         state.succeeded() ? run::Reason::succeeded : run::Reason::usage_error,
                         fmt::format("run {} has already finished: {}", *run, state.message));
   }
-  if ((state.question || state.hold) && store.is_active(*run))
-    return answer_waiting_run(settings, state, options.run_options);
   auto plan = load_plan_of_run(store, state);
   if (!plan || !add_acceptances_of_file(*plan, state)) return run::kUsageError;
   if (!has_required_programs(*plan)) return run::kUsageError;
   auto session = std::make_unique<Session>(settings, *std::move(plan));
   session->complete_releases();  // if this fails, the releases that are staged already suffice
-  auto summary = resume(*session, *run, options.run_options);
+  auto summary = resume(*session, *run, *run_options);
   session.reset();  // stops its polling
-  return follow_path(settings, std::move(summary), options.run_options);
+  return follow_path(settings, std::move(summary), *run_options);
 }
 
 int send_or_execute(const Settings& settings,

@@ -16,7 +16,6 @@
 #include "checks/other_releases.h"
 #include "gates/gate_waiter.h"
 #include "output/console.h"
-#include "output/reports.h"
 #include "output/run_summary.h"
 #include "output/run_view.h"
 #include "plan/plan_reader.h"
@@ -29,6 +28,8 @@
 #include "upgrade/release_path.h"
 #include "upgrade/stop_conditions.h"
 #include "upgrade/traffic.h"
+#include "upgrade/web_page.h"
+#include "web/document.h"
 
 #include <algorithm>
 #include <array>
@@ -193,9 +194,10 @@ run::Reason report_outcome(Session& session,
 }
 
 void write_report(const ActiveRun& active_run,
-                  const std::vector<run::Event>& events,
+                  const run::Journal& journal,
                   const std::string& additional_file) {
-  const auto page = output::html_report(events);
+  const auto with_samples = run::load_journal(journal.path());
+  const auto page = web::html_report(with_samples ? *with_samples : journal.events());
   const auto file = active_run.store.report_of(active_run.run);
   if (auto written = base::write_file(file, page, base::FileMode::secret); !written) {
     output::print_error(written.error().what);
@@ -337,16 +339,20 @@ RunSummary run_steps(Session& session,
           ? nullptr
           : start_notifier(runner_settings.oversight, session.plan, journal.path());
   run::Runner runner(context, std::move(runner_settings), journal);
+  if (options.site) show_on_site(*options.site, active_run.run);
   auto view = start_view(session, journal, options);
   const auto outcome = [&] {
     const run::ClusterSampler sampler(
-        journal, *session.clock, [&] { return session.poller->latest(); });
+        journal,
+        *session.clock,
+        [&] { return session.poller->latest(); },
+        [&] { return (*traffic)->take_gaps(); });
     return execution.start(runner);
   }();
   const bool has_request = active_run.store.pending_request(active_run.run).has_value();
   active_run.store.clear_request(active_run.run);
   active_run.lock.reset();  // the view may have to wait for its reader
-  write_report(active_run, journal.events(), options.html);
+  write_report(active_run, journal, options.html);
   view.request_stop();
   view.join();
   const auto reason = report_outcome(session, active_run, runner.state(), outcome, options);

@@ -2,11 +2,17 @@
 #pragma once
 
 #include "upgrade/session.h"
+#include "web/options.h"
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
+
+namespace web {
+class Site;
+}
 
 // Executes steps and maps the result to an exit code. Shared by upgrade, resume, rehearse and the
 // temporary node commands.
@@ -36,6 +42,8 @@ struct RunOptions {
   std::string hold_while;
   std::string notify_file;
   run::Oversight inherited;  // by a new run, from the one before it on a path of releases
+  web::Options web = {};
+  std::shared_ptr<web::Site> site = {};  // which serves `web`; see with_site()
   // Whether the run requires the plan's traffic probe. Abort and rollback continue without it,
   // so that a failing cluster can still be restored.
   enum class Traffic { required, optional } traffic = Traffic::required;

@@ -8,6 +8,8 @@
 #include "run/journal.h"
 #include "run/run_state.h"
 #include "upgrade/settings.h"
+#include "upgrade/web_page.h"
+#include "web/document.h"
 
 #include <variant>
 
@@ -86,11 +88,14 @@ int show_report(const Settings& settings, const ReportOptions& options) {
   if (const auto* code = std::get_if<int>(&found)) return *code;
   const auto& events = std::get<Events>(found);
   int written = run::kSuccess;
-  if (!options.html.empty()) written = write_to(options.html, output::html_report(events));
+  if (!options.html.empty()) written = write_to(options.html, web::html_report(events));
   if (!options.junit.empty()) {
     const auto title = "upgrade of " + run::fold(events).cluster;
     written = std::max(written, write_to(options.junit, output::junit_report(events, title)));
   }
+  if (!options.web.address.empty() && written == run::kSuccess)
+    return serve_report(
+        settings, options.web, events.empty() ? "" : events.front().run, options.run.empty());
   if (!options.html.empty() || !options.junit.empty()) return written;
   if (settings.output == output::Output::text) {
     output::print(output::text_report(events));

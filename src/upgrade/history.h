@@ -2,6 +2,7 @@
 #pragma once
 
 #include "upgrade/settings.h"
+#include "web/options.h"
 
 #include <string>
 
@@ -12,6 +13,7 @@ struct ReportOptions {
   std::string run;
   std::string html;
   std::string junit;
+  web::Options web = {};
 };
 
 struct JournalOptions {

@@ -40,6 +40,16 @@ probe::ProbeResult Traffic::current_result() const {
   return sum;
 }
 
+std::optional<probe::Gaps> Traffic::take_gaps() {
+  if (!flows()) return std::nullopt;
+  probe::Gaps longest;
+  for (const auto& probe : probes_) {
+    const auto gaps = probe->take_gaps();
+    longest = {std::max(longest.handover, gaps.handover), std::max(longest.plain, gaps.plain)};
+  }
+  return longest;
+}
+
 probe::ProbeResult Traffic::finish() {
   if (final_) return *final_;
   final_.emplace();

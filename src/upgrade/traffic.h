@@ -23,6 +23,9 @@ class Traffic {
 
   probe::ProbeResult current_result() const;
 
+  // Returns the longest gaps since the previous call; nothing without traffic. Thread-safe.
+  std::optional<probe::Gaps> take_gaps();
+
   // Returns why the traffic fails the run: loss above the plan's limit, gaps that are too long,
   // and, in the final result, unconfirmed messages.
   std::optional<std::string> loss(run::Count count);

@@ -7,6 +7,7 @@
 #include "run/ways_out.h"
 #include "upgrade/oversight.h"
 #include "upgrade/previous_run.h"
+#include "upgrade/web_page.h"
 
 #include <algorithm>
 #include <variant>
@@ -155,12 +156,14 @@ int pause_between_hops(const Settings& settings,
 int upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
   const auto& deadline = options.run_options.deadline;
   if (!deadline.empty() && !duration_option("--deadline", deadline)) return run::kUsageError;
+  const auto run_options = with_site(settings, options.run_options);
+  if (!run_options) return run::kUsageError;
   auto [session, failure] = open_session(settings, options.source);
   if (!session) return failure;
-  auto hop = run_next_hop(*session, options.yes, options.run_options);
+  auto hop = run_next_hop(*session, options.yes, *run_options);
   session.reset();  // stops its polling
   if (const auto* exit_code = std::get_if<int>(&hop)) return *exit_code;
-  return follow_path(settings, std::get<RunSummary>(std::move(hop)), options.run_options);
+  return follow_path(settings, std::get<RunSummary>(std::move(hop)), *run_options);
 }
 
 bool has_next_hop(const Settings& settings, const run::RunState& state) {

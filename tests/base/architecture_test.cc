@@ -21,10 +21,10 @@ namespace {
 using Names = std::vector<std::string>;
 
 // The directories of each program, in dependency order.
-const Names kNatsctl = {"base",    "nats",     "findings",  "rules",  "plan",    "playbook",
-                        "net",     "platform", "cluster",   "probe",  "release", "config",
-                        "clients", "gates",    "discover",  "checks", "actions", "run",
-                        "output",  "upgrade",  "rehearsal", "cli"};
+const Names kNatsctl = {"base",    "nats",     "findings", "rules",     "plan",    "playbook",
+                        "net",     "platform", "cluster",  "probe",     "release", "config",
+                        "clients", "gates",    "discover", "checks",    "actions", "run",
+                        "output",  "web",      "upgrade",  "rehearsal", "cli"};
 const Names kBroker = {"base",
                        "nats",
                        "broker/log",
@@ -66,13 +66,16 @@ const std::vector<LibraryUsers>& library_users() {
         "src/net/download.cc",
         "src/net/certificate.cc",
         "src/net/certificate_authority.cc",
+        "src/web/http_server.cc",
         "broker/net/tls_"}},
       {"libsodium", std::regex("sodium\\.h"), {"src/base/base64.cc", "src/base/box.cc"}},
       {"Boost.Process", std::regex("boost/process.*"), {"src/base/process.cc"}},
       {"Boost.Beast",
        std::regex("boost/beast.*"),
        {"src/net/download.cc", "broker/net/http_message.cc", "broker/ocsp/http_get.cc"}},
-      {"cpp-httplib", std::regex("httplib.*"), {"src/net/http_client.cc"}},
+      {"cpp-httplib",
+       std::regex("httplib.*"),
+       {"src/net/http_client.cc", "src/web/http_server.cc"}},
       {"libnats", std::regex("nats/nats\\.h|nats\\.h"), {"src/net/nats_connection"}},
       {"CLI11", std::regex("CLI/.*"), {"src/cli/", "broker/main/flags.cc"}},
       {"zlib",

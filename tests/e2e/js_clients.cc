@@ -33,9 +33,11 @@ fs::path js_directory() {
       ::usleep(100'000);
     }
   }();
-  for (const auto* file :
-       {"package.json", "package-lock.json", "clients.mjs", "consume.mjs", "websocket.mjs"}) {
-    fs::copy_file(from / file, to / file, fs::copy_options::overwrite_existing);
+  // Another test may be reading a script, so an unchanged one is left alone.
+  for (const auto& file : fs::directory_iterator(from)) {
+    const auto copy = to / file.path().filename();
+    if (file.is_regular_file() && base::read_or_empty(file) != base::read_or_empty(copy))
+      fs::copy_file(file, copy, fs::copy_options::overwrite_existing);
   }
   const auto expected = *base::read_file(to / "package-lock.json");
   const auto have = base::read_file(to / "installed");

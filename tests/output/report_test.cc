@@ -242,17 +242,6 @@ TEST_CASE("unconfirmed traffic is a failed case, with the reason") {
             "unconfirmed;"));
 }
 
-TEST_CASE("the HTML report is one page that fetches nothing and escapes what it shows") {
-  auto events = halted();
-  events.back().text = "<script>alert(1)</script>";
-  const auto page = output::html_report(events);
-  CHECK_FALSE(has(page, "<script"));
-  CHECK_FALSE(has(page, "http"));
-  CHECK_FALSE(has(page, "src="));
-  CHECK(has(page, "&lt;script&gt;"));
-  CHECK(has(page, "recover/A/start-node"));
-}
-
 TEST_CASE("a report states whether JetStream data was preserved") {
   auto events = upgraded();
   cluster::Baseline baseline;
@@ -270,11 +259,10 @@ TEST_CASE("a report states whether JetStream data was preserved") {
   held.streams.clear();
   held.consumers["APP > ORDERS > DUR"].ack_floor = 3;
   final_ending(events).jetstream = baseline;
-  for (const auto& text : {output::text_report(events), output::html_report(events)}) {
-    CHECK(has(text, "peers A, B changed"));
-    CHECK(has(text, "ORDERS no longer exists"));
-    CHECK(has(text, "DUR lost acknowledgments"));
-  }
+  const auto text = output::text_report(events);
+  CHECK(has(text, "peers A, B changed"));
+  CHECK(has(text, "ORDERS no longer exists"));
+  CHECK(has(text, "DUR lost acknowledgments"));
   CHECK_FALSE(has(output::text_report(upgraded()), "jetstream"));
 }
 
@@ -294,7 +282,6 @@ TEST_CASE("the reports show the findings, and which risks were accepted") {
   const auto events = fixture.events();
   CHECK(has(output::text_report(events), "accepted  No way back. [no-rollback]"));
   CHECK(has(output::text_report(events), "note      They are old. [old-clients]"));
-  CHECK(has(output::html_report(events), "<td>accepted</td><td><code>no-rollback</code>"));
   CHECK(output::events_to_json(events)["findings"].items().size() == 2);
   CHECK(has(output::junit_report(events, "s"), "name=\"no-rollback\""));
   CHECK(has(output::junit_report(events, "s"), "failures=\"0\""));

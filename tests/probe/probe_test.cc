@@ -120,6 +120,19 @@ TEST_SUITE("probe: ledger") {
     CHECK(result.plain.gap_start == 0s);
     CHECK(probe::ProbeResult::from_json(result.to_json()) == result);
   }
+
+  TEST_CASE("each gap is taken once, for the kind of its subscriber") {
+    MessageLedger ledger;
+    const int sub = ledger.add_subscriber(MessageLedger::Kind::plain);
+    for (int i = 0; i < 2; ++i)
+      ledger.next_number(at(1s));
+    ledger.received(sub, 0, 0, at(5s));
+    CHECK(ledger.take_gaps().plain == 4s);
+    ledger.received(sub, 0, 1, at(6s));
+    const auto gaps = ledger.take_gaps();
+    CHECK(gaps.plain == 1s);
+    CHECK(gaps.handover == 0s);
+  }
 }
 
 TEST_SUITE("probe: probe limits") {

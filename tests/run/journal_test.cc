@@ -221,18 +221,21 @@ TEST_CASE_FIXTURE(JournalFixture,
 TEST_CASE_FIXTURE(JournalFixture, "a sample of 100 servers is small, and is read back") {
   run::ClusterSampled sample;
   for (int number = 0; number < 100; ++number) {
-    sample.servers["nats-" + std::to_string(number)] = {.state = "healthy",
-                                                        .version = "2.10.27",
-                                                        .clients = 12'000,
-                                                        .routes = 99,
-                                                        .in_msgs = 4'000'000'000,
-                                                        .out_msgs = 9'000'000'000};
+    sample.servers["nats-" + std::to_string(number)] = {
+        .state = "healthy",
+        .version = "2.10.27",
+        .clients = 12'000,
+        .routes = 99,
+        .in_msgs = 4'000'000'000,
+        .out_msgs = 9'000'000'000,
+        .uptime = std::chrono::hours(1000),
+        .leadership = cluster::Leadership{number == 0, 40, 7}};
   }
   auto journal = create();
   REQUIRE(journal.append({}));
   const auto before = text().size();
   REQUIRE(journal.append_sample(sample));
-  CHECK(text().size() - before < 8 * 1024);
+  CHECK(text().size() - before < 10 * 1024);
   CHECK(run::load_journal(file_)->back().as<run::ClusterSampled>()->servers == sample.servers);
 }
 

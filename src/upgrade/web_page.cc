@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "upgrade/web_page.h"
+
+#include "base/clock.h"
+#include "output/console.h"
+#include "web/site.h"
+
+#include <chrono>
+#include <utility>
+
+namespace upgrade {
+
+std::optional<RunOptions> with_site(const Settings& settings, RunOptions options) {
+  if (options.web.address.empty()) return options;
+  auto site = web::Site::start(options.web, settings.store());
+  if (!site) {
+    output::print_error(site.error().what);
+    return std::nullopt;
+  }
+  options.site = *std::move(site);
+  return options;
+}
+
+void show_on_site(web::Site& site, const std::string& run) {
+  site.show(run);
+  // On stderr, because stdout may be JSON. The log of the run must not get the token.
+  output::print_error("watch at " + site.url());
+}
+
+int serve_report(const Settings& settings,
+                 const web::Options& options,
+                 const std::string& run,
+                 bool follows_latest) {
+  const auto store = settings.store();
+  const auto site = web::Site::start(options, store);
+  if (!site) return output::fail(site.error(), run::kUsageError);
+  show_on_site(**site, run);
+  output::print_error("serving until Ctrl-C, which does not affect the run");
+  const auto clock = base::system_clock();
+  while (clock->wait(std::chrono::seconds(1), settings.graceful())) {
+    if (!follows_latest) continue;
+    if (const auto latest = store.find("")) (*site)->show(*latest);
+  }
+  return run::kSuccess;
+}
+
+}  // namespace upgrade

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/result.h"
+#include "plan/plan.h"
+#include "web/http_server.h"
+#include "web/options.h"
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+// Who may reach the page, and with which requests.
+namespace web {
+
+inline constexpr const char* kTokenVariable = "NATSCTL_WEB_TOKEN";
+inline constexpr const char* kDefaultHost = "127.0.0.1";
+
+// Returns whether the word after --web is its address, and not a plan, a URL or a run. That is so for
+// a port, an IP address, "localhost", and anything with a port but without a slash.
+bool looks_like_address(std::string_view word);
+
+struct Access {
+  plan::Address address = {};  // port 0: any free one
+  bool has_tls = false;
+  std::string token = {};
+  bool is_token_given = false;  // in kTokenVariable; otherwise it is random
+
+  // Fails with ErrorCode::invalid if the options or the variable would expose the page.
+  static base::Result<Access> from(const Options& options);
+
+  // Returns the response that refuses the request; nothing if it is permitted. Pure.
+  //
+  // - Every request needs the token, as a bearer token or as the parameter `token`. There is no
+  //   cookie, which a browser would add to the requests of other sites.
+  // - Without TLS, Host must not be a name that an attacker could point here (DNS rebinding).
+  // - A request that is not GET or HEAD needs the bearer token, and must not come from another site.
+  std::optional<HttpResponse> refusal(const HttpRequest& request) const;
+
+  // Returns the address for a browser. A given token appears as the name of its variable.
+  std::string url() const;
+};
+
+}  // namespace web

@@ -1,0 +1,261 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "web/http_server.h"
+
+#include "base/clock.h"
+#include "base/descriptor.h"
+#include "base/text.h"
+
+#include <algorithm>
+#include <array>
+#include <atomic>
+#include <cerrno>
+#include <chrono>
+#include <thread>
+#include <utility>
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <httplib.h>
+#include <netdb.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <poll.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+namespace web {
+
+namespace {
+
+using namespace std::chrono_literals;
+using SteadyClock = std::chrono::steady_clock;
+using TlsContext = std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)>;
+
+constexpr std::size_t kMaxRequestBytes = 32 * 1024;  // browsers send all cookies of localhost
+constexpr auto kRequestTimeout = 5s;                 // includes the TLS handshake
+constexpr auto kWriteTimeout = 30s;                  // for a body, or one piece of a stream
+constexpr auto kGraceAtStop = 250ms;
+constexpr int kStopCheckMillis = 50;
+constexpr int kNiceness = 5;
+constexpr auto kNever = base::Time::max();
+
+// One connection, with or without TLS. No call blocks beyond its deadline.
+class Connection final : public httplib::Stream {
+ public:
+  Connection(int socket, SSL_CTX* tls, const std::atomic<base::Time>& stopped)
+      : socket_(socket),
+        stopped_(stopped),
+        bio_(BIO_new_socket(socket, BIO_NOCLOSE), BIO_free_all) {
+    ::fcntl(socket, F_SETFL, ::fcntl(socket, F_GETFL) | O_NONBLOCK);
+    if (tls != nullptr) bio_.reset(BIO_push(BIO_new_ssl(tls, 0), bio_.release()));
+  }
+
+  ssize_t read(char* data, std::size_t size) override {
+    size = std::min(size, kMaxRequestBytes - bytes_read_);
+    while (size > 0) {
+      const int count = BIO_read(bio_.get(), data, static_cast<int>(size));
+      if (count > 0) {
+        bytes_read_ += static_cast<std::size_t>(count);
+        return count;
+      }
+      if (!wait(request_deadline_, 0ms)) break;
+    }
+    return -1;
+  }
+
+  ssize_t write(const char* data, std::size_t size) override {
+    const auto deadline = SteadyClock::now() + kWriteTimeout;
+    for (std::size_t written = 0; written < size;) {
+      const int count = BIO_write(bio_.get(), data + written, static_cast<int>(size - written));
+      if (count > 0) written += static_cast<std::size_t>(count);
+      if (count <= 0 && !wait(deadline, kGraceAtStop)) return -1;
+    }
+    return static_cast<ssize_t>(size);
+  }
+
+  bool is_readable() const override { return true; }
+
+  bool is_writable() const override { return true; }
+
+  void get_remote_ip_and_port(std::string&, int&) const override {}
+
+  void get_local_ip_and_port(std::string&, int&) const override {}
+
+  int socket() const override { return *socket_; }
+
+  std::string peer() const {
+    sockaddr_storage address{};
+    socklen_t size = sizeof address;
+    auto* generic = reinterpret_cast<sockaddr*>(&address);
+    std::array<char, NI_MAXHOST> host{};
+    if (::getpeername(*socket_, generic, &size) == 0)
+      ::getnameinfo(generic, size, host.data(), host.size(), nullptr, 0, NI_NUMERICHOST);
+    return host.data();
+  }
+
+ private:
+  // Waits until the last call can be repeated. Returns false if it has failed, or if time is up.
+  bool wait(base::Time deadline, base::milliseconds grace_at_stop) const {
+    if (!BIO_should_retry(bio_.get())) return false;
+    pollfd ready{*socket_, static_cast<short>(BIO_should_read(bio_.get()) ? POLLIN : POLLOUT), 0};
+    for (;;) {
+      const auto now = SteadyClock::now();
+      if (now > deadline || now - grace_at_stop > stopped_.load()) return false;
+      if (::poll(&ready, 1, kStopCheckMillis) > 0) return true;
+    }
+  }
+
+  base::Descriptor socket_;
+  const std::atomic<base::Time>& stopped_;
+  std::unique_ptr<BIO, decltype(&BIO_free_all)> bio_;
+  base::Time request_deadline_ = SteadyClock::now() + kRequestTimeout;
+  std::size_t bytes_read_ = 0;
+};
+
+base::Result<TlsContext> tls_context(const HttpServer::Settings& settings) {
+  if (settings.certificate.empty()) return TlsContext(nullptr, SSL_CTX_free);
+  const auto failure = [](const std::string& file, std::string_view expected) {
+    const auto code = ERR_peek_error();
+    const char* reason = ERR_reason_error_string(code);
+    ERR_clear_error();
+    const auto cause = ERR_SYSTEM_ERROR(code) ? base::reason_of(ERR_GET_REASON(code))
+                       : reason != nullptr    ? reason
+                                              : "invalid";
+    return base::Error(base::ErrorCode::invalid,
+                       fmt::format("{}: {}; expected {}", file, cause, expected));
+  };
+  ERR_clear_error();
+  TlsContext context(SSL_CTX_new(TLS_server_method()), SSL_CTX_free);
+  SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
+  SSL_CTX_set_default_passwd_cb(context.get(),
+                                [](char*, int, int, void*) { return 0; });  // no prompt
+  if (SSL_CTX_use_certificate_chain_file(context.get(), settings.certificate.c_str()) != 1)
+    return failure(settings.certificate, "a certificate in PEM format");
+  if (SSL_CTX_use_PrivateKey_file(context.get(), settings.key.c_str(), SSL_FILETYPE_PEM) != 1 ||
+      SSL_CTX_check_private_key(context.get()) != 1)
+    return failure(settings.key, "the unencrypted key of " + settings.certificate);
+  return context;
+}
+
+void respond(const HttpServer::Handler& handler,
+             const httplib::Request& from,
+             httplib::Response& to) {
+  HttpRequest request{.method = from.method,
+                      .path = from.path,
+                      .parameters = {from.params.begin(), from.params.end()},
+                      .peer = from.remote_addr};
+  for (const auto& [name, value] : from.headers)
+    request.headers.emplace(base::lower(name), value);
+  auto response = handler(request);
+  to.status = response.status;
+  for (const auto& [name, value] : response.headers)
+    to.set_header(name, value);
+  if (!response.stream) return to.set_content(std::move(response.body), response.type);
+  // One call sends all pieces, because cpp-httplib makes no further call once it is stopping.
+  to.set_chunked_content_provider(
+      response.type, [next = std::move(response.stream)](std::size_t, httplib::DataSink& sink) {
+        while (const auto piece = next()) {
+          if (!sink.write(piece->data(), piece->size())) return false;
+        }
+        sink.done();
+        return true;
+      });
+}
+
+std::string value_or_empty(const std::map<std::string, std::string>& values,
+                           const std::string& name) {
+  const auto at = values.find(name);
+  return at == values.end() ? "" : at->second;
+}
+
+}  // namespace
+
+class HttpServer::Listener final : private httplib::Server {
+ public:
+  Listener(TlsContext tls, HttpServer::Handler handler) : tls_(std::move(tls)) {
+    new_task_queue = [] { return new httplib::ThreadPool(kMaxConnections, kMaxConnections); };
+    // The default is SO_REUSEPORT, with which a second natsctl would get half of the requests.
+    set_socket_options([](int socket) {
+      const int on = 1;
+      ::setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    });
+    set_pre_routing_handler([handler = std::move(handler)](const auto& request, auto& response) {
+      respond(handler, request, response);
+      return HandlerResponse::Handled;
+    });
+  }
+
+  // Not part of the destructor, because the threads call virtual functions.
+  void stop_and_wait() {
+    stopped_ = SteadyClock::now();
+    // Unlike stop(), this closes the socket only when no thread uses it any more.
+    const base::Descriptor listening(svr_sock_.exchange(INVALID_SOCKET));
+    if (listening) ::shutdown(*listening, SHUT_RDWR);
+    thread_.join();
+  }
+
+  base::Result<void> listen_on(const plan::Address& address) {
+    errno = 0;
+    port_ = address.port == 0                          ? bind_to_any_port(address.host)
+            : bind_to_port(address.host, address.port) ? address.port
+                                                       : -1;
+    if (port_ < 0) {
+      const bool is_of_socket = errno == EADDRINUSE || errno == EADDRNOTAVAIL || errno == EACCES;
+      return base::Error(base::ErrorCode::io,
+                         fmt::format("cannot listen on {}: {}; choose another address",
+                                     address.port == 0 ? address.host : address.text(),
+                                     is_of_socket ? base::reason_of(errno) : "unknown host"));
+    }
+    ::listen(svr_sock_, static_cast<int>(kMaxConnections));  // cpp-httplib's backlog is 5
+    thread_ = std::jthread([this] {
+      // On Linux this concerns one thread, and those that it starts.
+      const auto thread = static_cast<id_t>(::gettid());
+      ::setpriority(PRIO_PROCESS, thread, ::getpriority(PRIO_PROCESS, thread) + kNiceness);
+      if (!listen_after_bind()) svr_sock_ = INVALID_SOCKET;  // it has closed the socket
+    });
+    return {};
+  }
+
+  int port() const { return port_; }
+
+ private:
+  bool process_and_close_socket(int socket) override {
+    Connection connection(socket, tls_.get(), stopped_);
+    bool is_closed = false;
+    const auto ignore_ranges = [](httplib::Request& request) { request.ranges.clear(); };
+    return process_request(connection, connection.peer(), 0, "", 0, true, is_closed, ignore_ranges);
+  }
+
+  TlsContext tls_;
+  int port_ = 0;
+  std::atomic<base::Time> stopped_ = kNever;
+  std::jthread thread_;
+};
+
+std::string HttpRequest::parameter(const std::string& name) const {
+  return value_or_empty(parameters, name);
+}
+
+std::string HttpRequest::header(const std::string& name) const {
+  return value_or_empty(headers, name);
+}
+
+base::Result<std::unique_ptr<HttpServer>> HttpServer::start(const Settings& settings,
+                                                            Handler handler) {
+  auto listener = std::make_unique<Listener>(TRY(tls_context(settings)), std::move(handler));
+  TRY(listener->listen_on(settings.address));
+  return std::unique_ptr<HttpServer>(new HttpServer(std::move(listener)));
+}
+
+HttpServer::HttpServer(std::unique_ptr<Listener> listener) : listener_(std::move(listener)) {}
+
+HttpServer::~HttpServer() {
+  listener_->stop_and_wait();
+}
+
+int HttpServer::port() const {
+  return listener_->port();
+}
+
+}  // namespace web

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/result.h"
+#include "plan/plan.h"
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+namespace web {
+
+struct HttpRequest {
+  std::string method = "GET";
+  std::string path = "/";
+  std::map<std::string, std::string> parameters = {};
+  std::map<std::string, std::string> headers = {};  // with names in lower case
+  std::string peer = {};                            // the IP address of the client
+
+  // These return an empty text if there is none of that name.
+  std::string parameter(const std::string& name) const;
+  std::string header(const std::string& name) const;
+};
+
+struct HttpResponse {
+  int status = 200;
+  std::string type = "text/plain; charset=utf-8";
+  std::string body = {};
+  std::map<std::string, std::string> headers = {};
+  // Replaces `body`. It is called for one piece after the other, until it returns nothing or the
+  // client is gone. It may block, but must end before the server can stop.
+  std::function<std::optional<std::string>()> stream = {};
+};
+
+// An HTTP server that tolerates hostile clients. It uses cpp-httplib, which by itself limits neither
+// the size nor the duration of a request, and waits for its clients when it stops.
+//
+// - A connection carries one request without a body, which must be small and arrive within seconds.
+// - kMaxConnections are served at a time, on threads with a low priority. As many more may wait, and
+//   the others are closed.
+// - The destructor gives responses a quarter of a second to be sent, and then closes them.
+class HttpServer {
+ public:
+  static constexpr std::size_t kMaxConnections = 64;
+
+  struct Settings {
+    plan::Address address = {};    // port 0: any free one
+    std::string certificate = {};  // PEM files; empty: no TLS
+    std::string key = {};
+  };
+
+  using Handler = std::function<HttpResponse(const HttpRequest&)>;  // called by many threads
+
+  // Errors name the address or the file, and the cause.
+  static base::Result<std::unique_ptr<HttpServer>> start(const Settings& settings, Handler handler);
+
+  ~HttpServer();
+
+  int port() const;
+
+ private:
+  class Listener;
+  explicit HttpServer(std::unique_ptr<Listener> listener);
+
+  std::unique_ptr<Listener> listener_;
+};
+
+}  // namespace web

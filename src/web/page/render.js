@@ -1,0 +1,224 @@
+// Renders the data of web::page_data(), and keeps it current if a natsctl serves the page.
+//
+// Names and messages come from servers and clients. They reach the document only as text nodes and attribute values.
+
+const MAX_LARGE_NODES = 12;
+const MAX_LIST_ITEMS = 5;
+
+const isServed = document.documentElement.dataset.source === "server";
+const token = new URLSearchParams(location.search).get("token");
+const byId = (id) => document.getElementById(id);
+
+let run = JSON.parse(byId("data").textContent);
+let isConnected = isServed;
+let refusal = "";  // why the last button had no effect
+
+// Returns a new element. Children that are false, empty or undefined are left out.
+function el(tag, attributes, ...children) {
+  const element = document.createElement(tag);
+  for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value);
+  element.append(...children.flat().filter(Boolean));
+  return element;
+}
+
+// Gives `parent` these children by changing only what differs, so that focus and selection survive an update. A <details> is opened
+// or closed only when its data-open changes, and otherwise belongs to the reader.
+function patch(parent, children) {
+  const wanted = children.flat().filter(Boolean).map((child) => (typeof child === "string" ? new Text(child) : child));
+  wanted.forEach((next, index) => {
+    const old = parent.childNodes[index];
+    if (!old) return parent.append(next);
+    if (old.isEqualNode(next)) return;
+    if (old.nodeName !== next.nodeName || old instanceof Text) return old.replaceWith(next);
+    if (old.dataset.open === next.dataset.open) next.toggleAttribute("open", old.hasAttribute("open"));
+    for (const name of old.getAttributeNames()) if (!next.hasAttribute(name)) old.removeAttribute(name);
+    for (const { name, value } of next.attributes) old.setAttribute(name, value);
+    patch(old, [...next.childNodes]);
+  });
+  while (parent.childNodes.length > wanted.length) parent.lastChild.remove();
+}
+
+const symbol = () => el("span", { class: "symbol", "aria-hidden": true });
+const hint = (...text) => el("span", { class: "hint" }, ...text);
+const countOf = (count, noun) => `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
+const dateOf = (time, more) => new Date(time).toLocaleString("en-GB", { day: "numeric", month: "short", hour: "2-digit", minute: "2-digit", ...more });
+const definitions = (rows) => rows.map(([name, text]) => [el("dt", {}, name), el("dd", {}, text)]).flat();
+
+function renderHero() {
+  const isLive = run.active && isConnected;
+  const isStale = run.active && !isConnected;
+  document.title = run.title;
+  byId("hero").dataset.state = isStale ? "pending" : run.status;
+  patch(byId("masthead"), [
+    el("span", {}, "NATS cluster ", el("b", {}, run.cluster)),
+    el("span", {}, isLive ? "● Live from natsctl" : isStale ? "Not connected" : "Report by natsctl"),
+  ]);
+  patch(byId("headline"), [symbol(), el("h1", {}, run.title), el("p", {}, run.details.join(" "))]);
+  patch(byId("progress"), run.active ? [
+    el("progress", { max: run.steps, value: run.steps_done, "aria-label": "Steps that are done" }),
+    hint(`${run.steps_done} of ${run.steps} steps`, run.remaining && `, about ${run.remaining} left`),
+  ] : []);
+  for (const name of ["approve", "pause", "abort"]) byId(name).hidden = !isLive || !run.buttons.includes(name);
+  patch(byId("notice"), [isStale ? "The connection to natsctl is lost. This is the last known state." : run.problem || refusal || run.pending]);
+  const started = run.started && dateOf(run.started, { year: "numeric", timeZoneName: "short" });
+  const facts = [["Version", run.versions], ["Duration", run.duration], ["Started", started], ["Started by", run.user]];
+  patch(byId("facts"), facts.filter(([, text]) => text).map((fact) => el("div", {}, definitions([fact]))));
+}
+
+function unmetConditions(step) {
+  return step?.unmet && el("table", { class: "unmet" },
+    el("thead", {}, el("tr", {}, ["Unmet condition", "Expected", "Actual"].map((head) => el("th", { scope: "col" }, head)))),
+    el("tbody", {},
+      step.unmet.map(({ condition, node, expected, actual }) => el("tr", {},
+        el("td", {}, condition, " ", hint(node)),
+        el("td", { "data-head": "Expected" }, expected),
+        el("td", { "data-head": "Actual" }, actual))),
+      step.more_unmet && el("tr", {}, el("td", { colspan: 3 }, `and ${step.more_unmet} more`))));
+}
+
+function finding({ id, severity, subject, what, why, remedy }) {
+  const isAccepted = severity === "accepted";
+  return el("li", {}, !isAccepted && el("b", {}, `${severity} `), subject && `${subject}: `, what, " ",
+    hint(isAccepted ? `${why} [${id}]` : `${why} ${remedy} [${id}]`));
+}
+
+function shortList(items) {
+  const more = items.slice(MAX_LIST_ITEMS);
+  return [
+    el("ul", {}, items.slice(0, MAX_LIST_ITEMS)),
+    more.length > 0 && el("details", {}, el("summary", { class: "hint" }, `and ${more.length} more`), el("ul", {}, more)),
+  ];
+}
+
+function renderAttention() {
+  const card = (state, title, ...content) =>
+    el("section", { class: "card", ...(state && { "data-state": state }) }, el("h2", {}, title), ...content);
+  const isHeld = run.status === "held";
+  const conditions = unmetConditions(run.failed_step);
+  const message = el("pre", {}, run.cause);
+  const accepted = run.findings.filter(({ severity }) => severity === "accepted");
+  patch(byId("attention"), [
+    run.cause && isHeld && card("held", "Why it is held", el("p", {}, run.cause)),
+    run.cause && !isHeld && card("failed", "What went wrong",
+      conditions, conditions ? el("details", {}, el("summary", { class: "hint" }, "The whole message"), message) : message),
+    run.left.length + run.commands.length > 0 && card("", "What is left to do", el("ul", {},
+      run.left.map((text) => el("li", {}, text)),
+      run.commands.map(({ purpose, command }) => el("li", {}, `${purpose}:`, el("code", { class: "command" }, command))))),
+    accepted.length > 0 && card("undone", "Risks that were accepted", shortList(accepted.map(finding))),
+  ]);
+}
+
+function nodeCard(node) {
+  const health = { healthy: "done", unknown: "pending", unhealthy: "failed" }[node.health] ?? "undone";
+  const classes = [node.temporary && "temporary", !node.version && "detached"].filter(Boolean).join(" ");
+  return el("li", { "data-state": node.state, class: classes }, el("div", { class: "node card" },
+    el("h3", {}, node.name, " ", el("span", { class: "label" }, node.label)),
+    node.health && el("p", { class: "version" }, node.version || "–", " ", node.was && hint(`was ${node.was}`)),
+    node.health && el("p", { class: "values" },
+      el("span", { class: "health", "data-state": health }, node.health), node.version && ` · ${countOf(node.clients, "client")}`),
+    node.leaders !== undefined && el("p", { class: "hint" }, countOf(node.leaders, "JetStream leader"), node.meta_leader && " · meta leader"),
+    node.temporary && el("p", { class: "hint" }, "temporary, only for this run")));
+}
+
+function stepRow(step) {
+  const isPlain = step.result === "succeeded" || step.state === "pending";
+  return el("li", { class: "step", "data-state": step.state },
+    el("span", { class: "symbol", role: "img", "aria-label": step.result }),
+    el("span", {}, el("b", {}, step.action), " ", hint(run.meanings[step.action], step.gate && ` · gate ${step.gate}`)),
+    hint(!isPlain && `${step.result}, `, step.took),
+    unmetConditions(step),
+    step.text && el(step.state === "failed" ? "pre" : "p", {}, step.text));
+}
+
+function stepGroup(group) {
+  const isOpen = group.state === "active" || group.state === "failed";
+  return el("details", { "data-state": group.state, "data-open": isOpen, ...(isOpen && { open: "" }) },
+    el("summary", {}, symbol(), el("b", {}, group.title),
+      hint(group.state === "failed" && "failed, ", `${group.done} of ${countOf(group.all, "step")}`, group.took && `, ${group.took}`)),
+    el("ol", {}, group.steps.map(stepRow)));
+}
+
+function renderRecord() {
+  const others = run.findings.filter(({ severity }) => severity !== "accepted");
+  const history = run.history.map(({ time, what, by }) => [dateOf(time, { second: "2-digit" }), by ? `${what} by ${by}` : what]);
+  patch(byId("record"), [
+    el("section", {}, el("h2", {}, "Who did what"), el("dl", {}, definitions(history))),
+    el("section", {}, el("h2", {}, "Details"), el("dl", {}, definitions(run.record))),
+    others.length > 0 && el("section", { class: "findings" }, el("h2", {}, "Findings"), shortList(others.map(finding))),
+  ]);
+}
+
+function renderCharts() {
+  const figures = document.querySelector(".figures");
+  if (!figures.firstChild) {
+    figures.append(...CHARTS.map((kind) => el("figure", {},
+      el("figcaption", {}, el("strong", {}, kind.title), " ", hint(kind.hint)),
+      el("div", { class: "plot" }, el("canvas", { role: "img" })))));
+  }
+  byId("charts").hidden = !run.charts.times;
+  CHARTS.forEach((kind, index) => drawChart(figures.children[index], kind, run.charts));
+}
+
+function render() {
+  document.querySelector("main").hidden = false;
+  renderHero();
+  renderAttention();
+  patch(byId("cluster"), [el("ul", { class: run.nodes.length > MAX_LARGE_NODES ? "nodes many" : "nodes" }, run.nodes.map(nodeCard))]);
+  patch(byId("steps"), run.groups.map(stepGroup));
+  renderRecord();
+  renderCharts();
+}
+
+// natsctl ends the stream when it exits. If the run had not stopped by then, the page tries again.
+function follow() {
+  const events = new EventSource(`events?token=${encodeURIComponent(token)}`);
+  events.onmessage = ({ data }) => {
+    const next = JSON.parse(data);
+    if (next.status !== run.status) refusal = "";
+    run = next;
+    isConnected = true;
+    if (!document.hidden) render();
+    document.title = run.title;
+  };
+  events.onerror = () => {
+    events.close();
+    isConnected = false;
+    renderHero();
+    if (run.active) setTimeout(follow, 3000);
+  };
+}
+
+async function send(request) {
+  try {
+    const response = await fetch(request, { method: "POST", headers: { Authorization: `Bearer ${token}` } });
+    refusal = response.ok ? "" : await response.text();
+  } catch {
+    refusal = `natsctl did not answer, so the request to ${request} may not have arrived.`;
+  }
+  renderHero();
+}
+
+byId("approve").onclick = () => send("approve");
+byId("pause").onclick = () => send("pause");
+byId("abort").onclick = () => byId("confirm-abort").showModal();
+byId("keep-running").onclick = () => byId("confirm-abort").close();
+byId("really-abort").onclick = () => {
+  byId("confirm-abort").close();
+  send("abort");
+};
+
+// Paper is white, and shows all steps.
+let openedForPrint = [];
+function setPrinting(isPrinting) {
+  if (isPrinting) openedForPrint = [...document.querySelectorAll("details:not([open])")];
+  for (const details of openedForPrint) details.open = isPrinting;
+  document.documentElement.classList.toggle("printing", isPrinting);
+  renderCharts();
+}
+addEventListener("beforeprint", () => setPrinting(true));
+addEventListener("afterprint", () => setPrinting(false));
+matchMedia("(prefers-color-scheme: dark)").addEventListener("change", renderCharts);
+document.addEventListener("visibilitychange", () => document.hidden || render());
+
+render();
+if (isServed) follow();

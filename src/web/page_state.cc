@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "web/page_state.h"
+
+#include <algorithm>
+
+namespace web {
+
+namespace {
+
+std::optional<Intervention> intervention_of(const run::Event& event) {
+  if (const auto* started = event.as<run::RunStarted>())
+    return Intervention{event.time, "Started", started->user};
+  if (const auto* resumed = event.as<run::RunResumed>())
+    return Intervention{event.time, "Resumed", resumed->by};
+  if (const auto* given = event.as<run::ApprovalGiven>())
+    return Intervention{event.time, "Approved after " + event.node, given->by};
+  if (const auto* received = event.as<run::RequestReceived>()) {
+    const auto* what = received->request == run::ControlRequest::pause   ? "Paused"
+                       : received->request == run::ControlRequest::abort ? "Aborted"
+                                                                         : "Rollback started";
+    return Intervention{event.time, what, received->by};
+  }
+  if (event.is<run::HoldStarted>()) return Intervention{event.time, "Held: " + event.text};
+  if (event.is<run::HoldEnded>()) return Intervention{event.time, "The hold ended"};
+  return std::nullopt;
+}
+
+}  // namespace
+
+void PageState::apply(const run::Event& event) {
+  progress.apply(event);
+  result.apply(event);
+  const bool is_of_step = !result.steps.empty() && result.steps.back().id == event.step;
+  const auto& action = playbook::action_type(is_of_step ? result.steps.back().action : "");
+  timeline.apply(event, action);
+  if (auto intervention = intervention_of(event)) interventions.push_back(*std::move(intervention));
+
+  if (const auto* started = event.as<run::RunStarted>()) {
+    natsctl = started->natsctl;
+  } else if (const auto* sample = event.as<run::ClusterSampled>()) {
+    for (const auto& [node, status] : sample->servers) {
+      if (!status.version.empty()) first_versions.try_emplace(node, status.version);
+    }
+  } else if (const auto* recorded = event.as<run::BaselineRecorded>()) {
+    for (const auto& [node, before] : recorded->baseline) {
+      if (!before.version.empty()) first_versions.try_emplace(node, before.version);
+    }
+  } else if (const auto* recovery = event.as<run::RecoveryFinished>()) {
+    if (recovery->recovered && recovery->member) returned.insert(event.node);
+  } else if (event.is<run::StepStarted>()) {
+    if (!state().recovering) returned.erase(event.node);
+  } else if (const auto* stop = event.ending()) {
+    ending = *stop;
+  }
+}
+
+const output::StepResult* PageState::failed_step() const {
+  if (!state().failed) return nullptr;
+  const auto last = std::find_if(result.steps.rbegin(), result.steps.rend(), [&](const auto& step) {
+    return step.id == state().failed && step.end == output::StepStatus::failed;
+  });
+  return last == result.steps.rend() ? nullptr : &*last;
+}
+
+const output::StepResult* PageState::current_step() const {
+  const bool is_executing = is_active && !state().reason && state().current;
+  return is_executing && !result.steps.empty() ? &result.steps.back() : nullptr;
+}
+
+}  // namespace web

@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "web/site.h"
+
+#include "base/units.h"
+#include "run/control_request.h"
+#include "run/journal.h"
+#include "web/document.h"
+#include "web/metrics.h"
+#include "web/page_data.h"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace web {
+
+namespace {
+
+constexpr base::milliseconds kMinUpdateInterval{500};
+constexpr int kIdleFactor = 20;  // the updates of a large run take at most 5 % of a core
+constexpr std::chrono::seconds kHeartbeatInterval{3};  // writing shows that a reader is gone
+
+// Adds the new events to the page, and finds out whether a process executes the run.
+base::Result<void> update(PageState& page,
+                          run::JournalReader& reader,
+                          const run::RunStore& store,
+                          const std::string& run) {
+  const auto read = [&]() -> base::Result<bool> {
+    const auto events = TRY(reader.read());
+    for (const auto& event : events)
+      page.apply(event);
+    return !events.empty();
+  };
+  const bool has_news = TRY(read());
+  // Testing a free state lock takes it for a moment, and could make `natsctl resume` fail. So it is
+  // tested only if the run shows signs of life.
+  const bool may_be_active = has_news || page.is_active;
+  page.is_active = !page.state().reason && may_be_active && store.is_active(run);
+  // The process may have written its last event and left since the first read.
+  if (!page.is_active && TRY(read())) page.is_active = !page.state().reason;
+  page.pending = page.is_active ? store.pending_request(run) : std::nullopt;
+  return {};
+}
+
+}  // namespace
+
+base::Result<std::unique_ptr<Site>> Site::start(const Options& options, run::RunStore store) {
+  std::unique_ptr<Site> site(new Site(TRY(Access::from(options)), std::move(store)));
+  const auto handler = [self = site.get()](const HttpRequest& request) {
+    auto response = self->respond(request);
+    // The page has the rest of its policy in a meta element, where this directive has no effect.
+    response.headers.insert({{"Content-Security-Policy", "frame-ancestors 'none'"},
+                             {"Cache-Control", "no-store"},
+                             {"Cross-Origin-Resource-Policy", "same-origin"},
+                             {"Referrer-Policy", "no-referrer"},
+                             {"X-Content-Type-Options", "nosniff"}});
+    return response;
+  };
+  auto server =
+      HttpServer::start({site->access_.address, options.certificate, options.key}, handler);
+  if (!server) return std::move(server).error().in("--web");
+  site->server_ = *std::move(server);
+  return site;
+}
+
+Site::Site(Access access, run::RunStore store)
+    : access_(std::move(access)), store_(std::move(store)) {
+  publish({}, {});
+  follower_ = std::jthread([this](const std::stop_token& stop) { follow(stop); });
+}
+
+Site::~Site() {
+  follower_.request_stop();
+  follower_.join();
+  const std::lock_guard lock(mutex_);
+  has_ended_ = true;
+  changed_.notify_all();
+}
+
+void Site::show(const std::string& run) {
+  const std::lock_guard lock(mutex_);
+  run_ = run;
+  changed_.notify_all();
+}
+
+std::string Site::url() const {
+  auto bound = access_;
+  bound.address.port = server_->port();
+  return bound.url();
+}
+
+void Site::follow(const std::stop_token& stop) {
+  std::string run;
+  std::optional<run::JournalReader> reader;
+  PageState page;
+  base::nanoseconds interval = kMinUpdateInterval;
+  for (bool is_last = false; !is_last;) {
+    std::unique_lock lock(mutex_);
+    changed_.wait_for(lock, stop, interval, [&] { return run_ != run; });
+    const auto previous = std::exchange(run, run_);
+    lock.unlock();
+    is_last = stop.stop_requested();
+    if (run != previous) {
+      reader.emplace(store_.journal_of(run));
+      page = {};
+    }
+    if (!reader) continue;
+    const auto updated = update(page, *reader, store_, run);
+    const auto began = std::chrono::steady_clock::now();
+    if (!page.state().run.empty()) publish(page, updated ? "" : updated.error().what);
+    interval = std::max<base::nanoseconds>(
+        kMinUpdateInterval, kIdleFactor * (std::chrono::steady_clock::now() - began));
+  }
+}
+
+void Site::publish(const PageState& page, const std::string& problem) {
+  auto data = page_data(page, base::wall_now());
+  if (!problem.empty()) data.set("problem", "This page is not current. " + problem);
+  auto event = fmt::format("data: {}\n\n", data.dump());
+  auto snapshot = std::make_shared<const Snapshot>(
+      Snapshot{page.state().run, std::move(data), std::move(event), metrics_text(page)});
+  const std::lock_guard lock(mutex_);
+  if (latest_ && latest_->event == snapshot->event) return;
+  latest_ = std::move(snapshot);
+  changed_.notify_all();
+}
+
+std::shared_ptr<const Site::Snapshot> Site::next_snapshot(
+    const std::shared_ptr<const Snapshot>& known) {
+  std::unique_lock lock(mutex_);
+  // Directly after show(), the latest snapshot is still that of another run.
+  changed_.wait_for(lock, kHeartbeatInterval, [&] {
+    return has_ended_ || (latest_ != known && latest_->run == run_);
+  });
+  return has_ended_ && latest_ == known ? nullptr : latest_;
+}
+
+HttpResponse Site::respond(const HttpRequest& request) {
+  if (auto refusal = access_.refusal(request)) return *std::move(refusal);
+  if (request.method == "POST") return control(request);
+  if (request.path == "/")
+    return {.type = "text/html; charset=utf-8", .body = live_page(next_snapshot({})->data)};
+  if (request.path == "/events") return stream_events();
+  if (request.path == "/metrics")
+    return {.type = "text/plain; version=0.0.4; charset=utf-8", .body = next_snapshot({})->metrics};
+  return {.status = 404, .body = "There is no such page.\n"};
+}
+
+HttpResponse Site::stream_events() {
+  // The deleter counts the stream out when the response is destroyed.
+  const bool is_full = ++streams_ > kMaxStreams;
+  const std::shared_ptr<std::atomic<int>> counted(&streams_, [](auto* streams) { --*streams; });
+  if (is_full) return {.status = 503, .body = "Too many readers are watching.\n"};
+  auto next = [this,
+               counted,
+               sent = std::shared_ptr<const Snapshot>()]() mutable -> std::optional<std::string> {
+    const auto previous = std::exchange(sent, next_snapshot(sent));
+    if (!sent) return std::nullopt;
+    return sent == previous ? ":\n\n" : sent->event;
+  };
+  // The header keeps nginx from holding the events back.
+  return {.type = "text/event-stream",
+          .headers = {{"X-Accel-Buffering", "no"}},
+          .stream = std::move(next)};
+}
+
+HttpResponse Site::control(const HttpRequest& request) {
+  const auto wanted =
+      run::parse_control_request(request.path.empty() ? "" : request.path.substr(1));
+  // A rollback has checks and a confirmation of its own, in the terminal.
+  if (!wanted || wanted == run::ControlRequest::rollback)
+    return {.status = 404, .body = "There is no such button.\n"};
+  const std::unique_lock lock(control_mutex_, std::try_to_lock);
+  if (!lock) return {.status = 429, .body = "Another request is being handled. Try again.\n"};
+  const auto sent = run::send_request(
+      store_, next_snapshot({})->run, *wanted, fmt::format("the web page ({})", request.peer));
+  if (!sent) return {.status = 409, .body = sent.error().what + "\n"};
+  return {.status = 202};
+}
+
+}  // namespace web

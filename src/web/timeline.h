@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/json.h"
+#include "playbook/action_type.h"
+#include "run/event.h"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace web {
+
+// The data of the charts: a fold over the events. Times are milliseconds for which the run has been
+// executed, so a pause over night takes no room. Pure.
+class Timeline {
+ public:
+  // `action` is that of the event's step.
+  void apply(const run::Event& event, const playbook::ActionType& action);
+
+  // Returns one array of values for each curve, and the periods in which members were restarted. A
+  // curve is null if it was never measured. Neighboring samples of a long run are merged: rates to
+  // their mean, and lag and gaps to their maximum, so that no peak is lost.
+  base::Json to_json() const;
+
+ private:
+  struct Point {
+    std::int64_t time = 0;
+    std::vector<std::int64_t> clients = {};     // in the order of `nodes_`
+    std::optional<std::int64_t> received = {};  // messages per second, of all servers
+    std::optional<std::int64_t> sent = {};
+    std::optional<std::int64_t> lag = {};
+    std::optional<std::int64_t> handover_gap = {};
+    std::optional<std::int64_t> plain_gap = {};
+  };
+
+  // The message counters of a server, and the rates between their last two readings.
+  struct Meter {
+    cluster::ServerStatus reading = {};
+    double received = 0;
+    double sent = 0;
+
+    void read(const cluster::ServerStatus& status);
+  };
+
+  struct Restart {
+    std::string node = {};
+    std::int64_t from = 0;
+    std::optional<std::int64_t> until = {};
+    bool has_failed = false;
+  };
+
+  void add_sample(const run::ClusterSampled& sample);
+  void track_restart(const run::Event& event, const playbook::ActionType& action);
+
+  std::vector<std::string> nodes_;
+  std::vector<Point> points_;
+  std::map<std::string, Meter> meters_;
+  std::vector<Restart> restarts_;
+  std::vector<std::int64_t> resumptions_;
+  std::int64_t now_ = 0;
+  std::optional<base::WallTime> previous_event_;
+  bool is_stopped_ = false;
+};
+
+}  // namespace web

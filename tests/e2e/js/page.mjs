@@ -1,0 +1,126 @@
+// page.mjs SCENARIO URL|FILE [ARGUMENT]: opens the page of a run, does what a person would do, and asserts what that person sees.
+// In every scenario the page must make no request to another server, and cause no error. ../web_test.cc runs the upgrades.
+import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
+import { pathToFileURL } from "node:url";
+import axe from "axe-core";
+import { LAPTOP, PHONE, launch } from "./browser.mjs";
+
+const [scenario, place, argument] = process.argv.slice(2);
+const url = place.startsWith("http:") ? new URL(place) : pathToFileURL(place);
+
+const browser = await launch();
+const page = await browser.newPage({ viewport: LAPTOP });
+page.setDefaultTimeout(90_000);
+const problems = [];
+page.on("pageerror", (error) => problems.push(error.message));
+page.on("dialog", (dialog) => problems.push(`a script has run: ${dialog.message()}`));
+page.on("console", (message) => message.type() === "error" && problems.push(message.text()));
+page.on("request", (request) => {
+  const isOwn = url.protocol === "file:" ? request.url() === url.href : request.url().startsWith(`${url.origin}/`);
+  if (!isOwn) problems.push(`external request: ${request.url()}`);
+});
+
+const headline = (text) => page.getByRole("heading", { level: 1, name: text }).waitFor();
+const section = (title) => page.locator("section", { has: page.getByRole("heading", { level: 2, name: title }) });
+const server = (name) => section("Servers").getByRole("listitem").filter({ has: page.getByRole("heading", { name: new RegExp(`^${name} `) }) });
+const shows = async (locator, pattern) => assert.match(await locator.innerText(), pattern);
+const buttons = () => page.getByRole("button").allInnerTexts();
+
+// Returns how many pixels of the chart have a color. Its grid and its text are gray.
+const paintedPixels = (title) => page.getByRole("img", { name: title }).evaluate((canvas) => {
+  const { data } = canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height * 0.8);
+  return data.filter((red, at) => at % 4 === 0 && data[at + 3] > 100 && Math.abs(red - data[at + 2]) > 80).length;
+});
+
+async function isAccessible() {
+  await page.evaluate(axe.source);
+  for (const [viewport, colorScheme] of [[PHONE, "dark"], [LAPTOP, "light"]]) {
+    await page.setViewportSize(viewport);
+    await page.emulateMedia({ colorScheme });
+    await page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth);
+    const { violations } = await page.evaluate(() => axe.run({ resultTypes: ["violations"], preload: false }));
+    const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
+    assert.deepEqual(serious.map(({ id, nodes }) => `${colorScheme}: ${id}: ${nodes[0].html}`), []);
+  }
+}
+
+async function endTheHold() {
+  await headline("is on hold");
+  assert.deepEqual(await buttons(), ["Pause", "Abort…"]);
+  rmSync(argument);
+}
+
+async function showsSuccess() {
+  await headline("The upgrade of demo to 2.10.28 succeeded");
+  await shows(page.locator("header"), /2\.10\.27 → 2\.10\.28[^]*Duration[^]*Started by\s+\S+@/);
+  for (const name of ["A", "B"]) await shows(server(name), /done\s+2\.10\.28 was 2\.10\.27\s+healthy · \d+ client/);
+  await shows(server("C"), /removed[^]*temporary/);
+  await shows(section("Who did what"), /Approved after [AB] by the web page \(127\.0\.0\.1\)/);
+  for (const chart of ["Connected clients", "Messages per second", "Gaps in test traffic"]) assert(await paintedPixels(chart) > 50, chart);
+  assert.equal(await page.getByRole("img", { name: "JetStream lag" }).count(), 0);
+  assert.deepEqual(await buttons(), []);
+}
+
+const scenarios = {
+  async upgrade() {
+    await page.goto(url.href);
+    await endTheHold();
+    await headline("is waiting for approval");
+    await shows(section("Servers"), /waiting for its turn\s+2\.10\.27/);
+    await isAccessible();
+    // Only the keyboard: a look at the question of Abort, and then the approval.
+    for (const key of ["Tab", "Tab", "Tab", "Enter"]) await page.keyboard.press(key);
+    await page.getByRole("dialog", { name: "Abort this run?" }).waitFor();
+    for (const key of ["Escape", "Shift+Tab", "Shift+Tab", "Enter"]) await page.keyboard.press(key);
+    await showsSuccess();
+  },
+
+  async report() {
+    await page.goto(url.href);
+    await showsSuccess();
+    const step = section("Steps").getByText("start-node").first();
+    assert(!await step.isVisible());
+    await page.evaluate(() => dispatchEvent(new Event("beforeprint")));
+    assert(await step.isVisible());
+    await isAccessible();
+  },
+
+  async failure() {
+    await page.goto(url.href);
+    await endTheHold();
+    await headline(/The upgrade of demo to 2\.10\.28 failed at [AB]/);
+    await shows(page.locator("header"), /returned to its previous version/);
+    await shows(section("What went wrong").getByRole("table"), /Expected\s+Actual[^]*full-mesh/);
+    await shows(section("What is left to do"), /natsctl resume \d+-/);
+    await shows(section("Servers"), /failed, restored\s+2\.10\.27\s+healthy/);
+    await shows(section("Steps"), /start-node[^]*failed[^]*the way back/);
+    await isAccessible();
+  },
+
+  // Measures the processor time of the page, which other programs on a busy host do not lengthen.
+  async large() {
+    const devtools = await page.context().newCDPSession(page);
+    await devtools.send("Performance.enable", { timeDomain: "threadTicks" });
+    await page.goto(url.href);
+    await page.evaluate(() => new Promise((painted) => requestAnimationFrame(() => requestAnimationFrame(painted))));
+    const { metrics } = await devtools.send("Performance.getMetrics");
+    const seconds = metrics.find(({ name }) => name === "TaskDuration").value;
+    console.log(`opened in ${seconds} s`);
+    assert(seconds > 0 && seconds < 2);
+    await headline("The upgrade of fleet to 2.10.27 succeeded");
+    assert.equal(await page.locator(".node").count(), 100);
+    assert((await page.locator(".node").first().innerText()).startsWith(argument));
+    assert(await paintedPixels("Connected clients") > 50);
+  },
+};
+
+try {
+  await scenarios[scenario]();
+  assert.deepEqual(problems, []);
+} catch (error) {
+  console.log(problems, await page.locator("body").innerText());
+  throw error;
+} finally {
+  await browser.close();
+}
