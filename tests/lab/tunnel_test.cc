@@ -4,11 +4,14 @@
 #include "base/files.h"
 #include "base/process.h"
 #include "net/nats_connection.h"
+#include "run/journal.h"
 #include "tests/lab/lab.h"
 #include "tests/project_paths.h"
+#include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 #include "tests/support/findings.h"
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -81,7 +84,7 @@ install -d -o nats -g nats /var/lib/nats; systemctl enable --now nats-server)",
     return {WIFEXITED(status) ? WEXITSTATUS(status) : -1, output()};
   }
 
-  lab::CommandOutput run(const std::vector<std::string>& words) const {
+  lab::CommandOutput natsctl(const std::vector<std::string>& words) const {
     return end_of(start(words));
   }
 
@@ -103,16 +106,35 @@ install -d -o nats -g nats /var/lib/nats; systemctl enable --now nats-server)",
   }
 
   std::string write_plan() const {
-    const auto found = run(on_cluster({"discover", "-o", dir / "plan.yaml"}));
+    const auto found = natsctl(on_cluster({"discover", "-o", dir / "plan.yaml"}));
     REQUIRE_MESSAGE(found.exit_code == 0, found.text);
     const auto text = base::read_or_empty(dir / "plan.yaml");
     dir.file("plan.yaml", text.substr(0, text.find("\npolicy:")) + R"(
-policy: { drain: { duration: 30s, grace: 1s }, gates: { stable_for: 500ms, timeout: 3m } }
+policy: { accept: [ no-rollback ], drain: { duration: 30s, grace: 1s }, gates: { stable_for: 500ms, timeout: 3m } }
 probe: { rate: 20, max_lost: 0, max_gap: 30s }
 auth: { user: app, password_env: NATS_PASSWORD }
 system_auth: { user: admin, password_env: NATS_SYSTEM_PASSWORD }
 )");
     return dir / "plan.yaml";
+  }
+
+  // Returns the process of natsctl when the drain of the first server has begun.
+  int upgrade_until_drain() const {
+    const int pid = start({"upgrade", write_plan(), "--yes"});
+    const auto is_draining = [&] {
+      if (::waitpid(pid, nullptr, WNOHANG) != 0) FAIL(output());
+      std::error_code none_yet;
+      for (const auto& entry : std::filesystem::directory_iterator(dir / "state/runs", none_yet)) {
+        const auto events = run::load_journal(entry.path() / "journal.jsonl");
+        if (events && std::ranges::any_of(*events, [](const run::Event& event) {
+              return event.step.ends_with("/lame-duck");
+            }))
+          return true;
+      }
+      return false;
+    };
+    support::eventually("a drain begins", is_draining, std::chrono::minutes(3));
+    return pid;
   }
 
   // Each server was started once with the new release, and never again with the old one.
@@ -134,36 +156,27 @@ system_auth: { user: admin, password_env: NATS_SYSTEM_PASSWORD }
 TEST_SUITE("rehearsal: hosts that admit only ssh") {
   TEST_CASE_FIXTURE(FirewalledHosts,
                     "three hosts are upgraded through tunnels that break meanwhile") {
-    const int natsctl = start({"upgrade", write_plan(), "--yes"});
-    const auto has_said = [&](const std::string& text) {
-      return output().find(text) != std::string::npos;
-    };
-    support::eventually(
-        "a drain begins", [&] { return has_said("/lame-duck"); }, std::chrono::minutes(3));
+    const int pid = upgrade_until_drain();
     for (const auto& host : names)
       hosts.on(host, "pkill -KILL -f '^sshd: deploy' || true");
-    const auto done = end_of(natsctl);
+    const auto done = end_of(pid);
     CAPTURE(done.text);
     CHECK(done.exit_code == 0);
-    CHECK(done.has("add-temp-node"));
+    CHECK(support::finds(done.text, "kept-online"));  // needs the temporary node
     CHECK_FALSE(support::finds(done.text, "temp-node-unreachable"));
     check_upgraded();
   }
 
   TEST_CASE_FIXTURE(FirewalledHosts,
                     "a tunnel that stays broken pauses the run, and reverts nothing") {
-    const int natsctl = start({"upgrade", write_plan(), "--yes"});
-    support::eventually(
-        "a drain begins",
-        [&] { return output().find("/lame-duck") != std::string::npos; },
-        std::chrono::minutes(3));
+    const int pid = upgrade_until_drain();
     for (const auto& host : names)
       hosts.block(host, "22");
-    const auto paused = end_of(natsctl);
+    const auto paused = end_of(pid);
     CHECK_MESSAGE(support::ended_with(paused, run::Reason::connection_lost), paused.text);
     for (const auto& host : names)
       hosts.unblock(host, "22");
-    const auto resumed = run({"resume"});
+    const auto resumed = natsctl({"resume"});
     CHECK_MESSAGE(resumed.exit_code == 0, resumed.text);
     check_upgraded();
   }
@@ -172,7 +185,7 @@ TEST_SUITE("rehearsal: hosts that admit only ssh") {
     const auto plan = write_plan();
     hosts.on("h2",
              "echo AllowTcpForwarding no >/etc/ssh/sshd_config.d/no.conf; systemctl restart ssh");
-    const auto checked = run({"check", plan});
+    const auto checked = natsctl({"check", plan});
     CAPTURE(checked.text);
     CHECK(support::problem_ids(checked.text) == support::Ids{"tunnel-failed"});
     CHECK(checked.has("AllowTcpForwarding"));
