@@ -59,11 +59,16 @@ plan::Address resolved(const plan::Address& address);
 
 // What the latest connections have shown about the tunnels to some addresses.
 struct TunnelStatus {
+  // How long natsctl waits for a broken tunnel to be opened again.
+  static constexpr base::nanoseconds kPatience = std::chrono::seconds(20);
+
   bool is_used = false;   // a port was reachable only through a tunnel
   int interruptions = 0;  // increases whenever such a tunnel fails or ends
   // Why a tunnel that is needed does not work now, with the remedy. Empty: all work.
   std::string failure = {};
   base::nanoseconds broken_for{};
+
+  bool is_lost() const { return is_used && broken_for >= kPatience; }
 };
 
 // Do no I/O.

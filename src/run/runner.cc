@@ -259,7 +259,8 @@ std::vector<std::string> Runner::describe_silent_servers(const Outcome& outcome)
         node.name != state().recovering)
       names.push_back(node.name);
   }
-  if (names.empty() || outcome.reason == Reason::succeeded || outcome.reason == Reason::locked)
+  if (names.empty() || outcome.reason == Reason::succeeded || outcome.reason == Reason::locked ||
+      outcome.reason == Reason::connection_lost)
     return {};
   return {fmt::format("{} {} not respond. Start or repair {} before you go on.",
                       base::first_few(names, kMaxNames),

@@ -32,9 +32,6 @@ constexpr auto kSimilarProgressInterval = std::chrono::seconds(10);
 // exit is final.
 constexpr auto kServerCheckInterval = std::chrono::seconds(1);
 
-// How long a step waits for a broken tunnel to be opened again.
-constexpr auto kTunnelPatience = std::chrono::seconds(20);
-
 // The condition that evaluates all nodes except the step's own.
 constexpr const char* kOtherNodesHealthy = "other-nodes-healthy";
 
@@ -180,8 +177,7 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
   const auto& state = recorder_.state();
   const auto find_any_failure = [&, started = context_.clock.now()] {
     const auto tunnels = net::tunnel_status(context_.plan.nodes);
-    if (tunnels.is_used && tunnels.broken_for >= kTunnelPatience &&
-        context_.clock.now() - started >= kTunnelPatience)
+    if (tunnels.is_lost() && context_.clock.now() - started >= net::TunnelStatus::kPatience)
       return tunnels.failure;
     return find_failure ? find_failure() : std::string();
   };
@@ -298,12 +294,12 @@ Result<void> StepRunner::apply_and_wait(const playbook::Step& step, const std::s
 bool StepRunner::has_regained_tunnel(int interruptions) {
   auto tunnels = net::tunnel_status(context_.plan.nodes);
   if (!tunnels.is_used) return false;
-  base::Wait wait{.timeout = kTunnelPatience};
+  base::Wait wait{.timeout = net::TunnelStatus::kPatience};
   const auto is_decided = [&] {
     context_.poller.poll_now();
     tunnels = net::tunnel_status(context_.plan.nodes);
     wait.progress = "waiting for the tunnel: " + tunnels.failure;
-    return tunnels.failure.empty() || tunnels.broken_for >= kTunnelPatience;
+    return tunnels.failure.empty() || tunnels.is_lost();
   };
   return base::wait_until(wait, is_decided) && tunnels.failure.empty() &&
          tunnels.interruptions != interruptions;

@@ -95,10 +95,11 @@ pid_t Cluster::start_as_operator(const std::string& login,
                                  const std::vector<std::string>& words) const {
   const auto home = hosts_.dir() / login;
   if (!fs::exists(home)) {
-    // The build directory may be closed to that user.
+    // The build directory may be closed to that user, who reaches h2 only through ssh.
     constexpr auto kPrepare = R"sh(mkdir "$0" && cd "$0" && cp ../key "$2" . &&
       sed "s|User .*|User $1|; s|IdentityFile .*|IdentityFile $0/key|" ../ssh_config >ssh_config &&
-      chown -R 65534 .)sh";
+      chown -R 65534 . &&
+      ip rule add uidrange 65534-65534 to 10.78.0.2 ipproto tcp dport 23-32767 prohibit)sh";
     const auto prepared = run({"sh", "-c", kPrepare, home, login, support::in_build("natsctl")});
     REQUIRE_MESSAGE(prepared.exit_code == 0, prepared.text);
   }

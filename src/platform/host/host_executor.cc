@@ -4,6 +4,7 @@
 #include "base/digest.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "net/dialer.h"
 #include "plan/secret_arguments.h"
 #include "platform/host/host_script.h"
 #include "platform/host/process_audit.h"
@@ -134,7 +135,8 @@ Result<HostResponse> HostExecutor::run_script(const std::vector<std::string>& ar
   Result<HostResponse> response = HostResponse();
   const auto is_final = [&] {
     response = run_script_once(arguments, command_options);
-    return response || response.error().code != ErrorCode::timeout || !was_reachable_;
+    return response || response.error().code != ErrorCode::timeout || !was_reachable_ ||
+           net::tunnel_status(std::vector{node_}).is_lost();
   };
   TRY(base::wait_until({"waiting for the connection to " + transport_->host(),
                         kReconnectTimeout,
