@@ -2,7 +2,6 @@
 #include "findings/acceptances.h"
 
 #include "base/contains.h"
-#include "base/shell.h"
 #include "base/text.h"
 
 #include <algorithm>
@@ -51,10 +50,6 @@ void Acceptances::add_all(const std::vector<std::string>& more) {
 
 std::string entry_for(const Finding& finding) {
   return finding.subject.empty() ? finding.id : finding.id + ":" + finding.subject;
-}
-
-std::string option_accepting(const Description& risk, const std::string& subject) {
-  return "--accept " + base::shell_word(entry_for({.id = risk.id, .subject = subject}));
 }
 
 std::string value_that_accepts(const std::vector<std::string>& entries, std::size_t max_subjects) {

@@ -33,9 +33,6 @@ struct Acceptances {
 // Returns the entry that accepts this finding for its subject only.
 std::string entry_for(const Finding& finding);
 
-// Returns the option that accepts a risk, quoted for a shell: --accept 'stream-offline:$G/ORDERS'.
-std::string option_accepting(const Description& risk, const std::string& subject = {});
-
 // Returns the value of --accept for these entries. An ID stands for all of its entries if it has more
 // than `max_subjects`.
 std::string value_that_accepts(const std::vector<std::string>& entries, std::size_t max_subjects);

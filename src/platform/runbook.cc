@@ -21,12 +21,6 @@ Lines Runbook::drain() const {
   return {signal(Signal::lame_duck)};
 }
 
-Lines Runbook::remove() const {
-  return {signal(Signal::lame_duck),
-          request("/connz") + "   # until the connection is refused",
-          as_root("rm -rf " + base::shell_word(spec().dir.string()))};
-}
-
 std::string Runbook::request(const std::string& path) const {
   if (node_.monitor) {
     const auto line = fmt::format("curl -s {}{}", node_.monitor_url(), path);

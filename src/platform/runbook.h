@@ -29,8 +29,6 @@ class Runbook {
   virtual std::string signal(Signal signal) const = 0;
   // Starts lame duck mode, before a restart with the release.
   virtual Lines drain() const;
-  // Drains a temporary node and deletes its files.
-  virtual Lines remove() const;
   // Requests a monitoring endpoint such as "/varz": with curl, or with the nats CLI as a user of the
   // system account.
   virtual std::string request(const std::string& path) const;

@@ -25,7 +25,6 @@ TEST_SUITE("platform: runbook") {
     CHECK(runbook->drain() ==
           platform::Lines{"ssh h1 'sudo systemctl kill --kill-who=main --signal=SIGUSR2 nats'"});
     CHECK(runbook->request("/varz") == "ssh h1 'curl -s http://127.0.0.1:8222/varz'");
-    CHECK(runbook->remove().back() == "ssh h1 'sudo rm -rf /d'");
   }
 
   TEST_CASE("the program of a unit is replaced, and diverted only if a package owns it") {

@@ -13,7 +13,7 @@ namespace {
 
 using base::shell_word;
 
-class PodRunbook : public Runbook {
+class PodRunbook final : public Runbook {
  public:
   using Runbook::Runbook;
 
@@ -63,14 +63,13 @@ class PodRunbook : public Runbook {
     return {change_template(release().image), signal(Signal::lame_duck)};
   }
 
- protected:
+ private:
   std::string kubectl(const std::string& arguments) const {
     return Kubectl::command_prefix(spec()) + " " + arguments;
   }
 
   std::string pod() const { return shell_word(spec().pod); }
 
- private:
   // Runs the release's image once, in a Pod of its own.
   std::string trial(const std::string& arguments) const {
     return kubectl(fmt::format("run natsctl-trial --rm -i --restart=Never --image={} -- {}",
@@ -97,49 +96,10 @@ class PodRunbook : public Runbook {
   }
 };
 
-// Its config is a file of the same name in the operator's working directory.
-class TemporaryPodRunbook final : public PodRunbook {
- public:
-  using PodRunbook::PodRunbook;
-
-  Lines stage() const override { return {PodRunbook::stage().front()}; }
-
-  Lines activate() const override { return {}; }
-
-  Lines start() const override {
-    const auto overrides =
-        fmt::format(R"({{"spec":{{"containers":[{{"name":"{0}","image":"{1}","args":["-c","{2}"],)"
-                    R"("volumeMounts":[{{"name":"conf","mountPath":"{3}"}}]}}],)"
-                    R"("volumes":[{{"name":"conf","secret":{{"secretName":"{4}"}}}}]}}}})",
-                    spec().container,
-                    release().image,
-                    node().config.string(),
-                    spec().dir.string(),
-                    spec().pod);
-    const auto file = shell_word(node().config.filename().string());
-    return {
-        kubectl(fmt::format("create secret generic {0} --from-file={1} && rm {1}", pod(), file)),
-        kubectl(fmt::format("create service clusterip {} --clusterip=None", pod())),
-        kubectl(fmt::format("run {0} --restart=Never --labels=app={0} --image={1} --overrides={2}",
-                            pod(),
-                            shell_word(release().image),
-                            shell_word(overrides))) +
-            fmt::format("   # and the mounts of {}'s certificates, if any", spec().copy_from)};
-  }
-
-  Lines remove() const override {
-    return {kubectl(fmt::format("exec {} -- nats-server --signal ldm=1", pod())),
-            kubectl(fmt::format(
-                "wait --for=jsonpath='{{.status.phase}}'=Succeeded --timeout=5m pod/{}", pod())),
-            kubectl(fmt::format("delete pod/{0} service/{0} secret/{0}", pod()))};
-  }
-};
-
 }  // namespace
 
 std::unique_ptr<Runbook> make_kubernetes_runbook(const plan::Node& node,
                                                  const plan::Release& release) {
-  if (node.executor.is_temporary_pod()) return std::make_unique<TemporaryPodRunbook>(node, release);
   return std::make_unique<PodRunbook>(node, release);
 }
 
