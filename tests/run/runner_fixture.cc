@@ -82,10 +82,6 @@ void RunnerFixture::add_action(const std::string& name, const Test& is_done, con
     if (++effects_ == killed_after_effect) throw Killed{};
     return {};
   };
-  action.afterwards = [this](actions::Context& context) {
-    kill_if_due();
-    followed.insert(context.step.id);
-  };
   actions_.push_back(std::move(action));
 }
 

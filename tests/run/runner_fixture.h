@@ -55,6 +55,8 @@ class FakeExecutor final : public platform::Executor {
 
   base::Result<bool> runs(const base::ProcessId&) override { return server_.running; }
 
+  std::vector<std::string> manual_follow_ups() override { return follow_ups; }
+
   std::string last_output(int) override { return "panic: no such thing"; }
 
   base::Result<base::CommandResult> run(const base::Command&) override {
@@ -106,6 +108,7 @@ class FakeExecutor final : public platform::Executor {
   std::optional<Lease> held;
   bool lock_fails = false;
   bool forgotten = false;
+  std::vector<std::string> follow_ups;
 
  private:
   const Server& server_;
@@ -137,8 +140,6 @@ class RunnerFixture {
   findings::Findings found;  // by the checks before the run
   run::RunnerOptions options;
   support::FakeClock clock{support::FakeClock::Waits::jump};
-
-  std::set<std::string> followed;  // steps whose follow-up was executed
 
   // Simulated failures.
   std::set<std::string> failing_steps;  // steps whose action fails

@@ -17,6 +17,7 @@ namespace {
 
 // Runs an upgrade that is killed once, and resumes it until it completes.
 Reason upgrade_despite_a_kill(RunnerFixture& fixture) {
+  fixture.executor("A").follow_ups = fixture.executor("B").follow_ups = {"Edit the file."};
   try {
     return fixture.upgrade().reason;
   } catch (const Killed&) {
@@ -30,9 +31,11 @@ void check_upgraded(RunnerFixture& fixture) {
     CHECK(fixture.servers[node].running);
     CHECK(fixture.servers[node].version == "2.0");
     CHECK(fixture.servers[node].starts["2.0"] == 1);
-    CHECK(fixture.followed.contains(std::string(node) + "/start-node"));
   }
   CHECK_FALSE(fixture.servers["C"].running);
+  // Also if an earlier process has restarted the nodes.
+  CHECK(std::get<run::RunFinished>(fixture.events().back().data).ending.left ==
+        fixture.executor("A").follow_ups);
 }
 
 void check_a_is_back_and_b_untouched(RunnerFixture& fixture) {
