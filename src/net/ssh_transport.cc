@@ -76,7 +76,7 @@ constexpr auto kSshFailures = std::to_array<SshFailure>({
      ErrorCode::refused},
     {"Could not resolve hostname",
      "unknown host name",
-     "correct executor.host, or define it in ~/.ssh/config",
+     "correct it, or define it in ~/.ssh/config",
      ErrorCode::refused},
     {"Bad configuration option", "invalid ssh configuration", "", ErrorCode::refused},
     {"Connection refused",
