@@ -93,9 +93,7 @@ Result<bool> wait_unless_stopped(Execution& run,
   context.stop = run.options.graceful;
   const base::WaitScope scope(std::move(context));
   const auto ended = base::wait_until(wait, [&]() -> Result<bool> {
-    if (run.is_stop_requested() || TRY(is_done())) return true;
-    run.context.poller.set_pace(cluster::Poller::Pace::normal);
-    return false;
+    return run.is_stop_requested() || TRY(is_done());
   });
   if (!ended && ended.error().code != base::ErrorCode::canceled) return ended;
   return !run.is_stop_requested();
