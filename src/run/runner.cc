@@ -276,8 +276,9 @@ std::vector<std::string> Runner::collect_follow_ups() const {
   for (const auto& step : state().steps.list) {
     const auto* sample = now.find(step.node);
     // The host of a silent server may be down, and would delay the end of the run.
-    if (step.type().starts_member() && state().ever_touched.contains(step.id) && sample &&
-        sample->varz && by_node.try_emplace(step.node).second)
+    if (sample != nullptr && !sample->varz) continue;
+    if (step.type().starts_member() && state().ever_touched.contains(step.id) &&
+        by_node.try_emplace(step.node).second)
       nodes.push_back(run_.context.plan.find(step.node));
   }
   platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
