@@ -146,7 +146,7 @@ Result<void> StatefulSetClient::remove_record() {
 
 Result<void> StatefulSetClient::begin_run() {
   if (has_begun_run_) return {};
-  TRY(change_set([&](const StatefulSet& stateful_set) -> Result<Change> {
+  const auto note_fingerprint = [&](const StatefulSet& stateful_set) -> Result<Change> {
     const auto before = TRY(read_rollout(stateful_set));
     auto rollout = before;
     // What the owner has overwritten since an earlier run is no longer natsctl's change.
@@ -156,7 +156,8 @@ Result<void> StatefulSetClient::begin_run() {
     rollout.fingerprint = fingerprint_of(
         stateful_set, node_.executor.container, stateful_set.image, stateful_set.strategy);
     return rollout == before ? Change() : Change{.annotations = annotations_with(rollout)};
-  }));
+  };
+  TRY(change_set(note_fingerprint));
   has_begun_run_ = true;
   return {};
 }
