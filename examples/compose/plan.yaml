@@ -1,4 +1,4 @@
-# The three containers of ./compose.yml. `natsctl discover --compose shop --release 2.10.27 --image nats:2.10.27` writes such a
+# The three containers of ./compose.yml. `natsctl discover --compose shop --to 2.10.27 --image nats:2.10.27` writes such a
 # plan. natsctl runs on the host of the engine and needs access to its socket.
 apiVersion: natsctl/v1
 kind: ClusterPlan

@@ -1,5 +1,5 @@
 # The StatefulSet of the official Helm chart's release "nats" in the namespace shop. `natsctl discover --statefulset nats
-# --namespace shop --release 2.10.27` writes such a plan.
+# --namespace shop --to 2.10.27` writes such a plan.
 apiVersion: natsctl/v1
 kind: ClusterPlan
 cluster: nats
