@@ -80,16 +80,16 @@ void add_cluster_options(CLI::App& app, upgrade::PlanSource& source) {
   add("--image", source.image, "IMAGE", "Its image; default: the running one, with that version");
   add_list("--via",
            source.via,
-           "VERSION,…",
-           "Releases to go through, or none; default: the safest path");
+           "VERSIONS",
+           "Releases to go through, as in 2.12,2.14, or none; default: the safest path");
 
   group = "Cluster, instead of a plan file";
   auto& search = source.search;
-  add_list("--ssh", search.hosts, "HOST,…", "Hosts of the servers or their containers: h1,user@h2");
+  add_list("--ssh", search.hosts, "HOSTS", "Hosts of the servers or their containers: h1,user@h2");
   add("--ssh-config", search.ssh_config, "FILE", "ssh config file; default ~/.ssh/config");
   app.add_flag("--sudo", search.sudo, "Use sudo on the hosts")->group(group);
   add("--compose", search.project, "PROJECT", "Compose project of the servers");
-  add_list("--container", search.containers, "NAME,…", "Containers that run the servers");
+  add_list("--container", search.containers, "NAMES", "Containers that run the servers");
   app.add_flag("--podman", search.podman, "Use Podman instead of Docker")->group(group);
   add("--socket", search.socket, "FILE", "Socket of the container engine");
   add("--statefulset", search.stateful_set, "NAME", "StatefulSet of the servers");
