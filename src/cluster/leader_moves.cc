@@ -13,9 +13,10 @@ namespace {
 
 constexpr double kMaxLeadersOverMean = 1.2;
 
+// A client that has lost its pull request in an earlier move has none pending, but messages wait for it.
 bool is_in_use(const RaftGroupView* group) {
   const auto* consumer = group->leader()->consumer;
-  return !consumer || consumer->num_waiting > 0;
+  return !consumer || consumer->num_waiting > 0 || consumer->num_pending > 0;
 }
 
 // Returns the node of the follower with the lowest rank.

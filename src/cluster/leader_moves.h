@@ -19,7 +19,7 @@ using LeaderMoves = std::map<std::string, std::string>;
 //
 // From 2.11 on, a request can name the next leader. Each group then goes to a server that does not
 // restart anymore, or else to the one that restarts last. Older servers move only what is in use: the
-// streams, and the consumers with pending pull requests.
+// streams, and the consumers with pending pull requests or messages.
 LeaderMoves moves_before_stop(const Snapshot& now,
                               const RaftGroups& groups,
                               const std::string& node,

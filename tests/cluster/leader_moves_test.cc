@@ -9,7 +9,7 @@ namespace {
 
 using cluster::LeaderMoves;
 
-// A leads the stream ORDERS and its consumers 0, 1, ... Only consumer 0 has a pull request.
+// A leads the stream ORDERS and its consumers 0, 1, ... Consumer 0 has a pull request, and 3 a message.
 struct LedByA {
   cluster::Snapshot now;
   cluster::RaftGroups groups;
@@ -20,7 +20,10 @@ struct LedByA {
     for (int i = 0; i < consumers; ++i)
       jetstream.streams[0].consumers.push_back({.name = std::to_string(i)});
     jetstream.show(servers, [](const std::string&, nats::Jsz& jsz) {
-      jsz.account_details[0].stream_detail[0].consumer_detail[0].num_waiting = 1;
+      for (auto& consumer : jsz.account_details[0].stream_detail[0].consumer_detail) {
+        consumer.num_waiting = consumer.name == "0" ? 1 : 0;
+        consumer.num_pending = consumer.name == "3" ? 1 : 0;
+      }
     });
     servers.change("A", [&](auto& a) { a.version = version; });
     now = servers.snapshot(base::Time());
@@ -57,9 +60,9 @@ TEST_SUITE("cluster: leader moves") {
   }
 
   TEST_CASE("before 2.11 idle consumers are left to lame duck mode") {
-    const LedByA leaders("2.10.27", 3);
+    const LedByA leaders("2.10.27", 4);
     CHECK(cluster::moves_before_stop(leaders.now, leaders.groups, "A", {"B", "D"}) ==
-          LeaderMoves{{"APP > ORDERS", ""}, {"APP > ORDERS > 0", ""}});
+          LeaderMoves{{"APP > ORDERS", ""}, {"APP > ORDERS > 0", ""}, {"APP > ORDERS > 3", ""}});
   }
 
   TEST_CASE("a rebalance moves only the leaders above 1.2 times the mean, and idle ones first") {
