@@ -34,7 +34,7 @@ constexpr nanoseconds kRebalance = 2s;  // about four rounds; see actions/rebala
 // Measured by `make bench-disruption`, with three servers on one host with two cores.
 constexpr nanoseconds kLeaderTransfer = 1s;     // for which lame duck mode waits
 constexpr nanoseconds kRaftContact = 1s;        // until a started server has had its heartbeats
-constexpr nanoseconds kRestartPerGroup = 4ms;   // elections, recovery and catch-up
+constexpr nanoseconds kRestartPerGroup = 6ms;   // elections, recovery and catch-up
 constexpr nanoseconds kScalingPerGroup = 10ms;  // in each direction
 // One of a hundred groups that are scaled up together has to repeat its election.
 constexpr nanoseconds kRepeatedElection = 7s;
