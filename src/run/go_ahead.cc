@@ -92,9 +92,8 @@ Result<bool> wait_unless_stopped(Execution& run,
   auto context = base::wait_context();
   context.stop = run.options.graceful;
   const base::WaitScope scope(std::move(context));
-  const auto ended = base::wait_until(wait, [&]() -> Result<bool> {
-    return run.is_stop_requested() || TRY(is_done());
-  });
+  const auto ended = base::wait_until(
+      wait, [&]() -> Result<bool> { return run.is_stop_requested() || TRY(is_done()); });
   if (!ended && ended.error().code != base::ErrorCode::canceled) return ended;
   return !run.is_stop_requested();
 }
