@@ -113,7 +113,7 @@ int serve(const CommandLine& line, const std::string& version) {
 
 }  // namespace
 
-int run_program(const std::string& version, const std::vector<std::string>& arguments) {
+int run_program(const char* version, const std::vector<std::string>& arguments) {
   const auto line = read_command_line(arguments);
   if (!line) {
     if (line.error().code == base::ErrorCode::refused) return fail(line.error().what);
@@ -123,7 +123,7 @@ int run_program(const std::string& version, const std::vector<std::string>& argu
   }
   switch (line->action) {
     case CommandLine::Action::show_version:
-      std::printf("nats-server: v%s\n", version.c_str());
+      std::printf("nats-server: v%s\n", version);
       return 0;
     case CommandLine::Action::show_usage:
       std::fputs(kUsage, stdout);

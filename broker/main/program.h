@@ -7,6 +7,6 @@
 namespace broker {
 
 // Runs the server with the given version and arguments; returns the exit code.
-int run_program(const std::string& version, const std::vector<std::string>& arguments);
+int run_program(const char* version, const std::vector<std::string>& arguments);
 
 }  // namespace broker

@@ -348,11 +348,11 @@ std::optional<std::string> IncidentHandler::find_foreign_change() const {
 }
 
 Result<EarlyOutcome> IncidentHandler::stop_on_drift() {
-  if (run_.state().before.empty()) return EarlyOutcome();
-  const auto now = run_.context.poller.poll_now();
   auto drift = find_foreign_change();
-  if (!drift)
+  if (!drift && !run_.state().before.empty()) {
+    const auto now = run_.context.poller.poll_now();
     drift = find_drift(run_.context.plan, run_.state(), now, find_recreated_nodes(run_, now));
+  }
   if (!drift) return EarlyOutcome();
   TRY(recovery_.restart_stopped_server(*drift));
   return EarlyOutcome(Outcome::paused(Reason::drift, *drift));

@@ -135,7 +135,7 @@ std::set<std::string> dependencies(const std::string& dir) {
   static std::map<std::string, std::set<std::string>> known;
   if (known.contains(dir)) return known.at(dir);
   auto text = text_of(path_of(dir) / "CMakeLists.txt");
-  text = std::regex_replace(text, std::regex("#[^\n]*"), "");
+  text = std::regex_replace(text, std::regex("#[^\n]*|\\S*/\\S*"), "");  // comments and paths
   std::set<std::string> found;
   static const std::regex word("[A-Za-z_0-9]+");
   for (std::sregex_iterator at(text.begin(), text.end(), word), end; at != end; ++at) {

@@ -71,20 +71,20 @@ void spread_leaders(JetStreamClient& client, const TestbedOptions& options) {
 }  // namespace
 
 TEST_SUITE("e2e: failures") {
-  TEST_CASE("leaders that do not step down halt the run before the stop: exit 5") {
-    const auto options = with_jetstream(
+  TEST_CASE("leaders that natsctl may not move are left to lame duck mode") {
+    auto options = with_jetstream(
         R"(, permissions: { publish: { deny: "$JS.API.STREAM.LEADER.STEPDOWN.>" } })");
+    options.from = options.to = Release::real("newest");  // it can move a leader to a given server
+    options.gate_timeout = "2m";
     Testbed testbed(options);
     testbed.file("password", "secret\n");
     testbed.up();
     JetStreamClient client(urls_of(testbed, options));
     spread_leaders(client, options);
-    const auto ids = testbed.server_ids();
-    const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+    const auto result = testbed.natsctl({"restart", "--yes", testbed.plan()});
     CAPTURE(result.text);
-    CHECK(support::ended_with(result, run::Reason::step_failed));
-    CHECK(testbed.is_reported(result, "still leads 1 stream"));
-    CHECK(testbed.server_ids() == ids);
+    CHECK(result.exit_code == 0);
+    CHECK(result.has("transferred by lame duck mode"));
   }
 
   TEST_CASE("JetStream that does not catch up in time halts the run with the server up: exit 5") {
@@ -165,8 +165,7 @@ TEST_SUITE("e2e: failures") {
     testbed.accept({"duplicate-messages"});
     // The new server runs, but the gate never passes.
     auto playbook = *base::read_file(support::in_project("playbooks/rolling.yaml"));
-    const std::string expected = "on-target-version, identity";
-    playbook.replace(playbook.find(expected), expected.size(), "on-previous-version, identity");
+    playbook += "gates: { node-healthy: { all: [new-server-id, on-previous-version] } }\n";
     const auto result = testbed.natsctl(
         {"upgrade", "--yes", "--playbook", testbed.file("never.yaml", playbook), testbed.plan()});
     CAPTURE(result.text);

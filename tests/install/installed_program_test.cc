@@ -78,7 +78,7 @@ TEST_SUITE("installed program") {
     CHECK(completions({"upg"}) == Words{"upgrade"});
     CHECK(completions({"--output", "json", "upg"}) == Words{"upgrade"});
     CHECK(completions({"upgrade", "--dry"}) == Words{"--dry-run"});
-    CHECK(completions({"upgrade", "--state"}) == Words{"--state-dir"});
+    CHECK(completions({"upgrade", "--state-"}) == Words{"--state-dir"});
     CHECK(completions({"check", "--output", "j"}) == Words{"json", "jsonl"});
     CHECK(completions({"check", "--color", "=", "n"}) == Words{"never"});
     CHECK(completions({"schema", ""}) == Words{"plan", "playbook"});

@@ -107,7 +107,7 @@ TEST_SUITE("release: release downloads") {
       const auto error = downloads.refused("2.99.0", own);
       CHECK(error.code == ErrorCode::not_found);
       contains(error.what, server.url() + "/v2.99.0/SHA256SUMS does not exist");
-      contains(error.what, "correct release.version");
+      contains(error.what, "correct the version");
     }
     SUBCASE("there is no archive for the platform") {
       const auto error = downloads.refused("2.14.7", {"linux", "sparc64"});
