@@ -16,18 +16,22 @@ namespace {
 
 constexpr const char* kConnectionPersistence = "30s";  // longer than the polling interval of a run
 
-// Returns a private directory for sockets; empty if there is none.
-plan::fs::path socket_directory() {
-  const auto runtime = base::environment_variable("XDG_RUNTIME_DIR");
-  const auto directory = runtime.empty() ? plan::fs::path(fmt::format("/tmp/natsctl-{}", getuid()))
-                                         : plan::fs::path(runtime) / "natsctl";
+bool make_private_directory(const plan::fs::path& directory) {
   ::mkdir(directory.c_str(), 0700);
 
   struct stat status {};
 
-  const bool is_private = ::lstat(directory.c_str(), &status) == 0 && S_ISDIR(status.st_mode) &&
-                          status.st_uid == ::getuid() && (status.st_mode & 077U) == 0;
-  return is_private ? directory : plan::fs::path();
+  return ::lstat(directory.c_str(), &status) == 0 && S_ISDIR(status.st_mode) &&
+         status.st_uid == ::getuid() && (status.st_mode & 077U) == 0;
+}
+
+// Returns a private directory for sockets; empty if there is none. After `su`, $XDG_RUNTIME_DIR may
+// be that of another user.
+plan::fs::path socket_directory() {
+  const plan::fs::path runtime = base::environment_variable("XDG_RUNTIME_DIR");
+  if (!runtime.empty() && make_private_directory(runtime / "natsctl")) return runtime / "natsctl";
+  const auto fallback = fmt::format("/tmp/natsctl-{}", ::getuid());
+  return make_private_directory(fallback) ? fallback : "";
 }
 
 }  // namespace

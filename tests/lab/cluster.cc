@@ -96,7 +96,7 @@ pid_t Cluster::start_as_operator(const std::string& login,
   const auto home = hosts_.dir() / login;
   if (!fs::exists(home)) {
     // The build directory may be closed to that user, who reaches h2 only through ssh.
-    constexpr auto kPrepare = R"sh(mkdir "$0" && cd "$0" && cp ../key "$2" . &&
+    constexpr auto kPrepare = R"sh(mkdir "$0" "$0/run" && cd "$0" && cp ../key "$2" . &&
       sed "s|User .*|User $1|; s|IdentityFile .*|IdentityFile $0/key|" ../ssh_config >ssh_config &&
       chown -R 65534 . &&
       ip rule add uidrange 65534-65534 to 10.78.0.2 ipproto tcp dport 23-32767 prohibit)sh";
@@ -107,7 +107,7 @@ pid_t Cluster::start_as_operator(const std::string& login,
   argv.insert(argv.end(),
               {"PATH=/usr/bin:/bin",
                "HOME=" + home.string(),
-               "XDG_RUNTIME_DIR=" + home.string(),
+               "XDG_RUNTIME_DIR=" + (home / "run").string(),
                home / "natsctl"});
   argv.insert(argv.end(), words.begin(), words.end());
   return start(argv);

@@ -7,7 +7,6 @@ namespace platform {
 
 namespace {
 
-using base::Error;
 using base::ErrorCode;
 using base::Json;
 using base::Result;
