@@ -94,7 +94,7 @@ Result<bool> wait_unless_stopped(Execution& run,
   const base::WaitScope scope(std::move(context));
   const auto ended = base::wait_until(
       wait, [&]() -> Result<bool> { return run.is_stop_requested() || TRY(is_done()); });
-  if (!ended && ended.error().code != base::ErrorCode::canceled) return ended;
+  if (!ended && ended.error().code != base::ErrorCode::canceled) return ended.error();
   return !run.is_stop_requested();
 }
 

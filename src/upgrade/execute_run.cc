@@ -80,8 +80,14 @@ struct ActiveRun {
   std::string run;
 };
 
-void open_run_log(const ActiveRun& active_run) {
-  const auto file = active_run.store.run_directory(active_run.run) / "natsctl.log";
+// Makes the run known to other processes, and begins its log.
+void announce_run(const ActiveRun& active_run) {
+  const auto& store = active_run.store;
+  store.clear_request(active_run.run);
+  if (auto named = store.name_holder({.description = active_run.holder, .run = active_run.run});
+      !named)
+    output::print_error(named.error().what);
+  const auto file = store.run_directory(active_run.run) / "natsctl.log";
   if (auto opened = base::log::copy_to_file(file); !opened)
     output::print_error(opened.error().what);
 }
@@ -248,6 +254,23 @@ void skip_preflight(std::vector<actions::Action>& actions) {
       [](actions::Context&) { return Result<void>(); };
 }
 
+std::vector<actions::Action> actions_for(const RunOptions& options) {
+  auto actions = actions::action_table();
+  if (options.is_rehearsal()) skip_commands(actions);
+  if (options.is_checked) skip_preflight(actions);
+  return actions;
+}
+
+run::WaitAtGate wait_with(gates::GateWaiter& waiter) {
+  return [&waiter](const gates::GateRequest& request) {
+    return waiter.wait(request).status(*request.step.gate);
+  };
+}
+
+std::optional<base::nanoseconds> time_limit_of(const RunOptions& options) {
+  return options.deadline.empty() ? std::nullopt : duration_option("--deadline", options.deadline);
+}
+
 // The probe tries all servers and reports only the last one, so logins are checked separately.
 std::string describe_probe_failure(Session& session, const Error& error) {
   std::vector<std::string> login_errors;
@@ -267,6 +290,30 @@ std::optional<base::nanoseconds> time_until(std::optional<base::Time> deadline,
   return std::max<base::nanoseconds>(*deadline - clock.now(), std::chrono::milliseconds(1));
 }
 
+struct StartedProbe {
+  std::unique_ptr<Traffic> traffic;
+  bool is_missing = false;  // the run needs it, and so pauses after its node in progress
+};
+
+// Starts the plan's traffic probe. Fails only if the run must not go on without it.
+Result<StartedProbe> start_probe(Session& session,
+                                 const playbook::Steps& steps,
+                                 const run::RunState& state,
+                                 const RunOptions& options) {
+  auto traffic = Traffic::start(session, steps);
+  if (traffic) return StartedProbe{.traffic = *std::move(traffic)};
+  // An abort or a rollback does not need it.
+  const bool is_needed = options.traffic == RunOptions::Traffic::required && !state.request;
+  const auto failure = describe_probe_failure(session, traffic.error());
+  // The probe may need the server that the run has stopped (I7).
+  const auto node = state.recovering.value_or(state.node_in_progress());
+  if (is_needed && node.empty()) return Error(ErrorCode::io, failure);
+  output::print_error(failure);
+  if (is_needed)
+    output::print_error(fmt::format("completing {} without it; then the run pauses", node));
+  return StartedProbe{.traffic = std::make_unique<Traffic>(), .is_missing = is_needed};
+}
+
 using Start = std::function<Result<run::Outcome>(run::Runner&)>;
 
 // Steps, and the operation of the runner that executes them.
@@ -283,41 +330,18 @@ RunSummary run_steps(Session& session,
   // Ctrl-C also ends the reader in `natsctl upgrade | tee`; the run must still reach a safe point.
   std::signal(SIGPIPE, SIG_IGN);
 
-  std::optional<base::nanoseconds> time_limit;
-  if (!options.deadline.empty()) time_limit = duration_option("--deadline", options.deadline);
-  const bool is_required = options.traffic == RunOptions::Traffic::required;
-  auto traffic = Traffic::start(session, execution.steps);
-  // An abort or a rollback does not need it.
   const auto state = run::fold(journal.events());
-  const bool lacks_probe = !traffic && is_required && !state.request;
-  if (!traffic) {
-    const auto failure = describe_probe_failure(session, traffic.error());
-    // The probe may need the server that the run has stopped (I7).
-    const auto node = state.recovering.value_or(state.node_in_progress());
-    if (lacks_probe && node.empty())
-      return fail_to_start(session.settings, run::Reason::not_ready, failure);
-    output::print_error(failure);
-    if (lacks_probe)
-      output::print_error(fmt::format("completing {} without it; then the run pauses", node));
-    traffic = std::make_unique<Traffic>();
-  }
-  active_run.store.clear_request(active_run.run);
-  if (auto updated =
-          active_run.store.name_holder({.description = active_run.holder, .run = active_run.run});
-      !updated)
-    output::print_error(updated.error().what);
-  open_run_log(active_run);
-  const StopConditions stops(session.settings, *session.clock, time_limit, [&active_run] {
+  const auto probe = start_probe(session, execution.steps, state, options);
+  if (!probe) return fail_to_start(session.settings, run::Reason::not_ready, probe.error().what);
+  auto& traffic = *probe->traffic;
+  announce_run(active_run);
+  const auto has_request = [&] {
     return active_run.store.pending_request(active_run.run).has_value();
-  });
+  };
+  const StopConditions stops(session.settings, *session.clock, time_limit_of(options), has_request);
 
   gates::GateWaiter waiter(*session.clock, [&] { return session.poller->poll_now(); });
-  auto actions = actions::action_table();
-  if (options.is_rehearsal()) skip_commands(actions);
-  if (options.is_checked) skip_preflight(actions);
-  run::WaitAtGate wait_at_gate = [&](const gates::GateRequest& request) {
-    return waiter.wait(request).status(*request.step.gate);
-  };
+  const auto actions = actions_for(options);
   auto lease_executors = make_lease_executors(session);
   run::RunnerContext context{.plan = session.plan,
                              .actions = actions,
@@ -325,10 +349,10 @@ RunSummary run_steps(Session& session,
                              .lease_executors = lease_executors,
                              .poller = *session.poller,
                              .clock = *session.clock,
-                             .wait_at_gate = std::move(wait_at_gate)};
+                             .wait_at_gate = wait_with(waiter)};
 
-  auto runner_settings = runner_options(session, active_run, stops, **traffic, options);
-  if (lacks_probe)
+  auto runner_settings = runner_options(session, active_run, stops, traffic, options);
+  if (probe->is_missing)
     runner_settings.pending_request = [] {
       return run::RequestReceived{.request = run::ControlRequest::pause, .by = "natsctl"};
     };
@@ -346,10 +370,10 @@ RunSummary run_steps(Session& session,
         journal,
         *session.clock,
         [&] { return session.poller->latest(); },
-        [&] { return (*traffic)->take_gaps(); });
+        [&] { return traffic.take_gaps(); });
     return execution.start(runner);
   }();
-  const bool has_request = active_run.store.pending_request(active_run.run).has_value();
+  const bool is_asked_to_stop = has_request() || stops.graceful().stop_requested();
   active_run.store.clear_request(active_run.run);
   active_run.lock.reset();  // the view may have to wait for its reader
   write_report(active_run, journal, options.html);
@@ -360,7 +384,7 @@ RunSummary run_steps(Session& session,
   return {.reason = reason,
           .run = active_run.run,
           .events = journal.events(),
-          .is_asked_to_stop = has_request || stops.graceful().stop_requested(),
+          .is_asked_to_stop = is_asked_to_stop,
           .time_left = time_until(stops.deadline(), *session.clock)};
 }
 

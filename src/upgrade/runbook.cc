@@ -39,10 +39,11 @@ int show_runbook(const Settings& settings, const PlanSource& source) {
     platform::add_launcher(node, *session->executors.at(node.name));
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
   const auto versions = versions_of(review.path);
-  if (!session->has_plan_file) plan.file = kSavedPlan;
+  const bool needs_saving = !session->has_plan_file;
+  if (needs_saving) plan.file = kSavedPlan;
   const auto commands = [&](const playbook::Step& step) {
     auto lines = actions::find_action(step.action)->manual_commands(plan, step);
-    if (step.type().adds_temp_node() && !session->has_plan_file)
+    if (step.type().adds_temp_node() && needs_saving)
       lines.insert(lines.begin(), command_that_saves_plan(settings));
     return lines;
   };
