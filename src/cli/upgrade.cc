@@ -27,7 +27,7 @@ Run define_upgrade(CLI::App& app, bool keeps_release) {
     const auto& source = options->source;
     if (source.playbook.empty() && !source.is_file() && !source.names_release()) {
       print_error(
-          "name a plan file, or the cluster and its new release, for example:\n"
+          "no release given; name it with --to, or pass a plan file, for example:\n"
           "  natsctl upgrade --to latest http://127.0.0.1:8222");
       return run::kUsageError;
     }

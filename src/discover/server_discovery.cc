@@ -105,6 +105,7 @@ class ClusterSearch {
     TRY(check_connected(servers()));
     // A StatefulSet and the containers of this host are named completely.
     if (!urls.empty() || !search_.hosts.empty()) add_others();
+    add_silent_local_members();
     TRY(base::check_canceled());
     add_unmonitored_members();
     set_peer_addresses(servers());
@@ -251,6 +252,28 @@ class ClusterSearch {
       return server;
     };
     add(FoundServers{.servers = concurrently(missing, inspect)});
+  }
+
+  // A member may advertise no address, as the temporary node does that only gives access. On this
+  // host, it is among the servers that listen.
+  void add_silent_local_members() {
+    for (const auto& peer : missing_peers(servers())) {
+      if (!net::is_own_host(peer.ip)) continue;
+      const auto matches = [&](const nats::Varz& varz) { return varz.server_id == peer.remote_id; };
+      std::set<std::vector<std::string>> tried;  // command lines
+      for (const auto& listener : net::all_listeners()) {
+        const plan::Address address{listener.is_wildcard() ? peer.ip : listener.host,
+                                    listener.port};
+        const auto local = platform::inspect_local_server(address);
+        if (!local || !local->binary.filename().string().starts_with("nats-") ||
+            !tried.insert(local->command).second)
+          continue;
+        if (auto server = find_monitoring(address, {}, system_, matches)) {
+          add(*std::move(server));
+          break;
+        }
+      }
+    }
   }
 
   void add_other_clusters(const base::Json& gateways) {

@@ -1,1 +1,1 @@
-module(output DEPENDS base findings plan playbook net platform cluster probe run)
+module(output DEPENDS base nats findings plan playbook net platform cluster probe run)

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "cluster/raft_groups.h"
 #include "cluster/snapshot_summary.h"
+#include "nats/version.h"
 #include "playbook/table.h"
 #include "run/rollback_steps.h"
 
@@ -104,6 +105,16 @@ std::string other_releases(const plan::Plan& plan, const cluster::Snapshot& now)
   return base::first_few(releases, kMaxListed);
 }
 
+bool is_downgrade(const plan::Plan& plan, const cluster::Snapshot& now) {
+  const auto target = nats::Version::parse(plan.release.version);
+  return target && std::ranges::any_of(plan.nodes, [&](const plan::Node& node) {
+           const auto* sample = now.find(node.name);
+           if (sample == nullptr || !sample->varz) return false;
+           const auto running = nats::Version::parse(sample->varz->version);
+           return running && *running > *target;
+         });
+}
+
 std::string overview_of_run(const plan::Plan& plan,
                             const playbook::Preview& preview,
                             const cluster::Snapshot& now,
@@ -118,7 +129,8 @@ std::string overview_of_run(const plan::Plan& plan,
   for (const auto& node : preview.steps.skipped)
     skipped.push_back(node.reason);
   return first_line(plan.cluster,
-                    (from.empty() ? "" : from + " → ") + outlook.releases.back(),
+                    (from.empty() ? "" : from + " → ") + outlook.releases.back() +
+                        (is_downgrade(plan, now) ? " (a downgrade)" : ""),
                     facts,
                     terminal) +
          row("path", path_text(from, outlook), terminal) +

@@ -36,4 +36,7 @@ std::string overview_of_rollback(const run::RunState& state, const Terminal& ter
 // Returns the releases that the plan's servers run, other than that of the plan: "2.9.10".
 std::string other_releases(const plan::Plan& plan, const cluster::Snapshot& now);
 
+// Returns whether one of the plan's servers runs a newer release than that of the plan.
+bool is_downgrade(const plan::Plan& plan, const cluster::Snapshot& now);
+
 }  // namespace output

@@ -86,8 +86,10 @@ bool has_known_ids(const findings::Acceptances& accepted, const std::string& ori
   return are_known;
 }
 
-bool add_acceptances_of_file(plan::Plan& plan, const run::RunState& run) {
-  if (!is_edited_since(run.plan_file, run.started)) return true;
+bool add_acceptances_of_file(const Settings& settings, plan::Plan& plan, const run::RunState& run) {
+  // Every run without a plan file writes its discovered plan to the same place.
+  const bool is_discovered = run.plan_file.starts_with((settings.state_dir / "clusters/").string());
+  if (is_discovered || !is_edited_since(run.plan_file, run.started)) return true;
   base::Problems problems;
   const auto edited = plan::parse_plan(run.plan_file, base::read_or_empty(run.plan_file), problems);
   for (const auto& problem : problems)

@@ -21,7 +21,7 @@ bool has_known_ids(const findings::Acceptances& accepted, const std::string& ori
 
 // A run keeps the plan with which it started, except for policy.accept. Adds the acceptances of the
 // plan's file to `plan`, and reports any other edit. Returns false if one of them has an unknown ID.
-bool add_acceptances_of_file(plan::Plan& plan, const run::RunState& run);
+bool add_acceptances_of_file(const Settings& settings, plan::Plan& plan, const run::RunState& run);
 
 // `natsctl explain`. Lists all IDs if `id` is empty. Returns the exit code.
 int explain_finding(const Settings& settings, const std::string& id);

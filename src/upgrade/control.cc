@@ -132,7 +132,7 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
                         fmt::format("run {} has already finished: {}", *run, state.message));
   }
   auto plan = load_plan_of_run(store, state);
-  if (!plan || !add_acceptances_of_file(*plan, state)) return run::kUsageError;
+  if (!plan || !add_acceptances_of_file(settings, *plan, state)) return run::kUsageError;
   if (!has_required_programs(*plan)) return run::kUsageError;
   auto session = std::make_unique<Session>(settings, *std::move(plan));
   session->complete_releases();  // if this fails, the releases that are staged already suffice
@@ -158,7 +158,7 @@ int send_or_execute(const Settings& settings,
   const bool is_rollback = request == run::ControlRequest::rollback;
   if (is_running && !is_rollback) return send_and_confirm(store, state, request);
   auto plan = load_plan_of_run(store, state);
-  if (!plan || !add_acceptances_of_file(*plan, state)) return run::kUsageError;
+  if (!plan || !add_acceptances_of_file(settings, *plan, state)) return run::kUsageError;
   if (!has_required_programs(*plan)) return run::kUsageError;
   Session session(settings, *std::move(plan));
   if (is_rollback) {

@@ -161,16 +161,15 @@ LoadedPlan validate(const Settings& settings, const plan::Plan& discovered) {
   return {.exit_code = print_verdict(settings, found, {})};
 }
 
-// A server that an interrupted run has stopped cannot be discovered.
+// An unfinished run may have stopped a server, or left its temporary node.
 void mention_unfinished_run(const Settings& settings) {
   const auto store = settings.store();
   const auto latest = store.find({});
   const auto events = latest ? run::load_journal(store.journal_of(*latest)) : latest.error();
-  if (!events || run::fold(*events).node_in_progress().empty()) return;
-  output::print_error(
-      fmt::format("A run has not completed {}. To continue it:\n  {}",
-                  run::fold(*events).node_in_progress(),
-                  run::command_line(settings.state_dir_option(), {"resume", *latest})));
+  if (!events || events->empty() || store.holder()) return;
+  if (run::fold(*events).phase == run::Phase::finished) return;
+  output::print_error("The last run is not finished. To continue it:\n  " +
+                      run::command_line(settings.state_dir_option(), {"resume", *latest}));
 }
 
 }  // namespace

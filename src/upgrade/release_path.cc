@@ -69,7 +69,7 @@ base::Result<rules::Hops> available_hops(const plan::Release& target,
   download.mirror = target.mirror;
   const auto listed = TRY(release::list_releases(download));
   const auto hops = rules::hops_among(rules::built_in_rules(), facts, listed);
-  if (!hops || hops->empty()) return lack("the mirror lacks a release");
+  if (!hops || hops->empty()) return lack("the mirror has no suitable one");
   for (const auto& hop : *hops) {
     if (has_error(check(release_of_hop(hop, target))))
       return lack(fmt::format("{0} is not available; --via {0} shows why", hop.text()));

@@ -25,16 +25,22 @@ bool changes_anything(const playbook::Steps& steps) {
   return std::ranges::any_of(steps.list, [](const auto& step) { return step.type().changes(); });
 }
 
-std::string action_of(const playbook::Playbook& playbook, const playbook::Steps& steps) {
-  switch (playbook::release_change_of(steps)) {
-    case playbook::ReleaseChange::none:
-      return "Run the playbook " + playbook.name;
-    case playbook::ReleaseChange::downgrade:
-      return "Downgrade";
-    case playbook::ReleaseChange::any:
-      break;
+// Returns the beginning of the question. It names the cluster and the release, since many findings
+// push the overview off the screen.
+std::string action_of(const playbook::Playbook& playbook,
+                      const plan::Plan& plan,
+                      const Review& review) {
+  const auto cluster = plan.cluster.empty() ? "the cluster" : plan.cluster;
+  const auto change = playbook::release_change_of(review.preview.steps);
+  if (change == playbook::ReleaseChange::none) {
+    return playbook.name == "restart"
+               ? "Restart " + cluster
+               : fmt::format("Run the playbook {} on {}", playbook.name, cluster);
   }
-  return "Upgrade";
+  return fmt::format("{} {} to {}",
+                     output::is_downgrade(plan, review.now) ? "Downgrade" : "Upgrade",
+                     cluster,
+                     review.path.releases.back().version);
 }
 
 std::string success_message(const plan::Plan& plan, const Review& review) {
@@ -115,7 +121,7 @@ Hop run_next_hop(Session& session, bool yes, RunOptions options) {
   if (const int exit_code = confirm(session,
                                     {.overview = overview_text(session, review),
                                      .findings = review.findings,
-                                     .action = action_of(*playbook, review.preview.steps),
+                                     .action = action_of(*playbook, session.plan, review),
                                      .is_confirmed = yes || !needs_answer}))
     return exit_code;
   options.is_checked = session.clock->now() - reviewed_at < kMaxAgeOfReview;

@@ -10,6 +10,7 @@
 #include "tests/support/findings.h"
 #include "tests/support/release_server.h"
 
+#include <algorithm>
 #include <csignal>
 
 #include <doctest/doctest.h>
@@ -81,6 +82,8 @@ TEST_CASE_FIXTURE(MirroredCluster, "one command finds the cluster, gets the rele
   run(with_url({"upgrade", "--to", "2.10", "--yes"}));
   CHECK(runs("2.10.30"));
 
+  CHECK(run(with_url({"check", "--binary", support::Release::broker().binary})).has("a downgrade"));
+
   const auto upgraded = testbed.server_ids();
   run(with_url({"restart", "--yes"}));
   CHECK(runs("2.10.30"));
@@ -107,6 +110,27 @@ TEST_CASE_FIXTURE(MirroredCluster, "the temporary node is added and removed with
   CHECK(run(with_url({"check", "--binary", binary})).has("2 servers"));
   run(with_url({"remove-temp-node"}));
   CHECK(testbed.varz("A")["remotes"].integer() == 1);
+}
+
+TEST_CASE("the temporary node of a paused run is recognized, although it advertises no address") {
+  e2e::TestbedOptions options;
+  options.members = {"A", "B", "D"};
+  MirroredCluster cluster(options);
+  auto& testbed = cluster.testbed;
+  const auto client = testbed.start_natsctl({"sub", "-s", testbed.urls(), "x"});
+  support::eventually("the client is connected", [&] {
+    return std::ranges::any_of(options.members, [&](const auto& member) {
+      return testbed.varz(member)["connections"].integer() > 0;
+    });
+  });
+  const auto binary = support::Release::broker_next().binary;
+  testbed.kill_at("after step_finished temp/add-temp-node");
+  cluster.run(cluster.with_url({"upgrade", "--binary", binary, "--yes"}), 128 + SIGKILL);
+  testbed.kill_at("");
+  const auto checked = testbed.natsctl(cluster.with_url({"check", "--binary", binary}));
+  CHECK_MESSAGE(checked.has("3 servers"), checked.text);
+  CHECK_FALSE(support::finds(checked.text, "cluster-not-found"));
+  cluster.run({"abort"});
 }
 
 TEST_CASE_FIXTURE(MirroredCluster, "an unknown release or cluster is one finding") {
