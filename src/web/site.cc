@@ -48,7 +48,8 @@ base::Result<void> update(PageState& page,
 }  // namespace
 
 base::Result<std::unique_ptr<Site>> Site::start(const Options& options, run::RunStore store) {
-  std::unique_ptr<Site> site(new Site(TRY(Access::from(options)), std::move(store)));
+  auto access = TRY(Access::from(options));
+  std::unique_ptr<Site> site(new Site(std::move(access), std::move(store)));
   const auto handler = [self = site.get()](const HttpRequest& request) {
     auto response = self->respond(request);
     // The page has the rest of its policy in a meta element, where this directive has no effect.
