@@ -118,6 +118,9 @@ block()
   target_compile_definitions(httplib PUBLIC CPPHTTPLIB_OPENSSL_SUPPORT)
   target_compile_definitions(httplib PRIVATE CPPHTTPLIB_USE_POLL)  # select() fails for descriptors above 1023
   target_compile_options(httplib PRIVATE -w)
+  if(SANITIZE STREQUAL thread)  # otherwise the sanitizer does not see the guards of its static variables
+    target_compile_options(httplib PRIVATE -fsanitize=thread)
+  endif()
   target_link_libraries(httplib PRIVATE OpenSSL::SSL Threads::Threads)
 endblock()
 
