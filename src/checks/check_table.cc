@@ -82,11 +82,13 @@ findings::Findings run_checks(const Input& input) {
       if (lines.insert(findings::to_line(finding)).second) found.push_back(std::move(finding));
     }
   }
-  // What natsctl may not read looks broken.
-  const auto& denied = platform::kKubernetesPermissions.id;
-  if (!findings::with_id(found, denied).empty()) {
+  // What natsctl cannot read or reach looks broken, so only that cause is reported.
+  const auto is_cause = [](const findings::Finding& finding) {
+    return finding.id == platform::kKubernetesPermissions.id || finding.id == "tunnel-failed";
+  };
+  if (std::ranges::any_of(found, is_cause)) {
     std::erase_if(found, [&](const findings::Finding& finding) {
-      return finding.severity == findings::Severity::error && finding.id != denied;
+      return finding.severity != findings::Severity::note && !is_cause(finding);
     });
   }
   return found;
