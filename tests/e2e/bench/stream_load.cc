@@ -49,7 +49,8 @@ void in_parallel(int count, int threads, const std::function<void(int)>& work) {
 }
 
 std::unique_ptr<net::NatsConnection> connect(const std::string& server, const std::string& name) {
-  auto opened = net::NatsConnection::open({.servers = {server}, .name = name});
+  auto opened =
+      net::NatsConnection::open({.servers = {server}, .name = name, .auth = {}, .events = {}});
   if (!opened) throw std::runtime_error(opened.error().what);
   return *std::move(opened);
 }
