@@ -42,7 +42,6 @@ void apply_event(RunResult& result, const run::Event& event) {
     for (const auto& [name, baseline] : ending->jetstream)
       result.jetstream = baseline.jetstream;
   }
-  if (event.is<run::ApprovalRequested>() || event.is<run::HoldStarted>()) return;  // between steps
   auto* step = event.step.empty() ? nullptr : last_of(result.steps, event.step);
   // These name the step that comes next, and an earlier attempt at it is over.
   if (step == nullptr || event.is<run::ApprovalRequested>() || event.is<run::HoldStarted>()) return;

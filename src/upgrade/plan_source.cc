@@ -109,11 +109,14 @@ LoadedPlan read_plan_file(const Settings& settings, const PlanSource& source, Na
     return {.exit_code = run::kUsageError};
   }
   base::Problems problems;
-  const auto text = base::read_file(file);
   // The plan's own binary is not needed if the options replace it.
   const bool checks_files = files == NamedFiles::checked && !source.names_release();
-  auto plan = checks_files || !text ? plan::read_plan(file, problems)
-                                    : plan::parse_plan(file, *text, problems);
+  std::optional<plan::Plan> plan;
+  if (!checks_files) {
+    if (const auto text = base::read_file(file)) plan = plan::parse_plan(file, *text, problems);
+  }
+  // This also reports a file that cannot be read.
+  if (!plan && problems.empty()) plan = plan::read_plan(file, problems);
   print_problems(problems);
   if (!plan || !has_known_ids(plan->policy.accept, file + ": policy.accept"))
     return {.exit_code = run::kUsageError};

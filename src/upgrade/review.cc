@@ -110,10 +110,7 @@ ReleasePath path_of(Session& session,
                     const cluster::Snapshot& now) {
   const auto& plan = session.plan;
   if (playbook.release != playbook::ReleaseChange::any) return {.releases = {plan.release}};
-  std::vector<const plan::Node*> members;
-  for (const auto& node : plan.nodes)
-    members.push_back(&node);
-  const auto facts = checks::version_facts(plan, now, config::read_server_configs(members));
+  const auto facts = checks::version_facts(plan, now, config::read_server_configs(plan));
   return choose_path(plan, facts, [&](const plan::Release& release) {
     return checks::check_release_on_path(
         with_release(plan, release), {session.executors, *session.poller}, download_options());
