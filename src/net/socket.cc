@@ -119,7 +119,7 @@ Result<std::string> receive_exactly(int socket, std::size_t size, base::Time dea
 }
 
 Result<std::string> receive_until(int socket, std::string_view end, base::Time deadline) {
-  constexpr std::size_t kMaxBytes = 1024 * 1024;
+  constexpr std::size_t kMaxBytes = 64 * 1024;  // each byte takes two system calls
   std::string text;
   while (!text.ends_with(end)) {
     if (text.size() == kMaxBytes) return Error(ErrorCode::protocol, "line too long");

@@ -39,7 +39,7 @@ bool wait_for_socket(int socket, short event, base::Time deadline);
 base::Result<void> send_all(int socket, std::string_view data, base::Time deadline);
 base::Result<std::string> receive_exactly(int socket, std::size_t size, base::Time deadline);
 
-// Reads up to and including `end`, and nothing after it. ErrorCode::protocol after 1 MiB.
+// Reads up to and including `end`, and nothing after it. ErrorCode::protocol after 64 KiB.
 base::Result<std::string> receive_until(int socket, std::string_view end, base::Time deadline);
 
 }  // namespace net
