@@ -18,7 +18,7 @@ set(CHART_JS_VERSION 3.9.1)
 fetch_source(chart_js_archive
   DEBIAN pool/main/n/node-chart.js/libjs-chart.js_${CHART_JS_VERSION}+~0.2.1-2_all.deb
          16456ab02ad662f480ae3f4d0769a069f69133d0a957821925bbdd648ae5390a
-  UPSTREAM https://registry.npmjs.org/chart.js/-/chart.js-${CHART_JS_VERSION}.tgz
+  UPSTREAM https://github.com/chartjs/Chart.js/releases/download/v${CHART_JS_VERSION}/chart.js-${CHART_JS_VERSION}.tgz
            111e0751796f087a51e94dfed910ccfb1278fd30e584a6e48514dba9ae7e72c6 chart.js-${CHART_JS_VERSION}.tgz)
 
 set(FETCHED ${CMAKE_BINARY_DIR}/fetched)
