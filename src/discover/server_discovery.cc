@@ -4,8 +4,9 @@
 #include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
+#include "base/wait.h"
+#include "base/workers.h"
 #include "config/server_args.h"
-#include "discover/concurrently.h"
 #include "discover/membership.h"
 #include "discover/reported_servers.h"
 #include "discover/server_lookup.h"
@@ -30,6 +31,13 @@
 namespace discover {
 
 namespace {
+
+// A jump host drops connections if ten are logging in. Source: sshd_config(5), MaxStartups.
+constexpr std::size_t kMaxThreads = 8;
+
+auto concurrently(const auto& items, const auto& work) {
+  return base::map_concurrently(items, kMaxThreads, work);
+}
 
 using base::Error;
 using base::ErrorCode;

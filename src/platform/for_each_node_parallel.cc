@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/for_each_node_parallel.h"
 
-#include "base/wait.h"
+#include "base/contains.h"
+#include "base/workers.h"
 
-#include <atomic>
 #include <map>
-#include <thread>
 
 namespace platform {
 
@@ -43,40 +42,37 @@ Groups group_by_host(const Nodes& nodes) {
   return groups;
 }
 
-// A thread pool that processes the groups.
-class ThreadPool {
- public:
-  ThreadPool(std::vector<Nodes> groups,
-             std::size_t max_threads,
-             const std::function<void(const plan::Node&)>& work)
-      : groups_(std::move(groups)), work_(work) {
-    for (std::size_t i = 0; i < std::min(max_threads, groups_.size()); ++i)
-      threads_.emplace_back([this] { process_groups(); });
-  }
-
- private:
-  void process_groups() {
-    const base::WaitScope scope(wait_context_);
-    for (auto at = next_++; at < groups_.size(); at = next_++) {
-      for (const auto* node : groups_[at])
-        work_(*node);
-    }
-  }
-
-  std::vector<Nodes> groups_;
-  const std::function<void(const plan::Node&)>& work_;
-  const base::WaitContext& wait_context_ = base::wait_context();  // of the calling thread
-  std::atomic<std::size_t> next_ = 0;
-  std::vector<std::jthread> threads_;  // last, so that the threads are joined first
-};
-
 }  // namespace
 
 void for_each_node_parallel(const Nodes& nodes,
                             const std::function<void(const plan::Node&)>& work) {
-  auto groups = group_by_host(nodes);
-  const ThreadPool remote(std::move(groups.remote), kMaxRemoteThreads, work);
-  const ThreadPool local(std::move(groups.local), kMaxLocalThreads, work);
+  const auto groups = group_by_host(nodes);
+  const auto start = [&](const std::vector<Nodes>& some, std::size_t max_threads) {
+    return base::Workers(some.size(), max_threads, [&some, &work](std::size_t at) {
+      for (const auto* node : some[at])
+        work(*node);
+    });
+  };
+  const auto remote = start(groups.remote, kMaxRemoteThreads);
+  const auto local = start(groups.local, kMaxLocalThreads);
+}
+
+Sentences collect_sentences(const Nodes& nodes,
+                            const std::function<Sentences(const plan::Node&)>& describe) {
+  std::map<std::string, Sentences> by_node;
+  Nodes distinct;
+  for (const auto* node : nodes) {
+    if (by_node.try_emplace(node->name).second) distinct.push_back(node);
+  }
+  for_each_node_parallel(distinct,
+                         [&](const plan::Node& node) { by_node.at(node.name) = describe(node); });
+  Sentences sentences;
+  for (const auto& [node, of_node] : by_node) {
+    for (const auto& sentence : of_node) {
+      if (!base::contains(sentences, sentence)) sentences.push_back(sentence);
+    }
+  }
+  return sentences;
 }
 
 }  // namespace platform

@@ -4,6 +4,7 @@
 #include "plan/plan.h"
 
 #include <functional>
+#include <string>
 #include <vector>
 
 namespace platform {
@@ -15,5 +16,12 @@ namespace platform {
 // These threads have the WaitContext of the caller.
 void for_each_node_parallel(const std::vector<const plan::Node*>& nodes,
                             const std::function<void(const plan::Node&)>& work);
+
+using Sentences = std::vector<std::string>;
+
+// Calls `describe` in the same way, once for each distinct node. Returns each sentence once, ordered by
+// the name of its first node.
+Sentences collect_sentences(const std::vector<const plan::Node*>& nodes,
+                            const std::function<Sentences(const plan::Node&)>& describe);
 
 }  // namespace platform

@@ -272,25 +272,16 @@ std::vector<std::string> Runner::describe_silent_servers(const Outcome& outcome)
 std::vector<std::string> Runner::collect_follow_ups() const {
   const auto now = run_.context.poller.latest();
   std::vector<const plan::Node*> nodes;
-  std::map<std::string, std::vector<std::string>> by_node;
   for (const auto& step : state().steps.list) {
     const auto* sample = now.find(step.node);
     // The host of a silent server may be down, and would delay the end of the run.
     if (sample != nullptr && !sample->varz) continue;
-    if (step.type().starts_member() && state().ever_touched.contains(step.id) &&
-        by_node.try_emplace(step.node).second)
+    if (step.type().starts_member() && state().ever_touched.contains(step.id))
       nodes.push_back(run_.context.plan.find(step.node));
   }
-  platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
-    by_node.at(node.name) = run_.context.executors.at(node.name)->manual_follow_ups();
+  return platform::collect_sentences(nodes, [&](const plan::Node& node) {
+    return run_.context.executors.at(node.name)->manual_follow_ups();
   });
-  std::vector<std::string> sentences;
-  for (const auto& [node, of_node] : by_node) {
-    for (const auto& sentence : of_node) {
-      if (!base::contains(sentences, sentence)) sentences.push_back(sentence);
-    }
-  }
-  return sentences;
 }
 
 // Removes what a finished run no longer needs. Returns what remains for the operator (I16).

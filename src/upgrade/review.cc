@@ -18,7 +18,6 @@
 #include "upgrade/previous_run.h"
 
 #include <functional>
-#include <map>
 
 #include <fmt/format.h>
 
@@ -86,23 +85,13 @@ std::string verdict_on(const findings::Findings& blocking, const Settings& setti
 // Returns the distinct changes on the hosts of the nodes that get another release.
 std::vector<std::string> host_changes(const Session& session, const playbook::Steps& steps) {
   std::vector<const plan::Node*> nodes;
-  std::map<std::string, std::vector<std::string>> by_node;
   for (const auto& step : steps.list) {
-    if (step.type().effect == playbook::Effect::selects_release &&
-        by_node.try_emplace(step.node).second)
+    if (step.type().effect == playbook::Effect::selects_release)
       nodes.push_back(session.plan.find(step.node));
   }
-  platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
-    by_node.at(node.name) =
-        session.executors.at(node.name)->describe_change(session.plan.release_of(node));
+  return platform::collect_sentences(nodes, [&](const plan::Node& node) {
+    return session.executors.at(node.name)->describe_change(session.plan.release_of(node));
   });
-  std::vector<std::string> changes;
-  for (const auto& [node, of_node] : by_node) {
-    for (const auto& change : of_node) {
-      if (!base::contains(changes, change)) changes.push_back(change);
-    }
-  }
-  return changes;
 }
 
 ReleasePath path_of(Session& session,

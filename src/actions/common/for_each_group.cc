@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/common/for_each_group.h"
 
-#include <algorithm>
+#include "base/workers.h"
+
 #include <atomic>
-#include <thread>
 
 #include <fmt/format.h>
 
@@ -16,32 +16,24 @@ base::Result<void> for_each_group(
     Concurrency concurrency,
     const std::function<base::Result<void>(const cluster::RaftGroupView&)>& work) {
   constexpr auto kCountInterval = std::chrono::milliseconds(20);
-  const auto& waits = base::wait_context();
-  std::atomic<std::size_t> next = 0;
-  std::atomic<std::size_t> done = 0;
-  std::atomic<std::size_t> ended = 0;  // threads
   std::atomic<bool> has_failed = false;
+  std::atomic<bool> is_incomplete = false;
   base::Result<void> result;  // written by the first thread that fails
-  const auto work_off = [&] {
-    const base::WaitScope scope(waits);
-    for (auto at = next++; at < groups.size() && !has_failed && !context.stop.stop_requested();
-         at = next++) {
-      auto worked = work(*groups[at]);
-      if (!worked && !has_failed.exchange(true)) result = std::move(worked);
-      ++done;
-    }
-    ++ended;
-  };
-  std::vector<std::jthread> threads;
-  while (threads.size() < std::min(groups.size(), static_cast<std::size_t>(concurrency)))
-    threads.emplace_back(work_off);
+  const base::Workers workers(
+      groups.size(), static_cast<std::size_t>(concurrency), [&](std::size_t at) {
+        if (has_failed || context.stop.stop_requested()) {
+          is_incomplete = true;
+        } else if (auto worked = work(*groups[at]); !worked && !has_failed.exchange(true)) {
+          result = std::move(worked);
+        }
+      });
   base::Wait wait{.interval = kCountInterval};
   TRY(context.wait_until(wait, [&] {
-    wait.progress = fmt::format("{}: {} of {}", activity, done.load(), groups.size());
-    return ended == threads.size();
+    const auto done = workers.done();
+    wait.progress = fmt::format("{}: {} of {}", activity, done, groups.size());
+    return done == groups.size();
   }));
-  if (result && done < groups.size())
-    return base::Error(base::ErrorCode::canceled, "stopped on request");
+  if (result && is_incomplete) return base::Error(base::ErrorCode::canceled, "stopped on request");
   return result;
 }
 

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <thread>
+#include <utility>
+#include <vector>
+
+namespace base {
+
+// Calls `work` once for each index from 0 to `count` - 1, on up to `max_threads` threads. The calls
+// begin in the order of their indexes. The threads have the WaitContext of the caller.
+class Workers {
+ public:
+  // Returns at once. The destructor waits until all calls have returned.
+  Workers(std::size_t count, std::size_t max_threads, std::function<void(std::size_t)> work);
+
+  // Returns the number of calls that have returned.
+  std::size_t done() const { return done_; }
+
+ private:
+  const std::function<void(std::size_t)> work_;
+  std::atomic<std::size_t> next_ = 0;
+  std::atomic<std::size_t> done_ = 0;
+  std::vector<std::jthread> threads_;  // last, so that the threads are joined first
+};
+
+// Returns the result of `work` for each item, in their order. Calls it as Workers does.
+template <class Item, class Work>
+auto map_concurrently(const std::vector<Item>& items, std::size_t max_threads, const Work& work) {
+  using Outcome = decltype(work(items.front()));
+  std::vector<std::optional<Outcome>> slots(items.size());
+  {
+    const Workers workers(
+        items.size(), max_threads, [&](std::size_t at) { slots[at].emplace(work(items[at])); });
+  }
+  std::vector<Outcome> results;
+  for (auto& slot : slots)
+    results.push_back(*std::move(slot));
+  return results;
+}
+
+}  // namespace base
