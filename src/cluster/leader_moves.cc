@@ -49,7 +49,7 @@ LeaderMoves moves_before_stop(const Snapshot& now,
     if (!leader || leader->node != node || leader->replicas().empty()) continue;
     if (supports_placement(now, node)) {
       ++received[moves[key] = best_follower(group, rank)];
-    } else if (is_in_use(&group)) {
+    } else if (!group.consumer.empty() && is_in_use(&group)) {
       moves[key] = "";
     }
   }

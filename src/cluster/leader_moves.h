@@ -18,8 +18,9 @@ using LeaderMoves = std::map<std::string, std::string>;
 // once and to any server. `later`: the nodes that restart after it, in their order.
 //
 // From 2.11 on, a request can name the next leader. Each group then goes to a server that does not
-// restart anymore, or else to the one that restarts last. Older servers move only what is in use: the
-// streams, and the consumers with pending pull requests or messages.
+// restart anymore, or else to the one that restarts last. Older servers move only the consumers
+// with pending pull requests or messages. They reject publishes for 250 ms in each step-down of a
+// stream, which is rougher than lame duck mode (tests/e2e/bench/README.md).
 LeaderMoves moves_before_stop(const Snapshot& now,
                               const RaftGroups& groups,
                               const std::string& node,
