@@ -41,7 +41,6 @@ class Rebalance {
   Rebalance(const Context& context, std::string cluster)
       : context_(context),
         cluster_(std::move(cluster)),
-        max_ratio_(max_over_mean_of(context.step)),
         end_(context.clock.now() + context.plan.policy.drain.duration) {}
 
   // Repeats rounds while they improve the balance. The error says why the clients are not balanced.
@@ -49,6 +48,8 @@ class Rebalance {
     if (!context_.poller.system())
       return Error(ErrorCode::not_found, "natsctl has no access to the system account");
     auto load = TRY(clients::clients_by_node(context_.poller, context_.plan, cluster_));
+    max_ratio_ = max_over_mean_of(context_.step, clients::summarize_load(load).mean);
+    if (clients::summarize_load(load).max_over_mean() <= max_ratio_) return {};
     auto previous = load;
     const auto max_stalled = std::clamp(load.size(), kMinStalledRounds, kMaxStalledRounds);
     std::size_t stalled = 0;
@@ -129,8 +130,8 @@ class Rebalance {
 
   const Context& context_;
   const std::string cluster_;
-  const double max_ratio_;
   const base::Time end_;
+  double max_ratio_ = 0;
   BatchMover mover_{context_};
   int futile_moves_ = 0;
 };
@@ -138,7 +139,9 @@ class Rebalance {
 Result<ActionStatus> probe_balanced(Context& context) {
   for (const auto& cluster : context.plan.clusters()) {
     const auto load = clients::clients_by_node(context.poller, context.plan, cluster);
-    if (!load || clients::summarize_load(*load).max_over_mean() > max_over_mean_of(context.step))
+    if (!load) return ActionStatus::no;
+    const auto summary = clients::summarize_load(*load);
+    if (summary.max_over_mean() > max_over_mean_of(context.step, summary.mean))
       return ActionStatus::no;
   }
   return ActionStatus::yes;

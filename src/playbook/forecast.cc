@@ -9,6 +9,7 @@
 #include <bit>
 #include <chrono>
 #include <cmath>
+#include <limits>
 #include <set>
 
 #include <fmt/core.h>
@@ -138,7 +139,7 @@ class Simulation {
       row.moved = stop_server(step.node);
     } else if (type.effect == Effect::balances_clients) {
       for (const auto& cluster : plan_.clusters())
-        row.moved += rebalance(cluster, max_over_mean_of(step));
+        row.moved += rebalance(cluster, step);
       if (row.moved >= 0.5) row.takes += kRebalance;
     }
     if (type.needs_leases()) stable_for_ = {};
@@ -190,7 +191,7 @@ class Simulation {
 
   // Moves clients from the servers above the target to those below the mean of their cluster, if
   // one exceeds the limit. Returns the number of moved clients.
-  double rebalance(const std::string& cluster, double max_over_mean) {
+  double rebalance(const std::string& cluster, const Step& step) {
     std::vector<double*> counts;
     double sum = 0;
     double max = 0;
@@ -201,7 +202,8 @@ class Simulation {
       max = std::max(max, count);
     }
     const double mean = sum / std::max(1.0, static_cast<double>(counts.size()));
-    if (max <= mean * max_over_mean) return 0;
+    const double max_over_mean = max_over_mean_of(step, mean);
+    if (sum == 0 || max <= mean * max_over_mean) return 0;
     const double target = rebalance_target(mean, max_over_mean);
     double moved = 0;
     double room = 0;
@@ -274,11 +276,13 @@ base::nanoseconds drain_time(const plan::Policy::Drain& drain,
                                                           : drain_time(drain, clients);
 }
 
-double max_over_mean_of(const Step& step) {
+double max_over_mean_of(const Step& step, double mean) {
   constexpr double kDefault = 1.2;
+  constexpr double kMinMean = 10;
   const auto argument = step.args.find("max_over_mean");
   const auto number = base::parse_float(argument == step.args.end() ? "" : argument->second);
-  return number && *number >= 1 ? *number : kDefault;
+  if (number && *number >= 1) return *number;
+  return mean < kMinMean ? std::numeric_limits<double>::infinity() : kDefault;
 }
 
 double rebalance_target(double mean, double max_over_mean) {

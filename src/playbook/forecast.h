@@ -63,8 +63,9 @@ base::nanoseconds drain_time(const plan::Policy::Drain& drain,
                              const std::string& version,
                              double clients);
 
-// Returns the limit of a rebalance-clients step for the clients of a server, relative to the mean.
-double max_over_mean_of(const Step& step);
+// Returns the limit of a rebalance-clients step for the clients of a server, relative to their `mean`.
+// Unless the step sets one, there is none for a few clients: each move may lose a message.
+double max_over_mean_of(const Step& step, double mean);
 
 // Returns how many clients a rebalance leaves on a server that has too many: half-way between the
 // mean and the limit, because some come back.

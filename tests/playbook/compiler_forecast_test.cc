@@ -84,6 +84,23 @@ TEST_SUITE("playbook: forecast") {
     CHECK(playbook::forecast(plan, steps, view).total > 10s);
   }
 
+  TEST_CASE("a few clients are rebalanced only to a limit that the step sets") {
+    plan::Plan plan;
+    plan.nodes = {{.name = "A"}, {.name = "B"}};
+    playbook::Steps steps;
+    steps.list = {{.id = "cluster/rebalance-clients", .action = "rebalance-clients", .node = {}}};
+    const auto moved_of = [&](int clients) {
+      const plan::ClusterView view{
+          {{"A", {.reachable = true, .clients = clients}}, {"B", {.reachable = true}}}};
+      return playbook::forecast(plan, steps, view).moved;
+    };
+    CHECK(moved_of(0) == 0);
+    CHECK(moved_of(19) == 0);
+    CHECK(moved_of(20) == 9);
+    steps.list[0].args["max_over_mean"] = "1.2";
+    CHECK(moved_of(8) == 4);
+  }
+
   TEST_CASE("the forecast grows with the groups, the stores and the platform") {
     plan::Plan plan;
     plan.nodes = {{.name = "A"}};
