@@ -6,6 +6,7 @@
 #include "output/run_view.h"
 #include "output/table.h"
 #include "run/journal.h"
+#include "run/rollback_steps.h"
 #include "run/run_state.h"
 #include "upgrade/settings.h"
 #include "upgrade/web_page.h"
@@ -43,8 +44,9 @@ std::vector<std::string> make_row(const run::RunStore& store, const std::string&
                                         : "running: ";
   const auto done = fmt::format(
       "{}/{}", state.steps.list.size() - state.remaining_steps().size(), state.steps.list.size());
+  const bool only_restarts = state.command == "upgrade" && run::keeps_release(state.steps);
   return {run,
-          state.command,
+          only_restarts ? state.playbook : state.command,
           done,
           state.reason ? std::to_string(exit_code_of(*state.reason)) : "-",
           state.reason ? std::string(id_of(*state.reason))

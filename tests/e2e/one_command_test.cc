@@ -89,6 +89,7 @@ TEST_CASE_FIXTURE(MirroredCluster, "one command finds the cluster, gets the rele
   CHECK(runs("2.10.30"));
   CHECK(testbed.server_ids().at("A") != upgraded.at("A"));
   CHECK(testbed.server_ids().at("B") != upgraded.at("B"));
+  CHECK(run({"runs"}).has(" restart "));
 }
 
 TEST_CASE_FIXTURE(MirroredCluster, "--save writes a plan that works, and overwrites nothing") {
