@@ -230,6 +230,13 @@ TEST_SUITE("e2e: unhealthy although /healthz is ok") {
         "two samples have the leader's sequence",
         [&] { return servers.reported_before(leader) >= messages; },
         Servers::kLong);
+    support::eventually(
+        "the stream is too old to be excused for a missing replica",
+        [&] {
+          const auto now = servers.poll_now();
+          return !cluster::raft_groups(now).at("$G > ORDERS").is_forming();
+        },
+        Servers::kLong);
     servers.server(away).start();
     support::eventually(
         "the replica is complete",
