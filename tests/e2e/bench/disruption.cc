@@ -46,7 +46,7 @@ std::string table_of(const std::vector<Method>& methods) {
 
 // The methods alternate, so that changes of the host's load affect all of them.
 std::vector<Method> measure(const std::string& table, std::vector<Method> methods) {
-  for (int round = 0; round < e2e::kRounds; ++round) {
+  for (unsigned round = 0; round < e2e::rounds(); ++round) {
     for (auto& method : methods) {
       const auto& run = method.runs.emplace_back(e2e::TrialCluster(method.trial).run());
       fmt::print(stderr,

@@ -100,7 +100,7 @@ void measure(const std::string& table, const e2e::StreamShape& shape, double max
                  .stable_for = {},
                  .jetstream = true}};
   Method natsctl{"natsctl", {.system_account = false, .stable_for = stable_for, .jetstream = true}};
-  for (int round = 0; round < e2e::kRounds; ++round) {
+  for (unsigned round = 0; round < e2e::rounds(); ++round) {
     for (auto* method : {&manual, &natsctl})
       method->runs.push_back(run_once(method->trial, shape));
     fmt::print(stderr, "{}, after round {}:\n{}", table, round + 1, table_of(manual, natsctl));

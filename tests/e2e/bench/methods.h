@@ -2,6 +2,7 @@
 #pragma once
 
 #include "tests/e2e/procedures.h"
+#include "tests/support/environment.h"
 
 #include <algorithm>
 #include <string>
@@ -12,7 +13,9 @@
 
 namespace e2e {
 
-inline constexpr int kRounds = 3;
+inline unsigned rounds() {
+  return support::number_from("ROUNDS", 3);
+}
 
 // A row of a table.
 template <class Result>

@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 #include <nats/nats.h>
+#include <unistd.h>
 
 namespace e2e {
 
@@ -132,6 +133,7 @@ class PullSubscription {
 
 StreamLoad::StreamLoad(const StreamShape& shape, const std::vector<std::string>& servers) {
   create_streams(shape, servers);
+  ::sync();  // or the first fsync of a server would wait until gigabytes are written
   for (int i = 0; i < kStreams; ++i) {
     const auto& server = servers[static_cast<std::size_t>(i) % servers.size()];
     const auto stream = stream_name(i);
