@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "clients/applications.h"
 #include "clients/client_balance.h"
+#include "clients/traffic_pause.h"
 #include "cluster/client_library.h"
 #include "cluster/temp_node_access.h"
 #include "net/nats_connection.h"
@@ -31,7 +32,10 @@ constexpr int kHiddenLoginsPerBatch = 4;
 constexpr base::nanoseconds kHiddenLoginTime = std::chrono::milliseconds(250);
 constexpr base::nanoseconds kKickInterval = std::chrono::milliseconds(10);    // see disconnect()
 constexpr base::nanoseconds kMaxKickSpread = std::chrono::milliseconds(500);  // of one batch
-constexpr base::nanoseconds kNoResponse = std::chrono::milliseconds(1);       // as a timeout
+// Larger batches leave no time to wait for single clients.
+constexpr std::size_t kMaxTimedBatch = 50;
+constexpr base::nanoseconds kTlsKickInterval = std::chrono::milliseconds(100);
+constexpr base::nanoseconds kNoResponse = std::chrono::milliseconds(1);  // as a timeout
 // The grace period ends when no client has reacted to its notification for this long.
 constexpr base::nanoseconds kReactionTime = std::chrono::seconds(1);
 // Max number of consecutive batches without a client that reconnected elsewhere.
@@ -71,6 +75,31 @@ bool must_be_moved(const nats::ConnInfo& client) {
 // A login without credentials takes no time.
 bool hides_login(const nats::ConnInfo& client) {
   return !client.authorized_user.empty() && !clients::shows_login(client);
+}
+
+// Returns when a request that is sent at once reaches the server at the start of a pause in the
+// client's traffic. The server's clock is only compared with itself.
+Result<void> wait_for_pause(const Context& context,
+                            const std::function<Result<base::Json>(const base::Json&)>& fetch_connz,
+                            const nats::ConnInfo& client) {
+  constexpr int kMaxAttempts = 3;
+  const auto interval = clients::message_interval(client);
+  for (int attempt = 1; interval; ++attempt) {
+    const auto requested = context.clock.now();
+    const auto response = fetch_connz(base::Json::object({{"cid", client.cid}}));
+    if (!response) break;
+    const auto connz = nats::Connz::from_json(*response);
+    if (!connz || connz->connections.empty()) break;
+    const auto idle = connz->now - connz->connections.front().last_activity;
+    const auto round_trip = context.clock.now() - requested;
+    if (round_trip > *interval) break;  // the server is too far away
+    // While the server is busy, its timing is irregular and a reconnect is slow.
+    const bool is_irregular = round_trip > *interval / 4 || idle > *interval;
+    if (is_irregular && attempt < kMaxAttempts) continue;
+    if (idle >= 2 * *interval) break;  // it is in a long pause already
+    return context.pause(clients::delay_until_pause(*interval, idle + round_trip));
+  }
+  return {};
 }
 
 // Runs the batches of one drain.
@@ -242,7 +271,14 @@ Result<void> disconnect(const Context& context,
   auto* system = context.poller.system();
   if (!system) return Error(ErrorCode::refused, "natsctl has no access to the system account");
   const auto id = TRY(id_of(context.poller.latest(), node));
+  const auto fetch_connz = [&](const base::Json& options) {
+    return mode == ServerMode::normal
+               ? system->request_server(id, "CONNZ", options)
+               : context.poller.request(node, cluster::MonitoringEndpoint::connz, options);
+  };
+  const bool is_timed = clients.size() <= kMaxTimedBatch;
   for (const auto& client : clients) {
+    if (is_timed) TRY(wait_for_pause(context, fetch_connz, client));
     if (mode == ServerMode::normal) {
       TRY(request_for_client(*system, id, "KICK", client.cid));
     } else {
@@ -250,7 +286,9 @@ Result<void> disconnect(const Context& context,
           id, "KICK", base::Json::object({{"cid", client.cid}}), kNoResponse));
     }
     // A reconnect takes several times as long if many happen at once.
-    TRY(context.pause(std::min(kKickInterval, kMaxKickSpread / std::ssize(clients))));
+    TRY(context.pause(is_timed && clients::is_busy_tls_subscriber(client)
+                          ? kTlsKickInterval
+                          : std::min(kKickInterval, kMaxKickSpread / std::ssize(clients))));
   }
   return {};
 }

@@ -28,7 +28,7 @@ base::Result<clients::Connections> list_connections(const cluster::Poller& polle
 // Source: nats-server server/events.go, sendLDMShutdownEvent; observed on 2.10.27 and 2.15.1.
 enum class ServerMode { normal, lame_duck };
 
-// Disconnects the clients of a node one after the other.
+// Disconnects the clients of a node one after the other, each in a pause of its traffic.
 // ErrorCode::not_found: the server's release does not support it.
 base::Result<void> disconnect(const Context& context,
                               const std::string& node,

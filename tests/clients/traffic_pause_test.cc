@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "clients/traffic_pause.h"
+
+#include <doctest/doctest.h>
+
+using namespace std::chrono_literals;
+
+TEST_SUITE("clients: pauses in traffic") {
+  TEST_CASE("a disconnect falls into the first third of a pause, whatever the latency") {
+    for (auto idle = 0us; idle < 30ms; idle += 130us) {
+      const auto delay = clients::delay_until_pause(5ms, idle);
+      CHECK(delay >= 0ms);
+      CHECK(delay < 5ms);
+      CHECK((idle + delay) % 5ms > 0ms);
+      CHECK((idle + delay) % 5ms < 5000us / 3);
+    }
+  }
+
+  TEST_CASE("only clients with frequent pauses are worth a delay") {
+    const auto interval_of = [](int sent, int received) {
+      return clients::message_interval(
+          {.last_activity = base::WallTime(10s), .in_msgs = sent, .out_msgs = received});
+    };
+    CHECK(interval_of(0, 2000) == 5ms);
+    CHECK(interval_of(200, 200) == 50ms);
+    CHECK_FALSE(interval_of(0, 0));
+    CHECK_FALSE(interval_of(10, 0));
+    CHECK_FALSE(interval_of(0, 1000000));
+  }
+
+  TEST_CASE("only clients that miss messages during a TLS handshake need time to reconnect") {
+    const auto is_busy = [](const std::string& tls, int sent, int received) {
+      return clients::is_busy_tls_subscriber({.last_activity = base::WallTime(10s),
+                                              .in_msgs = sent,
+                                              .out_msgs = received,
+                                              .tls_version = tls});
+    };
+    CHECK(is_busy("1.3", 0, 2000));
+    CHECK(is_busy("1.3", 0, 1000000));
+    CHECK_FALSE(is_busy("", 0, 2000));
+    CHECK_FALSE(is_busy("1.3", 2000, 0));
+    CHECK_FALSE(is_busy("1.3", 0, 10));
+  }
+}
