@@ -14,6 +14,7 @@
 #include <mutex>
 #include <stop_token>
 #include <thread>
+#include <type_traits>
 #include <utility>
 
 namespace cluster {
@@ -45,9 +46,10 @@ struct NodePoller {
   std::unique_ptr<MonitoringClient> server;
   SampleHistory history;
   plan::Node node;
-  bool is_polling = false;       // a thread is polling it
-  bool needs_jetstream = false;  // at the next poll
-  Instant finished{};            // end of the last poll
+  std::unique_ptr<MonitoringClient> spare;  // for other requests; null while it is in use
+  bool is_polling = false;                  // a thread is polling it
+  bool needs_jetstream = false;             // at the next poll
+  Instant finished{};                       // end of the last poll
   std::optional<Sample> latest;
   std::uint64_t requested = 0;  // number of polls requested
   std::uint64_t completed = 0;  // last request covered by a poll that started after it
@@ -96,13 +98,22 @@ struct Poller::State {
     return std::make_unique<HttpMonitoringClient>(node, auth);
   }
 
-  // Opens another client to the node, for requests outside the regular polls.
-  base::Result<std::unique_ptr<MonitoringClient>> open_client(const std::string& node) const {
-    const std::lock_guard lock(mutex);
+  // Calls `use` with another client than that of the regular polls. One such client is kept, because
+  // a new connection takes a quarter of a second through Kubernetes.
+  template <class Use>
+  std::invoke_result_t<Use, MonitoringClient&> with_client(const std::string& node,
+                                                           const Use& use) {
+    std::unique_lock lock(mutex);
     const auto at = pollers.find(node);
     if (at == pollers.end())
       return base::Error(base::ErrorCode::not_found, node + ": not monitored");
-    return make_client(at->second->node);
+    const auto poller = at->second;
+    auto client = poller->spare ? std::move(poller->spare) : make_client(poller->node);
+    lock.unlock();
+    auto result = use(*client);
+    lock.lock();
+    if (result) poller->spare = std::move(client);
+    return result;
   }
 
   // Uses real time even if a test controls the clock: conditions evaluate `taken`, not the polling
@@ -259,23 +270,23 @@ void Poller::renew_jetstream() {
 base::Result<base::Json> Poller::request(const std::string& node,
                                          MonitoringEndpoint endpoint,
                                          const base::Json& options) const {
-  return TRY(state_->open_client(node))->request(endpoint, options, kPageTimeout);
+  return state_->with_client(node, [&](MonitoringClient& client) {
+    return client.request(endpoint, options, kPageTimeout);
+  });
 }
 
 base::Result<std::vector<std::string>> Poller::accounts(const std::string& node) const {
-  const auto server = TRY(state_->open_client(node));
-  return TRY(server->request(MonitoringEndpoint::accountz, {}, kPageTimeout))["accounts"].texts();
+  return TRY(request(node, MonitoringEndpoint::accountz, {}))["accounts"].texts();
 }
 
 base::Result<std::vector<nats::ConnInfo>> Poller::clients(const std::string& node,
                                                           Subjects subjects) const {
-  const auto server = TRY(state_->open_client(node));
   auto options = connz_options();
   if (subjects == Subjects::list) options.set("subscriptions", true);
   std::vector<nats::ConnInfo> all;
   for (;;) {
     options.set("offset", static_cast<std::int64_t>(all.size()));
-    const auto response = TRY(server->request(MonitoringEndpoint::connz, options, kPageTimeout));
+    const auto response = TRY(request(node, MonitoringEndpoint::connz, options));
     auto page = TRY(nats::Connz::from_json(response));
     for (auto& client : page.connections)
       all.push_back(std::move(client));
@@ -293,7 +304,7 @@ base::Result<std::vector<nats::ConnInfo>> Poller::closed_clients(const std::stri
 }
 
 base::Result<Interest> Poller::interest(const std::string& node) const {
-  return fetch_interest(*TRY(state_->open_client(node)));
+  return state_->with_client(node, [](MonitoringClient& client) { return fetch_interest(client); });
 }
 
 SystemAccount* Poller::system() const {

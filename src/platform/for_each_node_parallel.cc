@@ -16,7 +16,8 @@ constexpr std::size_t kMaxLocalThreads = 32;
 
 // Limit for remote hosts, which do the work themselves: a waiting ssh client takes one or two MiB
 // and no CPU time. But each command takes six descriptors, of which a process often has only 1024.
-constexpr std::size_t kMaxRemoteThreads = 128;
+// The monitoring of each node takes two more.
+constexpr std::size_t kMaxRemoteThreads = 100;
 
 using Nodes = std::vector<const plan::Node*>;
 

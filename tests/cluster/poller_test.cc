@@ -42,6 +42,20 @@ TEST_SUITE("cluster: poller") {
     CHECK(view.nodes.at("A").healthy);
   }
 
+  TEST_CASE("requests beside the polls follow a server through its restart") {
+    PollerFixture fixture;
+    const auto lists_clients = [&] { return static_cast<bool>(fixture.poller.clients("A")); };
+    support::eventually("A responds", lists_clients);
+    fixture.cluster.change("A", [](auto& a) { a.up = false; });
+    support::eventually("A has ended", std::not_fn(lists_clients));
+    fixture.cluster.change("A", [](auto& a) {
+      a.up = true;
+      a.clients = {"shop"};
+    });
+    support::eventually("A responds again", lists_clients);
+    CHECK(fixture.poller.clients("A")->at(0).name == "shop");
+  }
+
   TEST_CASE(
       "a stopped server is distinguished from an unresponsive one, and neither delays others") {
     PollerFixture fixture;
