@@ -103,13 +103,17 @@ TEST_CASE("helm" * doctest::skip()) {
   }
   const auto ratio = median(natsctl.seconds) / median(manual.seconds);
   const auto table = fmt::format(
-      "| method | seconds | longest gap of a single-replica stream, seconds |\n|---|--:|--:|\n"
-      "| rolling update | {:.0f} | {:.1f} |\n| natsctl | {:.0f} ({:.2f} ×) | {:.1f} |\n\n"
+      "| method | seconds | in each run | longest gap of a single-replica stream, seconds |\n"
+      "|---|--:|--:|--:|\n"
+      "| rolling update | {:.0f} | {:.0f} | {:.1f} |\n"
+      "| natsctl | {:.0f} ({:.2f} ×) | {:.0f} | {:.1f} |\n\n"
       "Measured with {}, in {}.\n",
       median(manual.seconds),
+      fmt::join(manual.seconds, ", "),
       median(manual.gaps),
       median(natsctl.seconds),
       ratio,
+      fmt::join(natsctl.seconds, ", "),
       median(natsctl.gaps),
       base::environment_variable("NATS_CHART").empty() ? "the chart of the tests"
                                                        : "the official chart",
