@@ -87,7 +87,7 @@ void measure_groups(Costs& costs, const cluster::Snapshot& now) {
 }
 
 // The worst case: one stream has all consumers. Every second one has a single replica, which is a
-// finding, and the followers of the others are a little behind.
+// finding, and the followers of the others are a little behind. All have a pull request.
 Costs costs_of_consumers(int count) {
   CheckFixture fixture;
   fixture.plan.policy.jetstream.keep_online.emplace();
@@ -100,6 +100,7 @@ Costs costs_of_consumers(int count) {
         {.name = fmt::format("device-{}", i), .leader = "A", .replicas = i % 2});
   jetstream.show(fixture.cluster, [](const std::string&, nats::Jsz& jsz) {
     for (auto& consumer : jsz.account_details[0].stream_detail[0].consumer_detail) {
+      consumer.num_waiting = 1;
       for (auto& peer : consumer.cluster->replicas)
         peer.lag = 1;
     }
