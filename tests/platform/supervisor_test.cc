@@ -33,7 +33,8 @@ support::Ids problems_of_server(const std::string& script, plan::ExecutorSpec sp
                       [&] { return base::read_or_empty(dir / "pid").ends_with("\n"); });
   const auto pid = static_cast<int>(*base::parse_int(base::trim(base::read_or_empty(dir / "pid"))));
   support::eventually("it is idle", [&] {
-    return base::read_command_line(pid).size() == 2 && base::read_command_line(pid).back() == "600";
+    const auto words = base::read_command_line(pid);
+    return words.size() == 2 && words.back() == "600";
   });
   spec.dir = dir / "state";
   platform::HostExecutor host({.name = "A", .executor = spec}, net::local_transport());
