@@ -12,12 +12,9 @@ namespace cluster {
 namespace {
 
 constexpr double kMaxLeadersOverMean = 1.2;
-
-// A client that has lost its pull request in an earlier move has none pending, but messages wait for it.
-bool is_in_use(const RaftGroupView* group) {
-  const auto* consumer = group->leader()->consumer;
-  return !consumer || consumer->num_waiting > 0 || consumer->num_pending > 0;
-}
+// Lame duck mode moves a few leaders within milliseconds. With a hundred, the elections delay each
+// other, and streams drop publishes without a response.
+constexpr std::size_t kMaxQuickTransfers = 30;
 
 // Returns the node of the follower with the lowest rank.
 template <class Rank>
@@ -32,6 +29,12 @@ std::string best_follower(const RaftGroupView& group, const Rank& rank) {
 
 }  // namespace
 
+// A client that has lost its pull request in an earlier move has none pending, but messages wait for it.
+bool is_in_use(const RaftGroupView& group) {
+  const auto* consumer = group.leader()->consumer;
+  return !consumer || consumer->num_waiting > 0 || consumer->num_pending > 0;
+}
+
 LeaderMoves moves_before_stop(const Snapshot& now,
                               const RaftGroups& groups,
                               const std::string& node,
@@ -43,14 +46,17 @@ LeaderMoves moves_before_stop(const Snapshot& now,
   const auto rank = [&](const std::string& name) {
     return std::pair(urgency[name], received[name]);
   };
-  LeaderMoves moves;
+  std::vector<const RaftGroupView*> led;
   for (const auto& [key, group] : groups) {
     const auto* leader = group.leader();
-    if (!leader || leader->node != node || leader->replicas().empty()) continue;
+    if (leader && leader->node == node && !leader->replicas().empty()) led.push_back(&group);
+  }
+  LeaderMoves moves;
+  for (const auto* group : led) {
     if (supports_placement(now, node)) {
-      ++received[moves[key] = best_follower(group, rank)];
-    } else if (!group.consumer.empty() && is_in_use(&group)) {
-      moves[key] = "";
+      ++received[moves[group->key()] = best_follower(*group, rank)];
+    } else if (group->consumer.empty() ? led.size() > kMaxQuickTransfers : is_in_use(*group)) {
+      moves[group->key()] = "";
     }
   }
   return moves;
@@ -72,7 +78,7 @@ LeaderMoves moves_to_balance(const Snapshot& now, std::vector<const RaftGroupVie
   const double mean = static_cast<double>(groups.size()) / static_cast<double>(counts.size());
   const double limit = std::max(std::ceil(mean), mean * kMaxLeadersOverMean);
   std::stable_partition(
-      groups.begin(), groups.end(), [](const auto* group) { return !is_in_use(group); });
+      groups.begin(), groups.end(), [](const auto* group) { return !is_in_use(*group); });
   LeaderMoves moves;
   for (const auto* group : groups) {
     const auto& from = group->leader()->node;

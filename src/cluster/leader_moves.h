@@ -14,13 +14,19 @@ namespace cluster {
 // The next leader by the key of the group. An empty name leaves the choice to the servers.
 using LeaderMoves = std::map<std::string, std::string>;
 
+// Returns whether clients would notice a move: the group is a stream, or a consumer with pending pull
+// requests or messages. Requires a leader.
+bool is_in_use(const RaftGroupView& group);
+
 // Returns the leaders that should leave `node` before its lame duck mode, which moves all others at
 // once and to any server. `later`: the nodes that restart after it, in their order.
 //
 // From 2.11 on, a request can name the next leader. Each group then goes to a server that does not
-// restart anymore, or else to the one that restarts last. Older servers move only the consumers
-// with pending pull requests or messages. They reject publishes for 250 ms in each step-down of a
-// stream, which is rougher than lame duck mode (tests/e2e/bench/README.md).
+// restart anymore, or else to the one that restarts last.
+//
+// Older servers move the consumers that are in use. They reject publishes for 250 ms in each step-down
+// of a stream. That is gentler than lame duck mode only on a server that leads many groups
+// (tests/e2e/bench/README.md).
 LeaderMoves moves_before_stop(const Snapshot& now,
                               const RaftGroups& groups,
                               const std::string& node,

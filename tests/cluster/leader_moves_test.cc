@@ -59,10 +59,16 @@ TEST_SUITE("cluster: leader moves") {
     CHECK(cluster::moves_before_stop(leaders.now, leaders.groups, "B", {"D"}).empty());
   }
 
-  TEST_CASE("before 2.11 streams and idle consumers are left to lame duck mode") {
+  TEST_CASE("before 2.11 a few streams and idle consumers are left to lame duck mode") {
     const LedByA leaders("2.10.27", 4);
     CHECK(cluster::moves_before_stop(leaders.now, leaders.groups, "A", {"B", "D"}) ==
           LeaderMoves{{"APP > ORDERS > 0", ""}, {"APP > ORDERS > 3", ""}});
+  }
+
+  TEST_CASE("before 2.11 streams step down if their server leads a hundred groups") {
+    const LedByA leaders("2.10.27", 100);
+    CHECK(cluster::moves_before_stop(leaders.now, leaders.groups, "A", {"B", "D"}) ==
+          LeaderMoves{{"APP > ORDERS", ""}, {"APP > ORDERS > 0", ""}, {"APP > ORDERS > 3", ""}});
   }
 
   TEST_CASE("a rebalance moves only the leaders above 1.2 times the mean, and idle ones first") {
