@@ -49,7 +49,8 @@ struct NodePoller {
   std::unique_ptr<MonitoringClient> spare;  // for other requests; null while it is in use
   bool is_polling = false;                  // a thread is polling it
   bool needs_jetstream = false;             // at the next poll
-  Instant finished{};                       // end of the last poll
+  bool has_been_healthy = false;
+  Instant finished{};  // end of the last poll
   std::optional<Sample> latest;
   std::uint64_t requested = 0;  // number of polls requested
   std::uint64_t completed = 0;  // last request covered by a poll that started after it
@@ -174,6 +175,11 @@ struct Poller::State {
     return nullptr;
   }
 
+  void renew_jetstream() {
+    for (auto& [node, poller] : pollers)
+      poller->needs_jetstream = true;
+  }
+
   void poll_node(NodePoller& poller, std::unique_lock<std::mutex>& lock) {
     const auto requested = poller.requested;
     poller.is_polling = true;
@@ -188,6 +194,10 @@ struct Poller::State {
     --busy;
     poller.is_polling = false;
     has_access = has_access || is_access_only(sample);
+    // A started server has caught up. The gates need to know what its leaders report now.
+    const bool is_healthy = sample.healthz && sample.healthz->ok();
+    if (is_healthy && !std::exchange(poller.has_been_healthy, true) && poller.latest)
+      renew_jetstream();
     poller.latest = std::move(sample);
     poller.completed = requested;
     poller.finished = std::chrono::steady_clock::now();
@@ -263,8 +273,7 @@ Snapshot Poller::poll_now(const std::string& only) {
 
 void Poller::renew_jetstream() {
   const std::lock_guard lock(state_->mutex);
-  for (auto& [node, poller] : state_->pollers)
-    poller->needs_jetstream = true;
+  state_->renew_jetstream();
 }
 
 base::Result<base::Json> Poller::request(const std::string& node,

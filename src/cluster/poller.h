@@ -45,7 +45,8 @@ class Poller {
   Snapshot poll_now(const std::string& only = {});
 
   // Makes the next poll of every node include its JetStream state. Otherwise that may be older if
-  // the server has many streams and consumers (take_sample.h).
+  // the server has many streams and consumers (take_sample.h). Happens by itself when an added node
+  // becomes healthy for the first time.
   void renew_jetstream();
 
   // Queries all clients of a polled node. A sample contains the first ones only.

@@ -42,6 +42,22 @@ TEST_SUITE("cluster: poller") {
     CHECK(view.nodes.at("A").healthy);
   }
 
+  TEST_CASE("a large JetStream state is polled ahead of time when a started server has caught up") {
+    PollerFixture fixture;
+    const auto polled_consumers = [&](unsigned consumers, bool is_b_healthy) {
+      fixture.cluster.change("A", [&](auto& a) { a.jsz.emplace().consumers = consumers; });
+      fixture.cluster.change("B", [&](auto& b) { b.healthy = is_b_healthy; });
+      fixture.poller.poll_now("B");
+      return fixture.poller.poll_now().nodes.at("A").jetstream->jsz.consumers;
+    };
+    CHECK(polled_consumers(30'000, false) == 30'000);
+    fixture.poller.add(*fixture.cluster.plan().find("B"));
+    CHECK(polled_consumers(30'001, false) == 30'000);
+    CHECK(polled_consumers(30'002, true) == 30'002);
+    CHECK(polled_consumers(30'003, false) == 30'002);
+    CHECK(polled_consumers(30'004, true) == 30'002);
+  }
+
   TEST_CASE("requests beside the polls follow a server through its restart") {
     PollerFixture fixture;
     const auto lists_clients = [&] { return static_cast<bool>(fixture.poller.clients("A")); };
