@@ -192,6 +192,10 @@ nats::Varz FakeCluster::varz(const FakeServer& server) const {
   varz.auth_required = server.auth_required;
   varz.connections = static_cast<std::int64_t>(server.clients.size());
   if (server.jsz) varz.jetstream.set("stats", base::Json::object());
+  if (server.jsz && server.jsz->meta_cluster) {
+    const nats::Jsz meta{.meta_cluster = server.jsz->meta_cluster};
+    varz.jetstream.set("meta", meta.to_json()["meta_cluster"]);
+  }
   if (server.advertises) varz.connect_urls.push_back(server.client.text());
   for (const auto& [name, other] : servers_) {
     const bool reported = server.advertises && other.advertises && linked(server, other);

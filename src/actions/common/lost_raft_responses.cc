@@ -23,6 +23,7 @@ struct RaftContact {
   bool has_all_samples = false;       // false: an unresponsive server may know the leader
 };
 
+// Reads /varz. With thousands of consumers, the sample of /jsz may be older than the start.
 RaftContact find_raft_contact(const cluster::Snapshot& now, const std::string& node) {
   RaftContact contact;
   const auto* own = now.find(node);
@@ -32,20 +33,17 @@ RaftContact find_raft_contact(const cluster::Snapshot& now, const std::string& n
                               return each.second.error.empty();
                             });
   for (const auto& [name, sample] : now.nodes) {
-    if (!sample.varz || !sample.jetstream || !sample.jetstream->jsz.meta_cluster) continue;
-    const auto& meta = *sample.jetstream->jsz.meta_cluster;
-    if (meta.leader != sample.varz->server_name) continue;
-    const auto peer =
-        std::find_if(meta.replicas.begin(), meta.replicas.end(), [&](const auto& each) {
-          return each.name == own->varz->server_name;
-        });
-    if (peer == meta.replicas.end()) continue;
-    contact.leader = meta.leader;
-    contact.since_contact = peer->active;
+    if (!sample.varz) continue;
+    const auto& meta = sample.varz->jetstream["meta"];
+    if (meta["leader"].text() != sample.varz->server_name) continue;
+    for (const auto& peer : meta["replicas"].items()) {
+      if (peer["name"].text() != own->varz->server_name) continue;
+      contact.leader = sample.varz->server_name;
+      contact.since_contact = base::nanoseconds(peer["active"].integer());
+    }
   }
-  const bool knows = own->jetstream && own->jetstream->jsz.meta_cluster;
-  contact.knows_leader = knows && !contact.leader.empty() &&
-                         own->jetstream->jsz.meta_cluster->leader == contact.leader;
+  contact.knows_leader =
+      !contact.leader.empty() && own->varz->jetstream["meta"]["leader"].text() == contact.leader;
   return contact;
 }
 
