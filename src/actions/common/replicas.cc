@@ -20,6 +20,9 @@ using base::ErrorCode;
 using base::Result;
 
 constexpr base::nanoseconds kRetryInterval = std::chrono::milliseconds(400);
+// From 2.11 on, the response to a step-down comes before the election. Without a pause, a thousand
+// elections would run at once. Older servers wait this long themselves.
+constexpr base::nanoseconds kStepDownInterval = std::chrono::milliseconds(250);
 
 // Without the data of a server, its groups would appear to be deleted.
 Result<gates::JetStreamContext> complete_jetstream_state(Context& context) {
@@ -60,6 +63,16 @@ Result<void> check_replicas_current(const gates::JetStreamContext& jetstream,
                                  leader->stream->state.last_seq));
   }
   return {};
+}
+
+Result<void> paced_step_down(const Context& context,
+                             cluster::StreamAccess& access,
+                             const cluster::RaftGroupView& group,
+                             const std::string& next_leader) {
+  const auto end = context.clock.now() + kStepDownInterval;
+  auto* api = TRY(access.api(group));
+  TRY(api->step_down(group, next_leader));
+  return context.pause(std::max<base::nanoseconds>(end - context.clock.now(), {}));
 }
 
 // Removes the keys of the groups that are done or deleted. Returns an error if any remain.
@@ -174,7 +187,7 @@ Result<std::size_t> request_step_downs(const Context& context,
   std::atomic<std::size_t> accepted = 0;
   const auto request = [&](const cluster::RaftGroupView& group) -> Result<void> {
     if (!access.check(group)) return {};
-    auto requested = TRY(access.api(group))->step_down(group, moves.at(group.key()));
+    auto requested = paced_step_down(context, access, group, moves.at(group.key()));
     if (requested) ++accepted;
     // The group may be gone, or without a leader at this moment.
     return requested || requested.error().code == ErrorCode::timeout ? requested : Result<void>();
@@ -196,8 +209,7 @@ Result<void> transfer_leaders(Context& context,
     if (!group.replica_on(node) || (leader && leader->node == node)) return {};
     if (leader && check_replicas_current(round.jetstream, group.key())) {
       const bool can_choose = cluster::supports_placement(round.jetstream.samples, leader->node);
-      auto* api = TRY(round.access.api(group));
-      TRY(api->step_down(group, can_choose ? node : ""));
+      TRY(paced_step_down(context, round.access, group, can_choose ? node : ""));
     }
     return Error(ErrorCode::timeout, group.name() + " is not yet led by " + node);
   };
