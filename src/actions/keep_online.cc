@@ -213,12 +213,15 @@ void forget_changed_groups(Context& context, const cluster::Snapshot& now) {
 }
 
 // A group that is scaled down keeps the replica of its leader. Without this, most would end on the
-// server that was restarted first. Consumers go with their stream.
+// server that was restarted first. Consumers go with their stream. If that was not scaled, a consumer
+// in use moves only on request, since its clients would pause once more.
 Result<void> return_leaders(Context& context, const cluster::Snapshot& now) {
   std::map<std::string, std::string> node_by_key;
   for (const auto& [key, group] : cluster::raft_groups(now)) {
     auto original = context.scaled.find(group.stream_key());
-    if (original == context.scaled.end()) original = context.scaled.find(key);
+    const bool stays = !context.plan.policy.jetstream.rebalance_leaders && group.leader() &&
+                       cluster::is_in_use(group);
+    if (original == context.scaled.end() && !stays) original = context.scaled.find(key);
     if (original != context.scaled.end()) node_by_key[key] = original->second.leader;
   }
   auto returned = transfer_leaders(context, node_by_key, kReturnTimeout);

@@ -206,17 +206,22 @@ TEST_SUITE("e2e: streams") {
     shop.add_consumer("FILE", kOneReplica);
     shop.add_consumer("MEMORY");
     shop.add_stream("IDLE", 3);
+    shop.add_consumer("IDLE", kOneReplica);
     shop.set_policy("verify_content: [IDLE]");
     const auto server = shop.client->leader("FILE");
     const auto checked = shop.expect(0, {"check", shop.testbed.plan()});
     for (const auto* subject : {"SHOP/FILE", "SHOP/FILE/READER", "SHOP/MEMORY"})
       CHECK(support::finds(checked.text, "kept-online", subject));
-    CHECK(
-        shop.expect(0, {"plan", shop.testbed.plan()}).has("keep online: 2 streams and 1 consumer"));
+    CHECK(shop.expect(0, {"plan", shop.testbed.plan()})
+              .has("keep online: 2 streams and 2 consumers"));
     shop.check_online({"FILE", "MEMORY"}, [&] {
       shop.kill("before step_finished cluster/add-replicas", shop.upgrade());
       shop.kill("after step_started cluster/restore-replicas", {"resume"});
+      const auto leader = shop.info("IDLE.READER")["cluster"]["leader"].text();
       shop.expect(0, {"resume"});
+      CHECK_MESSAGE(shop.info("IDLE.READER")["cluster"]["leader"].text() == leader,
+                    "a consumer with pending messages is not moved once more");
+      CHECK(shop.replicas("IDLE.READER") == 1);
     });
     CHECK(shop.testbed.natsctl({"report"}).has("are unchanged and 0 were removed"));
     CHECK(shop.client->leader("FILE") == server);
