@@ -56,7 +56,7 @@ plan::NodeView make_node_view(const Sample* sample) {
 base::nanoseconds restart_time(const plan::Node& node) {
   using namespace std::chrono_literals;
   const auto traits = platform::traits_of(node.executor);
-  if (traits.has_ephemeral_address) return 15s;
+  if (traits.has_ephemeral_address) return 10s;
   return (traits.uses_images ? 3s : 0s) + (traits.is_supervised ? 1s : 0s) +
          (traits.is_behind_ssh ? 1s : 0s);
 }

@@ -40,13 +40,11 @@ const std::vector<ActionType>& action_types() {
       {.name = "add-replicas",
        .meaning = "scales the streams and consumers of `policy.jetstream.keep_online` to three "
                   "replicas, and waits until these are current; omitted if there are none",
-       .effect = adds_replicas,
-       .duration = 1s},
+       .effect = adds_replicas},
       {.name = "restore-replicas",
        .meaning = "returns those streams and consumers to their previous replica count and server, "
                   "unless someone else has changed the count",
-       .effect = restores_replicas,
-       .duration = 2s},
+       .effect = restores_replicas},
       {.name = "wait", .meaning = "waits for its gate; changes nothing"},
       {.name = "step-down",
        .meaning = "transfers the node's JetStream leadership where that is gentler than lame duck "

@@ -33,17 +33,18 @@ constexpr nanoseconds kRequestsPerClient = 2ms;  // one to notify it and one to 
 constexpr nanoseconds kFinalCheckAndExit = 1s;
 constexpr nanoseconds kRebalance = 2s;  // about four rounds; see actions/rebalance_clients.cc
 // Measured by `make bench-disruption`, with three servers on one host with two cores.
-constexpr nanoseconds kLeaderTransfer = 1s;     // for which lame duck mode waits
-constexpr nanoseconds kRaftContact = 1s;        // until a started server has had its heartbeats
-constexpr nanoseconds kRestartPerGroup = 6ms;   // elections, recovery and catch-up
-constexpr nanoseconds kScalingPerGroup = 10ms;  // in each direction
-// One of a hundred groups that are scaled up together has to repeat its election.
-constexpr nanoseconds kRepeatedElection = 7s;
+constexpr nanoseconds kLeaderTransfer = 1s;    // for which lame duck mode waits
+constexpr nanoseconds kRaftContact = 1s;       // until a started server has had its heartbeats
+constexpr nanoseconds kRestartPerGroup = 4ms;  // elections, recovery and catch-up
+constexpr nanoseconds kScalingPerGroup = 5ms;  // in each direction
+// If a hundred groups are scaled up together, one repeats its election in every other run.
+constexpr nanoseconds kRepeatedElection = 3s;
 // Before 2.11, each round returns half of the leaders to their server.
 constexpr nanoseconds kLeaderRound = 1s;
 const nats::Version kMinPlacementVersion{2, 11, 0};
 constexpr std::uint64_t kLoadedBytesPerSecond = 2'000'000'000;  // a start reads only an index
 constexpr std::uint64_t kCopiedBytesPerSecond = 40'000'000;     // messages of 1 kB
+const nats::Version kMinSlowShutdownVersion{2, 15, 0};
 const nats::Version kMinKickVersion{2, 10, 0};
 
 nanoseconds soak_time(const Step& step) {
@@ -67,6 +68,20 @@ int leader_rounds(const plan::Plan& plan, std::size_t groups) {
   return release && *release < kMinPlacementVersion ? static_cast<int>(std::bit_width(groups)) : 1;
 }
 
+// Each scaled group gets up to two more replicas.
+std::int64_t groups_of(const plan::ClusterView& view, const plan::NodeView& node) {
+  return static_cast<std::int64_t>(node.groups) +
+         2 * std::ssize(view.replication.names) / std::ssize(view.nodes);
+}
+
+nanoseconds time_to_stop_jetstream(const plan::ClusterView& view, const std::string& name) {
+  const auto at = view.nodes.find(name);
+  if (at == view.nodes.end() || !at->second.jetstream) return {};
+  const auto version = nats::Version::parse(at->second.version);
+  if (!version || *version < kMinSlowShutdownVersion) return kLeaderTransfer;
+  return kLeaderTransfer + shutdown_time(groups_of(view, at->second));
+}
+
 // Returns the part of a step's duration that depends on the platform and on the data of JetStream.
 nanoseconds time_for_size(const plan::Plan& plan, const plan::ClusterView& view, const Step& step) {
   const auto scaled = std::ssize(view.replication.names);
@@ -81,6 +96,8 @@ nanoseconds time_for_size(const plan::Plan& plan, const plan::ClusterView& view,
       return transfer_time(view.stream_bytes, kCopiedBytesPerSecond);
     case Effect::reads_replicas:
       return transfer_time(view.verified_bytes, plan.policy.jetstream.verify_rate);
+    case Effect::drains_server:
+      return time_to_stop_jetstream(view, step.node);
     case Effect::starts_server:
       break;
     default:
@@ -92,9 +109,7 @@ nanoseconds time_for_size(const plan::Plan& plan, const plan::ClusterView& view,
   if (at == view.nodes.end()) return {};
   const auto& node = at->second;
   if (!is_member || !node.jetstream) return node.restart_time;
-  // Each scaled group gets up to two more replicas.
-  const auto groups = static_cast<std::int64_t>(node.groups) + 2 * scaled / std::ssize(view.nodes);
-  return node.restart_time + kRaftContact + kRestartPerGroup * groups +
+  return node.restart_time + kRaftContact + kRestartPerGroup * groups_of(view, node) +
          transfer_time(node.stored, kLoadedBytesPerSecond);
 }
 
@@ -127,9 +142,6 @@ class Simulation {
       const bool can_move = has_access_ && !not_advertising_.contains(step.node);
       row.takes +=
           drain_time(plan_.policy.drain, can_move, version, clients + clients_of_probe(plan_));
-      if (const auto node = view_.nodes.find(step.node);
-          node != view_.nodes.end() && node->second.jetstream)
-        row.takes += kLeaderTransfer;
       row.drained = step.node;
       row.in_batches = can_drain_in_batches(plan_.policy.drain, can_move, version);
       row.moved = stop_server(step.node);
@@ -291,6 +303,10 @@ double rebalance_target(double mean, double max_over_mean) {
 
 base::nanoseconds copy_time(const plan::Replication& replication) {
   return std::chrono::seconds(1 + (replication.disk + replication.memory) / kCopiedBytesPerSecond);
+}
+
+base::nanoseconds shutdown_time(std::int64_t consumers) {
+  return 10ms * consumers;
 }
 
 std::string describe_replication(const plan::Replication& replication) {

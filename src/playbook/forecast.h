@@ -74,6 +74,11 @@ double rebalance_target(double mean, double max_over_mean);
 // Returns how long the servers take to fill the additional replicas.
 base::nanoseconds copy_time(const plan::Replication& replication);
 
+// Returns how long a server may need to close its consumers. It waits 10 ms for each one whose state
+// it has to write. On 2.15.1 that is nearly every one, and on 2.10.27 hardly any.
+// Source: nats-server server/filestore.go, waitOnFlusher.
+base::nanoseconds shutdown_time(std::int64_t consumers);
+
 // "2 streams and 1 consumer get three replicas during the run: 20 MiB to copy in about 1s, …"
 std::string describe_replication(const plan::Replication& replication);
 

@@ -136,6 +136,7 @@ TEST_SUITE("checks: hosts") {
         "A.conf", "server_name: A\nlame_duck_duration: \"30s\"\nlame_duck_grace_period: \"1s\"\n");
     CHECK_FALSE(is_reported());
     CHECK(actions::drain_limit(before.plan, before.plan.nodes[0]) < 1min);
+    CHECK(actions::drain_limit(before.plan, before.plan.nodes[0], 10'000) > 130s);
     before.plan.nodes[0].config = before.dir / "no-such.conf";
     CHECK(actions::drain_limit(before.plan, before.plan.nodes[0]) > 2min);
   }

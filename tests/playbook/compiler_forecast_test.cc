@@ -106,6 +106,7 @@ TEST_SUITE("playbook: forecast") {
     plan.nodes = {{.name = "A"}};
     playbook::Steps steps;
     steps.list = {{.id = "cluster/backup-streams", .action = "backup-streams", .node = ""},
+                  {.id = "A/lame-duck", .action = "lame-duck", .node = "A"},
                   {.id = "A/start-node", .action = "start-node", .node = "A"}};
     plan::ClusterView view{{{"A", {.reachable = true, .jetstream = true}}}};
     auto previous = playbook::forecast(plan, steps, view).total;
@@ -115,6 +116,8 @@ TEST_SUITE("playbook: forecast") {
     };
     view.nodes["A"].groups = 2'000;
     CHECK(growth() > 3s);
+    view.nodes["A"].version = "2.15.1";
+    CHECK(growth() > 15s);
     view.nodes["A"].stored = 100'000'000'000;
     CHECK(growth() > 3s);
     view.stream_bytes = 1'000'000'000;

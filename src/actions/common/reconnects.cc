@@ -213,7 +213,11 @@ Result<void> DrainRecorder::confirm_stop() {
 
 Result<void> DrainRecorder::wait_for_exit(const base::ProcessId& id,
                                           const std::function<bool()>& should_give_up) {
-  return actions::wait_for_exit(context_, node_, id, drain_limit(context_.plan, node_), [&] {
+  const auto before = context_.before.find(node_.name);
+  const bool has_jetstream = before != context_.before.end() && before->second.jetstream;
+  const auto limit = drain_limit(
+      context_.plan, node_, has_jetstream ? std::ssize(before->second.jetstream->consumers) : 0);
+  return actions::wait_for_exit(context_, node_, id, limit, [&] {
     const bool had_clients = has_clients_;
     poll();
     if (had_clients && !has_clients_)

@@ -6,6 +6,7 @@
 #include "config/read_config.h"
 #include "platform/last_output.h"
 #include "platform/platform.h"
+#include "playbook/forecast.h"
 
 #include <fmt/core.h>
 
@@ -209,12 +210,15 @@ bool has_loaded_config(Context& context, const plan::Node& node) {
   return before != context.before.end() && config::has_loaded_since(before->second, *sample->varz);
 }
 
-base::nanoseconds drain_limit(const plan::Plan& plan, const plan::Node& node) {
+base::nanoseconds drain_limit(const plan::Plan& plan,
+                              const plan::Node& node,
+                              std::int64_t consumers) {
   const auto config = config::read_server_config(node);
   const auto own = config ? config->lame_duck() : config::LameDuck();
   // In addition to its duration, lame duck mode shuts down JetStream and closes the remaining
-  // connections, which takes less than 15 s.
-  return std::max(plan.policy.drain.duration, own.duration) + std::chrono::seconds(15);
+  // connections, which takes less than 15 s with few consumers.
+  return std::max(plan.policy.drain.duration, own.duration) + std::chrono::seconds(15) +
+         2 * playbook::shutdown_time(consumers);
 }
 
 }  // namespace actions

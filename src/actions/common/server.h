@@ -59,8 +59,10 @@ base::Result<void> adopt(Context& context, const plan::Node& node);
 
 // Returns the max duration of the node's lame duck mode: the larger of the plan's duration and the
 // server's own. The latter is nats-server's default if the config does not set it or cannot be
-// read.
-base::nanoseconds drain_limit(const plan::Plan& plan, const plan::Node& node);
+// read. Adds the time that the server needs to close its `consumers`.
+base::nanoseconds drain_limit(const plan::Plan& plan,
+                              const plan::Node& node,
+                              std::int64_t consumers = 0);
 
 // Returns whether the node's server has loaded the current config file: by digest if there is one,
 // or else because it has loaded the file since the baseline. False if it is not running.
