@@ -92,6 +92,11 @@ void TrialCluster::stop(const std::string& node, int signal) const {
   wait_until(node + " exits", [&] { return !base::identify(*pid); });
 }
 
+void TrialCluster::kill() const {
+  for (const auto& node : config_.members)
+    stop(node, SIGKILL);
+}
+
 void TrialCluster::start_until_healthy(const std::string& node) const {
   cluster_.manual_start(node, config_.to.binary);
   auto since = std::chrono::steady_clock::now();
@@ -128,7 +133,8 @@ std::string TrialCluster::upgrade() const {
       stop("C", SIGUSR2);
       break;
     case Procedure::natsctl:
-      const auto result = cluster_.natsctl({"upgrade", "--yes", cluster_.plan()});
+      const auto* command = trial_.from == trial_.to ? "restart" : "upgrade";
+      const auto result = cluster_.natsctl({command, "--yes", cluster_.plan()});
       if (result.exit_code != 0) throw std::runtime_error("natsctl upgrade: " + result.text);
       return result.text;
   }

@@ -59,6 +59,9 @@ class TrialCluster {
   // Upgrades it without any load of its own. Returns the output of natsctl, if any.
   std::string upgrade() const;
 
+  // For the end of a trial. With thousands of consumers, a regular shutdown takes a minute.
+  void kill() const;
+
   const Testbed& testbed() const { return cluster_; }
 
   const std::vector<std::string>& members() const { return config_.members; }

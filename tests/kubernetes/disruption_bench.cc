@@ -13,7 +13,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cmath>
 #include <functional>
+#include <regex>
 #include <thread>
 
 #include <doctest/doctest.h>
@@ -37,11 +39,39 @@ double median(std::vector<double> values) {
   return values[values.size() / 2];
 }
 
+double forecast_in(const std::string& output) {
+  std::smatch match;
+  REQUIRE(std::regex_search(output, match, std::regex(R"(, about (\w+))")));
+  return Seconds(*base::parse_duration(match.str(1))).count();
+}
+
 bool is_acknowledged(net::NatsConnection& client,
                      const std::string& subject,
                      const std::string& data) {
   const auto response = client.request(subject, data, kPublishTimeout);
   return response && response->data.find("\"error\"") == std::string::npos;
+}
+
+// A Pod may be ready before its server has joined the meta group, and 2.10.27 sometimes never joins
+// (actions/common/lost_raft_responses.h). natsctl refuses such a cluster.
+void complete_meta_group(const kubernetes::HelmRelease& release) {
+  const auto is_complete = [&] {
+    const auto pods = release.uids();
+    auto missing = pods;
+    for (const auto& [pod, uid] : pods) {
+      const auto path = fmt::format("/api/v1/namespaces/shop/pods/{}:8222/proxy/jsz", pod);
+      const auto jsz = base::Json::parse(release.lab.kubectl({"get", "--raw", path}));
+      if (!jsz || (*jsz)["meta_cluster"]["leader"].text() != pod) continue;
+      missing.erase(pod);
+      for (const auto& peer : (*jsz)["meta_cluster"]["replicas"].items()) {
+        if (peer["current"].boolean()) missing.erase(peer["name"].text());
+      }
+    }
+    if (missing.size() == 1) release.lab.kubectl({"delete", "pod", missing.begin()->first});
+    release.wait_until_ready();
+    return missing.empty();
+  };
+  support::eventually("all servers are in the meta group", is_complete, std::chrono::minutes(3));
 }
 
 // The time ends when all Pods are ready, whoever has replaced them.
@@ -51,6 +81,7 @@ void measure(Measurements& results,
   const auto to = support::Release::real("newest");
   const kubernetes::HelmRelease release(
       {.from = support::new_server(), .to = to, .is_quick = false});
+  complete_meta_group(release);
   release.allow("rbac.yml");
   net::ConnectSettings settings;
   settings.servers = {release.service_url()};
@@ -90,23 +121,26 @@ TEST_CASE("helm" * doctest::skip()) {
   const auto rounds = support::number_from("ROUNDS", 3);
   Measurements manual;
   Measurements natsctl;
+  std::vector<double> forecasts;
   while (manual.seconds.size() < rounds) {
     measure(manual, [](const auto& release) {
       REQUIRE(release.helm_upgrade_to(support::Release::real("newest")).exit_code == 0);
       release.lab.kubectl({"rollout", "status", "statefulset/nats"});
     });
-    measure(natsctl, [](const auto& release) {
+    measure(natsctl, [&](const auto& release) {
       const auto done = release.natsctl(release.upgrade_command());
       MESSAGE(done.text);
       REQUIRE(done.exit_code == 0);
+      forecasts.push_back(forecast_in(done.text));
     });
   }
   const auto ratio = median(natsctl.seconds) / median(manual.seconds);
   const auto table = fmt::format(
-      "| method | seconds | in each run | longest gap of a single-replica stream, seconds |\n"
-      "|---|--:|--:|--:|\n"
-      "| rolling update | {:.0f} | {:.0f} | {:.1f} |\n"
-      "| natsctl | {:.0f} ({:.2f} ×) | {:.0f} | {:.1f} |\n\n"
+      "| method | seconds | in each run | forecast | longest gap of a single-replica stream, "
+      "seconds |\n"
+      "|---|--:|--:|--:|--:|\n"
+      "| rolling update | {:.0f} | {:.0f} | | {:.1f} |\n"
+      "| natsctl | {:.0f} ({:.2f} ×) | {:.0f} | {:.0f} | {:.1f} |\n\n"
       "Measured with {}, in {}.\n",
       median(manual.seconds),
       fmt::join(manual.seconds, ", "),
@@ -114,6 +148,7 @@ TEST_CASE("helm" * doctest::skip()) {
       median(natsctl.seconds),
       ratio,
       fmt::join(natsctl.seconds, ", "),
+      median(forecasts),
       median(natsctl.gaps),
       base::environment_variable("NATS_CHART").empty() ? "the chart of the tests"
                                                        : "the official chart",
@@ -121,4 +156,5 @@ TEST_CASE("helm" * doctest::skip()) {
   MESSAGE(table);
   support::replace_part(support::in_project("tests/e2e/bench/README.md"), "helm", table);
   CHECK(ratio <= kMaxDurationRatio);
+  CHECK(std::abs(median(forecasts) / median(natsctl.seconds) - 1) <= 0.3);
 }

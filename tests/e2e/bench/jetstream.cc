@@ -60,6 +60,7 @@ Run run_once(const e2e::Trial& trial, const e2e::StreamShape& shape) {
   run.seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
   run.cpu = meter.finish();
   run.load = load.finish();
+  cluster.kill();
   if (trial.procedure == e2e::Procedure::natsctl) run.forecast = forecast_of(cluster.testbed());
   fmt::print(stderr, "{}", output);
   return run;
@@ -68,20 +69,21 @@ Run run_once(const e2e::Trial& trial, const e2e::StreamShape& shape) {
 std::string table_of(const Method& manual, const Method& natsctl) {
   std::string text =
       "| method | seconds | in each run | forecast | failed publishes | seconds without "
-      "acknowledgments "
+      "acknowledgments | in each run "
       "| longest pause, libnats | longest pause, nats.js | CPU seconds of the servers | added by "
       "monitoring |\n"
-      "|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|\n";
+      "|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|\n";
   for (const auto* method : {&manual, &natsctl}) {
     const bool is_manual = method == &manual;
     text +=
-        fmt::format("| {} | {} | {:.0f} | {} | {} | {} | {} | {} | {} | {} |\n",
+        fmt::format("| {} | {} | {:.0f} | {} | {} | {} | {:.1f} | {} | {} | {} | {} |\n",
                     method->name,
                     method->with_ratio(kSeconds, manual),
                     fmt::join(method->sorted(kSeconds), ", "),
                     is_manual ? "" : fmt::format("{:.0f}", method->median(kForecast)),
                     method->median(kFailed),
                     method->with_ratio(kUnacknowledged, manual, 1),
+                    fmt::join(method->sorted(kUnacknowledged), ", "),
                     method->with_ratio(kLibnatsPause, manual, 1),
                     method->with_ratio(kJsPause, manual, 1),
                     method->with_ratio(kCpu, manual, 1),
@@ -91,7 +93,10 @@ std::string table_of(const Method& manual, const Method& natsctl) {
 }
 
 // The methods alternate, so that changes of the host's load affect both.
-void measure(const std::string& table, const e2e::StreamShape& shape, double max_duration) {
+void measure(const std::string& table,
+             const e2e::StreamShape& shape,
+             double max_duration,
+             const std::string& from = "2.10") {
   const auto stable_for =
       std::chrono::duration_cast<base::milliseconds>(plan::Policy().gates.stable_for);
   Method manual{"by hand",
@@ -100,6 +105,7 @@ void measure(const std::string& table, const e2e::StreamShape& shape, double max
                  .stable_for = {},
                  .jetstream = true}};
   Method natsctl{"natsctl", {.system_account = false, .stable_for = stable_for, .jetstream = true}};
+  manual.trial.from = natsctl.trial.from = from;
   for (unsigned round = 0; round < e2e::rounds(); ++round) {
     for (auto* method : {&manual, &natsctl})
       method->runs.push_back(run_once(method->trial, shape));
@@ -134,4 +140,8 @@ TEST_CASE("single-replica") {
 
 TEST_CASE("large-store") {
   measure("large-store", {.stored = 2'000'000'000}, 0.8);
+}
+
+TEST_CASE("restart-300") {
+  measure("restart-300", {.consumers = 300}, 0.8, "newest");
 }
