@@ -4,13 +4,13 @@
 #include "actions/common/replicas.h"
 #include "base/text.h"
 #include "cluster/leader_moves.h"
-#include "cluster/leaders.h"
 
 #include <fmt/core.h>
 
 // rebalance-leaders: distributes the leaders evenly, since after a rolling upgrade the member that was
 // restarted last leads nothing. The streams of each cluster are balanced, and so are its consumers.
-// Best effort: leaders that cannot be moved stay and are not an error.
+// Best effort: leaders that cannot be moved stay and are not an error. Those with a single replica
+// count as the load of their server.
 namespace actions {
 
 namespace {
@@ -34,25 +34,27 @@ std::map<std::string, Groups> by_kind(const plan::Plan& plan, const cluster::Raf
 }
 
 // Returns whether any leader has stepped down.
-Result<bool> move_surplus(const Context& context, const cluster::LeaderOverview& leaders) {
+Result<bool> move_surplus(const Context& context, const cluster::Snapshot& now) {
+  const auto all = cluster::raft_groups(now);
   cluster::LeaderMoves moves;
-  for (const auto& [kind, groups] : by_kind(context.plan, leaders.groups))
-    moves.merge(cluster::moves_to_balance(leaders.snapshot, groups));
-  const auto accepted = request_step_downs(context, leaders.groups, moves);
+  for (const auto& [kind, groups] : by_kind(context.plan, all))
+    moves.merge(cluster::moves_to_balance(now, groups));
+  const auto accepted = request_step_downs(context, all, moves);
   if (!accepted && accepted.error().code == base::ErrorCode::canceled) return accepted.error();
   return !accepted || *accepted > 0;
 }
 
 Result<void> apply(Context& context) {
-  cluster::LeaderOverview leaders;
+  cluster::Snapshot now;
   for (int round = 0;; ++round) {
     context.poller.renew_jetstream();
-    leaders = cluster::find_leaders(context.poller);
-    if (round == kMaxRounds || !TRY(move_surplus(context, leaders))) break;
+    now = context.poller.poll_now();
+    if (round == kMaxRounds || !TRY(move_surplus(context, now))) break;
     context.report_progress(fmt::format("round {}: waiting for the elections", round + 1));
     TRY(context.pause(kElectionDuration));
   }
-  for (const auto& [kind, groups] : by_kind(context.plan, leaders.groups)) {
+  const auto all = cluster::raft_groups(now);
+  for (const auto& [kind, groups] : by_kind(context.plan, all)) {
     std::vector<std::string> counts;
     for (const auto& [node, count] : cluster::count_leaders(groups))
       counts.push_back(fmt::format("{} {}", node, count));

@@ -155,6 +155,7 @@ TEST_SUITE("e2e: jetstream") {
         CHECK(cluster.testbed->version(node) == cluster.options.to.version);
       const auto led = leads(result.text);
       REQUIRE(led.size() == 3);
+      CHECK(led[0] + led[1] + led[2] == client.api("STREAM.NAMES")["total"].integer());
       // Servers before 2.11 choose the next leader themselves, so they need luck.
       if (line == "newest") CHECK(std::ranges::max(led) - std::ranges::min(led) <= 1);
       const auto report = cluster.testbed->natsctl({"report"}).text;
