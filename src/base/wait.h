@@ -30,6 +30,8 @@ struct WaitContext {
   std::stop_token stop_cleanup = {};  // replaces `stop` in a CleanupScope
   std::function<void(const std::string& sentence)> on_progress = [](const std::string&) {};
   std::function<void()> keep_alive = [] {};  // renews the leases that are due
+  // If set, describes the work of which this thread does a part: "backing up streams: 2 of 30".
+  std::function<std::string()> overall_progress = nullptr;
 };
 
 // Returns the context of this thread's innermost WaitScope, or else the defaults.

@@ -106,6 +106,7 @@ void StepRunner::report_progress(const playbook::Step& step,
                                  std::string text,
                                  StepWaiting waiting) {
   leases_.keep();
+  if (const auto& overall = base::wait_context().overall_progress) text = overall() + "; " + text;
   const std::lock_guard lock(progress_mutex_);
   const auto now = context_.clock.now();
   const bool is_early = last_progress_at_ && now - *last_progress_at_ < kProgressInterval;

@@ -61,6 +61,15 @@ TEST_SUITE("actions: for each group") {
     CHECK(begun == kCount);
   }
 
+  TEST_CASE_FIXTURE(ManyGroups, "the work on a group knows the count of all") {
+    CHECK(for_each(Concurrency::transfers, [](int call) {
+      support::eventually("the others are done", [&] {
+        return call > 1 || base::wait_context().overall_progress() == "working: 199 of 200";
+      });
+      return base::Result<void>();
+    }));
+  }
+
   TEST_CASE_FIXTURE(ManyGroups, "no further group is begun after an error") {
     const auto result = for_each(Concurrency::transfers, [](int) -> base::Result<void> {
       return base::Error(base::ErrorCode::io, "disk full");

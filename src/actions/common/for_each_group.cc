@@ -19,8 +19,15 @@ base::Result<void> for_each_group(
   std::atomic<bool> has_failed = false;
   std::atomic<bool> is_incomplete = false;
   base::Result<void> result;  // written by the first thread that fails
+  std::atomic<std::size_t> done = 0;
+  const auto count = [&] {
+    return fmt::format("{}: {} of {}", activity, done.load(), groups.size());
+  };
+  auto waits = base::wait_context();
+  if (!waits.overall_progress) waits.overall_progress = count;
   const base::Workers workers(
       groups.size(), static_cast<std::size_t>(concurrency), [&](std::size_t at) {
+        const base::WaitScope scope(waits);
         if (has_failed || context.stop.stop_requested()) {
           is_incomplete = true;
         } else if (auto worked = work(*groups[at]); !worked && !has_failed.exchange(true)) {
@@ -29,8 +36,8 @@ base::Result<void> for_each_group(
       });
   base::Wait wait{.interval = kCountInterval};
   TRY(context.wait_until(wait, [&] {
-    const auto done = workers.done();
-    wait.progress = fmt::format("{}: {} of {}", activity, done, groups.size());
+    done = workers.done();
+    wait.progress = count();
     return done == groups.size();
   }));
   if (result && is_incomplete) return base::Error(base::ErrorCode::canceled, "stopped on request");

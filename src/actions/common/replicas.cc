@@ -2,12 +2,14 @@
 #include "actions/common/replicas.h"
 
 #include "actions/common/for_each_group.h"
+#include "base/text.h"
 #include "cluster/leaders.h"
 #include "cluster/restart_risks.h"
 
 #include <algorithm>
 #include <atomic>
 #include <mutex>
+#include <utility>
 
 #include <fmt/core.h>
 
@@ -46,8 +48,10 @@ Result<void> check_replicas_current(const gates::JetStreamContext& jetstream,
   const auto* leader = group.leader();
   if (!leader) return not_yet("no leader");
   const auto expected = leader->expected_replicas();
-  if (std::ssize(group.replicas) != expected || std::ssize(leader->replicas()) + 1 != expected)
-    return not_yet(fmt::format("{} of {} replicas", group.replicas.size(), expected));
+  for (const auto count : {group.replicas.size(), leader->replicas().size() + 1}) {
+    if (std::cmp_not_equal(count, expected))
+      return not_yet(fmt::format("{}, expected {}", base::count_of(count, "replica"), expected));
+  }
   for (const auto& peer : leader->replicas()) {
     const auto problem = gates::replica_problem(jetstream, key, group, peer);
     if (!problem.empty()) return not_yet(peer.name + ": " + problem);
