@@ -68,8 +68,11 @@ void add_stream_sizes(plan::ClusterView& view, const plan::Plan& plan, const Sna
       for (const auto& stream : account.stream_detail) {
         const auto bytes = stream.state.bytes;
         view.stream_bytes += bytes / static_cast<unsigned>(std::max(stream.config.num_replicas, 1));
-        if (plan::matches_asset(plan.policy.jetstream.verify_content, account.name, stream.name))
-          view.verified_bytes += bytes;
+        if (!plan::matches_asset(plan.policy.jetstream.verify_content, account.name, stream.name))
+          continue;
+        ++view.verified_replicas;
+        view.verified_messages += static_cast<std::int64_t>(stream.state.messages);
+        view.verified_bytes += bytes;
       }
     }
   }

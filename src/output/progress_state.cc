@@ -126,25 +126,25 @@ std::vector<std::string> shown_servers(const ProgressState& progress) {
   return servers;
 }
 
-// "A/start-node" -> "/start-node"
-std::string_view without_node(std::string_view step) {
-  return step.substr(std::min(step.find('/'), step.size()));
+// Steps of the same kind do the same work: those at the same place in the sequence of each node, and
+// those of the cluster with the same action.
+std::string kind_of(const playbook::Step& step) {
+  return step.node.empty() ? step.action
+                           : step.id.substr(std::min(step.id.find('/'), step.id.size()));
 }
 
-// The forecast of a step is about as wrong for the next members as it was for this one. After the
-// first member, half of the error counts, so that one slow server does not decide.
+// The forecast of a step is about as wrong for the next ones of its kind as it was for this one. After
+// the first one, half of the error counts, so that one slow server does not decide.
 void correct_forecast(ProgressState& progress, const run::Event& finished) {
   const auto& state = progress.state;
-  if (finished.node.empty() || progress.is_step_skipped || state.request ||
-      !state.find(finished.step))
-    return;
-  const auto kind = without_node(finished.step);
+  if (progress.is_step_skipped || state.request || !state.find(finished.step)) return;
+  const auto kind = kind_of(*state.find(finished.step));
   const base::nanoseconds took = finished.time - progress.step_started;
   const auto own = progress.forecast[finished.step];
   const int weight = progress.measured.emplace(kind).second ? 1 : 2;
   for (const auto* step : state.remaining_steps()) {
     auto& takes = progress.forecast[step->id];
-    if (!step->node.empty() && without_node(step->id) == kind)
+    if (kind_of(*step) == kind)
       takes = std::max(takes + (took - own) / weight, base::nanoseconds{});
   }
 }
@@ -183,7 +183,8 @@ base::nanoseconds remaining_time(const ProgressState& progress, base::WallTime n
     if (at == progress.forecast.end()) continue;
     const bool current = progress.state.current == step->id;
     const auto spent = current ? now - progress.step_started : base::nanoseconds{};
-    left += std::max(base::nanoseconds{}, at->second - spent);
+    // The longer a step is overdue, the longer it is likely to go on.
+    left += std::max(at->second - spent, (spent - at->second) / 2);
   }
   return left;
 }

@@ -53,8 +53,11 @@ struct ClusterView {
   // By node name; contains every node of the plan.
   std::map<std::string, NodeView> nodes;
   Replication replication = {};
-  std::uint64_t stream_bytes = 0;    // of one replica of each stream
-  std::uint64_t verified_bytes = 0;  // of all replicas that policy.jetstream.verify_content selects
+  std::uint64_t stream_bytes = 0;  // of one replica of each stream
+  // The replicas that policy.jetstream.verify_content selects, and their total size.
+  std::int64_t verified_replicas = 0;
+  std::int64_t verified_messages = 0;
+  std::uint64_t verified_bytes = 0;
 
   bool operator==(const ClusterView&) const = default;
 };

@@ -44,6 +44,10 @@ constexpr nanoseconds kLeaderRound = 1s;
 const nats::Version kMinPlacementVersion{2, 11, 0};
 constexpr std::uint64_t kLoadedBytesPerSecond = 2'000'000'000;  // a start reads only an index
 constexpr std::uint64_t kCopiedBytesPerSecond = 40'000'000;     // messages of 1 kB
+// Four streams are compared at a time. Each replica has to become the leader, and each message takes a
+// round trip.
+constexpr nanoseconds kVerifyPerReplica = 200ms;
+constexpr nanoseconds kVerifyPerMessage = 100us;
 const nats::Version kMinSlowShutdownVersion{2, 15, 0};
 const nats::Version kMinKickVersion{2, 10, 0};
 
@@ -95,7 +99,9 @@ nanoseconds time_for_size(const plan::Plan& plan, const plan::ClusterView& view,
     case Effect::backs_up_streams:
       return transfer_time(view.stream_bytes, kCopiedBytesPerSecond);
     case Effect::reads_replicas:
-      return transfer_time(view.verified_bytes, plan.policy.jetstream.verify_rate);
+      return kVerifyPerReplica * view.verified_replicas +
+             std::max(kVerifyPerMessage * view.verified_messages,
+                      transfer_time(view.verified_bytes, plan.policy.jetstream.verify_rate));
     case Effect::drains_server:
       return time_to_stop_jetstream(view, step.node);
     case Effect::starts_server:

@@ -45,4 +45,24 @@ TEST_SUITE("output: live view") {
     run_step("B", 20s);
     CHECK(progress.forecast.at("D/start-node") == 40s);
   }
+
+  TEST_CASE(
+      "an overdue step of the cluster adds to the remaining time, and corrects its repetition") {
+    using namespace std::chrono_literals;
+    run::RunStarted started;
+    for (const auto* id : {"cluster/verify-content", "cluster/verify-content-2"}) {
+      started.steps.list.push_back({.id = id, .action = "verify-content", .node = ""});
+      started.forecast[id] = 20s;
+    }
+    output::ProgressState progress;
+    progress.apply({.data = started});
+    run::Event event{.step = "cluster/verify-content", .data = run::StepStarted{}};
+    progress.apply(event);
+    CHECK(output::remaining_time(progress, event.time + 5s) == 35s);
+    event.time += 80s;
+    CHECK(output::remaining_time(progress, event.time) > 30s);
+    event.data = run::StepFinished{};
+    progress.apply(event);
+    CHECK(output::remaining_time(progress, event.time) == 80s);
+  }
 }

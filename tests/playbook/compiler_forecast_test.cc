@@ -106,6 +106,7 @@ TEST_SUITE("playbook: forecast") {
     plan.nodes = {{.name = "A"}};
     playbook::Steps steps;
     steps.list = {{.id = "cluster/backup-streams", .action = "backup-streams", .node = ""},
+                  {.id = "cluster/verify-content", .action = "verify-content", .node = ""},
                   {.id = "A/lame-duck", .action = "lame-duck", .node = "A"},
                   {.id = "A/start-node", .action = "start-node", .node = "A"}};
     plan::ClusterView view{{{"A", {.reachable = true, .jetstream = true}}}};
@@ -119,6 +120,10 @@ TEST_SUITE("playbook: forecast") {
     view.nodes["A"].version = "2.15.1";
     CHECK(growth() > 15s);
     view.nodes["A"].stored = 100'000'000'000;
+    CHECK(growth() > 3s);
+    view.verified_replicas = 100;
+    CHECK(growth() > 3s);
+    view.verified_messages = 1'000'000;
     CHECK(growth() > 3s);
     view.stream_bytes = 1'000'000'000;
     CHECK(growth() > 3s);
