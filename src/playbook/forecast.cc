@@ -47,7 +47,7 @@ constexpr std::uint64_t kCopiedBytesPerSecond = 40'000'000;     // messages of 1
 // Four streams are compared at a time. Each replica has to become the leader, and each message takes a
 // round trip.
 constexpr nanoseconds kVerifyPerReplica = 200ms;
-constexpr nanoseconds kVerifyPerMessage = 100us;
+constexpr nanoseconds kVerifyPerMessage = 300us;
 const nats::Version kMinSlowShutdownVersion{2, 15, 0};
 const nats::Version kMinKickVersion{2, 10, 0};
 
