@@ -112,7 +112,7 @@ bench: build/build.ninja
 	@build/tests/bench/bench --write
 	@build/tests/bench/natsctl/natsctl_bench --write
 
-# What clients notice of manual upgrades and of natsctl; writes the tables of tests/e2e/bench/README.md. Takes 100 minutes.
+# What clients notice of manual upgrades and of natsctl; writes the tables of tests/e2e/bench/README.md. Takes two hours.
 bench-disruption: build/build.ninja
 	@tests/support/get-nats-servers
 	@cmake --build --preset release --target disruption_bench
