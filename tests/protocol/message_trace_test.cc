@@ -89,14 +89,13 @@ struct Cluster {
   // Waits until the other server knows the interest of this one.
   void wait_for_delivery(Wire& here, Wire& there) {
     here.send("SUB heard 99");
+    here.send("UNSUB 99 1");  // or a further one in flight would be counted by the test
     here.sync();
     support::eventually("interest crossed the route", [&] {
       there.send("PUB heard 0\r\n");
       there.sync();
       return here.count_messages() > 0;
     });
-    here.send("UNSUB 99");
-    here.sync();
   }
 
   ServerProcess a;
