@@ -295,7 +295,7 @@ TEST_SUITE("e2e: streams, slow" * doctest::skip()) {
     };
     shop.check_online({"FILE1", "FILE2", "FILE3", "MEMORY1", "MEMORY3", "KV_CONF", "OBJ_FILES"},
                       [&] {
-                        shop.kill("after step_waiting cluster/add-replicas", shop.upgrade());
+                        shop.kill("before step_finished cluster/add-replicas", shop.upgrade());
                         shop.kill("after step_finished B/stop-node", {"resume"});
                         shop.expect(0, {"resume"});
                         // 2.9.10 cannot scale up consumers with one replica.
@@ -304,7 +304,7 @@ TEST_SUITE("e2e: streams, slow" * doctest::skip()) {
                         shop.add_consumer("WORK", kOneReplica);
                         shop.testbed.change_plan(release_line("2.10"), release_line("newest"));
                         shop.kill("after step_started A/lame-duck", shop.upgrade());
-                        shop.kill("after step_waiting cluster/restore-replicas", {"resume"});
+                        shop.kill("before replicas_recorded", {"resume"});
                         shop.expect(0, {"resume"});
                       });
     for (const auto* node : {"A", "B", "D"})
