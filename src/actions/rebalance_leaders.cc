@@ -34,8 +34,9 @@ std::map<std::string, Groups> by_kind(const plan::Plan& plan, const cluster::Raf
 }
 
 // Returns whether any leader has stepped down.
-Result<bool> move_surplus(const Context& context, const cluster::Snapshot& now) {
-  const auto all = cluster::raft_groups(now);
+Result<bool> move_surplus(const Context& context,
+                          const cluster::Snapshot& now,
+                          const cluster::RaftGroups& all) {
   cluster::LeaderMoves moves;
   for (const auto& [kind, groups] : by_kind(context.plan, all))
     moves.merge(cluster::moves_to_balance(now, groups));
@@ -46,14 +47,15 @@ Result<bool> move_surplus(const Context& context, const cluster::Snapshot& now) 
 
 Result<void> apply(Context& context) {
   cluster::Snapshot now;
+  cluster::RaftGroups all;  // points into `now`
   for (int round = 0;; ++round) {
     context.poller.renew_jetstream();
     now = context.poller.poll_now();
-    if (round == kMaxRounds || !TRY(move_surplus(context, now))) break;
+    all = cluster::raft_groups(now);
+    if (round == kMaxRounds || !TRY(move_surplus(context, now, all))) break;
     context.report_progress(fmt::format("round {}: waiting for the elections", round + 1));
     TRY(context.pause(kElectionDuration));
   }
-  const auto all = cluster::raft_groups(now);
   for (const auto& [kind, groups] : by_kind(context.plan, all)) {
     std::vector<std::string> counts;
     for (const auto& [node, count] : cluster::count_leaders(groups))

@@ -76,7 +76,7 @@ Result<void> paced_step_down(const Context& context,
   const auto end = context.clock.now() + kStepDownInterval;
   auto* api = TRY(access.api(group));
   TRY(api->step_down(group, next_leader));
-  return context.pause(std::max<base::nanoseconds>(end - context.clock.now(), {}));
+  return context.pause(end - context.clock.now());
 }
 
 // Removes the keys of the groups that are done or deleted. Returns an error if any remain.
