@@ -183,7 +183,7 @@ base::nanoseconds remaining_time(const ProgressState& progress, base::WallTime n
     if (at == progress.forecast.end()) continue;
     const bool current = progress.state.current == step->id;
     const auto spent = current ? now - progress.step_started : base::nanoseconds{};
-    // The longer a step is overdue, the longer it is likely to go on.
+    // A step that has exceeded its forecast is assumed to need half of the excess again.
     left += std::max(at->second - spent, (spent - at->second) / 2);
   }
   return left;

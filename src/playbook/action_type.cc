@@ -43,7 +43,8 @@ const std::vector<ActionType>& action_types() {
        .effect = adds_replicas},
       {.name = "restore-replicas",
        .meaning = "returns those streams and consumers to their previous replica count and server, "
-                  "unless someone else has changed the count",
+                  "unless someone else has changed the count; a consumer in use may keep its "
+                  "current server",
        .effect = restores_replicas},
       {.name = "wait", .meaning = "waits for its gate; changes nothing"},
       {.name = "step-down",
