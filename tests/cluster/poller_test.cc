@@ -48,7 +48,9 @@ TEST_SUITE("cluster: poller") {
       fixture.cluster.change("A", [&](auto& a) { a.jsz.emplace().consumers = consumers; });
       fixture.cluster.change("B", [&](auto& b) { b.healthy = is_b_healthy; });
       fixture.poller.poll_now("B");
-      return fixture.poller.poll_now().nodes.at("A").jetstream->jsz.consumers;
+      const auto a = fixture.poller.poll_now().nodes.at("A");
+      REQUIRE_MESSAGE(a.jetstream, a.error);
+      return a.jetstream->jsz.consumers;
     };
     CHECK(polled_consumers(30'000, false) == 30'000);
     fixture.poller.add(*fixture.cluster.plan().find("B"));

@@ -6,6 +6,7 @@
 #include "tests/support/ports.h"
 
 #include <cstring>
+#include <utility>
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -60,9 +61,11 @@ plan::Node node_of(const FakeServer& server) {
 struct FakeCluster::Http {
   const FakeCluster& cluster;
   std::string name;
+  int listener = -1;
   std::jthread thread;
 
   Http(const FakeCluster& of, std::string server_name) : cluster(of), name(std::move(server_name)) {
+    open_or_close(cluster.state_of(name));
     thread = std::jthread([this](const std::stop_token& stop) { run(stop); });
   }
 
@@ -82,16 +85,16 @@ struct FakeCluster::Http {
     return listener;
   }
 
-  void run(const std::stop_token& stop) const {
-    int listener = -1;
+  void open_or_close(const FakeServer& server) {
+    if (server.up && listener < 0) listener = listen_on(server.monitor);
+    if (!server.up && listener >= 0) ::close(std::exchange(listener, -1));
+  }
+
+  void run(const std::stop_token& stop) {
     std::vector<int> silent;  // connections without a response
     while (!stop.stop_requested()) {
       const auto server = cluster.state_of(name);
-      if (server.up && listener < 0) listener = listen_on(server.monitor);
-      if (!server.up && listener >= 0) {
-        ::close(listener);
-        listener = -1;
-      }
+      open_or_close(server);
       pollfd waiting{listener, POLLIN, 0};
       if (::poll(&waiting, 1, 5) <= 0) continue;
       const int connection = ::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);

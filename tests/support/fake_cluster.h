@@ -75,7 +75,8 @@ class FakeCluster {
   cluster::Sample sample(const std::string& name, base::Time taken) const;
   cluster::Snapshot snapshot(base::Time taken) const;
 
-  // Starts to respond on the monitoring ports.
+  // Starts to respond on the monitoring ports. Those of running servers are open when it returns.
+  // A later change of `up` takes some milliseconds.
   void serve();
 
  private:
