@@ -8,7 +8,6 @@ base::Result<bool> Context::wait_until(const base::Wait& wait,
   auto context = base::wait_context();
   context.clock = &clock;
   context.stop = stop;
-  if (report_progress) context.on_progress = report_progress;
   return base::wait_until(wait, is_done, context);
 }
 

@@ -39,7 +39,6 @@ struct Context {
   std::stop_token stop;  // stop requested: return as soon as no change is incomplete
   std::string run_id;
   bool temp_node_expected = false;  // the temporary node was added and is part of the mesh
-  std::function<void(const std::string& sentence)> report_progress;
   // Adds a note to the result of the step, in the journal and in the report.
   std::function<void(const std::string& sentence)> add_note = [](const std::string&) {};
   // Journals what the operator should know and what does not stop the run, such as a leaf node that
@@ -62,7 +61,7 @@ struct Context {
   // Writes a new value of `scaled` to the journal.
   std::function<base::Result<void>(const ScaledGroups&)> record_scaled = {};
 
-  // base::wait_until() with the clock, the stop token and the progress of this step.
+  // base::wait_until() with the clock and the stop token of this step.
   base::Result<bool> wait_until(const base::Wait& wait,
                                 const std::function<base::Result<bool>()>& is_done) const;
 

@@ -122,7 +122,7 @@ Result<void> back_up_stream(Context& context,
   const auto write = [&](std::string_view chunk) -> Result<void> {
     if (context.stop.stop_requested()) return Error(ErrorCode::canceled, "stopped on request");
     written += chunk.size();
-    context.report_progress(stream.name() + ": " + base::format_bytes(written));
+    base::report_progress(stream.name() + ": " + base::format_bytes(written));
     return file.append(chunk);
   };
   auto* api = TRY(access.api(stream));

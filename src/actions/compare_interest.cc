@@ -129,7 +129,7 @@ Result<void> apply(Context& context) {
       return Error(ErrorCode::refused,
                    base::first_few(sentences, sentences.size(), missing.size()));
     }
-    context.report_progress(name_streams(now) + ": leadership transferred");
+    base::report_progress(name_streams(now) + ": leadership transferred");
     moved.insert(now.begin(), now.end());
     TRY(wait_for_leaders(context, members, missing));
   }

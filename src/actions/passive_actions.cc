@@ -37,7 +37,7 @@ Result<void> wait_for_soak(Context& context) {
     wait.progress = "waiting " + base::format_duration(left) + " before the next node";
     return left.count() <= 0;
   };
-  if (!count_down()) context.report_progress(wait.progress);
+  if (!count_down()) base::report_progress(wait.progress);
   TRY(context.wait_until(wait, count_down));
   return {};
 }

@@ -59,7 +59,7 @@ class Rebalance {
         return Error(ErrorCode::refused, std::move(reason));
       if (stalled == max_stalled || round > kMaxRounds)
         return Error(ErrorCode::refused, "further rounds bring no improvement");
-      context_.report_progress(fmt::format("round {}: {}", round, clients::describe_load(load)));
+      base::report_progress(fmt::format("round {}: {}", round, clients::describe_load(load)));
       TRY(run_round(load, previous));
       previous = std::exchange(
           load, TRY(clients::clients_by_node(context_.poller, context_.plan, cluster_)));

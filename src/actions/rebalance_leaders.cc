@@ -53,7 +53,7 @@ Result<void> apply(Context& context) {
     now = context.poller.poll_now();
     all = cluster::raft_groups(now);
     if (round == kMaxRounds || !TRY(move_surplus(context, now, all))) break;
-    context.report_progress(fmt::format("round {}: waiting for the elections", round + 1));
+    base::report_progress(fmt::format("round {}: waiting for the elections", round + 1));
     TRY(context.pause(kElectionDuration));
   }
   for (const auto& [kind, groups] : by_kind(context.plan, all)) {

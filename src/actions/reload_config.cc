@@ -87,7 +87,7 @@ Result<void> apply(Context& context) {
   // A reload disconnects the clients whose login is no longer valid.
   TRY(expect_reconnects(context, node->name));
   TRY(executor->signal(platform::Signal::reload, server.id));
-  context.report_progress(
+  base::report_progress(
       fmt::format("{}: process {} reloads its configuration", node->name, server.id.pid));
   const auto has_reloaded = [&] {
     const auto now = fetch_varz(context, *node);

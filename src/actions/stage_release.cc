@@ -80,7 +80,7 @@ base::Result<void> apply(Context& context) {
                             : stage_and_test(context, node);
     const std::lock_guard guard(mutex);
     if (staged) {
-      context.report_progress(node.name + ": release " + context.plan.release.version + " staged");
+      base::report_progress(node.name + ": release " + context.plan.release.version + " staged");
     } else {
       errors.push_back(staged.error().what);
     }

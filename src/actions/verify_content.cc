@@ -177,11 +177,11 @@ class ContentVerifier {
         text += message[field].text() + "\n";
       content.messages.push_back(
           {sequence, std::stoull(base::sha256(text).substr(0, 16), nullptr, 16)});
-      context_.report_progress(fmt::format("{} {}: sequence {} of {}",
-                                           stream.name(),
-                                           content.where,
-                                           sequence,
-                                           content.last_sequence));
+      base::report_progress(fmt::format("{} {}: sequence {} of {}",
+                                        stream.name(),
+                                        content.where,
+                                        sequence,
+                                        content.last_sequence));
       TRY(context_.pause(reserve_rate(text.size(), requested) - context_.clock.now()));
     }
     return {};

@@ -23,6 +23,12 @@ Error canceled() {
   return {ErrorCode::canceled, "stopped on request"};
 }
 
+WaitContext reporting_to(std::function<void(const std::string&)> on_progress) {
+  auto context = wait_context();
+  context.on_progress = std::move(on_progress);
+  return context;
+}
+
 }  // namespace
 
 // The clock and the default context are never destroyed, because threads may wait during exit().
@@ -45,6 +51,9 @@ WaitScope::~WaitScope() {
 
 CleanupScope::CleanupScope() : scope_(cleanup_context()) {}
 
+ProgressScope::ProgressScope(std::function<void(const std::string&)> on_progress)
+    : scope_(reporting_to(std::move(on_progress))) {}
+
 Result<bool> wait_until(const Wait& wait,
                         const std::function<Result<bool>()>& is_done,
                         const WaitContext& context) {
@@ -60,6 +69,10 @@ Result<bool> wait_until(const Wait& wait,
     if (!context.clock->wait(std::min(wait.interval, wait.timeout - waited), context.stop))
       return canceled();
   }
+}
+
+void report_progress(const std::string& sentence) {
+  wait_context().on_progress(sentence);
 }
 
 Result<void> check_canceled() {

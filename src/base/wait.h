@@ -30,8 +30,6 @@ struct WaitContext {
   std::stop_token stop_cleanup = {};  // replaces `stop` in a CleanupScope
   std::function<void(const std::string& sentence)> on_progress = [](const std::string&) {};
   std::function<void()> keep_alive = [] {};  // renews the leases that are due
-  // If set, describes the work of which this thread does a part: "backing up streams: 2 of 30".
-  std::function<std::string()> overall_progress = nullptr;
 };
 
 // Returns the context of this thread's innermost WaitScope, or else the defaults.
@@ -60,6 +58,15 @@ class CleanupScope {
   WaitScope scope_;
 };
 
+// A scope that changes only where progress is reported.
+class ProgressScope {
+ public:
+  explicit ProgressScope(std::function<void(const std::string& sentence)> on_progress);
+
+ private:
+  WaitScope scope_;
+};
+
 struct Wait {
   static constexpr nanoseconds kForever = nanoseconds::max();
 
@@ -76,6 +83,9 @@ struct Wait {
 Result<bool> wait_until(const Wait& wait,
                         const std::function<Result<bool>()>& is_done,
                         const WaitContext& context = wait_context());
+
+// Reports progress to the context of this thread, as a wait does.
+void report_progress(const std::string& sentence);
 
 // Returns ErrorCode::canceled if the context of this thread is canceled.
 Result<void> check_canceled();

@@ -33,6 +33,7 @@ struct LocalContext {
   playbook::Step step;
   cluster::Baseline before;
   actions::Context context;
+  base::ProgressScope progress;
 
   LocalContext(LocalCluster& cluster, const std::string& node)
       : step{.id = node + "/local", .action = {}, .node = node, .args = {}, .gate = {}},
@@ -44,8 +45,8 @@ struct LocalContext {
                 .clock = cluster.clock,
                 .stop = cluster.stop,
                 .run_id = {},
-                .temp_node_expected = false,
-                .report_progress = cluster.report_progress} {}
+                .temp_node_expected = false},
+        progress(cluster.report_progress) {}
 };
 
 Result<void> start_member(LocalCluster& cluster, const plan::Node& node) {

@@ -83,7 +83,6 @@ actions::Context StepRunner::action_context(const playbook::Step& step,
       .stop = stop,
       .run_id = recorder_.run(),
       .temp_node_expected = recorder_.state().temp_node_present,
-      .report_progress = [this, &step](const std::string& text) { report_progress(step, text); },
       .add_note = [this](const std::string& note) { attempt_.notes.push_back(note); },
       .record_findings =
           [this, &step](const findings::Findings& found) {
@@ -106,7 +105,6 @@ void StepRunner::report_progress(const playbook::Step& step,
                                  std::string text,
                                  StepWaiting waiting) {
   leases_.keep();
-  if (const auto& overall = base::wait_context().overall_progress) text = overall() + "; " + text;
   const std::lock_guard lock(progress_mutex_);
   const auto now = context_.clock.now();
   const bool is_early = last_progress_at_ && now - *last_progress_at_ < kProgressInterval;
@@ -127,6 +125,7 @@ Result<actions::ActionStatus> StepRunner::probe(const playbook::Step& step,
                                                 const std::stop_token& stop) {
   const auto* action = TRY(find_action(step));
   auto context = action_context(step, stop);
+  const base::ProgressScope scope([&](const auto& text) { report_progress(step, text); });
   return action->probe(context);
 }
 
@@ -222,6 +221,7 @@ Result<void> StepRunner::wait_for_other_nodes(const playbook::Step& step,
 Result<void> StepRunner::wait_for_ready_peers(const playbook::Step& step,
                                               const std::stop_token& stop) {
   auto context = action_context(step, stop);
+  const base::ProgressScope scope([&](const auto& text) { report_progress(step, text); });
   auto& executor = *context_.executors.at(step.node);
   std::string unready;
   base::Wait wait{.timeout = context_.plan.policy.gates.timeout};
@@ -318,9 +318,7 @@ StepOutcome StepRunner::execute(const playbook::Step& step, const std::stop_toke
   if (!started) return StepOutcome::of(started.error());
   if (step.type().changes() && step.type().effect != playbook::Effect::stages_release)
     has_made_changes_ = true;
-  auto waits = base::wait_context();
-  waits.on_progress = [&](const std::string& text) { report_progress(step, text); };
-  const base::WaitScope scope(std::move(waits));
+  const base::ProgressScope scope([&](const auto& text) { report_progress(step, text); });
   const auto interruptions = net::tunnel_status(context_.plan.nodes).interruptions;
   auto done = apply_and_wait(step, stop);
   if (!done && done.error().code != ErrorCode::canceled && has_regained_tunnel(interruptions)) {

@@ -106,21 +106,19 @@ struct UpgradeFixture {
                           ActionStatus first = ActionStatus::no) {
     const playbook::Step step{
         .id = name + "/" + action, .action = action, .node = name, .args = {}, .gate = {}};
-    actions::Context context{
-        .plan = plan,
-        .step = step,
-        .before = before,
-        .executors = executors,
-        .poller = poller,
-        .clock = *clock,
-        .stop = stop.get_token(),
-        .run_id = "run-1",
-        .temp_node_expected = temp_expected,
-        .report_progress = [this](const std::string& s) { output.push_back(s); },
-        .wait_until_dispensable = [this]() -> base::Result<void> {
-          if (is_dispensable) return {};
-          return base::Error(base::ErrorCode::timeout, "B is down");
-        }};
+    actions::Context context{.plan = plan,
+                             .step = step,
+                             .before = before,
+                             .executors = executors,
+                             .poller = poller,
+                             .clock = *clock,
+                             .stop = stop.get_token(),
+                             .run_id = "run-1",
+                             .temp_node_expected = temp_expected,
+                             .wait_until_dispensable = [this]() -> base::Result<void> {
+                               if (is_dispensable) return {};
+                               return base::Error(base::ErrorCode::timeout, "B is down");
+                             }};
     const auto* row = actions::find_action(action);
     const auto applied = TRY(row->probe(context));
     CAPTURE(step.id);

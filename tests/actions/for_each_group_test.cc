@@ -34,8 +34,8 @@ struct ManyGroups {
                                    .poller = poller,
                                    .clock = base::real_clock(),
                                    .stop = stop.get_token(),
-                                   .run_id = "run-1",
-                                   .report_progress = on_progress};
+                                   .run_id = "run-1"};
+    const base::ProgressScope scope(on_progress);
     return actions::for_each_group(
         context, "working", actions::Groups(kCount, &group), concurrency, [&](const auto&) {
           return work(++begun);
@@ -61,10 +61,15 @@ TEST_SUITE("actions: for each group") {
     CHECK(begun == kCount);
   }
 
-  TEST_CASE_FIXTURE(ManyGroups, "the work on a group knows the count of all") {
-    CHECK(for_each(Concurrency::transfers, [](int call) {
+  TEST_CASE_FIXTURE(ManyGroups, "the progress of a group follows the count of all") {
+    std::atomic<bool> is_reported = false;
+    on_progress = [&](const std::string& text) {
+      if (text == "working: 199 of 200; ORDERS: 5 MiB") is_reported = true;
+    };
+    CHECK(for_each(Concurrency::transfers, [&](int call) {
       support::eventually("the others are done", [&] {
-        return call > 1 || base::wait_context().overall_progress() == "working: 199 of 200";
+        base::report_progress("ORDERS: 5 MiB");
+        return call > 1 || is_reported;
       });
       return base::Result<void>();
     }));

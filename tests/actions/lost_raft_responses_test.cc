@@ -53,7 +53,6 @@ struct Started : JetStreamHosts {
                              .stop = {},
                              .run_id = {},
                              .temp_node_expected = false,
-                             .report_progress = [](const auto&) {},
                              .add_note = [this](const auto& add_note) { notes += add_note; }};
     const auto done = actions::restart_if_raft_responses_lost(context, *plan.find("D"));
     return done ? "" : done.error().what;

@@ -38,8 +38,8 @@ struct Upgraded {
                              .poller = poller,
                              .clock = *clock,
                              .stop = {},
-                             .run_id = "run-1",
-                             .report_progress = [&](const std::string&) { while_waiting(); }};
+                             .run_id = "run-1"};
+    const base::ProgressScope scope([&](const std::string&) { while_waiting(); });
     return actions::find_action("verify")->apply(context);
   }
 

@@ -149,7 +149,7 @@ class ClientDrain {
       const auto arrivals = TRY(mover_.move(node_, batch, all));
       result_.clients += arrivals.moved;
       ++result_.batches;
-      context_.report_progress(fmt::format(
+      base::report_progress(fmt::format(
           "{}: {}, {} remaining", node_, result_.text(), std::ssize(clients) - arrivals.moved));
       if (if_not_moved_ == IfNotMoved::stop) {
         TRY(check_all_moved(arrivals, returned > 0));
@@ -191,7 +191,7 @@ class ClientDrain {
     for (const auto& client : all)
       TRY(request_for_client(*context_.poller.system(), id, "LDM", client.cid));
     if (!all.empty()) {
-      context_.report_progress(fmt::format(
+      base::report_progress(fmt::format(
           "{}: {} notified of the shutdown", node_, base::count_of(all.size(), "client")));
     }
     return all;

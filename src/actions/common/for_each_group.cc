@@ -23,11 +23,10 @@ base::Result<void> for_each_group(
   const auto count = [&] {
     return fmt::format("{}: {} of {}", activity, done.load(), groups.size());
   };
-  auto waits = base::wait_context();
-  if (!waits.overall_progress) waits.overall_progress = count;
+  const auto& report = base::wait_context().on_progress;
   const base::Workers workers(
       groups.size(), static_cast<std::size_t>(concurrency), [&](std::size_t at) {
-        const base::WaitScope scope(waits);
+        const base::ProgressScope scope([&](const auto& text) { report(count() + "; " + text); });
         if (has_failed || context.stop.stop_requested()) {
           is_incomplete = true;
         } else if (auto worked = work(*groups[at]); !worked && !has_failed.exchange(true)) {

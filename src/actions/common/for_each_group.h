@@ -24,8 +24,8 @@ enum class Concurrency : std::size_t {
 };
 
 // Calls `work` for each group, in their order and on several threads. These have the WaitContext of
-// the caller. Reports a count as progress, such as "backing up streams: 12 of 300". The count is
-// also the overall_progress of the calls.
+// the caller. Reports a count as progress, such as "backing up streams: 12 of 300". The count also
+// precedes the progress of the calls.
 //
 // Begins no further call after an error or a stop request, and waits for those in progress. Returns
 // the first error, or ErrorCode::canceled.

@@ -134,7 +134,7 @@ base::Result<void> enter_lame_duck_mode(Context& context,
   auto* executor = TRY(executor_of(context, node.name));
   auto sent = executor->signal(platform::Signal::lame_duck, id);
   if (sent)
-    context.report_progress(fmt::format("{}: process {} is in lame duck mode", node.name, id.pid));
+    base::report_progress(fmt::format("{}: process {} is in lame duck mode", node.name, id.pid));
   return sent || sent.error().code != ErrorCode::not_found ? sent : base::Result<void>();
 }
 

@@ -91,8 +91,8 @@ Result<void> transfer_meta_leadership(const Context& context, const plan::Node& 
   const auto started = context.clock.now();
   const auto timeout = context.plan.policy.gates.timeout;
   for (;;) {
-    context.report_progress(node.name +
-                            " is the JetStream meta leader; requested a leadership transfer");
+    base::report_progress(node.name +
+                          " is the JetStream meta leader; requested a leadership transfer");
     // An error is not final: the group may have had no leader at that moment, and the request is
     // repeated.
     const auto requested = system->request(kStepDown, {});

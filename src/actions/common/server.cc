@@ -136,7 +136,7 @@ Result<void> confirm_stop(Context& context) {
 Result<void> start_and_wait(Context& context, const plan::Node& node) {
   auto* executor = TRY(executor_of(context, node.name));
   const auto id = TRY(executor->start(platform::start_spec(node)));
-  context.report_progress(fmt::format("{}: started (process {})", node.name, id.pid));
+  base::report_progress(fmt::format("{}: started (process {})", node.name, id.pid));
   context.poller.add(node);
   const auto started = context.clock.now();
   base::Wait wait{node.name + ": waiting for the server to respond", kStartTimeout};
