@@ -116,8 +116,8 @@ bench: build/build.ninja
 bench-disruption: build/build.ninja
 	@tests/support/get-nats-servers
 	@cmake --build --preset release --target disruption_bench
-	@build/tests/e2e/disruption_bench $(if $(ONLY),-tc='$(ONLY)')
-	@$(if $(ONLY),$(if $(findstring helm,$(ONLY)),$(MAKE) -s bench-helm),$(MAKE) -s bench-helm)
+	@build/tests/e2e/disruption_bench $(if $(ONLY),-tc='$(ONLY)'); missed=$$?; \
+	  $(if $(findstring helm,$(or $(ONLY),helm)),$(MAKE) -s bench-helm &&) exit $$missed
 
 # Only its table about the Helm chart, which needs what test-kubernetes needs. Takes 15 minutes.
 bench-helm: build/build.ninja
