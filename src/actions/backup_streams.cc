@@ -149,7 +149,7 @@ Result<void> back_up_all_streams(Context& context) {
   const auto back_up = [&](const cluster::RaftGroupView& stream) -> Result<void> {
     auto done = back_up_stream(context, stream, directory);
     if (done) ++streams;
-    if (done || is_deleted(context, stream.key())) return {};
+    if (done || is_deleted(context, stream)) return {};
     return std::move(done).error().in("cannot back up " + stream.name());
   };
   TRY(for_each_group(context, "backing up streams", selected, Concurrency::transfers, back_up));

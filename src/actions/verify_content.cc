@@ -60,34 +60,41 @@ std::size_t removable(const nats::StreamSettings& stream,
       }));
 }
 
-// Thread-safe.
+// The progress of one stream.
+struct Comparison {
+  std::vector<std::string> nodes;  // in the order of reading; the first one was the leader
+  ReplicaContent content;          // of the replica that was read last
+};
+
 class ContentVerifier {
  public:
   explicit ContentVerifier(Context& context)
       : context_(context), access_(context.plan, context.poller) {}
 
-  Result<void> verify(const cluster::RaftGroupView& stream) {
-    TRY(access_.check(stream));
-    TRY(wait_for_replicas(context_, {stream.stream_key()}, context_.plan.policy.gates.timeout));
-    const auto info = TRY(access_.info(stream));
-    const auto leader = info["cluster"]["leader"].text(stream.replicas.front().node);
-    const auto last = info["state"]["last_seq"].unsigned_integer();
-    auto content = TRY(read(stream, leader, last));
-    TRY(compare_with_record(stream, content));
-    messages_ += content.messages.size();
-    std::size_t removed = 0;
-    for (const auto& replica : stream.replicas) {
-      if (replica.node == leader) continue;
-      auto next = TRY(read(stream, replica.node, last));
-      removed += TRY(compare_content(content, next));
-      content = std::move(next);
+  // Each round reads one replica of every stream. The leaders move together between the rounds,
+  // because a move polls the state of all groups.
+  Result<void> verify(Groups streams) {
+    const auto timeout = context_.plan.policy.gates.timeout;
+    std::set<std::string> keys;
+    for (const auto* stream : streams) {
+      keys.insert(stream->key());
+      comparisons_.try_emplace(stream);
     }
-    // What the other replicas lack must have been removed from the first one, too.
-    if (removed > 0) {
-      const auto again = TRY(read(stream, leader, last));
-      TRY(compare_content(content, again));
+    TRY(wait_for_replicas(context_, keys, timeout));
+    for (std::size_t round = 0; !streams.empty(); ++round) {
+      TRY(for_each_group(context_,
+                         fmt::format("comparing streams, round {}", round + 1),
+                         streams,
+                         Concurrency::transfers,
+                         [&](const auto& stream) { return advance(stream, round); }));
+      std::erase_if(streams, [&](const auto* stream) {
+        return comparisons_.at(stream).nodes.size() <= round + 1;
+      });
+      std::map<std::string, std::string> next_leaders;
+      for (const auto* stream : streams)
+        next_leaders[stream->key()] = comparisons_.at(stream).nodes[round + 1];
+      TRY(transfer_leaders(context_, next_leaders, timeout));
     }
-    ++streams_;
     return {};
   }
 
@@ -104,6 +111,44 @@ class ContentVerifier {
   }
 
  private:
+  // Called on several threads, for different streams. Ends the comparison of a deleted stream.
+  Result<void> advance(const cluster::RaftGroupView& stream, std::size_t round) {
+    auto& comparison = comparisons_.at(&stream);
+    auto done = round == 0 ? read_first(stream, comparison) : read_next(stream, comparison, round);
+    if (done && round + 1 < comparison.nodes.size()) return {};
+    if (done) {
+      ++streams_;
+      messages_ += comparison.content.messages.size();
+    }
+    comparison = {};
+    if (done || is_deleted(context_, stream)) return {};
+    return std::move(done).error().in(stream.name());
+  }
+
+  Result<void> read_first(const cluster::RaftGroupView& stream, Comparison& comparison) {
+    TRY(access_.check(stream));
+    const auto info = TRY(access_.info(stream));
+    const auto leader = info["cluster"]["leader"].text(stream.replicas.front().node);
+    comparison.nodes = {leader};
+    for (const auto& replica : stream.replicas) {
+      if (replica.node != leader) comparison.nodes.push_back(replica.node);
+    }
+    comparison.content = TRY(read(stream, leader, info["state"]["last_seq"].unsigned_integer()));
+    return compare_with_record(stream, comparison.content);
+  }
+
+  Result<void> read_next(const cluster::RaftGroupView& stream,
+                         Comparison& comparison,
+                         std::size_t round) {
+    auto next = TRY(read(stream, comparison.nodes[round], comparison.content.last_sequence));
+    const auto removed = TRY(compare_content(comparison.content, next));
+    comparison.content = std::move(next);
+    // What the other replicas lack must have been removed from the first one, too.
+    auto& nodes = comparison.nodes;
+    if (removed > 0 && nodes.back() != nodes.front()) nodes.push_back(nodes.front());
+    return {};
+  }
+
   // The first step of a run records the content.
   Result<void> compare_with_record(const cluster::RaftGroupView& stream,
                                    const ReplicaContent& content) {
@@ -150,12 +195,17 @@ class ContentVerifier {
     ReplicaContent content;
     const auto attempt = [&]() -> Result<void> {
       content = {"on " + node, last};
-      TRY(transfer_leaders(context_, {{stream.stream_key(), node}}, timeout));
-      TRY(check_leader(stream, node));
+      if (!check_leader(stream, node)) {
+        TRY(transfer_leaders(context_, {{stream.key(), node}}, timeout));
+        TRY(check_leader(stream, node));
+      }
       TRY(read_from_leader(stream, content));
       return check_leader(stream, node);
     };
-    TRY(retry(context_, timeout, attempt));
+    if (auto first = attempt(); !first) {
+      if (is_deleted(context_, stream)) return std::move(first).error();
+      TRY(retry(context_, timeout, attempt));
+    }
     return content;
   }
 
@@ -198,6 +248,7 @@ class ContentVerifier {
 
   Context& context_;
   cluster::StreamAccess access_;
+  std::map<const cluster::RaftGroupView*, Comparison> comparisons_;
   std::mutex mutex_;
   base::Time reserved_until_{};  // protected by mutex_
   std::atomic<std::size_t> streams_ = 0;
@@ -217,12 +268,7 @@ Result<void> verify_selected_streams(Context& context) {
             context.plan.policy.jetstream.verify_content, group.account, group.stream))
       selected.push_back(&group);
   }
-  const auto verify = [&](const cluster::RaftGroupView& stream) -> Result<void> {
-    auto verified = verifier.verify(stream);
-    if (verified || is_deleted(context, stream.key())) return {};
-    return std::move(verified).error().in(stream.name());
-  };
-  TRY(for_each_group(context, "comparing streams", selected, Concurrency::transfers, verify));
+  TRY(verifier.verify(std::move(selected)));
   context.add_note(verifier.summary());
   return {};
 }

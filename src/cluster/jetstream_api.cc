@@ -36,6 +36,7 @@ net::ConnectSettings settings_for(const std::vector<std::string>& servers, const
   settings.name = kRequestClientName;
   settings.auth = auth;
   settings.reconnect = net::ConnectSettings::Reconnect::none;
+  settings.is_unbuffered = true;
   return settings;
 }
 

@@ -271,8 +271,7 @@ struct NatsConnection::State {
     natsOptions_SetLameDuckModeCB(options, on_lame_duck, this);
     natsOptions_SetDisconnectedCB(options, on_disconnected, this);
     natsOptions_SetReconnectedCB(options, on_reconnected, this);
-    natsOptions_SetSendAsap(options, settings.shares_threads);
-    natsOptions_UseGlobalMessageDelivery(options, settings.shares_threads);
+    natsOptions_SetSendAsap(options, settings.is_unbuffered);
     const bool reconnects = settings.reconnect != ConnectSettings::Reconnect::none;
     natsOptions_SetAllowReconnect(options, reconnects);
     natsOptions_SetIgnoreDiscoveredServers(

@@ -47,9 +47,9 @@ struct ConnectSettings {
   Reconnect reconnect = Reconnect::library;
   base::nanoseconds timeout = std::chrono::seconds(2);  // connect timeout
   ConnectionEvents events;
-  // For thousands of connections in one process: publish() writes to the socket itself, and the
-  // handlers of all such connections share one thread, so that they must not block.
-  bool shares_threads = false;
+  // publish() writes to the socket itself. Otherwise libnats collects messages for a millisecond,
+  // which delays each of a series of requests.
+  bool is_unbuffered = false;
 };
 
 // Thread-safe. The WaitContext of the thread cancels a request.

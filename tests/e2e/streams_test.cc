@@ -108,6 +108,8 @@ struct Shop {
 
   std::vector<std::string> upgrade() const { return {"upgrade", "--yes", testbed.plan()}; }
 
+  std::vector<std::string> restart() const { return {"restart", "--yes", testbed.plan()}; }
+
   // Checks that the streams accept messages during `change`, and keep them and their replica count.
   void check_online(const std::vector<std::string>& streams, const std::function<void()>& change) {
     std::map<std::string, Json> before;
@@ -319,6 +321,46 @@ TEST_SUITE("e2e: streams, slow" * doctest::skip()) {
   TEST_CASE("the backups of 2.9 and of the newest release can be restored") {
     check_backup_and_restore("2.9", "2.10");
     check_backup_and_restore("newest", "newest");
+  }
+
+  TEST_CASE("verify_content does not poll all streams for each one that it compares") {
+    constexpr int kStreams = 60;
+    Shop shop("newest", "newest");
+    for (int i = 0; i < kStreams; ++i)
+      shop.add_stream(fmt::format("S{}", i), 3);
+    shop.set_policy("verify_content: all");
+    const auto polls = [&] { return shop.testbed.varz("A")["http_req_stats"]["/jsz"].integer(); };
+    shop.kill("before step_started cluster/verify-content", shop.restart());
+    const auto before = polls();
+    shop.kill("after step_finished cluster/verify-content", {"resume"});
+    CHECK(before > 0);
+    CHECK(polls() - before < kStreams);
+    CHECK(shop.testbed.natsctl({"report"}).has("messages of 60 streams are identical"));
+  }
+
+  TEST_CASE("verify_content leaves out streams that are deleted or replaced while it runs") {
+    Shop shop("newest", "newest");
+    for (const auto* name : {"DELETED", "REPLACED", "SLOW"})
+      shop.add_stream(name, 3);
+    shop.client->publish_many("SLOW.more", 500, 100);
+    shop.set_policy("verify_content: all, verify_rate: 32KiB");
+    shop.testbed.kill_at("after step_finished cluster/verify-content");
+    const auto run = shop.testbed.start_natsctl(shop.restart());
+    support::eventually(
+        "the short streams have been read once",
+        [&] {
+          std::error_code missing;
+          const base::fs::directory_iterator records(shop.testbed.newest_run() / "content",
+                                                     missing);
+          return std::distance(records, {}) >= 2;
+        },
+        std::chrono::minutes(1));
+    shop.client->api("STREAM.DELETE.DELETED");
+    shop.client->api("STREAM.DELETE.REPLACED");
+    shop.add_stream("REPLACED", 3);
+    const auto result = run->wait();
+    REQUIRE_MESSAGE(result.exit_code == 128 + SIGKILL, result.text);
+    CHECK(shop.testbed.natsctl({"report"}).has("550 messages of 1 stream are identical"));
   }
 
   TEST_CASE("verify_content finds a lost message that the counters do not show") {

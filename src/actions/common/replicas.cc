@@ -114,9 +114,12 @@ Result<cluster::Snapshot> poll_all_streams(Context& context) {
   return now;
 }
 
-bool is_deleted(Context& context, const std::string& key) {
+bool is_deleted(Context& context, const cluster::RaftGroupView& group) {
   const auto now = poll_all_streams(context);
-  return now && !cluster::raft_groups(*now).contains(key);
+  if (!now) return false;
+  const auto groups = cluster::raft_groups(*now);
+  const auto at = groups.find(group.key());
+  return at == groups.end() || at->second.created() > group.replicas.front().sample->jsz.now;
 }
 
 Result<void> retry(Context& context,

@@ -19,7 +19,8 @@ namespace actions {
 base::Result<cluster::Snapshot> poll_all_streams(Context& context);
 
 // Returns whether no server has the group anymore, which excuses a request that has failed.
-bool is_deleted(Context& context, const std::string& key);
+// A group of the same name that was created after the sample of `group` is another one.
+bool is_deleted(Context& context, const cluster::RaftGroupView& group);
 
 // Repeats `attempt` until it succeeds, and reports its errors as progress. Returns the last error
 // after `timeout`; ErrorCode::canceled if the run is stopped.
