@@ -44,10 +44,11 @@ constexpr nanoseconds kLeaderRound = 1s;
 const nats::Version kMinPlacementVersion{2, 11, 0};
 constexpr std::uint64_t kLoadedBytesPerSecond = 2'000'000'000;  // a start reads only an index
 constexpr std::uint64_t kCopiedBytesPerSecond = 40'000'000;     // messages of 1 kB
-// Four streams are compared at a time. Each replica has to become the leader, and each message takes a
-// round trip.
-constexpr nanoseconds kVerifyPerReplica = 200ms;
-constexpr nanoseconds kVerifyPerMessage = 300us;
+// Each replica has to become the leader, and each message takes a round trip. Measured with 1 to 400
+// streams of three replicas.
+constexpr int kVerifyLeaderChanges = 2;
+constexpr nanoseconds kVerifyPerReplica = 4ms;
+constexpr nanoseconds kVerifyPerMessage = 100us;
 const nats::Version kMinSlowShutdownVersion{2, 15, 0};
 const nats::Version kMinKickVersion{2, 10, 0};
 
@@ -67,8 +68,8 @@ nanoseconds transfer_time(std::uint64_t bytes, std::uint64_t bytes_per_second) {
   return base::milliseconds(bytes * 1000 / std::max<std::uint64_t>(bytes_per_second, 1));
 }
 
-int leader_rounds(const plan::Plan& plan, std::size_t groups) {
-  const auto release = nats::Version::parse(plan.release.version);
+int leader_rounds(const std::string& version, std::size_t groups) {
+  const auto release = nats::Version::parse(version);
   return release && *release < kMinPlacementVersion ? static_cast<int>(std::bit_width(groups)) : 1;
 }
 
@@ -87,7 +88,11 @@ nanoseconds time_to_stop_jetstream(const plan::ClusterView& view, const std::str
 }
 
 // Returns the part of a step's duration that depends on the platform and on the data of JetStream.
-nanoseconds time_for_size(const plan::Plan& plan, const plan::ClusterView& view, const Step& step) {
+// The servers run `version` at that time.
+nanoseconds time_for_size(const plan::Plan& plan,
+                          const plan::ClusterView& view,
+                          const Step& step,
+                          const std::string& version) {
   const auto scaled = std::ssize(view.replication.names);
   switch (step.type().effect) {
     case Effect::adds_replicas:
@@ -95,11 +100,13 @@ nanoseconds time_for_size(const plan::Plan& plan, const plan::ClusterView& view,
              copy_time(view.replication);
     case Effect::restores_replicas:
       return kScalingPerGroup * scaled +
-             kLeaderRound * leader_rounds(plan, view.replication.names.size());
+             kLeaderRound * leader_rounds(plan.release.version, view.replication.names.size());
     case Effect::backs_up_streams:
       return transfer_time(view.stream_bytes, kCopiedBytesPerSecond);
     case Effect::reads_replicas:
-      return kVerifyPerReplica * view.verified_replicas +
+      return kVerifyLeaderChanges * kLeaderRound *
+                 leader_rounds(version, static_cast<std::size_t>(view.verified_replicas / 3)) +
+             kVerifyPerReplica * view.verified_replicas +
              std::max(kVerifyPerMessage * view.verified_messages,
                       transfer_time(view.verified_bytes, plan.policy.jetstream.verify_rate));
     case Effect::drains_server:
@@ -126,6 +133,7 @@ class Simulation {
     for (const auto& [name, node] : view.nodes) {
       if (node.reachable) load_[name] = node.clients;
       versions_[name] = node.version;
+      if (node.jetstream) running_version_ = node.version;
       if (!node.advertises) not_advertising_.insert(name);
     }
     result_.before = load_;
@@ -135,7 +143,9 @@ class Simulation {
   void apply(const Step& step) {
     const auto& type = step.type();
     ForecastRow row{.step = step.id,
-                    .takes = type.duration + soak_time(step) + time_for_size(plan_, view_, step)};
+                    .takes = type.duration + soak_time(step) +
+                             time_for_size(plan_, view_, step, running_version_)};
+    if (type.starts_member()) running_version_ = plan_.release.version;
     if (step.args.contains(kUnless)) return skip(std::move(row));
     if (is_access_only(step)) {
       has_access_ = true;
@@ -248,7 +258,8 @@ class Simulation {
   const plan::ClusterView& view_;
   bool has_access_;           // to the system account
   nanoseconds stable_for_{};  // observed since the last change; counts for all following gates
-  std::map<std::string, std::string> versions_;
+  std::map<std::string, std::string> versions_;  // before the run
+  std::string running_version_;            // of the servers with JetStream, at the current step
   std::set<std::string> not_advertising_;  // their clients are left to lame duck mode
   Load load_;
   std::map<std::string, double> disconnected_clients_;  // disconnected clients, by cluster

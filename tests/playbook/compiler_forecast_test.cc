@@ -121,7 +121,7 @@ TEST_SUITE("playbook: forecast") {
     CHECK(growth() > 15s);
     view.nodes["A"].stored = 100'000'000'000;
     CHECK(growth() > 3s);
-    view.verified_replicas = 100;
+    view.verified_replicas = 1'200;
     CHECK(growth() > 3s);
     view.verified_messages = 1'000'000;
     CHECK(growth() > 3s);
