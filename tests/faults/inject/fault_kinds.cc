@@ -236,7 +236,7 @@ Result<void> manage_over_ssh(Sandbox& sandbox, const Fault& fault) {
     node.executor.type = "ssh";
     node.executor.host = "sandbox";
     // This host, but not by a loopback address: those of a remote host need a tunnel.
-    node.monitor.host = "0.0.0.0";
+    node.client.host = node.monitor.host = "0.0.0.0";
   }
   return {};
 }
