@@ -239,6 +239,7 @@ TEST_SUITE("kubernetes: upgrades") {
     CHECK_MESSAGE(support::ended_with(paused, run::Reason::drift), paused.text);
     CHECK(cluster.replaced_pods() == 1);
     cluster.wait_until_ready();
+    CHECK(cluster.stateful_set()["spec"]["updateStrategy"]["type"].text() == "OnDelete");
     REQUIRE(cluster.helm_upgrade_to(new_server()).exit_code == 0);
     const auto resumed = cluster.natsctl({"resume"});
     CHECK_MESSAGE(resumed.exit_code == 0, resumed.text);

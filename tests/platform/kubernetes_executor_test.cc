@@ -272,6 +272,24 @@ TEST_SUITE("platform: kubernetes executor") {
     CHECK(host.executor->activate(new_server().version));
   }
 
+  TEST_CASE("OnDelete stays while a run is paused for a reverted template, until it is aborted") {
+    Pods host;
+    host.begin_run();
+    host.drain();
+    REQUIRE(host.executor->activate(new_server().version));
+    host.set_image(image_of(old_server()));
+    REQUIRE(host.executor->start({}));
+    const auto left = host.executor->manual_follow_ups();
+    REQUIRE(left.size() == 1);
+    CHECK(left.front().find("OnDelete") != std::string::npos);
+    REQUIRE(host.executor->release_lease("run"));
+    CHECK(strategy(host.set()).text() == "OnDelete");
+    host.take_lease();
+    CHECK(host.executor->manual_follow_ups().empty());
+    REQUIRE(host.executor->release_lease("run"));
+    CHECK(strategy(host.set()).text() == "RollingUpdate");
+  }
+
   TEST_CASE("every change of the template or the strategy by somebody else is noticed") {
     Pods host;
     host.begin_run();

@@ -224,8 +224,15 @@ std::vector<std::string> KubernetesExecutor::manual_follow_ups() {
   for (const auto& pod : *pods) {
     if (pod.revision != stateful_set->revision) outdated.push_back(pod.name);
   }
-  if (outdated.empty() || rollout->former_strategy.is_null() || stateful_set->strategy != kOnDelete)
+  if (rollout->former_strategy.is_null() || stateful_set->strategy != kOnDelete) return left;
+  if (outdated.empty()) {
+    if (!client_.check_unchanged(*stateful_set))
+      left.push_back(
+          fmt::format("StatefulSet {} keeps the update strategy OnDelete until natsctl "
+                      "runs again, so a new image restarts no Pod.",
+                      stateful_set->name));
     return left;
+  }
   if (!has_new_image) {
     left.push_back(
         fmt::format("StatefulSet {} keeps the update strategy OnDelete. Another one "

@@ -237,10 +237,10 @@ Result<void> StatefulSetClient::restore_update_strategy() {
     if (rollout.former_strategy.is_null() || !TRY(is_rolled_out(stateful_set))) return Change();
     const auto former = std::exchange(rollout.former_strategy, {});
     if (stateful_set.strategy != kOnDelete) return Change{.annotations = annotations_with(rollout)};
-    if (check_unchanged(stateful_set) && !rollout.fingerprint.empty()) {
-      rollout.fingerprint = fingerprint_of(
-          stateful_set, node_.executor.container, stateful_set.image, former["type"].text());
-    }
+    // Without a fingerprint, the client of another Pod has ended the run, and has decided this.
+    if (rollout.fingerprint.empty() || !check_unchanged(stateful_set)) return Change();
+    rollout.fingerprint = fingerprint_of(
+        stateful_set, node_.executor.container, stateful_set.image, former["type"].text());
     return Change{.annotations = annotations_with(rollout),
                   .spec = Json::object({{"updateStrategy", former}})};
   });
