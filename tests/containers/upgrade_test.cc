@@ -247,6 +247,11 @@ TEST_SUITE("rehearsal: containers") {
   TEST_CASE("the old container is restored if the new one rejects its clients") {
     ContainerCluster cluster("docker", "SIGUSR2");
     cluster.write_plan(cluster.archive_of(new_server()));
+    // A connection to a starting container can take a second, so the gates need their default time.
+    constexpr std::string_view kShortGates = "stable_for: 1s, ";
+    auto plan = *base::read_file(cluster.plan());
+    REQUIRE(
+        base::write_file(cluster.plan(), plan.erase(plan.find(kShortGates), kShortGates.size())));
     const auto clients = old_clients();
     cluster.remove_old_user();
     const auto failed = cluster.natsctl.run({"upgrade", cluster.plan(), "--yes"});
