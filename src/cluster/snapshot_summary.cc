@@ -47,6 +47,7 @@ plan::NodeView make_node_view(const Sample* sample) {
   if (sample->jetstream) {
     const auto& jsz = sample->jetstream->jsz;
     view.groups = jsz.streams + jsz.consumers;
+    view.streams = jsz.streams;
     view.stored = jsz.bytes;
   }
   return view;

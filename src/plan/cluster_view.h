@@ -29,6 +29,7 @@ struct NodeView {
   bool operator_mode = false;  // accounts and users are JWTs
   bool access_only = false;    // a temporary node that accepts only natsctl
   std::uint64_t groups = 0;    // streams and consumers with a replica on it
+  std::uint64_t streams = 0;   // among these groups
   std::uint64_t stored = 0;    // bytes of these streams
   // What its platform takes to stop and start a server, in addition to the server's own time.
   base::nanoseconds restart_time{};

@@ -84,7 +84,8 @@ nanoseconds time_to_stop_jetstream(const plan::ClusterView& view, const std::str
   if (at == view.nodes.end() || !at->second.jetstream) return {};
   const auto version = nats::Version::parse(at->second.version);
   if (!version || *version < kMinSlowShutdownVersion) return kLeaderTransfer;
-  return kLeaderTransfer + shutdown_time(groups_of(view, at->second));
+  const auto streams = static_cast<std::int64_t>(at->second.streams);
+  return kLeaderTransfer + shutdown_time(groups_of(view, at->second) - streams);
 }
 
 // Returns the part of a step's duration that depends on the platform and on the data of JetStream.

@@ -119,6 +119,8 @@ TEST_SUITE("playbook: forecast") {
     CHECK(growth() > 3s);
     view.nodes["A"].version = "2.15.1";
     CHECK(growth() > 15s);
+    view.nodes["A"].streams = 2'000;  // only consumers are slow to shut down
+    CHECK(growth() < -15s);
     view.nodes["A"].stored = 100'000'000'000;
     CHECK(growth() > 3s);
     view.verified_replicas = 1'200;
