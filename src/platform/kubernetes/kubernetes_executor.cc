@@ -36,7 +36,9 @@ constexpr const char* kLastOutput = "last-output";
 constexpr base::nanoseconds kOutputTimeout = std::chrono::seconds(5);
 
 constexpr base::nanoseconds kPodPollInterval = std::chrono::milliseconds(100);
-constexpr base::nanoseconds kControllerTimeout = std::chrono::minutes(1);
+// After an outage of the API server, a controller backs off for up to a minute before each attempt
+// to watch or list. Source: kubernetes/client-go tools/cache/reflector.go
+constexpr base::nanoseconds kControllerTimeout = std::chrono::minutes(3);
 // min grace period after which the kubelet kills the process
 constexpr std::chrono::seconds kMinGracePeriod(1);
 constexpr base::nanoseconds kDrainPollInterval = std::chrono::milliseconds(20);
