@@ -202,6 +202,7 @@ class ContentVerifier {
       TRY(read_from_leader(stream, content));
       return check_leader(stream, node);
     };
+    // A deleted stream must not be retried until the timeout.
     if (auto first = attempt(); !first) {
       if (is_deleted(context_, stream)) return std::move(first).error();
       TRY(retry(context_, timeout, attempt));

@@ -82,16 +82,14 @@ void Notifier::follow(const std::stop_token& stop) {
 
 base::Result<void> Notifier::finish() {
   is_finishing_ = true;
-  auto context = base::wait_context();
-  context.on_progress = [has_said = false](const std::string& text) mutable {
+  const base::ProgressScope scope([has_said = false](const std::string& text) mutable {
     if (!std::exchange(has_said, true)) print_error(text);
-  };
+  });
   const base::Wait wait{
       "waiting for the webhook, for at most " + base::format_duration(timing_.finish),
       timing_.finish,
       kNotifierInterval};
-  static_cast<void>(base::wait_until(
-      wait, [this] { return is_done_.load(); }, context));
+  static_cast<void>(base::wait_until(wait, [this] { return is_done_.load(); }));
   thread_.request_stop();
   thread_.join();
   read_journal();

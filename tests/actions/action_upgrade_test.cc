@@ -37,7 +37,6 @@ struct UpgradeFixture {
   cluster::Baseline before;
   std::stop_source stop;
   bool temp_expected = false;
-  std::vector<std::string> output;
   bool is_dispensable = true;  // whether the cluster can do without the step's server
 
   explicit UpgradeFixture(const support::Release& running = support::Release::real("2.9")) {
@@ -96,9 +95,7 @@ struct UpgradeFixture {
   }
 
   rehearsal::LocalCluster local() {
-    return {plan, executors, poller, *clock, stop.get_token(), [this](const std::string& s) {
-              output.push_back(s);
-            }};
+    return {plan, executors, poller, *clock, stop.get_token(), [](const std::string&) {}};
   }
 
   base::Result<void> step(const std::string& action,

@@ -38,7 +38,7 @@ class StatefulSetClient {
   // template.
   base::Result<void> finish_run();
   // Also after a pause. Restores the update strategy, and forgets the former image of a finished run.
-  // After a change by somebody else, OnDelete stays until the next run ends. The operator is told to
+  // After a change outside the run, OnDelete stays until the next run ends. The operator is told to
   // give the owner the new image, which would otherwise start a rolling update.
   base::Result<void> end_run();
   // Returns ErrorCode::refused if somebody else has made such a change.
