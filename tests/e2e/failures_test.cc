@@ -98,10 +98,8 @@ TEST_CASE("a temporary node that dies is restarted after the node in progress: e
   const auto options = three_real();
   Testbed testbed(options);
   testbed.up();
-  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
-  wait_for_step(testbed, *running, "A/activate-release");
-  ::kill(testbed.pid_of("C"), SIGKILL);
-  const auto result = running->wait();
+  const auto result = upgrade_with_fault(
+      testbed, "A/activate-release", [&] { ::kill(testbed.pid_of("C"), SIGKILL); });
   CAPTURE(result.text);
   CHECK(result.exit_code == 0);
   for (const auto& node : options.members) {
@@ -116,10 +114,8 @@ TEST_CASE("another node dies: the node in progress serves, and the run can be re
   options.gate_timeout = "6s";
   Testbed testbed(options);
   testbed.up();
-  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
-  wait_for_step(testbed, *running, "A/activate-release");
-  ::kill(testbed.pid_of("D"), SIGKILL);
-  const auto result = running->wait();
+  const auto result = upgrade_with_fault(
+      testbed, "A/activate-release", [&] { ::kill(testbed.pid_of("D"), SIGKILL); });
   CAPTURE(result.text);
   CHECK(support::ended_with(result, run::Reason::step_failed));
   CHECK(testbed.is_reported(result, "D: no response: connection refused"));
@@ -152,10 +148,8 @@ TEST_CASE("another node dies during a drain: the draining server keeps running: 
   std::vector<support::Wire> clients;
   for (const auto* node : {"A", "B", "B", "D", "D"})
     clients.push_back(support::Wire::client(testbed.client_port(node)));
-  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
-  wait_for_step(testbed, *running, "A/lame-duck");
-  ::kill(testbed.pid_of("D"), SIGKILL);
-  const auto result = running->wait();
+  const auto result =
+      upgrade_with_fault(testbed, "A/lame-duck", [&] { ::kill(testbed.pid_of("D"), SIGKILL); });
   CAPTURE(result.text);
   CHECK(support::ended_with(result, run::Reason::step_failed));
   CHECK(testbed.is_reported(result, "A was not stopped: gate safe-to-stop"));
@@ -174,10 +168,8 @@ TEST_CASE("a node restarted outside the run is not changed: exit 5") {
   testbed.up();
   const auto client =
       support::Wire::client(testbed.client_port("B"));  // keeps it running that long
-  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
-  wait_for_step(testbed, *running, "A/activate-release");
-  ::kill(testbed.pid_of("B"), SIGUSR2);
-  const auto result = running->wait();
+  const auto result = upgrade_with_fault(
+      testbed, "A/activate-release", [&] { ::kill(testbed.pid_of("B"), SIGUSR2); });
   CAPTURE(result.text);
   CHECK(support::ended_with(result, run::Reason::step_failed));
   CHECK(testbed.is_reported(result, "lame duck mode, which this run did not request"));
@@ -262,11 +254,8 @@ TEST_CASE("unresponsive monitoring of a node halts the run: exit 5") {
   options.gate_timeout = "5s";
   Testbed testbed(options);
   testbed.up();
-  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
-  wait_for_step(testbed, *running, "B/wait");
   const auto frozen = testbed.pid_of("D");
-  ::kill(frozen, SIGSTOP);
-  const auto result = running->wait();
+  const auto result = upgrade_with_fault(testbed, "B/wait", [&] { ::kill(frozen, SIGSTOP); });
   ::kill(frozen, SIGCONT);
   CAPTURE(result.text);
   CHECK(support::ended_with(result, run::Reason::step_failed));
@@ -297,14 +286,13 @@ TEST_CASE("a binary replaced before its activation is rejected, and the old one 
   const auto copy = testbed.path("nats-broker");
   std::filesystem::copy_file(options.to.binary, copy);
   testbed.change_plan(options.to.binary, copy);
-  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
-  wait_for_step(testbed, *running, "A/wait");
-  for (const auto& file :
-       {copy, testbed.path("state/A/releases/" + options.to.version) / "nats-broker"}) {
-    std::filesystem::remove(file);
-    std::filesystem::copy_file(options.from.binary, file);
-  }
-  const auto result = running->wait();
+  const auto result = upgrade_with_fault(testbed, "A/wait", [&] {
+    for (const auto& file :
+         {copy, testbed.path("state/A/releases/" + options.to.version) / "nats-broker"}) {
+      std::filesystem::remove(file);
+      std::filesystem::copy_file(options.from.binary, file);
+    }
+  });
   CAPTURE(result.text);
   CHECK(support::ended_with(result, run::Reason::step_failed));
   CHECK(testbed.is_reported(result, "sha256"));

@@ -66,6 +66,18 @@ void wait_for_step(const Testbed& testbed, NatsctlProcess& running, const std::s
       std::chrono::seconds(60));
 }
 
+CommandOutput upgrade_with_fault(Testbed& testbed,
+                                 const std::string& step,
+                                 const std::function<void()>& fault) {
+  testbed.kill_at("suspend step_started " + step);
+  const auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
+  testbed.kill_at("");
+  running->wait_until_suspended();
+  fault();
+  running->signal(SIGCONT);
+  return running->wait();
+}
+
 std::vector<std::string> steps_of(const Testbed& testbed) {
   const auto events = run::load_journal(testbed.newest_run() / "journal.jsonl");
   REQUIRE(events);

@@ -17,6 +17,12 @@ std::vector<std::string> steps_of(const Testbed& testbed);
 // Waits until the journal contains the start of this step, or natsctl has exited.
 void wait_for_step(const Testbed& testbed, NatsctlProcess& running, const std::string& step);
 
+// Runs the upgrade, and calls `fault` at the start of this step. natsctl is suspended meanwhile, so
+// that it cannot pass the step first.
+CommandOutput upgrade_with_fault(Testbed& testbed,
+                                 const std::string& step,
+                                 const std::function<void()>& fault);
+
 // Returns every point at which natsctl can be killed during a successful upgrade: each record at
 // each of these moments ("before", "amid", "after"; see preload/kill_at.cc), in order. Of the
 // "waiting" records only the first of each start.

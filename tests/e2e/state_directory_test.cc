@@ -94,15 +94,12 @@ TEST_CASE("a full journal disk completes the node in progress and starts no othe
   const auto disk = faults::SmallDisk::mount(testbed.path("natsctl-state"), 1024UL * 1024);
   if (!disk) return support::skip(disk.error().what);
   testbed.up();
-  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
   const auto all_serve = [&] {
     return std::all_of(options.members.begin(), options.members.end(), [&](const auto& node) {
       return testbed.answers(node);
     });
   };
-  e2e::wait_for_step(testbed, *running, "A/stop-node");
-  REQUIRE((*disk)->fill());
-  const auto result = running->wait();
+  const auto result = upgrade_with_fault(testbed, "A/stop-node", [&] { REQUIRE((*disk)->fill()); });
   CAPTURE(result.text);
   CHECK(support::ended_with(result, run::Reason::step_failed));
   CHECK(result.has("No space left on device; free disk space"));
