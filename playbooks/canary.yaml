@@ -30,7 +30,7 @@ steps:
   - rebalance-leaders: { when: jetstream }                         # with policy.jetstream.rebalance_leaders
   - compare-interest
   - verify
-  - rebalance-clients: { when: system-account }                    # members that restarted early have few clients
+  - rebalance-clients                                              # members that restarted early have few clients
 
 # After the first member: problems of a release may show only under real traffic.
 canary:

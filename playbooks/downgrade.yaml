@@ -31,7 +31,7 @@ steps:
   - rebalance-leaders: { when: jetstream }                         # with policy.jetstream.rebalance_leaders
   - compare-interest
   - verify
-  - rebalance-clients: { when: system-account }                    # members that restarted early have few clients
+  - rebalance-clients                                              # members that restarted early have few clients
 
 # After the first member: verifies that no data was lost and no deleted data reappeared.
 canary:

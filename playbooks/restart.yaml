@@ -30,7 +30,7 @@ steps:
   - rebalance-leaders: { when: jetstream }                         # with policy.jetstream.rebalance_leaders
   - compare-interest
   - verify
-  - rebalance-clients: { when: system-account }                    # members that restarted early have few clients
+  - rebalance-clients                                              # members that restarted early have few clients
 
 # A node that did not start is started once more.
 recover:

@@ -3,6 +3,7 @@
 #include "actions/common/manual_commands.h"
 #include "actions/common/replicas.h"
 #include "actions/common/scaling.h"
+#include "cluster/damage.h"
 #include "cluster/replication.h"
 #include "cluster/restart_risks.h"
 
@@ -22,6 +23,7 @@ using base::Result;
 using cluster::kOnlineReplicas;
 
 constexpr const char* kNotOnline = "not kept online";
+constexpr const char* kIncompleteCopy = "a new replica lacks messages";
 constexpr const char* kNotRestored = "replica count not restored";
 
 // ---- restore-replicas
@@ -99,6 +101,17 @@ Result<Failures> record_candidates(Context& context,
   return failures;
 }
 
+// A new replica can begin with the latest message, and still count as current (seen with 2.10.29).
+Failures find_incomplete_copies(Context& context, const GroupKeys& streams) {
+  Failures failures;
+  if (streams.empty()) return failures;
+  for (const auto& [key, damage] : cluster::find_lasting_damages(context.poller)) {
+    if (streams.contains(key) && !damage.lacking.contains(context.scaled.at(key).leader))
+      failures[key] = kIncompleteCopy;
+  }
+  return failures;
+}
+
 Result<Failures> scale_up(Context& context) {
   const auto now = TRY(poll_all_streams(context));
   if (auto obstacle = cluster::scaling_obstacle(now); !obstacle.empty()) {
@@ -115,8 +128,10 @@ Result<Failures> scale_up(Context& context) {
   failures.merge(TRY(scale_groups(context, streams, timeout)));
   failures.merge(TRY(ensure_flow(context, without_failed(context, streams, failures))));
   failures.merge(TRY(scale_groups(context, without_failed(context, consumers, failures), timeout)));
-  if (const auto kept = without_failed(context, keys_of(context.scaled), failures); !kept.empty())
-    context.add_note("three replicas: " + name_groups(kept));
+  failures.merge(find_incomplete_copies(context, streams));
+  const auto kept = without_failed(context, keys_of(context.scaled), failures);
+  note_failures(
+      context, "may deliver a message again", TRY(replicate_acknowledgments(context, kept)));
   return failures;
 }
 
@@ -142,6 +157,21 @@ Result<void> undo_scale_up(Context& context, const GroupKeys& failed) {
   return {};
 }
 
+// Incomplete copies are rare, and worth a second attempt.
+Result<Failures> add_complete_replicas(Context& context) {
+  auto failures = TRY(scale_up(context));
+  auto incomplete = failures;
+  std::erase_if(incomplete, [](const auto& one) { return one.second != kIncompleteCopy; });
+  if (!incomplete.empty()) {
+    note_failures(context, "copied again", incomplete);
+    TRY(undo_scale_up(context, keys_of(incomplete)));
+    failures = TRY(scale_up(context));
+  }
+  if (const auto kept = without_failed(context, keys_of(context.scaled), failures); !kept.empty())
+    context.add_note("three replicas: " + name_groups(kept));
+  return failures;
+}
+
 Result<void> help_stay_online(Context& context) {
   const auto risk = [](const cluster::RaftGroupView& group,
                        const std::string& reason) -> std::optional<findings::Finding> {
@@ -151,7 +181,7 @@ Result<void> help_stay_online(Context& context) {
   };
   return give_help(context,
                    {.failure = kNotOnline,
-                    .give = [&] { return scale_up(context); },
+                    .give = [&] { return add_complete_replicas(context); },
                     .undo = [&](const GroupKeys& keys) { return undo_scale_up(context, keys); },
                     .risk = risk});
 }

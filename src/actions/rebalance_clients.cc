@@ -7,7 +7,6 @@
 #include "clients/applications.h"
 #include "clients/client_balance.h"
 #include "clients/pacing.h"
-#include "playbook/forecast.h"
 
 #include <algorithm>
 #include <utility>
@@ -27,7 +26,6 @@ namespace {
 using base::Error;
 using base::ErrorCode;
 using base::Result;
-using playbook::max_over_mean_of;
 
 constexpr int kMaxRounds = 30;
 // Consecutive rounds without an improvement: one per server that a client may visit, within limits.
@@ -46,18 +44,14 @@ class Rebalance {
 
   // Repeats rounds while they improve the balance. The error says why the clients are not balanced.
   Result<void> run() {
-    if (!context_.poller.system())
-      return Error(ErrorCode::not_found, "natsctl has no access to the system account");
     auto load = TRY(clients::clients_by_node(context_.poller, context_.plan, cluster_));
-    max_ratio_ = max_over_mean_of(context_.step, clients::summarize_load(load).mean);
-    if (clients::summarize_load(load).max_over_mean() <= max_ratio_) return {};
     auto previous = load;
     const auto max_stalled = std::clamp(load.size(), kMinStalledRounds, kMaxStalledRounds);
     std::size_t stalled = 0;
     int least_excess = total_excess(load);
-    for (int round = 1; clients::summarize_load(load).max_over_mean() > max_ratio_; ++round) {
-      if (auto reason = clients::imbalance_reason(load, max_ratio_); !reason.empty())
-        return Error(ErrorCode::refused, std::move(reason));
+    for (int round = 1; total_excess(load) > 0; ++round) {
+      if (!context_.poller.system())
+        return Error(ErrorCode::not_found, "natsctl has no access to the system account");
       if (stalled == max_stalled || round > kMaxRounds)
         return Error(ErrorCode::refused, "further rounds bring no improvement");
       base::report_progress(fmt::format("round {}: {}", round, clients::describe_load(load)));
@@ -72,13 +66,13 @@ class Rebalance {
 
  private:
   int total_excess(const clients::Load& load) const {
-    return clients::summarize_load(clients::excess(load, max_ratio_)).total;
+    return clients::total_of(clients::excess(load, context_.step));
   }
 
   Result<void> run_round(const clients::Load& load, const clients::Load& previous) {
     const auto closed = list_closed_clients(context_.poller);
     int disconnected = 0;
-    for (const auto& [node, count] : clients::excess(load, max_ratio_))
+    for (const auto& [node, count] : clients::excess(load, context_.step))
       disconnected += TRY(move_from(node, count, load.at(node) > previous.at(node), closed));
     if (disconnected > 0) return {};
     return Error(ErrorCode::refused,
@@ -96,8 +90,10 @@ class Rebalance {
     while (disconnected < count) {
       if (context_.clock.now() >= end_) return Error(ErrorCode::timeout, "the clients move slowly");
       const auto all = TRY(list_connections(context_.poller, cluster::Poller::Subjects::list));
+      const auto expected = TRY(load_expected_clients(context_.run_directory));
       // The oldest are first.
-      auto candidates = clients::find_dispensable(node, all, closed, context_.clock.wall());
+      auto candidates =
+          clients::find_dispensable(node, all, closed, expected, context_.clock.wall());
       if (has_arrivals) std::ranges::reverse(candidates);
       const auto batch =
           mover_.choose(clients::quietest_first(std::move(candidates)), all, count - disconnected);
@@ -132,31 +128,19 @@ class Rebalance {
   const Context& context_;
   const std::string cluster_;
   const base::Time end_;
-  double max_ratio_ = 0;
   BatchMover mover_{context_};
   int futile_moves_ = 0;
 };
 
-Result<ActionStatus> probe_balanced(Context& context) {
-  for (const auto& cluster : context.plan.clusters()) {
-    const auto load = clients::clients_by_node(context.poller, context.plan, cluster);
-    if (!load) return ActionStatus::no;
-    const auto summary = clients::summarize_load(*load);
-    if (summary.max_over_mean() > max_over_mean_of(context.step, summary.mean))
-      return ActionStatus::no;
-  }
-  return ActionStatus::yes;
-}
-
 // A client whose login is rejected after its move is evidence of harm, and no failure of the help.
 Result<void> rebalance_cluster(Context& context, const std::string& cluster) {
-  const auto name = context.plan.clusters().size() > 1 ? "clients of " + cluster : "clients";
+  const auto name = context.plan.clusters().size() > 1 ? "Clients of " + cluster : "Clients";
   const auto balance = [&]() -> Result<Failures> {
     auto balanced = Rebalance(context, cluster).run();
     const auto load = clients::clients_by_node(context.poller, context.plan, cluster);
     const auto text = load ? clients::describe_load(*load) : "unknown";
     if (!balanced) return std::move(balanced).error().in(text);
-    context.add_note(name + ": " + text);
+    if (load && clients::total_of(*load) > 0) context.add_note(name + ": " + text);
     return Failures();
   };
   TRY(give_help(context, {.failure = name + " not balanced", .give = balance}));
@@ -193,7 +177,7 @@ Action drain_clients() {
 }
 
 Action rebalance_clients() {
-  return {.name = "rebalance-clients", .probe = probe_balanced, .apply = rebalance_all_clusters};
+  return {.name = "rebalance-clients", .apply = rebalance_all_clusters};
 }
 
 }  // namespace actions

@@ -203,7 +203,12 @@ findings::Findings check_named_streams(const Input& input, const playbook::Repai
     const bool exists = std::ranges::any_of(groups, [&](const auto& group) {
       return group.second.consumer.empty() && !one.good_server(group.second.path()).empty();
     });
-    if (!exists) found.push_back(kCannotRepair.at(entry, "The cluster has no such stream."));
+    const auto server = entry.substr(entry.rfind('=') + 1);
+    if (!input.plan.is_member(server)) {
+      found.push_back(kCannotRepair.at(entry, "The cluster has no server " + server + "."));
+    } else if (!exists) {
+      found.push_back(kCannotRepair.at(entry, "The cluster has no such stream."));
+    }
   }
   return found;
 }

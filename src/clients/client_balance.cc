@@ -7,7 +7,6 @@
 #include "playbook/forecast.h"
 
 #include <algorithm>
-#include <cmath>
 #include <functional>
 #include <vector>
 
@@ -42,31 +41,19 @@ base::Result<Load> clients_by_node(const cluster::Poller& poller,
   return load;
 }
 
-LoadSummary summarize_load(const Load& load) {
-  LoadSummary summary;
-  for (const auto& [node, count] : load) {
-    summary.total += count;
-    summary.max = std::max(summary.max, count);
-  }
-  if (!load.empty())
-    summary.mean = static_cast<double>(summary.total) / static_cast<double>(load.size());
-  return summary;
+int total_of(const Load& load) {
+  int total = 0;
+  for (const auto& [node, count] : load)
+    total += count;
+  return total;
 }
 
-std::string imbalance_reason(const Load& load, double max_ratio) {
-  const auto summary = summarize_load(load);
-  if (summary.max_over_mean() <= max_ratio) return {};
-  const double best = std::ceil(summary.mean);
-  if (summary.max > best) return {};
-  return fmt::format("{} on {} cannot be balanced better than {:.2f} times the mean",
-                     base::count_of(static_cast<std::size_t>(summary.total), "client"),
-                     base::count_of(load.size(), "server"),
-                     best / summary.mean);
-}
-
-Load excess(const Load& load, double max_ratio) {
-  const int target =
-      static_cast<int>(playbook::rebalance_target(summarize_load(load).mean, max_ratio));
+Load excess(const Load& load, const playbook::Step& step) {
+  if (load.empty()) return {};
+  const double mean = total_of(load) / static_cast<double>(load.size());
+  const double limit = playbook::client_limit(step, mean);
+  if (std::ranges::all_of(load, [&](const auto& one) { return one.second <= limit; })) return {};
+  const int target = static_cast<int>(playbook::rebalance_target(step, mean));
   Load result;
   for (const auto& [node, count] : load) {
     if (count > target) result[node] = count - target;
@@ -86,12 +73,15 @@ std::vector<nats::ConnInfo> quietest_first(std::vector<nats::ConnInfo> clients) 
 }
 
 std::string describe_load(const Load& load) {
+  constexpr std::size_t kMaxNamedServers = 7;
+  if (load.size() > kMaxNamedServers) {
+    const auto [least, most] = std::ranges::minmax_element(load, {}, &Load::value_type::second);
+    return fmt::format("{} to {} per server", least->second, most->second);
+  }
   std::vector<std::string> parts;
   for (const auto& [node, count] : load)
     parts.push_back(fmt::format("{} {}", node, count));
-  return fmt::format("{}: the busiest server has {:.2f} times the mean",
-                     base::join(parts, ", "),
-                     summarize_load(load).max_over_mean());
+  return base::join(parts, ", ");
 }
 
 }  // namespace clients

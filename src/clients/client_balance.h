@@ -4,6 +4,7 @@
 #include "base/result.h"
 #include "cluster/poller.h"
 #include "plan/plan.h"
+#include "playbook/step.h"
 
 #include <map>
 #include <string>
@@ -28,32 +29,17 @@ base::Result<Load> clients_by_node(const cluster::Poller& poller,
                                    const plan::Plan& plan,
                                    const std::string& cluster);
 
-struct LoadSummary {
-  int total = 0;
-  int max = 0;
-  double mean = 0;
+// Returns how many clients each server should lose in this rebalance-clients step, and omits those that
+// should lose none. Empty if no server exceeds the limit: the load is balanced.
+Load excess(const Load& load, const playbook::Step& step);
 
-  double max_over_mean() const { return mean > 0 ? max / mean : 1; }
-};
-
-LoadSummary summarize_load(const Load& load);
-
-// Returns why the load cannot be balanced down to `max_ratio`: there is only one server, or a
-// single client makes the difference, as with 4 clients on 3 servers. Empty if it can be, or
-// already is.
-std::string imbalance_reason(const Load& load, double max_ratio);
-
-// Returns how many clients each server should lose to reach `max_ratio` times the mean; omits
-// servers that should lose none. The target is halfway between the mean and `max_ratio`: every move
-// may cost a client a message, so it is not the mean; and if it were `max_ratio`, a few clients
-// that reconnect to another server with many clients would exceed it again.
-Load excess(const Load& load, double max_ratio);
+int total_of(const Load& load);
 
 // Sorts clients by the rate of messages sent to them, lowest first. An ordinary client misses the
 // messages published while it reconnects.
 std::vector<nats::ConnInfo> quietest_first(std::vector<nats::ConnInfo> clients);
 
-// "n1 34, n2 35, n3 21: the busiest server has 1.17 times the mean"
+// "n1 34, n2 35, n3 21", or for many servers "21 to 35 per server"
 std::string describe_load(const Load& load);
 
 }  // namespace clients

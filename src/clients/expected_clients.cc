@@ -381,6 +381,11 @@ findings::Findings ExpectedClients::findings() const {
   return found;
 }
 
+bool ExpectedClients::is_back(const nats::ConnInfo& client) const {
+  const auto group = groups_.find(key_of(client));
+  return group != groups_.end() && group->second.state == State::back;
+}
+
 ExpectedClients::Count ExpectedClients::count() const {
   Count count;
   for (const auto& [key, group] : groups_) {

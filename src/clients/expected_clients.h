@@ -70,6 +70,9 @@ class ExpectedClients {
   // Ends the wait for all applications. Those of the `excused` connections can no longer be gone.
   void give_up(const Clients& excused = {});
 
+  // Returns whether the client's application was disconnected, and has all its instances again.
+  bool is_back(const nats::ConnInfo& client) const;
+
   // Returns the names of the auth callout services, as far as their subjects were listed.
   std::vector<std::string> auth_callouts() const;
 

@@ -2,6 +2,7 @@
 #include "clients/pacing.h"
 
 #include "clients/client_balance.h"
+#include "clients/traffic_pause.h"
 #include "cluster/client_library.h"
 #include "nats/protocol.h"
 
@@ -76,6 +77,7 @@ std::vector<nats::ConnInfo> choose_batch(const std::vector<nats::ConnInfo>& cand
 std::vector<nats::ConnInfo> find_dispensable(const std::string& node,
                                              const Connections& all,
                                              const std::vector<nats::ConnInfo>& closed,
+                                             const ExpectedClients& expected,
                                              base::WallTime now) {
   std::set<Application> short_lived;
   for (const auto& client : closed) {
@@ -88,7 +90,10 @@ std::vector<nats::ConnInfo> find_dispensable(const std::string& node,
   for (const auto& [server, client] : all) {
     if (server != node || !is_application(client)) continue;
     if (now - client.start < kShortLife && short_lived.contains(application_of(client))) continue;
-    if (std::ranges::none_of(subjects_of(client), has_only_one)) clients.push_back(client);
+    const bool moves_well =
+        expected.is_back(client) && has_pauses(client) && !answers_servers(client);
+    if (moves_well || std::ranges::none_of(subjects_of(client), has_only_one))
+      clients.push_back(client);
   }
   return clients;
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "clients/applications.h"
+#include "clients/expected_clients.h"
 #include "cluster/sample.h"
 
 #include <map>
@@ -20,11 +21,13 @@ std::vector<nats::ConnInfo> choose_batch(const std::vector<nats::ConnInfo>& cand
                                          int size);
 
 // Returns the clients of `node` that an optional step may disconnect. It spares the only subscriber
-// of a subject, such as a responder or the last member of a queue group. It also spares the young
+// of a subject, such as a responder or the last member of a queue group, unless its application is back
+// from an earlier disconnect of `expected` and its traffic has pauses. It also spares the young
 // connections of applications that have `closed` short-lived ones, since those may not reconnect.
 std::vector<nats::ConnInfo> find_dispensable(const std::string& node,
                                              const Connections& all,
                                              const std::vector<nats::ConnInfo>& closed,
+                                             const ExpectedClients& expected,
                                              base::WallTime now);
 
 // Returns whether monitoring shows when a login like that of this client is complete. A server lists

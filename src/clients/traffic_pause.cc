@@ -22,6 +22,10 @@ std::optional<base::nanoseconds> message_interval(const nats::ConnInfo& client) 
   return interval;
 }
 
+bool has_pauses(const nats::ConnInfo& client) {
+  return mean_interval(client, client.out_msgs) >= kMinMessageInterval;
+}
+
 base::nanoseconds delay_until_pause(base::nanoseconds interval, base::nanoseconds idle) {
   // Measured with intervals of 5 ms: 0.04 lost messages per disconnect between 10 % and 40 % of the
   // interval; 0.2 at its start, where the message may be late; up to 1 at its end.

@@ -18,6 +18,9 @@ namespace clients {
 // Returns nothing if timing gains nothing: the client is mostly idle, or has no pauses.
 std::optional<base::nanoseconds> message_interval(const nats::ConnInfo& client);
 
+// Returns whether a reconnect fits between two messages to the client.
+bool has_pauses(const nats::ConnInfo& client);
+
 // Returns by how much to delay a disconnect that would otherwise happen `idle` after the last
 // activity of a client with this message interval. The result is less than `interval`.
 base::nanoseconds delay_until_pause(base::nanoseconds interval, base::nanoseconds idle);

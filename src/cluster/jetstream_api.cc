@@ -136,6 +136,23 @@ Result<void> JetStreamApi::step_down(const RaftGroupView& group, const std::stri
   return {};
 }
 
+// A replica ignores a consumer sequence below its own floor, and otherwise uses the one that it has
+// recorded for the message. Source: nats-server server/filestore.go, UpdateAcks.
+Result<void> JetStreamApi::repeat_acknowledgments(const RaftGroupView& consumer,
+                                                  std::uint64_t first,
+                                                  const nats::SequencePair& floor) {
+  auto* connection = TRY(connection_to(consumer.account));
+  for (auto sequence = first; sequence <= floor.stream_seq; ++sequence) {
+    const auto subject = fmt::format("$JS.ACK.{}.{}.1.{}.{}.0.0",
+                                     consumer.stream,
+                                     consumer.consumer,
+                                     sequence,
+                                     floor.consumer_seq);
+    TRY(connection->publish(subject, "+ACK"));
+  }
+  return connection->flush(kApiTimeout);
+}
+
 Result<void> JetStreamApi::set_replicas(const RaftGroupView& group, Json config, int replicas) {
   config.set("num_replicas", replicas);
   if (group.consumer.empty()) {

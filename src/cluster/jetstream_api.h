@@ -51,6 +51,11 @@ class JetStreamApi {
   // Changes the replica count. `config`: the current one, whose other settings are kept.
   base::Result<void> set_replicas(const RaftGroupView& group, base::Json config, int replicas);
 
+  // Acknowledges the messages from `first` up to the consumer's ack `floor` once more.
+  base::Result<void> repeat_acknowledgments(const RaftGroupView& consumer,
+                                            std::uint64_t first,
+                                            const nats::SequencePair& floor);
+
   // Returns all streams that the meta group has assigned, whether or not a server runs them.
   base::Result<std::vector<std::string>> stream_names(const std::string& account);
 

@@ -23,7 +23,7 @@ struct DataVerdict {
   std::uint64_t messages_before = 0;
   std::uint64_t messages_after = 0;
   bool has_smaller_stream = false;
-  // Why a stream or consumer is not complete: "stream APP > ORDERS no longer exists".
+  // Why a stream or consumer is not complete, streams first: "stream APP > ORDERS no longer exists".
   std::vector<std::string> differences = {};
   bool is_verified = false;  // the run has succeeded with the step `verify`
 };

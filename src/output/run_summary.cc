@@ -56,7 +56,7 @@ std::string verified_streams(const run::RunState& state, const run::Ending& endi
   auto text =
       fmt::format("{} of {} ", data->complete_streams, base::count_of(data->streams, "stream"));
   if (data->complete_streams < data->streams) {
-    text += "verified";
+    text += "verified: " + data->differences.front();
   } else {
     text += data->streams == 1 ? "is complete" : "are complete";
   }
@@ -113,6 +113,7 @@ std::string summary_text(const ProgressState& progress,
   if (state.succeeded()) {
     add(terminal.paint(Color::green, state.message) + ", " + rounded(state.ended - state.started));
     add(what_was_verified(state, ending));
+    add(state.balance);
   } else {
     text += cause_of_stop(state, ending.reason, terminal);
     if (!playbook::members_of(state.steps).empty()) add(run::describe_servers(state));

@@ -145,7 +145,7 @@ const std::vector<ActionType>& action_types() {
        .effect = repairs_interest},
       {.name = "rebalance-clients",
        .meaning = "distributes clients evenly, in batches, until no node has more than "
-                  "`max_over_mean` times the mean (1.2, from ten clients per node on); reports why "
+                  "`max_over_mean` times the mean (1.2), rounded up; reports why "
                   "if it cannot",
        .effect = balances_clients,
        .arguments = {"max_over_mean"}},

@@ -83,8 +83,7 @@ class StepListBuilder {
       return left_over_.has_added_replicas || has_effect(steps_, Effect::rebuilds_replicas) ||
              (needs_replicas_ && !is_up_to_date());
     if (step.when == kWhenTemplate) return has_template_;
-    if (step.when == kWhenJetStream) return has_jetstream_;
-    return step.when != kWhenSystemAccount || plan_.system_auth || access_only_;
+    return step.when != kWhenJetStream || has_jetstream_;
   }
 
   bool is_up_to_date() const { return node_order_.nodes.empty(); }

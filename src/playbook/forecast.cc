@@ -9,7 +9,6 @@
 #include <bit>
 #include <chrono>
 #include <cmath>
-#include <limits>
 #include <set>
 
 #include <fmt/core.h>
@@ -235,9 +234,8 @@ class Simulation {
       max = std::max(max, count);
     }
     const double mean = sum / std::max(1.0, static_cast<double>(counts.size()));
-    const double max_over_mean = max_over_mean_of(step, mean);
-    if (sum == 0 || max <= mean * max_over_mean) return 0;
-    const double target = rebalance_target(mean, max_over_mean);
+    if (max <= client_limit(step, mean)) return 0;
+    const double target = rebalance_target(step, mean);
     double moved = 0;
     double room = 0;
     for (const auto* count : counts) {
@@ -310,17 +308,16 @@ base::nanoseconds drain_time(const plan::Policy::Drain& drain,
                                                           : drain_time(drain, clients);
 }
 
-double max_over_mean_of(const Step& step, double mean) {
+double client_limit(const Step& step, double mean) {
   constexpr double kDefault = 1.2;
-  constexpr double kMinMean = 10;
+  constexpr double kRoundingError = 1e-9;
   const auto argument = step.args.find("max_over_mean");
   const auto number = base::parse_float(argument == step.args.end() ? "" : argument->second);
-  if (number && *number >= 1) return *number;
-  return mean < kMinMean ? std::numeric_limits<double>::infinity() : kDefault;
+  return std::ceil(mean * (number && *number >= 1 ? *number : kDefault) - kRoundingError);
 }
 
-double rebalance_target(double mean, double max_over_mean) {
-  return std::max(std::ceil(mean), std::floor(mean * (1 + max_over_mean) / 2));
+double rebalance_target(const Step& step, double mean) {
+  return std::max(std::ceil(mean), std::floor((mean + client_limit(step, mean)) / 2));
 }
 
 base::nanoseconds copy_time(const plan::Replication& replication) {

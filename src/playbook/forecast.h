@@ -63,13 +63,13 @@ base::nanoseconds drain_time(const plan::Policy::Drain& drain,
                              const std::string& version,
                              double clients);
 
-// Returns the limit of a rebalance-clients step for the clients of a server, relative to their `mean`.
-// Unless the step sets one, there is none for a few clients: each move may lose a message.
-double max_over_mean_of(const Step& step, double mean);
+// Returns how many clients a rebalance-clients step tolerates on a server: its `max_over_mean` times the
+// `mean`, rounded up.
+double client_limit(const Step& step, double mean);
 
-// Returns how many clients a rebalance leaves on a server that has too many: half-way between the
-// mean and the limit, because some come back.
-double rebalance_target(double mean, double max_over_mean);
+// Returns how many clients that step leaves on a server that has too many. That is half-way between the
+// mean and the limit: every move may cost a client a message, but some clients come back.
+double rebalance_target(const Step& step, double mean);
 
 // Returns how long the servers take to fill the additional replicas.
 base::nanoseconds copy_time(const plan::Replication& replication);

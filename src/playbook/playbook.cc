@@ -21,7 +21,7 @@ std::string release_change_name(ReleaseChange release) {
 }
 
 void make_access_only(Step& step) {
-  step.args[kOnlyFor] = kWhenSystemAccount;
+  step.args[kOnlyFor] = kSystemAccount;
   // Nothing depends on a server without clients, so a single sample suffices.
   if (step.gate) step.gate->stable_for = {};
 }

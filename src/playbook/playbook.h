@@ -14,11 +14,9 @@ namespace playbook {
 inline constexpr const char* kPreflight = "preflight";
 inline constexpr const char* kVerify = "verify";
 
-// Values of a step's `when`: only in a cluster with JetStream; only if natsctl has access to the
-// system account, by the plan's `system_auth` or through the temporary node.
+// Values of a step's `when`: only in a cluster with JetStream; only for the Pods of a StatefulSet.
 inline constexpr const char* kWhenJetStream = "jetstream";
 inline constexpr const char* kWhenTemplate = "template";
-inline constexpr const char* kWhenSystemAccount = "system-account";
 
 // Argument that skips a step and its gate if a condition holds when the step is due, and its only
 // value: the server has already loaded its current config file.
@@ -28,6 +26,7 @@ inline constexpr const char* kConfigRead = "config-loaded";
 // Argument of the steps that add and remove a temporary node which takes no clients, and its only
 // value: the node gives natsctl access to the system account.
 inline constexpr const char* kOnlyFor = "only_for";
+inline constexpr const char* kSystemAccount = "system-account";
 
 // Returns whether the step adds or removes a temporary node that takes no clients.
 bool is_access_only(const Step& step);

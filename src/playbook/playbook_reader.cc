@@ -219,10 +219,8 @@ class Reader {
     }
     if (const auto when = map.optional("when")) {
       step.when = when.text();
-      if (step.when != kWhenJetStream && step.when != kWhenSystemAccount &&
-          step.when != kWhenTemplate) {
-        when.add_problem(fmt::format(
-            "expected '{}', '{}' or '{}'", kWhenJetStream, kWhenSystemAccount, kWhenTemplate));
+      if (step.when != kWhenJetStream && step.when != kWhenTemplate) {
+        when.add_problem(fmt::format("expected '{}' or '{}'", kWhenJetStream, kWhenTemplate));
       }
     }
     if (const auto unless = map.optional(kUnless)) {

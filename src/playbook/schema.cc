@@ -24,9 +24,8 @@ Json list_of(Json items) {
 Json step() {
   auto actions = Json::object();
   for (const auto& type : action_types()) {
-    auto when = Json::object(
-        {{"enum",
-          Json(std::vector<std::string>{kWhenJetStream, kWhenSystemAccount, kWhenTemplate})}});
+    auto when =
+        Json::object({{"enum", Json(std::vector<std::string>{kWhenJetStream, kWhenTemplate})}});
     auto settings = Json::object({{"gate", Json::object({{"type", "string"}})},
                                   {"when", std::move(when)},
                                   {kUnless, Json::object({{"const", kConfigRead}})}});

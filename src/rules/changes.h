@@ -60,6 +60,9 @@ inline constexpr Change kScaledConsumerReplicates{2, 9, 16};
 inline constexpr Change kAcknowledgmentIsReplicated{2, 10, 16};
 // A restarted replica of a consumer in memory catches up. Source: seen with 2.9.10 and 2.10.27.
 inline constexpr Change kMemoryConsumerCatchesUp{2, 10, 0};
+// The snapshot of a stream is binary, which earlier servers cannot read.
+// Source: server/events.go, BinaryStreamSnapshot.
+inline constexpr Change kBinaryStreamSnapshots{2, 10, 0};
 // The leader of a work queue or interest stream orders its replicas to remove acknowledged messages.
 // Earlier, each replica does that by itself. Source: server/stream.go, ackMsg.
 inline constexpr Change kLeaderOrdersRemovals{2, 11, 0};

@@ -109,6 +109,7 @@ struct Transition {
     const auto* step = state.find(event.step);
     if (step == nullptr) return take_back(event.step.substr(event.step.rfind('/') + 1));
     std::erase(state.undo, step->action);
+    if (step->type().effect == playbook::Effect::balances_clients) state.balance = event.text;
     if (step->is_of_member()) advance(step->node);
     // The gate has compared the data. What disappears later is not the work of this restart.
     const auto before = state.before.find(step->node);

@@ -84,7 +84,8 @@ struct RunState {
   std::optional<ControlRequest> request;   // pending abort or rollback
   bool request_is_from_elsewhere = false;  // see RequestReceived
   actions::ScaledGroups scaled;            // streams and consumers that are to be restored
-  std::size_t failed_drills = 0;           // applications that did not pass
+  std::string balance;  // the result of the last rebalance of clients: "Clients: A 5, B 6"
+  std::size_t failed_drills = 0;  // applications that did not pass
   // Probe messages that handover subscribers lost before earlier pauses and kills. Excludes periods
   // that ended with a failure: a failed server takes the messages in flight with it (I12).
   std::int64_t lost_messages = 0;

@@ -55,25 +55,20 @@ int rebalance_clients(const Settings& settings, const MoveOptions& options) {
   const auto [session, failure] = open_session(settings, options.source);
   if (!session) return failure;
   if (!has_system_account(*session)) return run::kRefused;
-  playbook::Step step{.id = "cluster/rebalance-clients",
-                      .action = "rebalance-clients",
-                      .node = {},
-                      .args = {{"max_over_mean", fmt::format("{}", options.max_over_mean)}},
-                      .gate = {}};
-  const int code = run_step(*session, std::move(step), "clients rebalanced");
+  const playbook::Step step{.id = "cluster/rebalance-clients",
+                            .action = "rebalance-clients",
+                            .node = {},
+                            .args = {{"max_over_mean", fmt::format("{}", options.max_over_mean)}},
+                            .gate = {}};
+  const int code = run_step(*session, step, "the rebalance has ended");
   if (code != run::kSuccess) return code;
   session->poller->poll_now();
-  bool all_balanced = true;
   for (const auto& cluster : session->plan.clusters()) {
     const auto load = clients::clients_by_node(*session->poller, session->plan, cluster);
     if (!load) return output::fail(load.error(), run::kFailed);
-    output::print_line(clients::describe_load(*load));
-    const bool is_balanced =
-        clients::summarize_load(*load).max_over_mean() <= options.max_over_mean ||
-        !clients::imbalance_reason(*load, options.max_over_mean).empty();
-    all_balanced = all_balanced && is_balanced;
+    if (!clients::excess(*load, step).empty()) return run::kFailed;
   }
-  return all_balanced ? run::kSuccess : run::kFailed;
+  return run::kSuccess;
 }
 
 }  // namespace upgrade

@@ -101,6 +101,14 @@ TEST_SUITE("streams") {
     CHECK(decision() == "kept online");
   }
 
+  TEST_CASE_FIXTURE(SingleReplica, "a bucket gets no replicas on its way back to 2.9") {
+    const auto bucket = [](auto&, auto& stream) { stream.config.max_msgs_per_subject = 1; };
+    CHECK(decision(bucket) == "kept online");
+    fixture.plan.release.version = "2.9.25";
+    CHECK(has(decision(bucket), "may never catch up"));
+    CHECK(decision() == "kept online");
+  }
+
   TEST_CASE_FIXTURE(SingleReplica, "replicas are not added where servers are known to fail") {
     const auto mirror = [](auto&, auto& stream) { stream.config.mirror = base::Json::object(); };
     const auto queue = [](auto&, auto& stream) { stream.config.retention = "workqueue"; };

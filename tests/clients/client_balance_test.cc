@@ -6,21 +6,29 @@
 using namespace clients;
 
 TEST_SUITE("clients: client balance") {
-  TEST_CASE("clients above the mean are surplus, rounded to whole clients") {
-    const clients::Load load = {{"A", 61}, {"B", 29}, {"C", 0}};
-    CHECK(clients::summarize_load(load).max_over_mean() == doctest::Approx(61.0 / 30));
-    CHECK(clients::excess(load, 1) == clients::Load{{"A", 31}});
-    CHECK(clients::excess(load, 1.2) == clients::Load{{"A", 28}});
-    CHECK(clients::imbalance_reason(load, 1.2).empty());
-    CHECK(clients::imbalance_reason({{"A", 4}, {"B", 0}, {"C", 0}}, 1.2).empty());
-    CHECK(clients::imbalance_reason({{"A", 2}, {"B", 2}, {"C", 0}}, 1.2) ==
-          "4 clients on 3 servers cannot be balanced better than 1.50 times the mean");
-    CHECK(clients::summarize_load({{"A", 0}, {"B", 0}}).max_over_mean() == doctest::Approx(1));
-    CHECK(clients::excess({{"A", 34}, {"B", 35}, {"C", 21}}, 1) ==
-          clients::Load{{"A", 4}, {"B", 5}});
-    CHECK(clients::excess({{"A", 34}, {"B", 37}, {"C", 19}}, 1.2) ==
-          clients::Load{{"A", 1}, {"B", 4}});
-    CHECK(clients::excess({{"A", 3}, {"B", 2}, {"C", 1}}, 1.2) == clients::Load{{"A", 1}});
+  TEST_CASE("no server keeps more than 1.2 times the mean, rounded up") {
+    const playbook::Step step;
+    CHECK(excess({{"A", 61}, {"B", 29}, {"C", 0}}, step) == Load{{"A", 28}});
+    CHECK(excess({{"A", 34}, {"B", 36}, {"C", 20}}, step).empty());
+    CHECK(excess({{"A", 34}, {"B", 37}, {"C", 19}}, step) == Load{{"A", 1}, {"B", 4}});
+    CHECK(excess({{"A", 0}, {"B", 11}}, step) == Load{{"B", 5}});
+    CHECK(excess({{"A", 4}, {"B", 7}}, step).empty());
+    CHECK(excess({{"A", 2}, {"B", 2}, {"C", 0}}, step).empty());
+    CHECK(excess({{"A", 1}, {"B", 0}}, step).empty());
+    CHECK(excess({{"A", 0}, {"B", 0}}, step).empty());
+  }
+
+  TEST_CASE("a step can set another limit") {
+    const playbook::Step step{.args = {{"max_over_mean", "1"}}};
+    CHECK(excess({{"A", 34}, {"B", 35}, {"C", 21}}, step) == Load{{"A", 4}, {"B", 5}});
+  }
+
+  TEST_CASE("the distribution fits in one line") {
+    Load load = {{"A", 5}, {"B", 6}};
+    CHECK(describe_load(load) == "A 5, B 6");
+    for (const auto* node : {"C", "D", "E", "F", "G", "H"})
+      load[node] = 9;
+    CHECK(describe_load(load) == "5 to 9 per server");
   }
 
   TEST_CASE("clients with the least traffic move first") {

@@ -58,8 +58,22 @@ TEST_SUITE("clients: batches") {
     auto finished = all.back().client;
     finished.stop = now;
     finished.reason = "Client Closed";
-    CHECK(clients::describe_applications(clients::find_dispensable("A", all, {finished}, now)) ==
-          "pricing, shop");
+    CHECK(clients::describe_applications(
+              clients::find_dispensable("A", all, {finished}, {}, now)) == "pricing, shop");
+  }
+
+  TEST_CASE("an only subscriber may move if it has come back before, and its traffic has pauses") {
+    clients::Connections all = {connection_on("A", 1, "mailer", {"mail"}),
+                                connection_on("A", 2, "ticker", {"ticks"}),
+                                connection_on("A", 3, "callout", {"$SYS.REQ.USER.AUTH"})};
+    all[1].client.out_msgs = 5000;
+    all[1].client.last_activity = all[1].client.start + std::chrono::seconds(1);
+    clients::ExpectedClients expected;
+    expected.add(clients_of(all), clients_of(all), {});
+    CHECK(clients::find_dispensable("A", all, {}, expected, {}).empty());
+    expected.confirm(clients_of(all));
+    CHECK(clients::describe_applications(clients::find_dispensable("A", all, {}, expected, {})) ==
+          "mailer");
   }
 
   TEST_CASE("a client has arrived when it has its account and its subscriptions") {

@@ -172,7 +172,7 @@ TEST_CASE("clients that know only one server are reported and not kicked endless
   const auto rebalanced = cluster.testbed.natsctl({"rebalance", cluster.testbed.plan()});
   CAPTURE(rebalanced.text);
   CHECK(rebalanced.exit_code == run::kFailed);
-  CHECK(rebalanced.has("clients not balanced: n1 6, n2 0, n3 0"));
+  CHECK(rebalanced.has("Clients not balanced: n1 6, n2 0, n3 0"));
   CHECK(rebalanced.has("for example if they know only that one"));
   const auto drained = cluster.testbed.natsctl({"drain", "n1", cluster.testbed.plan()});
   CAPTURE(drained.text);

@@ -11,9 +11,11 @@
 #include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 #include "tests/support/findings.h"
+#include "tests/support/own_network.h"
 
 #include <algorithm>
 #include <csignal>
+#include <cstdio>
 #include <regex>
 
 #include <doctest/doctest.h>
@@ -150,5 +152,24 @@ TEST_SUITE("e2e: screens") {
     CHECK(execute_printed(stopped, "natsctl abort") == 0);
     CHECK(testbed.server_ids() == ids);
     CHECK_FALSE(testbed.answers("C"));
+  }
+
+  TEST_CASE("the demo ends with balanced clients, and its last lines show them") {
+    support::in_own_network([] {
+      const auto demo =
+          base::run_command({.argv = {support::in_project("examples/two-nodes-local/demo")},
+                             .timeout = std::chrono::minutes(3),
+                             .environment = {{"NATSCTL_BUILD", support::in_build(".")}}});
+      REQUIRE(demo);
+      CAPTURE(demo->output);
+      CHECK(demo->ok());
+      const auto line = demo->output.rfind("\nClients: ");
+      REQUIRE(line != std::string::npos);
+      int on_a = 0;
+      int on_b = 0;
+      REQUIRE(std::sscanf(demo->output.c_str() + line, "\nClients: A %d, B %d", &on_a, &on_b) == 2);
+      CHECK(on_a + on_b == 11);
+      CHECK(std::max(on_a, on_b) <= 7);  // 1.2 times the mean, rounded up
+    });
   }
 }

@@ -230,6 +230,8 @@ void check_repair(const std::string& release, const std::string& leader, const s
   }
   CHECK(shop.expect(run::kRefused, {"repair", "--yes", shop.testbed.plan(), "--good", "D"})
             .has("repair-drops-messages"));
+  CHECK(shop.expect(run::kRefused, {"repair", "--yes", shop.testbed.plan(), "--good", "X"})
+            .has("has no server X"));
   if (!kill.empty()) shop.kill(kill, repair);
   shop.expect(0, repair);
   const int confirmed = publisher.finish();
@@ -560,6 +562,62 @@ TEST_SUITE("e2e: streams, slow" * doctest::skip()) {
     const auto result = shop.expect(0, {"rehearse", shop.testbed.plan(), "--data", "1MB"});
     CHECK_MESSAGE(result.has("previous replica count: SHOP > FILE, SHOP > MEMORY"), result.text);
     CHECK_FALSE(std::filesystem::exists(shop.testbed.path("backups")));
+  }
+
+  TEST_CASE("a new replica that lacks messages is built again before the first restart") {
+    Shop shop("2.10", "2.10");
+    shop.add_stream("ORDERS", 1);
+    REQUIRE(shop.client->publish_many("ORDERS.large", 600, 32'000) == 600);
+    const auto original = shop.client->leader("ORDERS");
+    shop.kill("before step_finished cluster/add-replicas", shop.restart());
+    shop.lose_block("ORDERS", original == "D" ? "B" : "D");
+    REQUIRE(shop.lacking() != "0 0 0");
+    shop.kill("after step_finished cluster/add-replicas", shop.restart());
+    CHECK(shop.lacking() == "0 0 0");
+    shop.expect(0, {"resume"});
+    CHECK(shop.replicas("ORDERS") == 1);
+    CHECK(shop.info("ORDERS")["state"]["messages"].integer() == kFirstMessages + 600);
+  }
+
+  TEST_CASE("the new replicas of busy consumers have every acknowledgment") {
+    constexpr int kConsumers = 8;
+    Shop shop("2.10", "2.10");
+    shop.add_stream("EVENTS", 3);
+    net::ConnectSettings settings;
+    settings.servers = shop.urls;
+    const auto opened = net::NatsConnection::open(settings);
+    REQUIRE(opened);
+    auto& worker = **opened;
+    REQUIRE(worker.subscribe("work.*", "", [&](const net::Message& message) {
+      static_cast<void>(worker.publish(message.reply, "+ACK"));
+    }));
+    for (int i = 0; i < kConsumers; ++i) {
+      shop.client->make_consumer(
+          "EVENTS",
+          fmt::format("W{}", i),
+          fmt::format(R"({{"num_replicas":1,"deliver_subject":"work.{}"}})", i));
+    }
+    {
+      const std::jthread publisher([&](const std::stop_token& stop) {
+        while (!stop.stop_requested())
+          static_cast<void>(worker.request("EVENTS.live", "", std::chrono::seconds(1)));
+      });
+      shop.kill("after step_finished cluster/add-replicas", shop.restart());
+    }
+    support::eventually("no replica waits for an acknowledgment", [&] {
+      int settled = 0;
+      for (const auto* node : {"A", "B", "D"}) {
+        const auto jsz =
+            support::http_get(shop.testbed.monitor_port(node), "/jsz?consumers=1").json();
+        for (const auto& account : jsz["account_details"].items()) {
+          for (const auto& stream : account["stream_detail"].items()) {
+            for (const auto& consumer : stream["consumer_detail"].items())
+              settled += consumer["num_ack_pending"].integer() == 0 ? 1 : 0;
+          }
+        }
+      }
+      return settled == 3 * kConsumers;
+    });
   }
 
   TEST_CASE("a repair mends a damaged follower and a damaged leader") {

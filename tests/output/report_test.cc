@@ -305,7 +305,7 @@ TEST_CASE("the result counts against the start, and calls only verified streams 
   events.insert(events.begin() + 1, run::Event{.data = run::BaselineRecorded{baseline}});
   held.consumers.erase("APP > JOBS > R4nd0m");
   held.streams["APP > JOBS"].messages = 0;
-  std::string line = "1 of 2 streams verified";
+  std::string line = "1 of 2 streams verified: ";
   std::string report;
   SUBCASE("acknowledged messages") {
     line = "2 of 2 streams are complete";
@@ -314,15 +314,17 @@ TEST_CASE("the result counts against the start, and calls only verified streams 
   SUBCASE("removed messages") {
     held.streams["APP > JOBS"].removed = 40;
     report = "stream APP > JOBS: 40 messages deleted or lost";
+    line += report;
   }
   SUBCASE("dead letters") {
     events.insert(events.begin() + 1, run::Event{.data = run::RisksAccepted{{"dead-letters"}}});
     report = "stream APP > JOBS is not verified, because dead-letters was accepted";
+    line += report;
   }
   SUBCASE("another stream in place of one") {
     held.streams["APP > NEW"] = held.streams.extract("APP > JOBS").mapped();
     held.consumers.clear();
-    line += "; 0 of 1 consumer left";
+    line += "stream APP > JOBS no longer exists; 0 of 1 consumer left";
     report = "1 of 2 streams and 0 of 1 consumer remain";
   }
   SUBCASE("a run that has not succeeded") {

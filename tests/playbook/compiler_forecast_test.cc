@@ -95,10 +95,11 @@ TEST_SUITE("playbook: forecast") {
       return playbook::forecast(plan, steps, view).moved;
     };
     CHECK(moved_of(0) == 0);
-    CHECK(moved_of(19) == 0);
-    CHECK(moved_of(20) == 9);
-    steps.list[0].args["max_over_mean"] = "1.2";
+    CHECK(moved_of(2) == 0);
     CHECK(moved_of(8) == 4);
+    CHECK(moved_of(20) == 9);
+    steps.list[0].args["max_over_mean"] = "2";
+    CHECK(moved_of(20) == 0);
   }
 
   TEST_CASE("the forecast grows with the groups, the stores and the platform") {

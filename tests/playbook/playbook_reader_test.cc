@@ -92,13 +92,13 @@ TEST_SUITE("playbook: playbook reader") {
           "preflight drain verify restart-node verify ");
   }
 
-  TEST_CASE("a step can depend only on JetStream or a system account") {
+  TEST_CASE("a step can depend only on JetStream or a template") {
     const auto for_when = [](const std::string& when) {
       return with("  - verify\n", "  - verify: { when: " + when + " }\n");
     };
     CHECK(problems_of(for_when("jetstream")) == "");
-    CHECK(problems_of(for_when("system-account")) == "");
-    CHECK(problems_of(for_when("full-moon")).find("expected 'jetstream', 'system-account' or") !=
+    CHECK(problems_of(for_when("template")) == "");
+    CHECK(problems_of(for_when("full-moon")).find("expected 'jetstream' or 'template'") !=
           std::string::npos);
   }
 

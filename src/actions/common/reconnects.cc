@@ -42,15 +42,6 @@ Connections joined(const std::vector<Result<Connections>>& lists) {
   return all;
 }
 
-Result<clients::ExpectedClients> load_record(const base::fs::path& run_directory) {
-  const auto file = run_directory / kRecordFile;
-  if (std::error_code failure; !base::fs::exists(file, failure) && !failure)
-    return clients::ExpectedClients();
-  auto json = base::Json::parse(TRY(base::read_file(file)));
-  if (!json) return std::move(json).error().in(file.string());
-  return clients::ExpectedClients::from_json(*json);
-}
-
 Result<void> save_record(const base::fs::path& run_directory,
                          const clients::ExpectedClients& expected) {
   return base::write_file(run_directory / kRecordFile, expected.to_json().dump() + "\n");
@@ -103,7 +94,7 @@ Result<void> record_clients_of(const Context& context,
                                const std::string& node,
                                std::uint64_t newer_than = 0,
                                IfUnlisted if_unlisted = IfUnlisted::retry) {
-  auto expected = TRY(load_record(context.run_directory));
+  auto expected = TRY(load_expected_clients(context.run_directory));
   for (int attempt = 1; !add_clients_of(context, node, newer_than, expected); ++attempt) {
     if (if_unlisted == IfUnlisted::ignore) return {};
     if (attempt == kListAttempts) {
@@ -196,6 +187,15 @@ bool sees_all_servers(const Context& context) {
 
 }  // namespace
 
+Result<clients::ExpectedClients> load_expected_clients(const base::fs::path& run_directory) {
+  const auto file = run_directory / kRecordFile;
+  if (std::error_code failure; !base::fs::exists(file, failure) && !failure)
+    return clients::ExpectedClients();
+  auto json = base::Json::parse(TRY(base::read_file(file)));
+  if (!json) return std::move(json).error().in(file.string());
+  return clients::ExpectedClients::from_json(*json);
+}
+
 Result<void> expect_reconnects(const Context& context, const std::string& node) {
   return record_clients_of(context, node);
 }
@@ -204,13 +204,13 @@ Result<void> expect_reconnects(const Context& context,
                                const Connections& leaving,
                                const Connections& all,
                                clients::ExpectedClients::Demand demand) {
-  auto expected = TRY(load_record(context.run_directory));
+  auto expected = TRY(load_expected_clients(context.run_directory));
   expected.add(leaving, all, context.clock.wall(), demand);
   return save_record(context.run_directory, expected);
 }
 
 Result<void> confirm_reconnects(const Context& context, const Connections& clients) {
-  auto expected = TRY(load_record(context.run_directory));
+  auto expected = TRY(load_expected_clients(context.run_directory));
   expected.confirm(clients);
   return save_record(context.run_directory, expected);
 }
@@ -262,7 +262,7 @@ void DrainRecorder::poll() {
 }
 
 void DrainRecorder::finish() {
-  auto expected = load_record(context_.run_directory);
+  auto expected = load_expected_clients(context_.run_directory);
   if (!expected || expected->empty()) return;
   expected->remove_finished(closed_);
   update_record(context_.poller, *expected, node_.name);
@@ -270,7 +270,7 @@ void DrainRecorder::finish() {
 }
 
 Result<void> wait_for_reconnects(const Context& context) {
-  auto expected = TRY(load_record(context.run_directory));
+  auto expected = TRY(load_expected_clients(context.run_directory));
   if (!expected.is_waiting()) return {};
   const auto& policy = context.plan.policy;
   base::Wait wait{.timeout = kReconnectTimeout, .interval = kPollInterval};
@@ -303,7 +303,7 @@ Result<void> wait_for_reconnects(const Context& context) {
 }
 
 Result<void> refuse_if_clients_stay_away(const Context& context) {
-  auto expected = TRY(load_record(context.run_directory));
+  auto expected = TRY(load_expected_clients(context.run_directory));
   if (expected.reasons_to_pause().empty()) return {};
   update_record(context.poller, expected);  // the run may have been resumed after a repair
   try_to_save(context.run_directory, expected);
@@ -312,7 +312,7 @@ Result<void> refuse_if_clients_stay_away(const Context& context) {
 
 Result<void> inherit_expected_clients(const std::filesystem::path& previous_run,
                                       const std::filesystem::path& run_directory) {
-  auto expected = TRY(load_record(previous_run));
+  auto expected = TRY(load_expected_clients(previous_run));
   expected.keep_only_gone();
   if (expected.empty() && expected.unlisted_nodes().empty()) return {};
   return save_record(run_directory, expected);
@@ -323,7 +323,7 @@ findings::Findings find_missing_clients(const cluster::Poller& poller,
   const auto unknown = [](const std::string& what) {
     return clients::kMissingClients.at("", what, "Check the applications.");
   };
-  auto expected = load_record(run_directory);
+  auto expected = load_expected_clients(run_directory);
   if (!expected) return {unknown("The clients are unknown: " + expected.error().what + ".")};
   if (!expected->empty()) {
     update_record(poller, *expected);
@@ -336,7 +336,7 @@ findings::Findings find_missing_clients(const cluster::Poller& poller,
 }
 
 clients::ExpectedClients::Count count_applications(const std::filesystem::path& run_directory) {
-  const auto expected = load_record(run_directory);
+  const auto expected = load_expected_clients(run_directory);
   return expected ? expected->count() : clients::ExpectedClients::Count();
 }
 

@@ -13,6 +13,10 @@
 // directory (expected_clients.h), so that a resumed run still expects them.
 namespace actions {
 
+// Reads the record. It is empty before the first disconnect.
+base::Result<clients::ExpectedClients> load_expected_clients(
+    const std::filesystem::path& run_directory);
+
 // Records the clients of a node before they are disconnected.
 base::Result<void> expect_reconnects(const Context& context, const std::string& node);
 

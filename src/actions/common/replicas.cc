@@ -133,6 +133,24 @@ class Elections {
   std::map<std::string, History> by_key_;
 };
 
+// Everything up to the leader's floor is acknowledged, so that a repetition changes nothing else.
+Result<void> repeat_missing_acknowledgments(const Round& round,
+                                            const cluster::RaftGroupView& group) {
+  constexpr std::uint64_t kMaxPerRound = 1000;
+  for (const auto& replica : group.replicas) {
+    if (&replica == group.leader() || replica.consumer->num_ack_pending == 0) continue;
+    const auto leader = gates::leader_state_before(round.jetstream, group.key(), replica);
+    if (!leader) return not_yet("no leader");
+    auto floor = leader->consumer->ack_floor;
+    const auto reached = replica.consumer->ack_floor.stream_seq;
+    if (reached >= floor.stream_seq) continue;
+    floor.stream_seq = std::min(floor.stream_seq, reached + kMaxPerRound);
+    TRY(TRY(round.access.api(group))->repeat_acknowledgments(group, reached + 1, floor));
+    return not_yet("the replica on " + replica.node + " lacks acknowledgments");
+  }
+  return {};
+}
+
 void fail_all(Failures& failures, const base::Error& error) {
   for (auto& [key, reason] : failures)
     reason = error.what;
@@ -311,6 +329,20 @@ Result<Failures> wait_for_replicas(Context& context,
   for (const auto& key : keys)  // the cluster could not be observed
     failures[key] = waited.error().what;
   return failures;
+}
+
+Result<Failures> replicate_acknowledgments(Context& context, const GroupKeys& keys) {
+  constexpr auto kPatience = std::chrono::seconds(5);
+  GroupKeys consumers;
+  const auto now = context.poller.latest();
+  for (const auto& [key, group] : cluster::raft_groups(now)) {
+    const auto& any = group.replicas.front();
+    if ((keys.contains(key) || keys.contains(group.stream_key())) && any.consumer &&
+        any.consumer->config.ack_policy == "explicit" && any.stream->config.retention == "limits")
+      consumers.insert(key);
+  }
+  return retry_for_groups(
+      context, "comparing acknowledgments", consumers, kPatience, repeat_missing_acknowledgments);
 }
 
 Result<std::size_t> request_step_downs(const Context& context,

@@ -71,6 +71,14 @@ base::Result<Failures> transfer_leaders(Context& context,
 // 2.10.29 and 2.15.1. With 2.10.29, a later election can stall it, too.
 base::Result<Failures> ensure_flow(Context& context, const GroupKeys& keys);
 
+// Gives the replicas of these consumers, and of those of these streams, the acknowledgments that only
+// their leader has. The next leader would deliver those messages again.
+//
+// A consumer that is scaled up sends its state to the new replicas, and replicates acknowledgments from a
+// moment later on. Those in between are confirmed and never replicated. Seen with 2.10.29 and 2.12.15.
+// Work queues and interest streams are left out: an acknowledgment removes their message for good.
+base::Result<Failures> replicate_acknowledgments(Context& context, const GroupKeys& keys);
+
 // Requests each of the step-downs once, those of streams first, and does not wait for the elections.
 // Skips the groups to which natsctl has no access, and damaged ones. Returns the number of accepted
 // requests; an error if one gets no response.

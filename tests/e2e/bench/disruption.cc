@@ -84,15 +84,14 @@ struct Targets {
 };
 
 void check(const std::vector<Method>& methods, const Targets& targets) {
-  // A rebalance spares the 40 subscribers, which libnats leads to the same server.
-  constexpr double kMinImbalance = 40 / (88 / 3.0);
+  constexpr double kMaxImbalance = 36 / (88 / 3.0);  // 1.2 times the mean, rounded up
   const auto& manual = methods.front();
   for (const auto& natsctl : std::span(methods).subspan(1)) {
     CAPTURE(natsctl.name);
     CHECK(natsctl.median(kLost) <= manual.median(kLost) * targets.lost);
     CHECK(natsctl.median(kSeconds) <= manual.median(kSeconds) * targets.seconds);
     CHECK(natsctl.median(kFailedRequests) <= manual.median(kFailedRequests));
-    CHECK(natsctl.median(kImbalance) <= doctest::Approx(kMinImbalance));
+    CHECK(natsctl.median(kImbalance) <= doctest::Approx(kMaxImbalance));
   }
 }
 
