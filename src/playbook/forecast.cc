@@ -155,7 +155,7 @@ class Simulation {
       drained_.clear();
     } else if (type.effect == Effect::adds_replicas) {
       result_.replication = view_.replication;
-    } else if (type.effect == Effect::balances_clients) {
+    } else if (type.effect == Effect::balances_clients && has_access_) {
       for (const auto& cluster : plan_.clusters())
         row.moved += rebalance(cluster, step);
       if (row.moved >= 0.5) row.takes += kRebalance;

@@ -572,7 +572,7 @@ TEST_SUITE("e2e: streams, slow" * doctest::skip()) {
     shop.kill("before step_finished cluster/add-replicas", shop.restart());
     shop.lose_block("ORDERS", original == "D" ? "B" : "D");
     REQUIRE(shop.lacking() != "0 0 0");
-    shop.kill("after step_finished cluster/add-replicas", shop.restart());
+    shop.kill("after step_finished cluster/add-replicas", {"resume"});
     CHECK(shop.lacking() == "0 0 0");
     shop.expect(0, {"resume"});
     CHECK(shop.replicas("ORDERS") == 1);

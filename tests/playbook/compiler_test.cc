@@ -71,7 +71,7 @@ TEST_SUITE("playbook: compiler") {
     Cluster cluster({{"A", 30}, {"B", 30}, {"D", 30}});
     const auto last = [&] { return ids(cluster.make_preview().steps).back(); };
     cluster.plan.temp_node->use = plan::TempNode::Use::never;
-    CHECK(last() == "cluster/verify");
+    CHECK(last() == "cluster/rebalance-clients");  // which then only says why it cannot
     CHECK(max_clients_after(cluster.make_preview().chosen) > 33);
     cluster.plan.system_auth.emplace();
     CHECK(last() == "cluster/rebalance-clients");
@@ -288,7 +288,7 @@ TEST_SUITE("playbook: temporary node") {
     const auto steps = Cluster({{"A", 0}, {"B", 0}, {"D", 0}}).make_preview().steps;
     CHECK(steps.temp_node ==
           "C is not used: the members can share the clients, which then lose fewer messages");
-    CHECK(ids(steps).size() == 22);
+    CHECK(ids(steps).size() == 23);
   }
 
   TEST_CASE("auto uses a temporary node for two members") {
