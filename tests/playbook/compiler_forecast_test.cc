@@ -84,7 +84,7 @@ TEST_SUITE("playbook: forecast") {
     CHECK(playbook::forecast(plan, steps, view).total > 10s);
   }
 
-  TEST_CASE("a few clients are rebalanced only to a limit that the step sets") {
+  TEST_CASE("clients are rebalanced to the limit of the step, if natsctl can move them") {
     plan::Plan plan;
     plan.nodes = {{.name = "A"}, {.name = "B"}};
     playbook::Steps steps;
@@ -94,6 +94,8 @@ TEST_SUITE("playbook: forecast") {
           {{"A", {.reachable = true, .clients = clients}}, {"B", {.reachable = true}}}};
       return playbook::forecast(plan, steps, view).moved;
     };
+    CHECK(moved_of(20) == 0);
+    plan.system_auth.emplace();
     CHECK(moved_of(0) == 0);
     CHECK(moved_of(2) == 0);
     CHECK(moved_of(8) == 4);
