@@ -7,6 +7,8 @@
 #include "clients/applications.h"
 #include "clients/client_balance.h"
 #include "clients/pacing.h"
+#include "cluster/temp_node_access.h"
+#include "playbook/forecast.h"
 
 #include <algorithm>
 #include <utility>
@@ -44,20 +46,18 @@ class Rebalance {
 
   // Repeats rounds while they improve the balance. The error says why the clients are not balanced.
   Result<void> run() {
-    auto load = TRY(clients::clients_by_node(context_.poller, context_.plan, cluster_));
+    auto load = TRY(count_on_members());
     auto previous = load;
     const auto max_stalled = std::clamp(load.size(), kMinStalledRounds, kMaxStalledRounds);
     std::size_t stalled = 0;
     int least_excess = total_excess(load);
     for (int round = 1; total_excess(load) > 0; ++round) {
-      if (!context_.poller.system())
-        return Error(ErrorCode::not_found, "natsctl has no access to the system account");
+      TRY(check_can_move_clients());
       if (stalled == max_stalled || round > kMaxRounds)
         return Error(ErrorCode::refused, "further rounds bring no improvement");
       base::report_progress(fmt::format("round {}: {}", round, clients::describe_load(load)));
       TRY(run_round(load, previous));
-      previous = std::exchange(
-          load, TRY(clients::clients_by_node(context_.poller, context_.plan, cluster_)));
+      previous = std::exchange(load, TRY(count_on_members()));
       stalled = total_excess(load) < least_excess ? 0 : stalled + 1;
       least_excess = std::min(least_excess, total_excess(load));
     }
@@ -65,6 +65,34 @@ class Rebalance {
   }
 
  private:
+  Result<void> check_can_move_clients() const {
+    const auto now = context_.poller.latest();
+    for (const auto* node : context_.plan.nodes_of_cluster(cluster_)) {
+      const auto* sample = now.find(node->name);
+      if (sample && sample->varz && !playbook::can_disconnect_clients(sample->varz->version))
+        return Error(ErrorCode::refused, "servers before 2.10 cannot move single clients");
+    }
+    if (context_.poller.system()) return {};
+    return Error(ErrorCode::not_found, "natsctl has no access to the system account");
+  }
+
+  // First empties a temporary node that is about to leave. Each round may send it some clients again.
+  Result<clients::Load> count_on_members() const {
+    const auto& temp = context_.plan.temp_node;
+    if (temp && context_.temp_node_expected &&
+        context_.plan.cluster_of(temp->node.name) == cluster_) {
+      const auto clients = clients_to_move(context_.poller, temp->node.name);
+      const auto now = context_.poller.latest();
+      const auto* sample = now.find(temp->node.name);
+      if (clients && !clients->empty() && sample && !cluster::is_access_only(*sample)) {
+        const auto drained = drain_server(context_, temp->node, IfNotMoved::retry);
+        if (!drained.incomplete_reason.empty())
+          return Error(ErrorCode::refused, drained.incomplete_reason).in(temp->node.name);
+      }
+    }
+    return clients::clients_by_node(context_.poller, context_.plan, cluster_);
+  }
+
   int total_excess(const clients::Load& load) const {
     return clients::total_of(clients::excess(load, context_.step));
   }

@@ -6,6 +6,7 @@
 #include "actions/common/replicas.h"
 #include "actions/common/server.h"
 #include "base/text.h"
+#include "cluster/client_library.h"
 #include "cluster/restart_risks.h"
 #include "cluster/temp_node_access.h"
 #include "config/read_config.h"
@@ -15,6 +16,8 @@
 #include "playbook/playbook.h"
 #include "release/binary_version.h"
 #include "release/complete_releases.h"
+
+#include <algorithm>
 
 #include <fmt/core.h>
 
@@ -132,9 +135,9 @@ Result<void> add(Context& context) {
   }
   auto* executor = TRY(executor_of(context, node.name));
   const auto configs = config::read_server_configs(context.plan);
-  const auto config = TRY(playbook::is_access_only(context.step)
-                              ? config::write_access_config(context.plan, configs)
-                              : config::write_temp_config(context.plan, configs));
+  const bool is_access_only = playbook::is_access_only(context.step);
+  const auto config = TRY(is_access_only ? config::write_access_config(context.plan, configs)
+                                         : config::write_temp_config(context.plan, configs));
   const auto release = TRY(release::release_of_temp(context.plan));
   TRY(stage_replacing_other(*executor, release, node));
   TRY(executor->activate(release.version));
@@ -145,7 +148,8 @@ Result<void> add(Context& context) {
   TRY(executor->prepare_new_server(config::accounts_directory(node), model));
   TRY(write_files(*executor, *temp, context.step, config));
   TRY(start_and_wait(context, node));
-  return playbook::is_access_only(context.step) ? verify_access(context) : Result<void>();
+  const bool gives_access = is_access_only || config::can_share_temp_node(context.plan, configs);
+  return gives_access ? verify_access(context) : Result<void>();
 }
 
 Result<ActionStatus> probe_removed(Context& context) {
@@ -156,16 +160,30 @@ Result<ActionStatus> probe_removed(Context& context) {
   return executor->read_file(temp->config_file()) ? ActionStatus::partly : ActionStatus::yes;
 }
 
+// Lame duck mode would wait for the connections that give natsctl its access.
+bool serves_only_natsctl(const Context& context, const plan::Node& node) {
+  const auto snapshot = context.poller.latest();
+  const auto* sample = snapshot.find(node.name);
+  if (!sample || !sample->varz) return playbook::is_access_only(context.step);
+  if (cluster::is_access_only(*sample)) return true;
+  const auto clients = context.poller.clients(node.name);
+  return cluster::gives_access(*sample) && clients &&
+         std::ranges::all_of(*clients, [](const auto& client) {
+           return client.name == cluster::kSystemClientName ||
+                  client.name == cluster::kRequestClientName;
+         });
+}
+
 Result<void> drain(Context& context, const plan::Node& node) {
   const auto server = verified_server(context, node);
   if (!server && server.error().code == ErrorCode::not_found) return {};
   if (!server) return server.error();
-  const auto snapshot = context.poller.latest();
-  const auto* sample = snapshot.find(node.name);
-  // Its only client is natsctl, for which lame duck mode would wait.
-  if (sample && cluster::is_access_only(*sample))
-    return stop_with_escalation(context, node, server->id);
+  if (serves_only_natsctl(context, node)) return stop_with_escalation(context, node, server->id);
   if (!is_in_lame_duck_mode(*server, node)) TRY(move_clients_away(context, node));
+  if (serves_only_natsctl(context, node)) {
+    TRY(stop_with_escalation(context, node, server->id));
+    return wait_for_reconnects(context);
+  }
   TRY(stop_by_lame_duck_mode(context, node, *server));
   return wait_for_reconnects(context);
 }

@@ -81,13 +81,6 @@ const findings::Kind kTempNodeNotAdvertised(
      .explanation = "Clients learn the address of the temporary node from the server to which "
                     "they are connected. A server with cluster.no_advertise does not tell them."});
 
-const findings::Kind kTempNodeUnused(
-    {.id = "temp-node-unused",
-     .severity = findings::Severity::note,
-     .why = "Clients that know a single server are disconnected while it restarts.",
-     .explanation = "With `use: auto`, natsctl leaves out the temporary node if no server "
-                    "advertises other servers, because no client would find it."});
-
 const findings::Kind kTunnelFailed(
     {.id = "tunnel-failed",
      .severity = findings::Severity::error,
@@ -245,26 +238,18 @@ void check_cluster_name(findings::Findings& found, const Input& input) {
 }
 
 void check_advertising(findings::Findings& found, const Input& input) {
-  using Use = plan::TempNode::Use;
   const auto& plan = input.plan;
-  if (!plan.temp_node || plan.temp_node->use == Use::never) return;
-  const auto& temp = plan.temp_node->node.name;
-  const auto members = plan.nodes_of_cluster(plan.cluster_of(temp));
+  const auto added = std::ranges::find_if(input.steps.list, [](const playbook::Step& step) {
+    return step.type().adds_temp_node() && !playbook::is_access_only(step);
+  });
+  if (added == input.steps.list.end()) return;
+  const auto members = plan.nodes_of_cluster(plan.cluster_of(added->node));
   if (members.size() < 2) return;
-  std::vector<std::string> not_advertising;
   for (const auto* node : members) {
-    const auto* varz = varz_of(input.now, node->name);
-    if (varz && varz->connect_urls.empty()) not_advertising.push_back(node->name);
-  }
-  if (plan.temp_node->use == Use::automatic && not_advertising.size() == members.size()) {
-    return found.push_back(kTempNodeUnused.at(
-        temp,
-        "It is not used, because the servers would not advertise it to their clients.",
-        "Remove cluster.no_advertise, or configure several server URLs in the clients."));
-  }
-  for (const auto& node : not_advertising) {
+    if (const auto* varz = varz_of(input.now, node->name); !varz || !varz->connect_urls.empty())
+      continue;
     found.push_back(
-        kTempNodeNotAdvertised.at(node,
+        kTempNodeNotAdvertised.at(node->name,
                                   "It does not advertise other servers.",
                                   "Remove cluster.no_advertise, or set `temp_node.use: never`."));
   }

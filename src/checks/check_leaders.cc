@@ -1,17 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "checks/jetstream_checks.h"
+#include "checks/stream_plan.h"
 #include "cluster/leaders.h"
-#include "playbook/playbook.h"
-
-#include <algorithm>
 
 #include <fmt/core.h>
 
 namespace checks {
 
 namespace {
-
-using base::Result;
 
 const findings::Kind kLeadersNotMoved(
     {.id = "leaders-not-moved",
@@ -34,35 +30,23 @@ std::map<std::string, Accounts> movable_by_domain(const cluster::RaftGroups& gro
   return domains;
 }
 
-// Returns the account of natsctl's login; empty if it has none of these streams.
-Result<std::string> own_account(const plan::Plan& plan,
-                                const cluster::Poller& poller,
-                                const cluster::Snapshot& now,
-                                const std::string& domain,
-                                const Accounts& accounts) {
-  auto api = TRY(cluster::open_api(plan, poller, now, domain));
-  for (const auto& [account, stream] : accounts) {
-    if (stream && TRY(api.has(*stream))) return account;
-  }
-  return std::string();
-}
-
 }  // namespace
 
 findings::Findings check_leaders(const Input& input) {
   findings::Findings found;
-  if (std::ranges::any_of(input.steps.list, playbook::is_access_only)) return found;
+  if (gets_access(input)) return found;
   const auto groups = cluster::raft_groups(input.now);
   for (const auto& [domain, accounts] : movable_by_domain(groups)) {
-    const auto own = own_account(input.plan, *input.poller, input.now, domain, accounts);
+    auto api = cluster::open_api(input.plan, *input.poller, input.now, domain);
     for (const auto& [account, stream] : accounts) {
-      if (own && *own == account) continue;
+      const auto has = !api ? api.error() : stream ? api->has(*stream) : base::Result<bool>(false);
+      if (has && *has) continue;
       found.push_back(kLeadersNotMoved.at(
           account,
           fmt::format(
               "natsctl cannot move the account's JetStream leaders before a server stops{}.",
-              own ? "" : ": " + own.error().what),
-          "Set `auth` to a user of the most important account."));
+              has ? "" : ": " + has.error().what),
+          "Set `auth` to a user of that account. In operator mode, it can name several."));
     }
   }
   return found;

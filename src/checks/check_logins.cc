@@ -48,7 +48,10 @@ struct Login {
 std::vector<Login> logins_of(const plan::Plan& plan) {
   std::vector<Login> logins;
   const bool has_own = plan.probe && !plan.probe->auth.empty();
-  if (!plan.auth.empty() || (plan.probe && !has_own))
+  // An authority alone is no login. It may be meant for the monitoring ports.
+  const bool has_login =
+      plan.auth != plan::Auth{.ca = plan.auth.ca, .tls_name = plan.auth.tls_name};
+  if (has_login || (plan.probe && !has_own))
     logins.push_back({"auth", plan.auth, plan.probe && !has_own});
   if (has_own) {
     for (const auto& settings : probe::probe_settings(plan)) {

@@ -17,6 +17,9 @@ namespace checks {
 // release yet or the playbook restarts it anyway.
 bool is_restarted(const Input& input, const std::string& node);
 
+// Returns whether the temporary node will give access to every account.
+bool gets_access(const Input& input);
+
 // Predicts the run's access to the JetStream API. Access through the temporary node is taken for
 // granted, since the run verifies it when the node has joined.
 class PlannedAccess {

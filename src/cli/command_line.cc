@@ -97,7 +97,11 @@ void add_auth_options(CLI::App& app, Globals& globals) {
       "File with the password in its first line",
       "",
       "FILE");
-  add("--creds", auth.creds, "Credentials file", "NATS_CREDS", "FILE");
+  add("--creds",
+      auth.creds,
+      "Credentials file, or a directory with one per account",
+      "NATS_CREDS",
+      "FILE");
   add("--nkey", auth.nkey.file, "File with the seed of an NKey", "NATS_NKEY", "FILE");
   add("--tlsca", auth.ca, "CA certificate to verify the servers", "NATS_CA", "FILE");
   add("--tlscert", auth.cert, "Client certificate", "NATS_CERT", "FILE");

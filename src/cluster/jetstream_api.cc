@@ -80,16 +80,30 @@ JetStreamApi JetStreamApi::of_every_account(const SystemSettings& access) {
   return api;
 }
 
+JetStreamApi JetStreamApi::of_some_accounts(const std::vector<std::string>& servers,
+                                            std::map<std::string, plan::Auth> logins) {
+  JetStreamApi api;
+  api.servers_ = servers;
+  api.logins_ = std::move(logins);
+  return api;
+}
+
 Result<net::NatsConnection*> JetStreamApi::connection_to(const std::string& account) {
-  if (!access_) return connections_.at("").get();
+  if (!access_ && logins_.empty()) return connections_.at("").get();
   const std::lock_guard lock(*mutex_);
   auto& connection = connections_[account];
-  if (!connection) {
-    auto settings = settings_for(access_->servers, access_->auth);
+  if (connection) return connection.get();
+  net::ConnectSettings settings;
+  if (access_) {
+    settings = settings_for(access_->servers, access_->auth);
     settings.auth.user = access_user_of(account);
     settings.generated = TRY(access_->generated());
-    connection = TRY(net::NatsConnection::open(settings));
+  } else if (logins_.contains(account)) {
+    settings = settings_for(servers_, logins_.at(account));
+  } else {
+    return Error(ErrorCode::refused, "no credentials file belongs to it");
   }
+  connection = TRY(net::NatsConnection::open(settings));
   return connection.get();
 }
 
@@ -115,7 +129,7 @@ Result<Json> JetStreamApi::send(const std::string& account,
 }
 
 Result<bool> JetStreamApi::has(const RaftGroupView& stream) {
-  if (access_) {
+  if (access_ || !logins_.empty()) {
     TRY(connection_to(stream.account));
     return true;
   }

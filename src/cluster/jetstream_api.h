@@ -15,7 +15,7 @@
 #include <vector>
 
 // JetStream API client. With the credentials of the plan's `auth` it sees the streams and consumers
-// of that user's account only; through a temporary node that gives access (temp_node_access.h),
+// of that user's account only, or of those of a directory of credentials; through a temporary node that gives access (temp_node_access.h),
 // those of every account.
 //
 // Errors: not_found if the account has no such stream or consumer; refused if the server rejects
@@ -29,6 +29,10 @@ class JetStreamApi {
   // Connects to one of the servers.
   static base::Result<JetStreamApi> open(const std::vector<std::string>& servers,
                                          const plan::Auth& auth);
+
+  // Connects to one of the servers at the first request for each account that has a login.
+  static JetStreamApi of_some_accounts(const std::vector<std::string>& servers,
+                                       std::map<std::string, plan::Auth> logins);
 
   // Connects to the temporary node that gives access, at the first request for each account.
   static JetStreamApi of_every_account(const SystemSettings& access);
@@ -80,7 +84,10 @@ class JetStreamApi {
                                 const base::Json& payload,
                                 base::nanoseconds timeout);
 
-  std::optional<SystemSettings> access_;  // absent: one connection serves every request
+  // Without `access_` and `logins_`, one connection serves every request.
+  std::optional<SystemSettings> access_;
+  std::map<std::string, plan::Auth> logins_;                                 // by account
+  std::vector<std::string> servers_;                                         // for these
   std::map<std::string, std::unique_ptr<net::NatsConnection>> connections_;  // by account
   std::unique_ptr<std::mutex> mutex_ = std::make_unique<std::mutex>();       // for connections_
 };

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/leaders.h"
 
+#include "base/base64.h"
+#include "base/files.h"
 #include "base/text.h"
 #include "cluster/temp_node_access.h"
+#include "plan/nats_context.h"
 #include "rules/changes.h"
 
 #include <algorithm>
@@ -10,6 +13,39 @@
 #include <fmt/core.h>
 
 namespace cluster {
+
+namespace {
+
+// Returns the public key of the account of the user in a credentials file; empty if it has none. The
+// server verifies the signature. Source: NATS documentation, decentralized JWT authentication.
+std::string account_in(const plan::fs::path& creds) {
+  const auto text = base::read_file(creds);
+  for (const auto& line : base::split(text ? *text : "", '\n')) {
+    const auto parts = base::split(base::trim(line), '.');
+    const auto payload = base::from_base64(parts.size() == 3 ? parts[1] : "");
+    if (const auto claims = base::Json::parse(payload ? *payload : ""))
+      return (*claims)["nats"]["issuer_account"].text((*claims)["iss"].text());
+  }
+  return {};
+}
+
+// Monitoring names an account by its key or by the name in its JWT, depending on the release.
+std::map<std::string, plan::Auth> logins_by_account(const plan::Auth& auth, const Snapshot& now) {
+  std::map<std::string, plan::Auth> logins;
+  for (const auto& file : plan::creds_files(auth)) {
+    if (const auto [login, is_new] = logins.try_emplace(account_in(file), auth); is_new)
+      login->second.creds = file;
+  }
+  for (const auto& [node, sample] : now.nodes) {
+    if (!sample.jetstream) continue;
+    for (const auto& account : sample.jetstream->jsz.account_details) {
+      if (logins.contains(account.id)) logins.try_emplace(account.name, logins.at(account.id));
+    }
+  }
+  return logins;
+}
+
+}  // namespace
 
 bool is_domain_of_temp_node(const plan::Plan& plan,
                             const Snapshot& snapshot,
@@ -47,7 +83,8 @@ base::Result<JetStreamApi> open_api(const plan::Plan& plan,
   const auto* system = poller.system();
   if (system && is_domain_of_temp_node(plan, snapshot, domain)) {
     const auto* temp = snapshot.find(plan.temp_node->node.name);
-    if (system->settings().generated || (temp && is_access_only(*temp)))
+    const bool may_run = system->settings().generated && !(temp && temp->refused);
+    if (may_run || (temp && gives_access(*temp)))
       return JetStreamApi::of_every_account(temp_node_settings(*plan.temp_node));
   }
   std::vector<std::string> servers;
@@ -57,7 +94,8 @@ base::Result<JetStreamApi> open_api(const plan::Plan& plan,
       servers.push_back(net::client_url(node));
   }
   if (servers.empty()) return base::Error(base::ErrorCode::not_found, "no node responds");
-  return JetStreamApi::open(servers, plan.auth);
+  if (plan::creds_files(plan.auth).size() <= 1) return JetStreamApi::open(servers, plan.auth);
+  return JetStreamApi::of_some_accounts(servers, logins_by_account(plan.auth, snapshot));
 }
 
 bool supports_placement(const Snapshot& snapshot, const std::string& node) {

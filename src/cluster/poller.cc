@@ -195,7 +195,7 @@ struct Poller::State {
     lock.lock();
     --busy;
     poller.is_polling = false;
-    has_access = has_access || is_access_only(sample);
+    has_access = has_access || gives_access(sample);
     // A started server has caught up. The gates need to know what its leaders report now.
     const bool is_healthy = sample.healthz && sample.healthz->ok();
     if (is_healthy && !std::exchange(poller.has_been_healthy, true) && poller.latest)

@@ -3,6 +3,7 @@
 
 #include "base/contains.h"
 #include "nats/config_parser.h"
+#include "nats/protocol.h"
 #include "platform/platform.h"
 
 namespace cluster {
@@ -20,6 +21,11 @@ bool is_access_only(const Sample& sample) {
   return base::contains(tags, kAccessOnlyTag);
 }
 
+bool gives_access(const Sample& sample) {
+  return is_access_only(sample) ||
+         (sample.varz && base::contains(sample.varz->tags, kGivesAccessTag));
+}
+
 plan::fs::path access_certificate_file(const plan::TempNode& temp) {
   return temp.config_file().replace_extension("pem");
 }
@@ -34,7 +40,8 @@ base::Result<net::GeneratedLogin> read_access_login(const plan::TempNode& temp) 
   const auto* users = login ? login->find("users") : nullptr;
   for (const auto& user : users ? users->items() : std::vector<nats::ConfigValue>()) {
     const auto* password = user.find("password");
-    if (!password) continue;
+    const auto* name = user.find("user");
+    if (!password || !name || name->as_text() != access_user_of(nats::kGlobalAccount)) continue;
     net::GeneratedLogin generated{.password = password->as_text()};
     if (config->find("tls")) generated.authority = TRY(read(access_certificate_file(temp)));
     return generated;

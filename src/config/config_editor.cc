@@ -296,6 +296,14 @@ bool ConfigEditor::add_user(const std::string& account,
   return true;
 }
 
+void ConfigEditor::set_no_auth_user(const std::string& name, bool is_refused) {
+  put(tree_, "no_auth_user", name);
+  for (auto& user : block_at(tree_, "authorization").find("users")->items()) {
+    if (is_refused && text_at(user, "user") == name)
+      append_item(user, "allowed_connection_types", ConfigValue::text("MQTT"));
+  }
+}
+
 void ConfigEditor::remove_users() {
   erase_keys(tree_, {"authorization", "no_auth_user"});
   if (auto* accounts = tree_.find("accounts")) {

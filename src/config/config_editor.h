@@ -86,6 +86,10 @@ class ConfigEditor {
   // if the account does not exist, or if the config admits everybody.
   bool add_user(const std::string& account, const std::string& name, const std::string& password);
 
+  // Makes a user of the global account the one of clients without credentials. It must have been added.
+  // `is_refused`: these clients are refused, which a server before 2.10.2 would not always do by itself.
+  void set_no_auth_user(const std::string& name, bool is_refused);
+
   // Removes every way to log in: users, tokens, no_auth_user and authorization services.
   void remove_users();
 

@@ -216,7 +216,7 @@ std::set<std::string> ServerConfig::certificate_files() const {
 }
 
 bool ServerConfig::is_operator_mode() const {
-  return has_key(tree_, "operator") || has_key(tree_, "trusted_keys") || has_key(tree_, "resolver");
+  return has_key(tree_, "operator") || has_key(tree_, "trusted_keys");
 }
 
 std::string ServerConfig::operator_jwt() const {

@@ -5,11 +5,15 @@
 #include "cluster/temp_node_access.h"
 #include "config/access.h"
 #include "config/config_editor.h"
+#include "config/key_paths.h"
 #include "nats/nkey.h"
 #include "nats/protocol.h"
 #include "net/certificate_authority.h"
 #include "net/dialer.h"
 #include "platform/platform.h"
+#include "rules/changes.h"
+
+#include <algorithm>
 
 #include <arpa/inet.h>
 #include <fmt/core.h>
@@ -23,6 +27,7 @@ using base::Result;
 namespace {
 
 constexpr int kAnyPort = -1;
+constexpr const char* kAnonymousUser = "natsctl-anonymous";
 
 // Returns an IPv4 address in IPv6 notation, other hosts unchanged. If a discovered server has the
 // same host and port as a configured route, nats-server does not connect to it immediately, but
@@ -118,10 +123,58 @@ std::string text_with_header(const plan::Plan& plan, const ServerConfig& config)
       config.text());
 }
 
+// Returns whether clients get into the global account because the config has no login for it.
+// Source: nats-server server/server.go, configureAccounts.
+bool is_open(const ServerConfig& config) {
+  const auto logins = config.logins();
+  if (!logins || !logins->anonymous || config.has_no_auth_user()) return false;
+  return !logins->needed || (config.accounts() == std::vector{config.system_account()} &&
+                             !has_key(config.tree(), "authorization"));
+}
+
+std::string new_password() {
+  return nats::make_nkey(nats::NkeyKind::user).seed;
+}
+
+void add_access_users(ServerConfig& config, const std::string& password) {
+  const auto system = config.system_account();
+  ConfigEditor editor(config);
+  editor.add_account(system);
+  auto accounts = config.accounts();
+  accounts.emplace_back(nats::kGlobalAccount);
+  for (const auto& account : accounts) {
+    const auto user = account == system ? cluster::kAccessUser : cluster::access_user_of(account);
+    editor.add_user(account, user, password);
+  }
+}
+
 }  // namespace
 
+bool can_share_temp_node(const plan::Plan& plan, const ServerConfigs& configs) {
+  const auto model = plan.temp_node ? configs.find(model_of(plan).name) : configs.end();
+  if (model == configs.end() || !model->second) return false;
+  const auto& config = *model->second;
+  const auto is_of_applications = [&](const std::string& account) {
+    return is_application_account(account, config.system_account());
+  };
+  const bool would_open = !is_open(config) && !config.has_no_auth_user() &&
+                          std::ranges::none_of(config.accounts(), is_of_applications) &&
+                          !rules::kClosesGlobalAccount.is_in(plan.release.version);
+  return !config.is_operator_mode() && !config.has_token() && !config.tls(Listener::clients) &&
+         !would_open;
+}
+
+void admit_natsctl(ServerConfig& config, const std::string& password) {
+  const bool was_open = is_open(config);
+  add_access_users(config, password);
+  if (!was_open) return;
+  ConfigEditor editor(config);
+  editor.add_user(nats::kGlobalAccount, kAnonymousUser, password);
+  editor.set_no_auth_user(kAnonymousUser, false);
+}
+
 Result<std::string> write_temp_config(const plan::Plan& plan, const ServerConfigs& configs) {
-  const auto config = TRY(derive_from_member(plan, configs));
+  auto config = TRY(derive_from_member(plan, configs));
   for (const auto* member : plan.nodes_of_cluster(plan.cluster_of(config.name()))) {
     const auto own = TRY(configs.at(member->name));
     const auto found = access_differences(own, config);
@@ -131,6 +184,10 @@ Result<std::string> write_temp_config(const plan::Plan& plan, const ServerConfig
                              member->name,
                              config.name(),
                              base::join(found, ", ")));
+  }
+  if (can_share_temp_node(plan, configs)) {
+    admit_natsctl(config, new_password());
+    ConfigEditor(config).set_tags({cluster::kTakesClientsTag, cluster::kGivesAccessTag});
   }
   return text_with_header(plan, config);
 }
@@ -142,20 +199,14 @@ Result<std::string> write_access_config(const plan::Plan& plan, const ServerConf
                  "in operator mode (JWT), access to the system account requires credentials: add "
                  "`system_auth` to the plan");
   }
-  const auto password = nats::make_nkey(nats::NkeyKind::user).seed;
-  const auto system = config.system_account();
   ConfigEditor editor(config);
   editor.remove_outputs();  // a monitoring port asks for no login
   editor.remove_users();
   const auto certificate = cluster::access_certificate_file(*plan.temp_node).string();
   editor.replace_client_tls({certificate, certificate});
-  editor.add_account(system);
-  auto accounts = config.accounts();
-  accounts.emplace_back(nats::kGlobalAccount);
-  for (const auto& account : accounts) {
-    const auto user = account == system ? cluster::kAccessUser : cluster::access_user_of(account);
-    editor.add_user(account, user, password);
-  }
+  add_access_users(config, new_password());
+  editor.add_user(nats::kGlobalAccount, kAnonymousUser, new_password());
+  editor.set_no_auth_user(kAnonymousUser, true);
   editor.set_tags({cluster::kAccessOnlyTag});
   editor.hide_from_clients();
   return text_with_header(plan, config);

@@ -22,7 +22,14 @@
 // with the member's.
 namespace config {
 
-// Returns the text of the config. Errors name the file that could not be read, or the member whose
+// Returns whether the temporary node can have the users of natsctl next to those of the members. It cannot
+// in operator mode, with a token, or with TLS for clients, whose authority natsctl may not have.
+bool can_share_temp_node(const plan::Plan& plan, const ServerConfigs& configs);
+
+// Adds the users of natsctl to a config, and keeps all that admits the members' clients.
+void admit_natsctl(ServerConfig& config, const std::string& password);
+
+// Returns the text of the config, with the users of natsctl if possible. Errors name the file that could not be read, or the member whose
 // users differ from those of `copy_from`.
 base::Result<std::string> write_temp_config(const plan::Plan& plan, const ServerConfigs& configs);
 

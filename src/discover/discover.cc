@@ -9,7 +9,9 @@
 #include "discover/membership.h"
 #include "nats/version.h"
 #include "plan/secret_arguments.h"
+#include "plan/temp_node.h"
 #include "platform/platform.h"
+#include "platform/runbook.h"
 
 #include <algorithm>
 #include <set>
@@ -26,7 +28,6 @@ constexpr std::size_t kNuidLength = 22;
 constexpr int kFirstEphemeralPort = 32768;  // start of Linux' ephemeral port range
 // Offset from a member's ports at which the search for the temporary node's ports starts.
 constexpr int kTempPortOffset = 100;
-constexpr const char* kTempName = "temp";
 
 bool is_generated_name(const std::string& name) {
   return name.size() == kNuidLength && std::all_of(name.begin(), name.end(), [](char c) {
@@ -95,6 +96,9 @@ class Discovery {
     if (varz.server_name.empty() || varz.server_name == varz.server_id) {
       node.name = index < 26 ? std::string(1, static_cast<char>('A' + index))
                              : fmt::format("N{}", index + 1);
+      if (const auto& spec = server.installation.executor;
+          platform::traits_of(spec).uses_images && spec.host.empty())
+        node.name = platform::service_name({.executor = spec});
       result_.comments[path] = fmt::format(
           "This server has no configured name, so it reports its ID, which changes with each "
           "start.\n"
@@ -124,6 +128,7 @@ class Discovery {
       result_.down.push_back(node.name);
     } else if (server.is_reported_only) {
       unmonitored_nodes_.push_back(node.name);
+      can_watch_all_ = can_watch_all_ && !server.installation.command.empty() && node.route;
     } else if (server.installation.command.empty()) {
       nodes_without_process_.push_back(node.name);
     }
@@ -237,24 +242,25 @@ class Discovery {
     return {host, port};
   }
 
-  // Returns whether a process of this host can join the containers without their files. In a cluster of
-  // this size it takes no clients, and only gives access to the system account.
+  // Returns whether a process of this host can join the containers without their files.
   bool can_join_containers() const {
-    constexpr std::size_t kMinMembers = 3;
     const auto& first = *servers_[model_];
     return first.installation.is_in_local_network && !first.varz.cluster.tls_required &&
            first.varz.gateway["name"].text().empty() && first.varz.trusted_operators_jwt.empty() &&
-           servers_.size() >= kMinMembers;
+           servers_.size() > 1;
   }
 
   void add_temp_node() {
     const auto& model = result_.plan.nodes[model_];
     if (!model.route) return;
+    if (platform::traits_of(model.executor).has_ephemeral_address) {
+      plan::place_temp_node(result_.plan);
+      return;
+    }
     // It runs as a process next to the member.
-    const bool has_host = !platform::traits_of(model.executor).has_ephemeral_address;
     const bool has_binary = has_processes_ || !result_.plan.release.binary.empty();
-    if (!has_host || (!has_binary && !can_join_containers())) return;
-    std::string name = kTempName;
+    if (!has_binary && !can_join_containers()) return;
+    std::string name = plan::kTempNodeName;
     while (result_.plan.find(name) != nullptr)
       name += "-node";
     auto& temp = result_.plan.temp_node.emplace();
@@ -262,7 +268,7 @@ class Discovery {
     temp.copy_from = model.name;
     // Runs on the host of the member it copies, as a plain process.
     auto& executor = temp.node.executor;
-    executor = platform::process_on_host_of(model.executor);
+    executor = plan::process_on_host_of(model.executor);
     executor.dir = servers_[model_]->installation.executor.dir;
     temp.node.executor.dir = state_directory_for(temp.node);
     temp.node.client = temp_address(model.client);
@@ -300,7 +306,7 @@ class Discovery {
 
   void add_notes() {
     constexpr std::size_t kMaxNames = 5;
-    if (!unmonitored_nodes_.empty()) {
+    if (!unmonitored_nodes_.empty() && !(can_watch_all_ && result_.plan.temp_node)) {
       const auto names = base::first_few(unmonitored_nodes_, kMaxNames);
       result_.gaps.push_back(fmt::format("{}: {}", names, kNoMonitoring));
       result_.comments["nodes"] = fmt::format("No monitoring: {}. To leave them out, add {}",
@@ -315,7 +321,7 @@ class Discovery {
     }
     for (const auto& peer : missing_) {
       if (is_temp_node(peer)) {
-        note_foreign_temp_node(kTempName, peer.ip);
+        note_foreign_temp_node(plan::kTempNodeName, peer.ip);
         continue;
       }
       result_.gaps.push_back(
@@ -333,6 +339,7 @@ class Discovery {
   const DiscoveredServer* running_temp_ = nullptr;
   std::vector<std::string> unmonitored_nodes_;  // nodes known only from other servers
   std::vector<std::string> nodes_without_process_;
+  bool can_watch_all_ = true;   // the process and the route address of each of those is known
   bool has_processes_ = false;  // some nodes are neither containers nor Pods
   DiscoveredPlan result_;
 };
@@ -360,11 +367,11 @@ bool is_temp_node(const DiscoveredServer& server) {
   const auto& tags = server.varz.tags;
   return base::contains(tags, cluster::kAccessOnlyTag) ||
          base::contains(tags, cluster::kTakesClientsTag) ||
-         (server.is_reported_only && server.varz.server_name == kTempName);
+         (server.is_reported_only && server.varz.server_name == plan::kTempNodeName);
 }
 
 bool is_temp_node(const nats::RoutePeer& peer) {
-  return peer.remote_name == kTempName;
+  return peer.remote_name == plan::kTempNodeName;
 }
 
 plan::Address client_address(const DiscoveredServer& server) {
@@ -375,8 +382,7 @@ std::optional<plan::TempNode> temp_node_of(const platform::Installation& install
   const auto file =
       config::read_command_line(installation.command, installation.working_directory).config;
   plan::TempNode temp;
-  temp.node = {.name = file.stem(),
-               .executor = platform::process_on_host_of(installation.executor)};
+  temp.node = {.name = file.stem(), .executor = plan::process_on_host_of(installation.executor)};
   temp.node.executor.dir = file.parent_path();
   if (file != temp.config_file()) return std::nullopt;
   return temp;

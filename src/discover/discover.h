@@ -21,7 +21,8 @@ namespace fs = std::filesystem;
 
 // The cause and the remedy for servers that natsctl cannot watch.
 inline constexpr const char* kNoMonitoring =
-    "no monitoring port found; start each with `--http_port 8222` (`http: 8222` in a config), or "
+    "no monitoring port found, and no temporary node can watch it; start it with `--http_port "
+    "8222` (`http: 8222` in a config), or "
     "log in to the system account with --system-user or --system-creds";
 
 // What discovery found out about one server.
@@ -30,7 +31,7 @@ struct DiscoveredServer {
   plan::Address monitor;
   nats::Varz varz;
   std::optional<nats::RoutePeers> routez = {};
-  // Known only from other servers; its monitoring was not found.
+  // Its monitoring was not found. It is known from other servers, or from its client port and config.
   bool is_reported_only = false;
 
   platform::Installation installation = {};

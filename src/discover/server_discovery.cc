@@ -142,7 +142,8 @@ class ClusterSearch {
     auto* known = find_id(server.varz.server_id);
     if (known == nullptr) return servers().push_back(std::move(server));
     const bool finds_process = !server.installation.command.empty();
-    if (known->is_reported_only || (finds_process && known->installation.command.empty()))
+    if ((known->is_reported_only && !server.is_reported_only) ||
+        (finds_process && known->installation.command.empty()))
       *known = std::move(server);
   }
 
@@ -313,6 +314,8 @@ class ClusterSearch {
       if (search_.hosts.empty()) {
         add_members_by_address();
         for (auto i = first; i < visited; ++i)
+          add_advertised_members(DiscoveredServer(servers()[i]));
+        for (auto i = first; i < visited; ++i)
           add_other_clusters(base::Json(servers()[i].varz.gateway["gateways"]));
       }
       add_over_ssh();
@@ -346,6 +349,19 @@ class ClusterSearch {
       return server;
     };
     add(concurrently(missing, inspect));
+  }
+
+  // A server without monitoring does not show its routes, but tells its clients of the other members.
+  void add_advertised_members(const DiscoveredServer& server) {
+    if (!server.is_reported_only) return;
+    const auto is_member = [&](const nats::Varz& varz) {
+      return varz.cluster.name == server.varz.cluster.name;
+    };
+    for (const auto& url : server.varz.connect_urls) {
+      const auto address = plan::parse_address(url);
+      if (auto member = address ? find_monitoring(*address, {}, system_, is_member) : std::nullopt)
+        add(*std::move(member));
+    }
   }
 
   // A member may advertise no address, as the temporary node does that only gives access. On this

@@ -12,6 +12,7 @@
 #include "net/dialer.h"
 #include "net/listeners.h"
 #include "net/nats_connection.h"
+#include "net/port_check.h"
 #include "platform/platform.h"
 
 #include <algorithm>
@@ -46,6 +47,30 @@ Result<DiscoveredServer> ask_as_system_user(cluster::SystemSettings settings) {
   const auto id = TRY(account.connected_server());
   const auto varz = TRY(account.request_server(id, "VARZ", {}));
   return ask_system_account(account, varz["server_name"].text());
+}
+
+// Describes a member of a cluster by its config, and by the INFO that it sends before a login.
+std::optional<DiscoveredServer> ask_client_port(const plan::Node& node,
+                                                const config::ServerConfig& config) {
+  const auto routes = config.address(config::Listener::cluster);
+  if (routes.port <= 0 || config.is_operator_mode()) return std::nullopt;
+  const auto info = net::fetch_server_info(net::client_address(node), std::chrono::seconds(2));
+  if (!info) return std::nullopt;
+  const auto clients = config.address(config::Listener::clients);
+  DiscoveredServer server{.monitor = {},
+                          .varz = {.server_id = info->server_id,
+                                   .server_name = info->server_name,
+                                   .version = info->version,
+                                   .host = clients.host,
+                                   .port = clients.port,
+                                   .connect_urls = info->connect_urls},
+                          .is_reported_only = true};
+  server.varz.tags = config.tags();
+  server.varz.cluster = {.name = info->cluster,
+                         .addr = routes.host,
+                         .cluster_port = routes.port,
+                         .tls_required = config.tls(config::Listener::cluster).has_value()};
+  return server;
 }
 
 }  // namespace
@@ -126,6 +151,11 @@ Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addres
     return serves(address, config::Listener::clients);
   };
   if (config && std::ranges::none_of(addresses, serves_clients)) return closed;
+  for (const auto& address : addresses) {
+    if (failure.code != ErrorCode::not_found || !serves_clients(address)) continue;
+    if (auto server = ask_client_port({.client = address, .executor = executor}, *config))
+      return *std::move(server);
+  }
   return failure;
 }
 

@@ -26,7 +26,8 @@ base::Result<config::ServerConfig> read_config(const platform::Installation& ins
 
 // Identifies the server by the first address that answers monitoring requests, or else by the first
 // that accepts `system`. Sends nothing to the ports that the server's config assigns to another
-// protocol, because the server would log an error.
+// protocol, because the server would log an error. A member of a cluster that offers neither is
+// described by its client port and its config, and `is_reported_only`.
 //
 // Returns ErrorCode::not_found if there is no such address, and ErrorCode::timeout if the server is
 // starting or stopping. Other errors say why natsctl cannot use it.

@@ -3,6 +3,7 @@
 #include "cluster/temp_node_access.h"
 #include "config/access.h"
 #include "config/read_config.h"
+#include "config/temp_node_config.h"
 #include "gates/evaluation.h"
 
 // Compares the users of the temporary node with those of the members. With other ones, it would
@@ -29,7 +30,13 @@ std::vector<ConditionResult> same_auth_config(const GateContext& context) {
   const auto temp_sample = fresh_sample(context, temp.node.name);
   const auto expected = "the same users as " + temp.node.name;
   const auto members = context.plan.nodes_of_cluster(context.plan.cluster_of(temp.node.name));
-  const auto configs = config::read_server_configs(members);
+  auto configs = config::read_server_configs(members);
+  const auto login = sample && cluster::gives_access(*sample) ? cluster::read_access_login(temp)
+                                                              : net::GeneratedLogin();
+  for (auto& [name, config] : configs) {
+    if (config && login && !login->password.empty())
+      config::admit_natsctl(*config, login->password);
+  }
   for (const auto* node : members) {
     const auto& member = *node;
     const auto now = fresh_sample(context, member.name);
@@ -40,7 +47,8 @@ std::vector<ConditionResult> same_auth_config(const GateContext& context) {
     } else if (!now || !temp_sample) {
       results.unknown(
           member.name, now ? temp.node.name + ": " + temp_sample.missing : now.missing, expected);
-    } else if (now.sample->varz->auth_required != temp_sample.sample->varz->auth_required) {
+    } else if (now.sample->varz->auth_required != temp_sample.sample->varz->auth_required &&
+               (now.sample->varz->auth_required || !temp_config->has_no_auth_user())) {
       const bool needs_auth = now.sample->varz->auth_required;
       results.not_met(member.name,
                       std::string("authentication is ") + (needs_auth ? "" : "not ") +

@@ -98,8 +98,9 @@ Result<void> log_in(natsOptions* options, const ConnectSettings& settings, std::
     TRY(check(natsOptions_SetToken(options, token.c_str()), "token"));
   }
   if (!auth.creds.empty()) {
-    TRY(check(natsOptions_SetUserCredentialsFromFiles(options, auth.creds.c_str(), nullptr),
-              auth.creds.string()));
+    const auto file = plan::creds_files(auth).front();
+    TRY(check(natsOptions_SetUserCredentialsFromFiles(options, file.c_str(), nullptr),
+              file.string()));
   }
   if (!auth.nkey.empty()) {
     const auto text = TRY(read_secret_text(auth.nkey));

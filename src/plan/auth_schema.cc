@@ -45,8 +45,11 @@ MapSchema<Auth> make_auth_schema() {
   add_secret(schema, "password", &Auth::password, "the password");
   add_secret(schema, "token", &Auth::token, "the token");
   add_secret(schema, "nkey", &Auth::nkey, "the user's NKey seed");
-  schema.push_back(
-      key<Auth>("creds", &Auth::creds, path_value(), "Credentials file with JWT and seed"));
+  schema.push_back(key<Auth>(
+      "creds",
+      &Auth::creds,
+      path_value(),
+      "Credentials file with JWT and seed, or a directory with one *.creds for each account"));
   schema.push_back(
       key<Auth>("ca", &Auth::ca, path_value(), "CA certificates to verify the servers, PEM"));
   schema.push_back(

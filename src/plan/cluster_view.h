@@ -71,6 +71,8 @@ struct ClusterView {
   std::int64_t verified_messages = 0;
   std::uint64_t verified_bytes = 0;
   LeftOver left_over = {};
+  // The members' config lets a temporary node take their clients and give natsctl access at once.
+  bool can_share_temp_node = true;
 
   bool operator==(const ClusterView&) const = default;
 };

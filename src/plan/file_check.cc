@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/digest.h"
+#include "plan/nats_context.h"
 #include "plan/plan_check.h"
 
 #include <system_error>
@@ -65,7 +66,8 @@ void check_files_of(const Auth& auth, const std::string& where, FileCheck& check
   check.file(where + ".password_file", auth.password.file, hint);
   check.file(where + ".token_file", auth.token.file, hint);
   check.file(where + ".nkey_file", auth.nkey.file, hint);
-  check.file(where + ".creds", auth.creds, hint);
+  for (const auto& file : creds_files(auth))
+    check.file(where + ".creds", file, hint);
   check.file(where + ".ca", auth.ca, hint);
   check.file(where + ".cert", auth.cert, hint);
   check.file(where + ".key", auth.key, hint);

@@ -131,4 +131,16 @@ Result<Auth> with_context(const Auth& auth, const Environment& environment) {
   return result;
 }
 
+std::vector<fs::path> creds_files(const Auth& auth) {
+  std::vector<fs::path> files;
+  std::error_code failure;
+  for (fs::recursive_directory_iterator at(auth.creds, failure), end; !failure && at != end;
+       at.increment(failure)) {
+    if (at->path().extension() == ".creds") files.push_back(at->path());
+  }
+  std::ranges::sort(files);
+  if (files.empty() && !auth.creds.empty()) files.push_back(auth.creds);
+  return files;
+}
+
 }  // namespace plan

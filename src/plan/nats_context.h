@@ -32,4 +32,8 @@ base::Result<NatsContext> read_nats_context(const std::string& name,
 base::Result<Auth> with_context(const Auth& auth,
                                 const Environment& environment = process_environment());
 
+// Returns `auth.creds`, or if that is a directory, the files *.creds below it, sorted. Never empty unless
+// `auth.creds` is.
+std::vector<fs::path> creds_files(const Auth& auth);
+
 }  // namespace plan

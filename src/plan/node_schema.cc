@@ -2,6 +2,7 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "plan/plan_schema.h"
+#include "plan/temp_node.h"
 
 #include <fmt/format.h>
 
@@ -173,7 +174,7 @@ std::string temporary_pod_name(const std::string& node) {
 // Completes a temporary node that runs in its own Pod, with its config in the directory `dir`.
 void complete_temporary_pod(Node& node, const base::Yaml& executor) {
   auto& spec = node.executor;
-  if (!field_of(executor, "dir")) spec.dir = "/etc/natsctl";
+  if (!field_of(executor, "dir")) spec.dir = kTemporaryPodDirectory;
   if (spec.pod.empty()) spec.pod = temporary_pod_name(node.name);
   if (is_stateful_set_pod(spec.pod))
     executor.add_problem(fmt::format("'{}' is a name for Pods of a StatefulSet", spec.pod),
@@ -367,15 +368,19 @@ const MapSchema<TempNode>& temp_node_map() {
             &TempNode::use,
             choice_value<Use>(
                 {{"auto", Use::automatic}, {"always", Use::always}, {"never", Use::never}}),
-            "auto: natsctl decides by cluster size whether the temporary node takes clients, only "
-            "gives access to the system account, or is not used, and reports why; always: it takes "
-            "clients; never: it is not used"),
+            "auto: it gives natsctl access to the servers and takes clients, as far as that helps "
+            "and is possible; always: it takes clients; never: it is not used"),
     };
     for (auto& row : lifted<TempNode>(node_map(), &TempNode::node)) {
       if (row.name == "cluster" || row.name == "config" || row.name == "args" ||
           row.name == "pid_file" || row.name.starts_with("monitor_"))
         continue;
-      if (row.name == "client" || row.name == "route") row.need = Need::required;
+      row.need = Need::optional;
+      if (row.name == "name") row.description = "Name of the server; default temp";
+      if (row.name == "client")
+        row.description =
+            "Address for clients. Without it, `route` and `executor`, the node runs next to "
+            "`copy_from`: on its host with ports that are 100 higher, or as a Pod";
       if (row.name == "monitor")
         row.description =
             "Monitoring address if it takes clients, with TLS and on the loopback if that of "

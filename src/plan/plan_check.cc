@@ -3,6 +3,7 @@
 
 #include "base/contains.h"
 #include "base/text.h"
+#include "plan/temp_node.h"
 
 #include <algorithm>
 
@@ -121,6 +122,12 @@ void check_temp_node(const Plan& plan, const FieldLocations& locations, Problems
                                          "a Pod runs an image, not a binary of this host",
                                          "remove the key; the Pod runs release.image"));
   }
+  for (const auto& [key, is_set] : {std::pair("name", !temp.node.name.empty()),
+                                    std::pair("client", bool(temp.node.client)),
+                                    std::pair("route", bool(temp.node.route))}) {
+    if (!is_set && !locations.contains(std::string("temp_node.") + key))
+      problems.push_back(locations.problem("temp_node", fmt::format("missing key '{}'", key), ""));
+  }
   if (temp.ttl <= base::nanoseconds(0)) {
     problems.push_back(
         locations.problem("temp_node.ttl", "must be greater than 0", "4h is the default"));
@@ -151,7 +158,7 @@ void check_routes(const Plan& plan, const FieldLocations& locations, Problems& p
 
 // Checks that every node can be monitored: over HTTP, or through the system account.
 void check_monitoring(const Plan& plan, const FieldLocations& locations, Problems& problems) {
-  if (plan.system_auth) return;
+  if (plan.system_auth || is_watched_through_temp_node(plan)) return;
   std::vector<std::string> paths;
   std::vector<std::string> names;
   for (std::size_t i = 0; i < plan.nodes.size(); ++i) {
@@ -166,7 +173,7 @@ void check_monitoring(const Plan& plan, const FieldLocations& locations, Problem
         path,
         "missing key 'monitor'",
         fmt::format(
-            "or set a system account login in `system_auth`, or exclude such servers with {}",
+            "or add `temp_node: {{ use: auto }}` or `system_auth`, or exclude such servers with {}",
             plan.line_excluding(names))));
   }
 }

@@ -4,8 +4,10 @@
 #include "base/files.h"
 #include "plan/plan_check.h"
 #include "plan/plan_schema.h"
+#include "plan/temp_node.h"
 
 #include <algorithm>
+#include <array>
 #include <tuple>
 
 #include <fmt/format.h>
@@ -106,8 +108,13 @@ void complete_monitoring(Node& temp, const Node& model) {
 }
 
 // Fills in fields of the temporary node that are derived from the members.
-void complete_temp_node(Plan& plan) {
+void complete_temp_node(Plan& plan, const FieldLocations& locations) {
+  const bool has_place = std::ranges::any_of(
+      std::array{"client", "route", "executor"},
+      [&](auto* key) { return locations.contains(std::string("temp_node.") + key); });
+  if (!has_place && place_temp_node(plan)) return;
   auto& temp = *plan.temp_node;
+  if (!has_place && temp.use == TempNode::Use::never) return plan.temp_node.reset();
   const auto& members = plan.nodes;
   if (temp.node.executor.is_pod()) complete_pod(temp, members);
   const auto model = std::find_if(
@@ -140,7 +147,7 @@ ReadPlan read_text(const fs::path& file,
   plan.file = fs::absolute(file).lexically_normal();
   Source source{plan.file.parent_path(), FieldLocations(file.string()), {{}, environment}, {}, ""};
   read_map(plan_map(), plan, yaml, source);
-  if (plan.temp_node) complete_temp_node(plan);
+  if (plan.temp_node) complete_temp_node(plan, source.locations);
   check_after_reading(plan, source.locations, problems);
   separate_excluded_nodes(plan);
   return {std::move(plan), std::move(source.locations)};

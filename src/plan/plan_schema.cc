@@ -169,7 +169,8 @@ const MapSchema<Plan>& plan_map() {
       key<Plan>("temp_node",
                 &Plan::temp_node,
                 optional_value(temp_node_value()),
-                "Additional server during the upgrade"),
+                "Additional server during the upgrade; default: one next to the first node, unless "
+                "that is a container"),
       key<Plan>("policy", &Plan::policy, map_value(policy_map()), "Safety settings of the upgrade"),
       key<Plan>("probe",
                 &Plan::probe,

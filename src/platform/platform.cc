@@ -49,11 +49,6 @@ findings::Finding server_not_found(const plan::Node& node) {
   return platform_of(node.executor).server_not_found(node);
 }
 
-plan::ExecutorSpec process_on_host_of(const plan::ExecutorSpec& spec) {
-  if (!spec.is_remote()) return {};
-  return {.type = "ssh", .host = spec.host, .ssh_config = spec.ssh_config, .sudo = spec.sudo};
-}
-
 base::Result<void> copy_server_binary(Executor& executor,
                                       const plan::Node& node,
                                       const plan::fs::path& to) {

@@ -62,9 +62,6 @@ bool refuses_clients(const plan::Node& node, int reported_port, const Facts& fac
 // Returns the finding for a server that answers monitoring requests, but that its executor does not find.
 findings::Finding server_not_found(const plan::Node& node);
 
-// Returns the spec of a plain process on the host that `spec` reaches over ssh, or else on this host.
-plan::ExecutorSpec process_on_host_of(const plan::ExecutorSpec& spec);
-
 // Copies the binary of the node's running server to a file on this host. This also works if its file was
 // replaced or deleted. Read-only for the node. Returns ErrorCode::not_found if no server is running. A
 // remote host and a Pod need a shell and base64.

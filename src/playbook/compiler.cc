@@ -2,6 +2,7 @@
 #include "playbook/compiler.h"
 
 #include "base/contains.h"
+#include "plan/temp_node.h"
 #include "plan/variables.h"
 #include "playbook/node_order.h"
 #include "playbook/temp_node_choice.h"
@@ -29,7 +30,7 @@ class StepListBuilder {
         node_order_(order_nodes(plan, playbook.order, view, playbook.release)),
         is_temp_node_running_(runs_temp_node(plan, view)),
         uses_temp_node_(plan.temp_node && temp != Temp::without),
-        access_only_(uses_temp_node_ && temp == Temp::access_only),
+        temp_(temp),
         needs_replicas_(!view.replication.empty()),
         left_over_(view.left_over),
         has_jetstream_(std::any_of(view.nodes.begin(),
@@ -100,10 +101,10 @@ class StepListBuilder {
   }
 
   void add_temp_step(Step step) {
-    if (!access_only_) return add(std::move(step));
-    make_access_only(step);
-    if (step.type().adds_temp_node()) return add(std::move(step));
-    final_step_ = std::move(step);  // the steps until then need the access
+    if (temp_ == Temp::access_only) make_access_only(step);
+    if (temp_ == Temp::with || step.type().adds_temp_node()) return add(std::move(step));
+    // The steps until then need the access.
+    if (!plan::is_watched_through_temp_node(plan_)) final_step_ = std::move(step);
   }
 
   // Adds the steps after the restart of a node that another run has restarted, but not verified.
@@ -217,7 +218,7 @@ class StepListBuilder {
   const NodeOrder node_order_;
   const bool is_temp_node_running_;
   const bool uses_temp_node_;
-  const bool access_only_;
+  const Temp temp_;
   const bool needs_replicas_;
   const plan::LeftOver left_over_;
   const bool has_jetstream_;

@@ -11,9 +11,10 @@
 namespace playbook {
 
 // Whether to use the temporary node; ignored if the plan or the playbook has none. make_preview()
-// decides this. `access_only`: it takes no clients, gives natsctl access to the system account, and
-// is removed last.
-enum class Temp { with, access_only, without };
+// decides this. `access_only`: it takes no clients, and gives natsctl access to the servers.
+// `with_access`: it does both. In these two cases it is removed last. If the members are watched through
+// it, no step removes it: the run must see them until its very end.
+enum class Temp { with, with_access, access_only, without };
 
 // Returns the steps of an upgrade. Members that already run the release are skipped, with a reason.
 //

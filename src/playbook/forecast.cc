@@ -147,6 +147,7 @@ class Simulation {
       has_access_ = true;
     } else if (type.adds_temp_node()) {
       load_.try_emplace(step.node, 0.0);
+      has_access_ = has_access_ || view_.can_share_temp_node;
     } else if (type.effect == Effect::drains_server) {
       if (moves_in_batches(step.node)) drain(step.node, row);
     } else if (type.stops_server()) {
@@ -156,6 +157,8 @@ class Simulation {
     } else if (type.effect == Effect::adds_replicas) {
       result_.replication = view_.replication;
     } else if (type.effect == Effect::balances_clients && has_access_) {
+      if (plan_.temp_node && load_.contains(plan_.temp_node->node.name))
+        drain(drained_ = plan_.temp_node->node.name, row);
       for (const auto& cluster : plan_.clusters())
         row.moved += rebalance(cluster, step);
       if (row.moved >= 0.5) row.takes += kRebalance;

@@ -35,7 +35,8 @@ Preview make_preview(const plan::Plan& plan,
                      const plan::ClusterView& view) {
   Preview result;
   const auto* temp_step = find_temp_step(playbook);
-  const bool access_only = temp_step && only_gives_access(plan, view);
+  const bool access_only =
+      temp_step && only_gives_access(plan, view, !temp_step->args.contains(kOnlyFor));
   result.steps = compile(plan, playbook, view, access_only ? Temp::access_only : Temp::without);
   result.last = explain_last_node(result.steps, view);
   result.chosen = forecast(plan, result.steps, view);
@@ -53,7 +54,8 @@ Preview make_preview(const plan::Plan& plan,
     return result;
   }
   if (temp_step->args.contains(kOnlyFor)) return result;
-  auto with = compile(plan, playbook, view, Temp::with);
+  auto with = compile(
+      plan, playbook, view, is_needed_for_balance(plan, view) ? Temp::with_access : Temp::with);
   auto with_temp = forecast(plan, with, view);
   const auto choice =
       all_done ? choose_temp_node_without_upgrades(plan, view) : choose_temp_node(plan, view);

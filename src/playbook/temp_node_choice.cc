@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "playbook/temp_node_choice.h"
 
+#include "plan/temp_node.h"
+
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -53,17 +55,29 @@ bool can_give_access(const plan::Plan& plan, const plan::ClusterView& view) {
          });
 }
 
-bool only_gives_access(const plan::Plan& plan, const plan::ClusterView& view) {
+bool only_gives_access(const plan::Plan& plan,
+                       const plan::ClusterView& view,
+                       bool may_take_clients) {
   if (!can_give_access(plan, view)) return false;
-  if (runs_temp_node(plan, view)) return true;
+  if (runs_temp_node(plan, view) || plan::is_watched_through_temp_node(plan)) return true;
   const auto& temp = *plan.temp_node;
-  const auto members = plan.nodes_of_cluster(plan.cluster_of(temp.node.name));
-  if (temp.use != plan::TempNode::Use::automatic || members.size() < kMinNodesWithoutTempNode)
+  if (temp.use != plan::TempNode::Use::automatic ||
+      plan.nodes_of_cluster(plan.cluster_of(temp.node.name)).size() == 1)
+    return false;
+  // If it cannot do both, the access is worth more: the clients then move gently and end up balanced.
+  if (may_take_clients && choose_temp_node(plan, view).use &&
+      (view.can_share_temp_node || plan.system_auth))
     return false;
   return std::any_of(view.nodes.begin(), view.nodes.end(), [&](const auto& node) {
     // A user of the system account can move clients, but cannot reach the streams of other accounts.
     return node.second.jetstream || (node.second.clients > 0 && !plan.system_auth);
   });
+}
+
+bool is_needed_for_balance(const plan::Plan& plan, const plan::ClusterView& view) {
+  return plan::is_watched_through_temp_node(plan) ||
+         (view.can_share_temp_node && !plan.system_auth && plan.policy.rebalance &&
+          can_disconnect_clients(plan.release.version));
 }
 
 TempNodeChoice choose_temp_node(const plan::Plan& plan, const plan::ClusterView& view) {

@@ -25,12 +25,15 @@ TempNodeChoice choose_temp_node(const plan::Plan& plan, const plan::ClusterView&
 // Returns whether the plan has a temporary node that could give access to every account.
 bool can_give_access(const plan::Plan& plan, const plan::ClusterView& view);
 
-// Returns whether the temporary node is used only for natsctl's access to the system account.
-// Without `system_auth`, and unless the plan says `always` or `never`, this is so in every cluster
-// of three or more members that has clients or JetStream: natsctl then moves clients and leaders
-// itself, which disturbs clients less than a further server does. Impossible in operator mode,
-// where users cannot be added to a config. With `system_auth`, only JetStream needs it.
-bool only_gives_access(const plan::Plan& plan, const plan::ClusterView& view);
+// Returns whether the temporary node is used only for natsctl's access. With `auto`, that is so wherever
+// the access is of use and the node is not to take clients, which the playbook may rule out. natsctl then
+// moves clients and leaders itself. Impossible in operator mode, where users cannot be added to a config.
+bool only_gives_access(const plan::Plan& plan,
+                       const plan::ClusterView& view,
+                       bool may_take_clients);
+
+// Returns whether a temporary node that takes clients is also natsctl's only means to balance them.
+bool is_needed_for_balance(const plan::Plan& plan, const plan::ClusterView& view);
 
 // Decides if no member needs an upgrade: the temporary node is only removed, if it runs.
 TempNodeChoice choose_temp_node_without_upgrades(const plan::Plan& plan,

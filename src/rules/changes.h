@@ -38,6 +38,10 @@ struct Change {
 // $SYS.REQ.SERVER.ID.KICK disconnects a single client. Source: server/events.go, kickClient.
 inline constexpr Change kKickRequest{2, 10, 0};
 
+// A server whose only account is the system account no longer admits everybody to the global one if it has
+// users there. Source: server/server.go, authBlockDefined; CVE-2023-47090.
+inline constexpr Change kClosesGlobalAccount{2, 10, 2};
+
 // ---- Elections
 
 // A vote carries the term of its election. Earlier servers send the previous term.

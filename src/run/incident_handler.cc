@@ -6,6 +6,7 @@
 #include "clients/expected_clients.h"
 #include "cluster/snapshot_summary.h"
 #include "net/dialer.h"
+#include "plan/temp_node.h"
 #include "run/control_request.h"
 #include "run/drift.h"
 #include "run/next_steps.h"
@@ -196,6 +197,8 @@ Result<Outcome> IncidentHandler::execute_request(ControlRequest request) {
 // What remains does no harm, so the run ends anyway. Its last lines name it.
 Result<void> IncidentHandler::undo_effects() {
   for (const auto& step : undo_steps(run_.state())) {
+    if (step.type().removes_temp_node() && plan::is_watched_through_temp_node(run_.context.plan))
+      continue;  // see upgrade/lookout.h
     auto done = run_.execute(step, run_.options.immediate);
     if (!done && done.error().code == ErrorCode::canceled) return done;
     if (!done) TRY(run_.record_failure(step, done.error()));

@@ -12,6 +12,7 @@
 #include "checks/late_incompatibility.h"
 #include "cluster/data_loss.h"
 #include "cluster/snapshot_summary.h"
+#include "plan/temp_node.h"
 #include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
 #include "playbook/playbook.h"
@@ -307,7 +308,9 @@ std::vector<std::string> Runner::tidy_up(const Outcome& outcome) {
   if (const auto removed = run_.remove_temp_node_files(); !removed)
     left.push_back(removed.error().what);
   const auto& temp = run_.context.plan.temp_node;
-  if (!temp || state().command != kUpgrade || exit_code_of(outcome.reason) == kRefused) return left;
+  if (!temp || state().command != kUpgrade || exit_code_of(outcome.reason) == kRefused ||
+      plan::is_watched_through_temp_node(run_.context.plan))
+    return left;
   const auto now = run_.context.poller.poll_now(temp->node.name);
   const auto* sample = now.find(temp->node.name);
   if (sample != nullptr && sample->varz && sample->varz->server_name == temp->node.name) {

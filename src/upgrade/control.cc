@@ -12,6 +12,7 @@
 #include "run/ways_out.h"
 #include "upgrade/acceptance.h"
 #include "upgrade/execute_run.h"
+#include "upgrade/lookout.h"
 #include "upgrade/review.h"
 #include "upgrade/unfinished_run.h"
 #include "upgrade/upgrade.h"
@@ -142,10 +143,14 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
   auto plan = load_plan_of_run(store, state);
   if (!plan || !add_acceptances_of_file(settings, *plan, state)) return run::kUsageError;
   if (!has_required_programs(*plan)) return run::kUsageError;
-  auto session = std::make_unique<Session>(settings, *std::move(plan));
-  session->complete_releases();  // if this fails, the releases that are staged already suffice
-  auto summary = resume(*session, *run, *run_options);
-  session.reset();  // stops its polling
+  RunSummary summary;
+  {  // ends the polling of the session
+    Session session(settings, *std::move(plan));
+    session.complete_releases();  // if this fails, the releases that are staged already suffice
+    Lookout lookout(session);
+    if (const int exit_code = store.holder() ? run::kSuccess : lookout.open(true)) return exit_code;
+    summary = lookout.after(resume(session, *run, *run_options));
+  }
   return follow_path(settings, std::move(summary), *run_options);
 }
 
@@ -169,6 +174,10 @@ int send_or_execute(const Settings& settings,
   if (!plan || !add_acceptances_of_file(settings, *plan, state)) return run::kUsageError;
   if (!has_required_programs(*plan)) return run::kUsageError;
   Session session(settings, *std::move(plan));
+  Lookout lookout(session);
+  if (!is_running && !options.dry_run) {
+    if (const int exit_code = lookout.open(!is_rollback || options.yes)) return exit_code;
+  }
   // A run that was taken over only ends, so there is nothing to ask.
   if (is_rollback && (is_running || options.dry_run || !is_taken_over(session, state))) {
     if (const auto exit_code = review_rollback(session, state, options, is_running))
@@ -177,7 +186,7 @@ int send_or_execute(const Settings& settings,
   // The run may have stopped while the operator was reading.
   if (is_running && store.holder()) return send_and_confirm(store, state, request);
   session.complete_releases();  // needed only if the temporary node was removed
-  return handle_idle_run(session, *run, request, options.run_options).exit_code();
+  return lookout.after(handle_idle_run(session, *run, request, options.run_options)).exit_code();
 }
 
 }  // namespace upgrade

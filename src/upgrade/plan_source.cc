@@ -10,6 +10,7 @@
 #include "plan/image_reference.h"
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
+#include "plan/temp_node.h"
 #include "platform/required_programs.h"
 #include "release/binary_version.h"
 #include "release/complete_releases.h"
@@ -141,6 +142,7 @@ LoadedPlan read_plan_file(const Settings& settings, const PlanSource& source, Na
   auto release = release_named_by(source, plan->release);
   if (!release) return refuse(settings, release::kReleaseUnavailable, release.error());
   plan->release = *std::move(release);
+  if (!plan->temp_node) plan::place_temp_node(*plan);
   return {.plan = std::move(plan)};
 }
 

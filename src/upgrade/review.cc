@@ -9,16 +9,20 @@
 #include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
 #include "config/read_config.h"
+#include "config/temp_node_config.h"
 #include "gates/unhealthy_assets.h"
 #include "output/findings_text.h"
 #include "output/overview.h"
+#include "plan/temp_node.h"
 #include "platform/for_each_node_parallel.h"
 #include "playbook/render.h"
 #include "playbook/repair.h"
 #include "playbook/table.h"
+#include "playbook/temp_node_choice.h"
 #include "release/complete_releases.h"
 #include "rules/rule_reader.h"
 #include "run/ways_out.h"
+#include "upgrade/lookout.h"
 #include "upgrade/release_advice.h"
 #include "upgrade/unfinished_run.h"
 
@@ -39,6 +43,24 @@ using output::ids_with;
 constexpr base::nanoseconds kTimeBetweenSamples = std::chrono::milliseconds(300);
 
 constexpr std::size_t kMaxNamedSubjects = 3;
+
+const findings::Kind kNoTempNode(
+    {.id = "no-temp-node",
+     .severity = findings::Severity::note,
+     .why = "The run goes on without it, with the risks that are shown.",
+     .explanation =
+         "The temporary node gives natsctl access to all accounts, and takes the clients "
+         "of a small cluster. If it cannot run, natsctl does without it, unless the plan "
+         "has `temp_node: { use: always }` or the servers are watched through it."});
+
+const findings::Kind kNotMonitored(
+    {.id = "not-monitored",
+     .severity = findings::Severity::note,
+     .why = "natsctl has not checked the health, the clients and the streams of the cluster.",
+     .explanation =
+         "natsctl watches servers without a monitoring port through a temporary node. "
+         "Read-only commands do not start one. `natsctl upgrade` offers to, completes the "
+         "checks, and removes the node again if you then decline."});
 
 // Returns the value of --accept for these risks. It names their subjects unless there are many.
 std::string value_that_accepts(const findings::Findings& risks,
@@ -72,8 +94,16 @@ std::string findings_screen(const Settings& settings,
 }
 
 // Says what has to happen before the command can go on.
-std::string verdict_on(const findings::Findings& blocking, const Settings& settings) {
+std::string verdict_on(const findings::Findings& found,
+                       const findings::Findings& blocking,
+                       const Settings& settings) {
   const auto terminal = settings.terminal();
+  if (const auto unseen = findings::with_id(found, kNotMonitored.id);
+      blocking.empty() && !unseen.empty()) {
+    return output::wrap(terminal.paint(output::Color::yellow, "preflight incomplete:") + " " +
+                            unseen.front().what + " " + unseen.front().remedy,
+                        terminal.width);
+  }
   if (blocking.empty()) return terminal.paint(output::Color::green, "preflight passed") + "\n";
   const auto errors = ids_with(findings::Severity::error, blocking);
   const auto risks = ids_with(findings::Severity::risk, blocking);
@@ -140,6 +170,61 @@ void add_findings_of_path(Review& review) {
   });
 }
 
+// Checks the hosts, the configs and the release, which needs no monitoring.
+int review_unmonitored(Session& session) {
+  auto found = checks::check_release_on_path(
+      session.plan, {session.executors, *session.poller}, download_options());
+  found.push_back(kNotMonitored.at(
+      {},
+      name_unmonitored_members(session.plan) +
+          " no monitoring port, so natsctl cannot see health, clients and streams.",
+      "`natsctl upgrade` offers a temporary server to look, before it changes anything."));
+  if (const int exit_code = output::fail_if_interrupted(session.settings.output)) return exit_code;
+  return print_verdict(session.settings, found, session.plan.policy.accept);
+}
+
+// Compiles the steps, and checks them.
+void check_steps(Review& review,
+                 Session& session,
+                 const playbook::Playbook& playbook,
+                 const plan::ClusterView& view) {
+  review.preview = playbook::make_preview(session.plan, playbook, view);
+  review.findings = checks::check_before_run(session.plan,
+                                             review.preview.steps,
+                                             review.now,
+                                             {session.executors, *session.poller},
+                                             download_options());
+}
+
+// The temporary node is help (I29). An error that goes away without it is only the reason to omit it.
+void omit_temp_node_that_cannot_run(Review& review,
+                                    Session& session,
+                                    const playbook::Playbook& playbook,
+                                    const plan::ClusterView& view) {
+  auto& temp = session.plan.temp_node;
+  if (!temp || temp->use != plan::TempNode::Use::automatic ||
+      playbook::runs_temp_node(session.plan, view) ||
+      plan::is_watched_through_temp_node(session.plan))
+    return;
+  auto errors = review.findings;
+  std::erase_if(errors, [&](const findings::Finding& finding) {
+    return finding.severity != findings::Severity::error || session.plan.is_member(finding.subject);
+  });
+  if (errors.empty()) return;
+  auto without = review;
+  temp->use = plan::TempNode::Use::never;
+  check_steps(without, session, playbook, view);
+  std::erase_if(errors, [&](const auto& error) { return base::contains(without.findings, error); });
+  if (errors.empty()) {
+    temp->use = plan::TempNode::Use::automatic;
+    return;
+  }
+  review = std::move(without);
+  review.preview.steps.temp_node = temp->node.name + " is not used: it cannot run";
+  for (const auto& error : errors)
+    review.findings.push_back(kNoTempNode.at(temp->node.name, error.what, error.remedy));
+}
+
 // Reviews the cluster of a plan, prints the overview if the output is text, and calls `finish`.
 int with_review(const Settings& settings,
                 const PlanSource& source,
@@ -148,6 +233,7 @@ int with_review(const Settings& settings,
   if (!session) return failure;
   const auto playbook = load_playbook(*session);
   if (!playbook) return run::kUsageError;
+  if (needs_lookout(*session)) return review_unmonitored(*session);
   const auto review = review_cluster(*session, *playbook, read_unfinished_run(*session));
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
   if (settings.output == output::Output::text)
@@ -181,13 +267,18 @@ Review review_cluster(Session& session,
   const auto now = path.releases.size() == 1 ? poller.latest() : poller.poll_now();
   auto view = cluster::observe(session.plan, now);
   if (unfinished.record) view.left_over = left_over_of(*unfinished.record, playbook, view);
+  // It takes a request to each host, and matters only for a node that takes clients.
+  if (session.plan.temp_node && playbook::choose_temp_node(session.plan, view).use) {
+    view.can_share_temp_node =
+        config::can_share_temp_node(session.plan, config::read_server_configs(session.plan));
+  }
   Review review{.now = now,
-                .preview = playbook::make_preview(session.plan, playbook, view),
+                .preview = {},
                 .path = std::move(path),
                 .findings = {},
                 .predecessor = unfinished.record};
-  review.findings = checks::check_before_run(
-      session.plan, review.preview.steps, now, {session.executors, poller}, download_options());
+  check_steps(review, session, playbook, view);
+  omit_temp_node_that_cannot_run(review, session, playbook, view);
   add_findings_of_path(review);
   // Other findings may be the effects of a live run, and their remedies would disturb it.
   if (!unfinished.obstacle.empty()) review.findings.clear();
@@ -220,7 +311,8 @@ int print_verdict(const Settings& settings,
   const auto blocking = findings::blocking(found, accepted);
   const auto reason = blocking.empty() ? run::Reason::succeeded : run::Reason::findings;
   if (settings.output == output::Output::text) {
-    output::print(findings_screen(settings, found, accepted) + verdict_on(blocking, settings) +
+    output::print(findings_screen(settings, found, accepted) +
+                  verdict_on(found, blocking, settings) +
                   (advice ? "\n" + advice_text(*advice, settings) : ""));
   } else {
     auto json = base::Json::object({{"reason", id_of(reason)},

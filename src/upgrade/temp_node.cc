@@ -2,6 +2,7 @@
 #include "upgrade/temp_node.h"
 
 #include "output/console.h"
+#include "plan/temp_node.h"
 #include "upgrade/execute_run.h"
 
 #include <fmt/format.h>
@@ -25,7 +26,9 @@ playbook::Step removal_step(const plan::Plan& plan) {
   playbook::Gate gate;
   gate.name = "cluster-healthy";
   gate.conditions = {"temp-node-removed", "full-mesh", "gateways-connected", "healthz-ok"};
-  return make_step(plan, "remove-temp-node", std::move(gate));
+  auto step = make_step(plan, "remove-temp-node", std::move(gate));
+  if (plan::is_watched_through_temp_node(plan)) step.gate.reset();
+  return step;
 }
 
 // Returns the step that adds the node.

@@ -12,6 +12,7 @@
 #include "release/complete_releases.h"
 #include "rules/release_path.h"
 #include "run/ways_out.h"
+#include "upgrade/lookout.h"
 #include "upgrade/oversight.h"
 #include "upgrade/previous_run.h"
 #include "upgrade/unfinished_run.h"
@@ -178,6 +179,8 @@ Hop run_next_hop(Session& session, bool yes, RunOptions options) {
   const auto unfinished = read_unfinished_run(session, options.take_over);
   if (!unfinished.obstacle.empty())
     return output::fail(settings.output, run::Reason::locked, unfinished.obstacle);
+  Lookout lookout(session);
+  if (const int exit_code = lookout.open(yes)) return exit_code;
   if (unfinished.record && playbook->name != playbook::kRepair) {
     if (const int exit_code = complete_last_restart(session, *unfinished.record, yes, options))
       return exit_code;
@@ -211,7 +214,7 @@ Hop run_next_hop(Session& session, bool yes, RunOptions options) {
                        .findings = review.findings,
                        .target = target_of(review.path),
                        .predecessor = review.predecessor};
-  return execute_after_previous(session, new_run, options);
+  return lookout.after(execute_after_previous(session, new_run, options));
 }
 
 std::optional<plan::Plan> next_plan_of(const Settings& settings, const run::RunState& state) {
@@ -302,13 +305,15 @@ int follow_path(const Settings& settings, RunSummary last, RunOptions options) {
     auto of_path = settings;
     of_path.arguments = state.arguments;
     Session session(of_path, *std::move(next));
+    Lookout lookout(session);
+    if (const int exit_code = lookout.open(true)) return exit_code;
     if (const auto reason = let_settle(session, state, last.time_left))
       return pause_between_hops(settings, *reason, state, session.plan);
     options.inherited = oversight_after(state);
     if (last.time_left) options.deadline = base::format_duration(*last.time_left);
     auto hop = run_next_hop(session, true, options);
     if (const auto* exit_code = std::get_if<int>(&hop)) return *exit_code;
-    last = std::get<RunSummary>(std::move(hop));
+    last = lookout.after(std::get<RunSummary>(std::move(hop)));
   }
 }
 

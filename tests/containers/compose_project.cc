@@ -51,17 +51,20 @@ bool has_compose() {
   return found.ok();
 }
 
-ComposeProject::ComposeProject(const Files& files, std::vector<std::string> options)
-    : options_(std::move(options)) {
-  for (const auto* release : {&support::old_server(), &support::new_server()})
-    engine.load(engine.archive_of(*release, image_of(*release)));
+ComposeProject::ComposeProject() {
   const auto plugins = natsctl.dir() / ".docker/cli-plugins";
   std::filesystem::create_directories(plugins);
   std::filesystem::copy_file(find_compose().output, plugins / "docker-compose");
+}
+
+ComposeProject::ComposeProject(const Files& files, const std::vector<std::string>& options)
+    : ComposeProject() {
+  for (const auto* release : {&support::old_server(), &support::new_server()})
+    engine.load(engine.archive_of(*release, image_of(*release)));
   for (const auto& [name, text] : files)
     natsctl.dir().file(name, text);
   natsctl.become_ordinary_user(engine.socket());
-  options_.insert(options_.begin(), {"docker", "compose", "-p", "shop"});
+  options_.insert(options_.end(), options.begin(), options.end());
   compose({"up", "-d"});
   wait_for_mesh();
 }

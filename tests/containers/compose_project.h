@@ -21,8 +21,11 @@ class ComposeProject {
  public:
   using Files = std::map<std::string, std::string>;  // texts by name
 
+  // Only installs Compose. The engine has no images yet.
+  ComposeProject();
+
   // Writes the files, starts the project with these options of Compose, and waits for a full mesh.
-  explicit ComposeProject(const Files& files, std::vector<std::string> options = {});
+  explicit ComposeProject(const Files& files, const std::vector<std::string>& options = {});
 
   // The keys of a service for a member of the cluster a, b, c, without its image.
   static std::string server(const std::string& name, const std::string& arguments = "");
@@ -44,7 +47,7 @@ class ComposeProject {
   EngineLab engine{"docker"};
 
  private:
-  std::vector<std::string> options_;
+  std::vector<std::string> options_ = {"docker", "compose", "-p", "shop"};
 };
 
 }  // namespace containers

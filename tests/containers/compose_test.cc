@@ -5,6 +5,7 @@
 #include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 #include "tests/support/findings.h"
+#include "tests/support/wire.h"
 
 #include <algorithm>
 
@@ -67,6 +68,43 @@ void lose_state(ComposeProject& project, int upgraded) {
 }  // namespace
 
 TEST_SUITE("rehearsal: Compose") {
+  // As in "NATS and Docker" of the NATS documentation: no names, no tag, and one monitoring port.
+  TEST_CASE("the Compose file of the NATS documentation is upgraded unedited") {
+    if (!containers::has_compose()) return;
+    const std::string member = R"(
+    image: nats
+    command: "--cluster_name NATS --cluster nats://0.0.0.0:6222 --routes=nats://ruser:T0pS3cr3t@nats:6222"
+    networks: ["nats"]
+    depends_on: ["nats"]
+)";
+    const auto file = R"(version: "3.5"
+networks: { nats: { name: nats } }
+services:
+  nats:
+    image: nats
+    ports: ["8222:8222"]
+    command: "--cluster_name NATS --cluster nats://0.0.0.0:6222 --http_port 8222 "
+    networks: ["nats"]
+  nats-1:)" + member +
+                      "  nats-2:" + member;
+    ComposeProject project;
+    const auto image = "nats:" + new_server().version;
+    project.engine.load(project.engine.archive_of(old_server(), "nats:latest"));
+    project.engine.load(project.engine.archive_of(new_server(), image));
+    project.natsctl.dir().file("compose.yaml", file);
+    project.natsctl.become_ordinary_user(project.engine.socket());
+    project.compose({"up", "-d"});
+    support::eventually("the first server has routes to the others", [] {
+      return support::http_get(8222, "/varz").json()["remotes"].integer() == 2;
+    });
+    run_with_success(project,
+                     {"upgrade", "--compose", "shop", "--to", new_server().version, "--yes"});
+    const auto upgraded = project.images();
+    CHECK(std::ranges::count(upgraded, image, &decltype(upgraded)::value_type::second) == 3);
+    project.compose({"up", "-d"});
+    CHECK(project.images() == upgraded);
+  }
+
   TEST_CASE("a Compose project is upgraded from 2.9 to 2.10 by one command, and stays so") {
     if (!containers::has_compose()) return;
     const auto file = [](const support::Release& release) {

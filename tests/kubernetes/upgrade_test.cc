@@ -76,7 +76,7 @@ class Cluster : public HelmRelease {
     const auto* rest =
         "drain: { duration: 30s, grace: 1s }, gates: { stable_for: 1s, timeout: 90s } }\n"
         "probe: { rate: 50, subscribers: 3, max_lost: 0, max_gap: 30s }\n";
-    REQUIRE(base::write_file(file, text.substr(0, text.find("\npolicy:")) + "\n" + how + rest));
+    REQUIRE(base::write_file(file, text.substr(0, text.find("\ntemp_node:")) + "\n" + how + rest));
   }
 
   // Starts the upgrade, and returns when it has written the template and deleted a Pod.
@@ -117,7 +117,7 @@ class Cluster : public HelmRelease {
     if (!has_record()) CHECK_FALSE(field_owners(set).contains("natsctl"));
     CHECK(field_owners(set)["natsctl"].find("f:spec") == std::string::npos);
     const auto objects = lab.kubectl({"get", "pods,services,secrets", "-o", "name"});
-    for (const auto* name : {"natsctl-trial", "natsctl-c"})
+    for (const auto* name : {"natsctl-trial", "natsctl-nats-temp"})
       CHECK_MESSAGE(objects.find(name) == std::string::npos, objects);
   }
 
@@ -158,11 +158,7 @@ Words steps_of_members() {
 
 // Returns the argument of Cluster::write_plan() for a plan with a temporary node.
 std::string with_temporary_pod(const std::string& use) {
-  return fmt::format(
-      "temp_node: {{ use: {0}, name: C, client: {1}:4222, route: {1}:6222, "
-      "executor: {{ type: kubernetes }} }}\npolicy: {{ playbook: temp-node, ",
-      use,
-      "natsctl-c.shop.svc.cluster.local");
+  return fmt::format("temp_node: {{ use: {}, name: C }}\npolicy: {{ playbook: temp-node, ", use);
 }
 
 void kill_at(const Cluster& cluster, const Words& command, const std::string& place) {

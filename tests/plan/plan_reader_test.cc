@@ -8,6 +8,31 @@ using namespace plan_test;
 using namespace std::chrono_literals;
 
 TEST_SUITE("plan: plan reader") {
+  TEST_CASE("a temporary node without addresses runs next to the first member") {
+    const auto text =
+        with("  name: C\n  client: 127.0.0.1:4444\n  route: 127.0.0.1:6444\n", "  use: auto\n");
+    const auto process = read(with("127.0.0.1:4333", "127.0.0.1:4322", text));
+    REQUIRE_MESSAGE(process.plan, process.problems);
+    const auto& node = process.plan->temp_node->node;
+    CHECK(node.name == "temp");
+    CHECK(node.client.text() == "127.0.0.1:4323");
+    CHECK(node.route.text() == "127.0.0.1:6322");
+    CHECK(node.executor.dir == "/cluster/state/temp");
+
+    const auto pod = read(with("name: A, client: 127.0.0.1:4222, route: 127.0.0.1:6222,",
+                               "name: eu-0, client: eu-0.eu.shop.svc:4222, route: 6222, "
+                               "executor: { type: kubernetes, namespace: shop },",
+                               text));
+    REQUIRE_MESSAGE(pod.plan, pod.problems);
+    CHECK(pod.plan->temp_node->node.route.text() == "natsctl-eu-temp.shop.svc:6222");
+    const auto again = read(plan::write_plan(*pod.plan));
+    REQUIRE_MESSAGE(again.plan, again.problems);
+    CHECK(again.plan->temp_node->node.executor == pod.plan->temp_node->node.executor);
+
+    CHECK(read(with("  route: 127.0.0.1:6444\n", "")).problems.find("missing key 'route'") !=
+          std::string::npos);
+  }
+
   TEST_CASE("a valid plan is read completely") {
     const auto [plan, problems] = read(kRight);
     REQUIRE_MESSAGE(plan, problems);

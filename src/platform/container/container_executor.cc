@@ -70,7 +70,7 @@ Error not_changed(const plan::fs::path& file) {
 }  // namespace
 
 std::unique_ptr<Executor> engine_host_executor(const plan::Node& node) {
-  plan::Node host{.name = node.name, .executor = process_on_host_of(node.executor)};
+  plan::Node host{.name = node.name, .executor = plan::process_on_host_of(node.executor)};
   host.executor.dir = node.executor.dir;
   return make_executor(host);
 }

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "plan/temp_node.h"
+
+#include <algorithm>
+
+namespace plan {
+
+namespace {
+
+constexpr int kTempPortOffset = 100;
+
+bool has_port(const Plan& plan, int port) {
+  const auto uses_it = [&](const Node& node) {
+    return node.client.port == port || node.route.port == port || node.monitor.port == port;
+  };
+  return std::ranges::any_of(plan.nodes, uses_it) ||
+         std::ranges::any_of(plan.excluded_nodes, uses_it) ||
+         (plan.temp_node && uses_it(plan.temp_node->node));
+}
+
+// The host of the routes is one that the members reach. That of the clients may be a load balancer.
+void place_process(const Plan& plan, Node& temp, const Node& model) {
+  temp.executor = process_on_host_of(model.executor);
+  temp.executor.dir = model.executor.dir.parent_path() / temp.name;
+  const auto next_to = [&](const Address& address) {
+    int port = address.port + kTempPortOffset;
+    while (has_port(plan, port))
+      ++port;
+    return Address{address.is_loopback() ? address.host : model.route.host, port};
+  };
+  temp.client = next_to(model.client);
+  temp.route = next_to(model.route);
+  if (model.monitor && !temp.monitor) temp.monitor = next_to(model.monitor);
+}
+
+// Next to nats-0.nats-headless.shop.svc is natsctl-nats.shop.svc, which is the name of its own Service.
+void place_pod(Node& temp, const Node& model) {
+  const auto& pod = model.executor.pod;
+  temp.executor = model.executor;
+  temp.executor.copy_from = pod;
+  temp.executor.pod = "natsctl-" + pod.substr(0, pod.rfind('-')) + "-temp";
+  temp.executor.dir = kTemporaryPodDirectory;
+  const auto& own = model.route.host;
+  const auto domain =
+      own.starts_with(pod + ".") ? own.find('.', pod.size() + 1) : std::string::npos;
+  const auto host = temp.executor.pod + (domain == std::string::npos ? "" : own.substr(domain));
+  temp.client = {host, model.client.port};
+  temp.route = {host, model.route.port};
+  if (model.monitor && !temp.monitor) temp.monitor = {host, model.monitor.port};
+}
+
+}  // namespace
+
+bool place_temp_node(Plan& plan) {
+  const auto named = plan.temp_node ? plan.temp_node->copy_from : "";
+  const auto model = std::ranges::find_if(plan.nodes, [&](const Node& node) {
+    return named.empty() ? !plan.excludes(node.name) : node.name == named;
+  });
+  if (model == plan.nodes.end() || !model->route || model->executor.is_container()) return false;
+  std::string name = kTempNodeName;
+  while (plan.find(name) != nullptr)
+    name += "-node";
+  auto& temp = plan.temp_node ? *plan.temp_node : plan.temp_node.emplace();
+  if (temp.node.name.empty()) temp.node.name = name;
+  temp.copy_from = model->name;
+  temp.node.monitor_tls = model->monitor_tls;
+  if (model->executor.is_pod()) {
+    place_pod(temp.node, *model);
+  } else {
+    place_process(plan, temp.node, *model);
+  }
+  return true;
+}
+
+bool is_watched_through_temp_node(const Plan& plan) {
+  return !plan.system_auth && plan.temp_node && plan.temp_node->use != TempNode::Use::never &&
+         std::ranges::any_of(plan.nodes, [](const Node& node) { return !node.monitor; });
+}
+
+ExecutorSpec process_on_host_of(const ExecutorSpec& spec) {
+  if (!spec.is_remote()) return {};
+  return {.type = "ssh", .host = spec.host, .ssh_config = spec.ssh_config, .sudo = spec.sudo};
+}
+
+}  // namespace plan
