@@ -5,6 +5,7 @@
 #include "actions/common/reconnects.h"
 #include "actions/common/replicas.h"
 #include "actions/common/server.h"
+#include "base/contains.h"
 #include "base/text.h"
 #include "cluster/client_library.h"
 #include "cluster/restart_risks.h"
@@ -12,7 +13,10 @@
 #include "config/read_config.h"
 #include "config/temp_node_config.h"
 #include "findings/acceptances.h"
+#include "net/dialer.h"
+#include "net/reachability.h"
 #include "platform/platform.h"
+#include "platform/temp_node_neighbor.h"
 #include "playbook/playbook.h"
 #include "release/binary_version.h"
 #include "release/complete_releases.h"
@@ -77,15 +81,23 @@ Result<void> stage_replacing_other(platform::Executor& executor,
   return release::stage(executor, release, node);
 }
 
-// Returns the context of the member whose user and rights the temporary node gets. That is the one that
-// it copies, or else another process of its host. The user can read the keys that the config names.
-Result<platform::ServerContext> model_context(const Context& context, const plan::TempNode& temp) {
-  const plan::Node* model = nullptr;
-  for (const auto& node : context.plan.nodes) {
-    const bool is_neighbor = node.executor.host == temp.node.executor.host &&
-                             !platform::traits_of(node.executor).uses_images;
-    if (is_neighbor && (!model || node.name == temp.copy_from)) model = &node;
-  }
+// Without a binary of its own, the temporary node gets that of a member which runs the release.
+Result<void> stage_temp_release(Context& context,
+                                const plan::Release& release,
+                                const plan::Node& node) {
+  const auto now = context.poller.latest();
+  const auto* lender =
+      release::is_complete(release, node) ? nullptr : release::lender_of_binary(context.plan, now);
+  if (!lender) return stage_replacing_other(*TRY(executor_of(context, node.name)), release, node);
+  const auto facts = TRY(facts_of(context, *lender));
+  if (!facts.running) return Error(ErrorCode::not_found, lender->name + ": no server is running");
+  return platform::stage_binary_of_process(node, facts.running->id, release.version);
+}
+
+// Returns the context of the member whose user and rights the temporary node gets. The user can read the
+// keys that the config names.
+Result<platform::ServerContext> model_context(const Context& context) {
+  const auto* model = platform::neighbor_of_temp_node(context.plan);
   if (!model) return platform::ServerContext();
   auto* executor = TRY(executor_of(context, model->name));
   return executor->context();
@@ -126,6 +138,22 @@ Result<void> verify_access(Context& context) {
   return findings::refusal(found, context.plan.policy.accept);
 }
 
+// A firewall that rejects connections looks like a free port, until a server listens there.
+Result<void> verify_ports(Context& context, const plan::Node& node) {
+  const auto now = context.poller.latest();
+  if (const auto* sample = now.find(node.name); sample && sample->varz) return {};
+  const auto facts = TRY(TRY(executor_of(context, node.name))->facts());
+  const auto address = node.monitor ? node.monitor : node.client;
+  if (!facts.running || !base::contains(facts.running->listens, address.port) ||
+      !net::is_out_of_reach(net::qualified(address, node.executor)))
+    return {};
+  return Error(ErrorCode::refused,
+               fmt::format("{}: {} is closed to this host, and its host forbids tunnels; open the "
+                           "ports of temp_node, or set `temp_node: {{ use: never }}` in a plan",
+                           node.name,
+                           address.text()));
+}
+
 Result<void> add(Context& context) {
   const auto* temp = TRY(temp_of(context));
   const auto node = as_started(*temp);
@@ -139,15 +167,16 @@ Result<void> add(Context& context) {
   const auto config = TRY(is_access_only ? config::write_access_config(context.plan, configs)
                                          : config::write_temp_config(context.plan, configs));
   const auto release = TRY(release::release_of_temp(context.plan));
-  TRY(stage_replacing_other(*executor, release, node));
+  TRY(stage_temp_release(context, release, node));
   TRY(executor->activate(release.version));
   // Removes leftovers. A mounted directory also holds the active release, and is only overwritten.
   if (!platform::traits_of(node.executor).has_read_only_directory)
     TRY(config::remove_temp_config(*executor, *temp));
-  const auto model = TRY(model_context(context, *temp));
+  const auto model = TRY(model_context(context));
   TRY(executor->prepare_new_server(config::accounts_directory(node), model));
   TRY(write_files(*executor, *temp, context.step, config));
   TRY(start_and_wait(context, node));
+  TRY(verify_ports(context, node));
   const bool gives_access = is_access_only || config::can_share_temp_node(context.plan, configs);
   return gives_access ? verify_access(context) : Result<void>();
 }

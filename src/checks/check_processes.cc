@@ -7,6 +7,7 @@
 #include "config/server_args.h"
 #include "net/dialer.h"
 #include "net/port_check.h"
+#include "net/reachability.h"
 #include "plan/secret_arguments.h"
 #include "platform/platform.h"
 
@@ -36,6 +37,15 @@ const findings::Kind kWrongProcess(
      .explanation =
          "natsctl finds a server's process by the node's `client` address, and observes it "
          "at its `monitor` address. Both must belong to the same server."});
+
+const findings::Kind kPortClosed(
+    {.id = "port-closed",
+     .severity = findings::Severity::error,
+     .why = "natsctl cannot watch a server that it does not reach.",
+     .explanation =
+         "A firewall or the listen address of the server "
+         "keeps this host from connecting. natsctl would go through ssh instead, but sshd has "
+         "`AllowTcpForwarding no`, or the key has a restriction."});
 
 const findings::Kind kCommandUnknown(
     {.id = "command-unknown",
@@ -171,6 +181,24 @@ findings::Findings check_command(const plan::Node& node,
   return found;
 }
 
+// For a process on the node's client port whose monitoring does not respond.
+findings::Findings check_silent_process(const plan::Node& node,
+                                        const platform::RunningServer& process) {
+  if (!base::contains(process.listens, node.monitor.port)) {
+    return {kWrongProcess.at(
+        node.name,
+        fmt::format("{} listens on {}, but no monitoring responds.",
+                    describe_process(process),
+                    node.client.text()),
+        "Stop that process if it is another program. Otherwise correct `monitor` in the plan.")};
+  }
+  // Other checks report a server that is only slow, and a host of which no port is open.
+  if (!net::is_out_of_reach(net::qualified(node.monitor, node.executor)) ||
+      !net::tunnel_status(std::vector{node}).failure.empty())
+    return {};
+  return {port_closed(node, node.monitor.port)};
+}
+
 findings::Findings check_process(const plan::Node& node,
                                  const platform::Facts& facts,
                                  const cluster::Snapshot& now) {
@@ -180,19 +208,19 @@ findings::Findings check_process(const plan::Node& node,
   if (is_responsive) check_listeners(found, node, facts, *sample->varz);
   if (platform::traits_of(node.executor).has_own_network) return found;  // it is found by its name
   // The system account may be silent about any server, for example after a rejected login.
-  if (!is_responsive && facts.running && node.monitor) {
-    found.push_back(kWrongProcess.at(
-        node.name,
-        fmt::format("{} listens on {}, but no monitoring responds.",
-                    describe_process(*facts.running),
-                    node.client.text()),
-        "Stop that process if it is another program. Otherwise correct `monitor` in the plan."));
-  }
+  if (!is_responsive && facts.running && node.monitor)
+    findings::append(found, check_silent_process(node, *facts.running));
   check_client_address(found, node, now);
   return found;
 }
 
 }  // namespace
+
+findings::Finding port_closed(const plan::Node& node, int port) {
+  return kPortClosed.at(node.name,
+                        fmt::format("Port {} is closed to this host, and sshd forbids tunnels.", port),
+                        "Open that port, or set AllowTcpForwarding to `local` there.");
+}
 
 findings::Findings check_processes(const Input& input) {
   return for_each_host(input, [&](const plan::Node& node, const platform::Facts& facts) {

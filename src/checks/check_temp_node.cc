@@ -2,6 +2,8 @@
 #include "checks/host_checks.h"
 #include "checks/port_in_use.h"
 #include "config/temp_node_config.h"
+#include "net/dialer.h"
+#include "net/reachability.h"
 #include "platform/audit.h"
 #include "platform/platform.h"
 #include "playbook/playbook.h"
@@ -29,14 +31,20 @@ findings::Findings check_temp_host(const plan::Node& node, platform::Executor& e
   if (!facts) return {host_unreachable(node.name, facts.error())};
   // natsctl has started it already, so it uses the ports itself.
   if (facts->running && !facts->running->release.empty()) return {};
-  if (platform::traits_of(node.executor).has_own_network) {
-    const auto audit = executor.audit({});
-    return audit ? *audit : findings::Findings{host_unreachable(node.name, audit.error())};
-  }
+  const bool has_own_network = platform::traits_of(node.executor).has_own_network;
   findings::Findings found;
+  // A process that has its port is reported below, and is not audited as if it were this node.
+  if (has_own_network || !facts->running) {
+    const auto audit = executor.audit({});
+    found = audit ? *audit : findings::Findings{host_unreachable(node.name, audit.error())};
+  }
+  if (has_own_network) return found;
   if (!facts->may_write) found.push_back(directory_not_writable(node));
   for (const auto& address : {node.client, node.route, node.monitor}) {
-    if (!address || !is_in_use(address, node, *facts)) continue;
+    if (!address) continue;
+    if (address != node.route && net::is_certainly_out_of_reach(net::qualified(address, node.executor)))
+      found.push_back(port_closed(node, address.port));
+    if (!is_in_use(address, node, *facts)) continue;
     found.push_back(kPortInUse.at(node.name,
                                   fmt::format("Another process listens on {}.", address.text()),
                                   "Stop that process, or choose another port in temp_node."));

@@ -26,6 +26,9 @@ findings::Findings check_commands(const Input& input);
 findings::Findings check_disk_space(const Input& input);
 findings::Finding directory_not_writable(const plan::Node& node);
 
+// Returns the finding for a port of the node that natsctl reaches neither directly nor through ssh.
+findings::Finding port_closed(const plan::Node& node, int port);
+
 // Runs the audits of each node's platform: how its server is run.
 findings::Findings check_platforms(const Input& input);
 

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "base/wait.h"
 #include "cli/completion.h"
+#include "cli/sudo_password.h"
 #include "upgrade/acceptance.h"
 #include "web/access.h"
 
@@ -279,6 +280,13 @@ int run_command_line(int argc, char** argv) {
   app.fallthrough();
   add_globals(app, globals);
   add_auth_options(app, globals);
+  run::fs::path sudo_password_file;
+  app.add_option(
+         "--sudo-password-file",
+         sudo_password_file,
+         "File with the password for sudo in its first line; default: ask if sudo needs one")
+      ->type_name("FILE")
+      ->group("Authentication");
   std::map<const CLI::App*, Run> handlers;
   std::vector<std::string> accept_lists;
   for (const auto& command : command_table()) {
@@ -308,6 +316,7 @@ int run_command_line(int argc, char** argv) {
   }
   complete_globals(globals);
   output::set_color(globals.color);
+  provide_sudo_password(sudo_password_file);
   const auto* command = app.get_subcommands().front();
   globals.arguments = repeatable_arguments(*command, words);
   const bool is_valid = command->get_option_no_throw("--accept") == nullptr ||

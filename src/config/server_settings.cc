@@ -156,8 +156,11 @@ Settings settings_of(const cluster::Sample& sample) {
     if (!is_generated_cluster_name(cluster.name)) settings["cluster.name"] = cluster.name;
     settings["cluster.tls"] = on_or_off(cluster.tls_required);
     settings["cluster.routes"] = sorted_names(cluster.urls);
-    // A server that does not know other servers does not report this list.
-    if (varz.remotes.value_or(0) > 0)
+    // A server that does not know other servers does not report this list. One that listens on all
+    // interfaces also has none if it may not list them, as with RestrictAddressFamilies= in its unit.
+    const bool knows_addresses =
+        !varz.connect_urls.empty() || (varz.host != "0.0.0.0" && varz.host != "::");
+    if (varz.remotes.value_or(0) > 0 && knows_addresses)
       settings["cluster.no_advertise"] = on_or_off(varz.connect_urls.empty());
   }
   const std::pair<const char*, const base::Json&> listeners[] = {

@@ -47,10 +47,11 @@ const MapSchema<ExecutorSpec>& executor_map() {
                 "the host of a remote engine"),
       key<Spec>(
           "ssh_config", &Spec::ssh_config, path_value(), "ssh config file; default ~/.ssh/config"),
-      key<Spec>("sudo",
-                &Spec::sudo,
-                flag_value(),
-                "Run privileged commands through sudo, which must not ask for a password"),
+      key<Spec>(
+          "sudo",
+          &Spec::sudo,
+          flag_value(),
+          "Run privileged commands through sudo; natsctl asks for its password if it needs one"),
       key<Spec>("service", &Spec::service, unit_value(), "systemd unit of the server"),
       key<Spec>(
           "user_unit", &Spec::user_unit, flag_value(), "The unit is managed by systemctl --user"),

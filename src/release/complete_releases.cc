@@ -5,6 +5,7 @@
 #include "plan/image_reference.h"
 #include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
+#include "platform/temp_node_neighbor.h"
 #include "release/binary_version.h"
 
 #include <algorithm>
@@ -134,6 +135,14 @@ findings::Finding download_failure(const Error& error) {
                                "Use https, or pin the binary with release.sha256.");
 }
 
+const plan::Node* lender_of_binary(const plan::Plan& plan, const cluster::Snapshot& now) {
+  const auto* neighbor = platform::neighbor_of_temp_node(plan);
+  if (!neighbor || !plan.release.sha256.empty()) return nullptr;
+  const auto* sample = now.find(neighbor->name);
+  const bool runs_it = sample && sample->varz && sample->varz->version == plan.release.version;
+  return runs_it ? neighbor : nullptr;
+}
+
 bool is_complete(const plan::Release& release, const plan::Node& node) {
   return platform::traits_of(node.executor).uses_images
              ? !release.image.empty()
@@ -152,6 +161,7 @@ findings::Findings complete_releases(plan::Plan& plan,
     const bool runs_it = sample && sample->varz && sample->varz->version == plan.release.version;
     if (runs_it || is_complete(plan.release_of(*node), *node) || !executors.contains(node->name))
       continue;
+    if (!plan.is_member(node->name) && lender_of_binary(plan, now)) continue;
     incomplete[node->name] = node;
 
     if (!platform::traits_of(node->executor).inherits_release) inspected.push_back(node);

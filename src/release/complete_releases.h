@@ -27,13 +27,17 @@ findings::Finding download_failure(const base::Error& error);
 //   version for the host's platform, downloaded if it is not in the cache yet;
 // - without release.image, the image that each container or Pod runs, with the release's version;
 // - for a temporary process next to containers of this host, TempNode::binary: a copy of their binary.
-// Skips nodes that already run the version or whose release is complete, so repeated calls are
+// Skips nodes that already run the version, can borrow it or have a complete release, so repeated calls are
 // cheap. Does not change the cluster. Returns a finding for each binary or image that is needed and
 // cannot be determined; unreachable hosts are skipped, because other checks report them.
 findings::Findings complete_releases(plan::Plan& plan,
                                      const cluster::Snapshot& now,
                                      platform::Executors& executors,
                                      const DownloadOptions& options = {});
+
+// Returns the member whose binary the temporary node can run, since it has the plan's release and is on
+// the same host; nullptr if there is none, or if the plan asks for a particular binary.
+const plan::Node* lender_of_binary(const plan::Plan& plan, const cluster::Snapshot& now);
 
 // Returns whether the release has the binary, the package or the image that the node needs.
 bool is_complete(const plan::Release& release, const plan::Node& node);

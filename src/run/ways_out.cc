@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/ways_out.h"
 
+#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/shell.h"
 #include "base/text.h"
@@ -25,6 +26,13 @@ constexpr std::size_t kMaxNamedServers = 4;
 Arguments with(Arguments arguments, const Arguments& more) {
   arguments.insert(arguments.end(), more.begin(), more.end());
   return arguments;
+}
+
+// The plan of a run has its other logins, but not this one.
+Arguments with_sudo_password(const RunState& state, Arguments arguments) {
+  const auto option = std::ranges::find(state.arguments, "--sudo-password-file");
+  if (state.arguments.end() - option < 2 || base::contains(arguments, *option)) return arguments;
+  return with(std::move(arguments), {option, option + 2});
 }
 
 bool can_roll_back(const RunState& state) {
@@ -107,7 +115,9 @@ std::vector<WayOut> ways_out(const RunState& state) {
   std::vector<WayOut> ways;
   if (state.succeeded() || state.run.empty()) return ways;
   const auto add = [&](std::string purpose, Arguments arguments) {
-    ways.push_back({std::move(purpose), command_line(state.state_dir, std::move(arguments))});
+    ways.push_back(
+        {std::move(purpose),
+         command_line(state.state_dir, with_sudo_password(state, std::move(arguments)))});
   };
   const bool is_finished = state.phase == Phase::finished;
   const auto go_on = is_finished ? state.arguments : Arguments{"resume", state.run};

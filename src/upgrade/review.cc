@@ -219,6 +219,7 @@ void omit_temp_node_that_cannot_run(Review& review,
     temp->use = plan::TempNode::Use::automatic;
     return;
   }
+  session.poller->remove(temp->node.name);
   review = std::move(without);
   review.preview.steps.temp_node = temp->node.name + " is not used: it cannot run";
   for (const auto& error : errors)
@@ -293,11 +294,14 @@ std::string overview_text(const Session& session, const Review& review) {
   std::vector<std::string> kept_online;
   for (const auto& note : findings::with_id(review.findings, checks::kKeptOnline.id))
     kept_online.push_back(note.subject);
+  auto on_hosts = host_changes(session, review.preview.steps);
+  for (const auto& note : findings::with_id(review.findings, kNoTempNode.id))
+    on_hosts.push_back("no temporary server: " + note.what.substr(0, note.what.size() - 1));
   const output::Outlook outlook{.releases = versions_of(review.path),
                                 .omitted_hops = review.path.omissions,
                                 .pauses = review.path.pauses,
                                 .kept_online = kept_online,
-                                .host_changes = host_changes(session, review.preview.steps),
+                                .host_changes = on_hosts,
                                 .predecessor = review.predecessor};
   return (settings.verbose ? playbook::to_text(session.plan, review.preview) + "\n" : "") +
          output::overview_of_run(

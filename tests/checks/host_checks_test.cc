@@ -47,6 +47,9 @@ TEST_SUITE("checks: hosts") {
     }
     SUBCASE("another program has the client port") {
       before.cluster.change("A", [](auto& a) { a.up = false; });
+      host.running->listens = {node.client.port, node.monitor.port};
+      CHECK(problems().empty());  // it may be the server, which is only slow
+      host.running->listens = {node.client.port};
       CHECK(problems() == Ids{"wrong-process"});
       host.running.reset();  // it is down, which another check reports
       CHECK(problems().empty());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Restarts of a container in which the engine, the server or the script does not play along.
+#include "platform/platform.h"
 #include "tests/containers/engine_lab.h"
 
 #include <csignal>
@@ -54,6 +55,37 @@ TEST_SUITE("exec: restart of a container") {
       container.restart(std::chrono::minutes(1));
       CHECK(container.host.executor->start({}));
       container.check_runs_only(support::new_server());
+    });
+  }
+
+  TEST_CASE("the next container is in both networks of its predecessor") {
+    with_each_engine([](ActivatedContainer& container) {
+      using base::Json;
+      auto& engine = container.host.engine;
+      for (const auto* network : {"front", "back"})
+        engine.post("/networks/create", Json::object({{"Name", network}}));
+      engine.post("/containers/create?name=two",
+                  Json::object({{"Image", containers::image_of(support::old_server())},
+                                {"HostConfig", Json::object({{"NetworkMode", "front"}})}}));
+      auto node = container.host.node;
+      node.executor = engine.container("two", container.host.temp_dir / "two");
+      REQUIRE(platform::make_engine(node.executor)
+                  ->request({.method = "POST",
+                             .path = "/networks/back/connect",
+                             .body = R"({"Container":"two"})"}));
+      engine.post("/containers/two/start");
+      const auto executor = platform::make_executor(node);
+      const auto old = executor->facts()->running;
+      REQUIRE(old);
+      REQUIRE(executor->adopt(support::old_server().version));
+      REQUIRE(executor->stage(container.host.to_stage(support::new_server())));
+      REQUIRE(executor->activate(support::new_server().version));
+      const auto taken =
+          executor->restart({old->id, platform::Signal::interrupt, std::chrono::minutes(1)});
+      REQUIRE_MESSAGE(taken, (taken ? "" : taken.error().what));
+      CHECK(executor->start({}));
+      CHECK(executor->facts()->running->image.ends_with(support::new_server().version));
+      CHECK(engine.inspect("two")["NetworkSettings"]["Networks"].fields().size() == 2);
     });
   }
 

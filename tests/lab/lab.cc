@@ -80,6 +80,10 @@ void Lab::unblock(const std::string& host, const std::string& ports) const {
   script({"unblock", host, ports});
 }
 
+void Lab::put_docker(const std::string& host, const std::string& compose) const {
+  script({"docker", host, compose});
+}
+
 void Lab::put_podman(const std::string& host) const {
   script({"podman", host});
 }

@@ -36,7 +36,8 @@ class Lab {
   void block(const std::string& host, const std::string& ports) const;
   void unblock(const std::string& host, const std::string& ports) const;
 
-  // Installs Podman on a host; loads a server image into it.
+  // Installs Podman, or Docker with that Compose, on a host; loads a server image into it.
+  void put_docker(const std::string& host, const std::string& compose) const;
   void put_podman(const std::string& host) const;
   void load_image(const std::string& host,
                   const support::Release& release,

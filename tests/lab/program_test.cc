@@ -255,6 +255,48 @@ TEST_SUITE("exec: the program of a unit") {
     restart_with(old_version);
   }
 
+  TEST_CASE_FIXTURE(ProgramHost,
+                    "a release is installed beside a versioned one, and a link moves") {
+    const auto in_opt = [&](const std::string& line) {
+      return on(fmt::format("cd /opt; old={} new={}; {}", old_version, new_version, line));
+    };
+    in_opt(
+        "install -d -m 750 -g nats nats-$old && install -D /usr/sbin/nats-server "
+        "nats-$old/bin/nats-server");
+    SUBCASE("to a directory, behind another link") {
+      in_opt("ln -s nats-$old/ nats && ln -s ../../../opt/nats/bin/nats-server /usr/local/bin/");
+    }
+    SUBCASE("to a file, next to others") {
+      in_opt("touch nats-$old/tool && ln -s /opt/nats-$old/bin/nats-server /usr/local/bin/");
+    }
+    set_command("/usr/local/bin/nats-server");
+    host.start_foreign();
+    CHECK(audit(binary).empty());
+    stage(binary);
+    in_opt("test ! -e nats-$new");
+    for (const auto& version : {new_version, old_version}) {
+      restart_with(version);
+      CHECK(on("readlink -f /usr/local/bin/nats-server") ==
+            "/opt/nats-" + version + "/bin/nats-server\n");
+      CHECK(version_of("/opt/nats-" + old_version + "/bin/nats-server") == old_version);
+    }
+    CHECK(in_opt("stat -c %G:%a nats-$new") == "nats:750\n");
+  }
+
+  TEST_CASE_FIXTURE(ProgramHost, "a link stays if the server would lose files behind it") {
+    on(
+        fmt::format("cd /opt; install -D /usr/sbin/nats-server nats-{0}/nats-server && mkdir "
+                    "nats-{0}/data && ln -s nats-{0} nats",
+                    old_version));
+    set_command("/opt/nats/nats-server");
+    on("systemctl daemon-reload");
+    host.start_foreign();
+    CHECK(support::finds(audit(binary), "versioned-path"));
+    stage(binary);
+    restart_with(new_version);
+    on("test -d /opt/nats/data");
+  }
+
   TEST_CASE_FIXTURE(ProgramHost, "units that share a program each restart with their release") {
     on("echo 'port: 4223' >/etc/b.conf && sed s/nats-server.conf/b.conf/ /lib/systemd/system/"
        "nats-server.service >/etc/systemd/system/b.service && systemctl start b");

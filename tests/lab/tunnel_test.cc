@@ -146,6 +146,17 @@ system_auth: { user: admin, password_env: NATS_SYSTEM_PASSWORD }
     }
   }
 
+  // Only the ports of the servers are open, and sshd does not help.
+  void open_only_servers() const {
+    for (const auto& host : names) {
+      hosts.unblock(host, kAllButSsh);
+      for (const auto* ports : {"23-4221", "4223-6221", "6223-8221", "8223-32767"})
+        hosts.block(host, ports);
+      hosts.on(host,
+               "echo AllowTcpForwarding no >/etc/ssh/sshd_config.d/no.conf; systemctl restart ssh");
+    }
+  }
+
   const std::vector<std::string> names = {"h1", "h2", "h3"};
   const lab::Lab hosts{3};
   const support::TempDir dir;
@@ -193,5 +204,26 @@ TEST_SUITE("rehearsal: hosts that admit only ssh") {
     CAPTURE(checked.text);
     CHECK(support::problem_ids(checked.text) == support::Ids{"tunnel-failed"});
     CHECK(checked.has("AllowTcpForwarding"));
+  }
+
+  TEST_CASE_FIXTURE(FirewalledHosts, "without tunnels, a run does without its temporary node") {
+    open_only_servers();
+    const auto done = natsctl(on_cluster({"upgrade", "--yes", "--accept", "no-rollback"}));
+    CAPTURE(done.text);
+    CHECK(support::finds(done.text, "no-temp-node"));
+    CHECK(done.has("no temporary server"));
+    CHECK(done.exit_code == 0);
+    check_upgraded();
+    hosts.on("h1", "test ! -e /var/lib/natsctl/temp");
+  }
+
+  TEST_CASE_FIXTURE(FirewalledHosts, "without tunnels, a closed monitoring port is named") {
+    open_only_servers();
+    const auto plan = write_plan();
+    hosts.block("h2", "8222");
+    const auto checked = natsctl({"check", plan});
+    CAPTURE(checked.text);
+    CHECK(support::problem_ids(checked.text) == support::Ids{"port-closed"});
+    CHECK(support::finds(checked.text, "port-closed", "h2"));
   }
 }

@@ -244,6 +244,18 @@ TEST_SUITE("run: ways out") {
     CHECK(ways.back().command.starts_with("natsctl abort"));
   }
 
+  TEST_CASE("every command names the file with sudo's password once") {
+    RunnerFixture fixture;
+    fixture.failing_gates = {"B/wait"};
+    fixture.upgrade();
+    auto state = run::fold(fixture.events());
+    state.arguments = {"upgrade", "--sudo-password-file", "/p"};
+    const auto ways = run::ways_out(state);
+    REQUIRE(ways.size() == 3);
+    for (const auto& way : ways)
+      CHECK(std::ranges::count(base::split(way.command, ' '), "/p") == 1);
+  }
+
   TEST_CASE("a run says that nothing was changed only if that is true") {
     RunnerFixture fixture;
     SUBCASE("a check has failed") {

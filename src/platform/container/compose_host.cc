@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "net/transport.h"
 #include "platform/container/engine.h"
+#include "platform/sudo.h"
 
 #include <utility>
 
@@ -99,8 +100,7 @@ Result<base::CommandResult> ComposeHost::run(base::Command command) {
   const bool is_denied =
       has_failed_with(result, "permission denied") || has_failed_with(result, "can't cd");
   if (is_denied && spec_.sudo && is_remote() == spec_.is_remote()) {
-    command.argv.insert(command.argv.begin(), {"sudo", "-n"});
-    if (auto as_root = TRY(transport->run(command)); as_root.ok()) {
+    if (auto as_root = TRY(run_as_root(*transport, command)); as_root.ok()) {
       ran_as_root_ = true;
       return as_root;
     }
@@ -169,7 +169,6 @@ std::vector<std::string> ComposeHost::compose_command(const std::vector<std::str
   auto command = invocation(arguments, overrides);
   auto& words = command.argv;
   words.insert(words.begin(), {"sh", "-c", R"(printf %s "$0" | timeout 120 "$@")", command.input});
-  if (compose_needs_root_) words.insert(words.begin(), {"sudo", "-n"});
   return words;
 }
 

@@ -41,10 +41,12 @@ class ComposeHost {
   base::Result<base::CommandResult> compose(const std::vector<std::string>& arguments,
                                             const std::string& overrides = {});
 
-  // Returns that command for a script on this host, with the rights that compose() has needed. Other users
-  // of the host can see `overrides`.
+  // Returns that command for a script on this host. Other users of the host can see `overrides`.
   std::vector<std::string> compose_command(const std::vector<std::string>& arguments,
                                            const std::string& overrides);
+
+  // Returns whether compose() has needed root.
+  bool compose_needs_root() const { return compose_needs_root_; }
 
   // Returns whether natsctl reaches this host over ssh.
   bool is_remote();

@@ -289,7 +289,8 @@ Result<RestartJob> ComposeProject::plan_recreation(const std::string& image) {
   const auto overrides = TRY(override_for(image));
   return RestartJob{.old = container_,
                     .command = host_.compose_command(arguments, overrides),
-                    .needs_this_machine = node_.executor.is_remote() && !host_.is_remote()};
+                    .needs_this_machine = node_.executor.is_remote() && !host_.is_remote(),
+                    .needs_root = host_.compose_needs_root()};
 }
 
 // ---- what is left to the operator

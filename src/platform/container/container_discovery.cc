@@ -84,10 +84,9 @@ std::vector<int> mentioned_ports(std::vector<int> ports,
 }
 
 std::vector<int> read_listening_ports(const Container& container, const plan::ExecutorSpec& spec) {
-  const auto ports = spec.is_remote()
-                         ? container_listening_ports(
-                               container, *engine_host_executor({.executor = spec}), spec.sudo)
-                         : container_listening_ports(container);
+  const auto ports = spec.is_remote() ? container_listening_ports(
+                                            container, *engine_host_executor({.executor = spec}))
+                                      : container_listening_ports(container);
   if (!ports) return exposed_ports(container);
   // The monitoring port of another server would make this container pass for that server.
   return ports->include_others ? mentioned_ports(ports->numbers, container, spec) : ports->numbers;

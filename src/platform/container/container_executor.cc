@@ -15,6 +15,7 @@
 #include "platform/host/host_record_store.h"
 #include "platform/last_output.h"
 #include "platform/platform.h"
+#include "plan/temp_node.h"
 
 #include <algorithm>
 
@@ -105,9 +106,8 @@ Result<void> ContainerExecutor::write_record(const ContainerRecord& record) {
 
 std::vector<int> ContainerExecutor::listening_ports(const Container& container,
                                                     const RestartState& state) {
-  const auto ports = node_.executor.is_remote()
-                         ? container_listening_ports(container, *host_, node_.executor.sudo)
-                         : container_listening_ports(container);
+  const auto ports = node_.executor.is_remote() ? container_listening_ports(container, *host_)
+                                                : container_listening_ports(container);
   if (ports) return to_plan_ports(container, ports->numbers, node_.client.host);
   // The container cannot be inspected from here, so assume the ports of the plan.
   std::vector assumed = {node_.route.port, node_.monitor.port};
@@ -297,8 +297,11 @@ Result<std::string> ContainerExecutor::prepare_copy(const Container& model,
   const auto created =
       TRY(engine_->post("/containers/create?name=" + base::url_encode(name), spec.body));
   for (const auto& [network, endpoint] : spec.networks) {
-    TRY(engine_->post("/networks/" + base::url_encode(network) + "/connect",
-                      Json::object({{"Container", name}, {"EndpointConfig", endpoint}})));
+    // Podman's response is not JSON.
+    TRY(engine_->request(
+        {.method = "POST",
+         .path = "/networks/" + base::url_encode(network) + "/connect",
+         .body = Json::object({{"Container", name}, {"EndpointConfig", endpoint}}).dump()}));
   }
   return created["Id"].text();
 }
@@ -306,7 +309,11 @@ Result<std::string> ContainerExecutor::prepare_copy(const Container& model,
 // Does all that can be done before the server stops, and returns the rest.
 Result<RestartJob> ContainerExecutor::prepare(const std::optional<Container>& current,
                                               const RestartState& state) {
-  if (unit_) return RestartJob{.old = current, .command = unit_->systemctl()};
+  if (unit_) {
+    return RestartJob{.old = current,
+                      .command = unit_->systemctl(),
+                      .needs_root = node_.executor.sudo && !node_.executor.user_unit};
+  }
   TRY(rename(*current, name_));  // after a script that was killed between two renames
   const auto activation = activation_of(current, state);
   const bool changes_image = awaits_other_image(*current, state);

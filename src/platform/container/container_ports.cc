@@ -61,17 +61,15 @@ std::optional<ContainerPorts> container_listening_ports(const Container& contain
 }
 
 std::optional<ContainerPorts> container_listening_ports(const Container& container,
-                                                        Executor& host,
-                                                        bool sudo) {
+                                                        Executor& host) {
   const auto script = fmt::format(
       "grep -q {0} /proc/{1}/cgroup || exit 1\n"
       "cat /proc/{1}/net/tcp /proc/{1}/net/tcp6 2>/dev/null\n"
-      "for at in $(grep -l {0} /proc/[0-9]*/cgroup 2>/dev/null); do {2}ls -l ${{at%cgroup}}fd; "
+      "for at in $(grep -l {0} /proc/[0-9]*/cgroup 2>/dev/null); do ls -l ${{at%cgroup}}fd; "
       "done "
       "2>/dev/null | sed -n 's/.*socket:.\\([0-9]*\\).$/open \\1/p'",
       base::shell_word(container.id),
-      container.pid,
-      sudo ? "sudo -n " : "");
+      container.pid);
   const auto result = host.run({{"sh", "-c", script}});
   if (!result || !result->ok()) return std::nullopt;
   std::set<std::uint64_t> open_sockets;

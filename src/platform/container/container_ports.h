@@ -24,9 +24,7 @@ struct ContainerPorts {
 std::optional<ContainerPorts> container_listening_ports(const Container& container);
 
 // As above, for a container on the host `host`.
-std::optional<ContainerPorts> container_listening_ports(const Container& container,
-                                                        Executor& host,
-                                                        bool sudo);
+std::optional<ContainerPorts> container_listening_ports(const Container& container, Executor& host);
 
 // Selects the container's ports from /proc/PID/net/tcp and tcp6. `sockets` has the inodes of its
 // sockets, and is empty if they are hidden. Pure.

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/wait.h"
 #include "net/transport.h"
+#include "platform/sudo.h"
 
 #include <utility>
 
@@ -149,7 +150,8 @@ Result<void> ContainerRestart::launch(const RestartJob& job) {
   command.argv.insert(command.argv.end(), job.command.begin(), job.command.end());
   const auto transport = spec_.is_remote() && !job.needs_this_machine ? net::ssh_transport(spec_)
                                                                       : net::local_transport();
-  const auto output = TRY(transport->run(command)).output;
+  const auto output =
+      TRY(job.needs_root ? run_as_root(*transport, command) : transport->run(command)).output;
   const auto answer = output.substr(output.rfind('\n') + 1);
   if (answer == "taken") return {};
   return Error(ErrorCode::io,

@@ -33,6 +33,8 @@ struct RestartJob {
   std::string next = {};                  // ID of the container that gets the name
   std::vector<std::string> command = {};  // Compose with its arguments, or `systemctl` for a unit
   bool needs_this_machine = false;        // the engine's host lacks the files for `command`
+  bool needs_root =
+      false;  // for `command`; the whole script runs as root, since it has no password
 };
 
 // The restarts of one container. A detached script (restart.sh) does each of them with the engine's

@@ -88,7 +88,6 @@ Result<void> ContainerUnit::select(const std::vector<std::string>& known_images,
 
 std::vector<std::string> ContainerUnit::systemctl() const {
   if (spec_.user_unit) return {"systemctl", "--user"};
-  if (spec_.sudo) return {"sudo", "-n", "systemctl"};
   return {"systemctl"};
 }
 

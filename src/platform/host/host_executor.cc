@@ -12,6 +12,7 @@
 #include "platform/host/host_script.h"
 #include "platform/host/process_audit.h"
 #include "platform/last_output.h"
+#include "platform/sudo.h"
 #include "platform/version_line.h"
 
 #include <fmt/core.h>
@@ -41,24 +42,12 @@ constexpr base::nanoseconds kPackageTimeout = std::chrono::minutes(10);  // down
 // Prints the directory on the way to $1 that the user cannot enter.
 constexpr const char* kCheckAccessScript =
     R"sh(at=$1; until [ -e "$at" ]; do at=$(dirname "$at"); done; [ -x "$at" ] || echo "closed $at")sh";
-constexpr const char* kAsRootScript = R"sh([ "$(id -u)" = 0 ] || set -- sudo -n "$@"; exec "$@")sh";
 
 // prevents an upload from resuming that of another binary
 constexpr std::size_t kDigestPrefixLength = 12;
 constexpr base::nanoseconds kUploadTimeout =
     std::chrono::minutes(30);    // 15 MB over a slow connection
 constexpr int kMaxAttempts = 5;  // attempts after a lost connection; each resumes the upload
-
-// A version is used as a directory name and as a word in a list.
-Result<void> check_release_name(const std::string& version) {
-  const bool is_valid = !version.empty() && version.front() != '.' &&
-                        std::all_of(version.begin(), version.end(), [](char c) {
-                          return std::isalnum(static_cast<unsigned char>(c)) ||
-                                 std::string_view("._-+").find(c) != std::string_view::npos;
-                        });
-  if (!is_valid) return Error(ErrorCode::invalid, fmt::format("invalid version '{}'", version));
-  return {};
-}
 
 std::string to_string(const base::ProcessId& id) {
   return fmt::format("process {}", id.pid);
@@ -68,6 +57,16 @@ base::Command with_input(std::string text) {
   base::Command command;
   command.input = std::move(text);
   return command;
+}
+
+Result<void> prepend_to_input(base::Command& command, const std::string& text) {
+  if (!command.input_file.empty()) {
+    command.input = TRY(base::read_file(command.input_file));
+    command.input.erase(0, command.input_at);
+    command.input_file.clear();
+  }
+  command.input.insert(0, text);
+  return {};
 }
 
 // Returns an IDENTITY of rights.sh; empty if the context has no user.
@@ -102,12 +101,28 @@ std::uint64_t parse_number(const std::string& text) {
 
 }  // namespace
 
+Result<void> check_release_name(const std::string& version) {
+  const bool is_valid = !version.empty() && version.front() != '.' &&
+                        std::all_of(version.begin(), version.end(), [](char c) {
+                          return std::isalnum(static_cast<unsigned char>(c)) ||
+                                 std::string_view("._-+").find(c) != std::string_view::npos;
+                        });
+  if (!is_valid) return Error(ErrorCode::invalid, fmt::format("invalid version '{}'", version));
+  return {};
+}
+
 Result<HostResponse> run_host_script(net::Transport& transport,
                                      const plan::ExecutorSpec& spec,
                                      const std::vector<std::string>& arguments,
                                      base::Command command_options) {
-  const auto privileges =
-      fmt::format("{}{}", spec.sudo ? "sudo" : "own", spec.user_unit ? ",user" : "");
+  std::string privileges = spec.sudo ? "sudo" : "own";
+  std::string password;
+  if (spec.sudo) password = TRY(sudo_password(transport));
+  if (!password.empty()) {
+    privileges += "-password";
+    TRY(prepend_to_input(command_options, password + "\n"));
+  }
+  if (spec.user_unit) privileges += ",user";
   command_options.argv = {"sh", "-c", host_script(), "natsctl", privileges, spec.dir.string()};
   command_options.argv.insert(command_options.argv.end(), arguments.begin(), arguments.end());
   command_options.separate_stderr = true;
@@ -336,10 +351,19 @@ Result<findings::Findings> HostExecutor::audit_server(const base::ProcessId& id)
 }
 
 Result<findings::Findings> HostExecutor::audit(const ConfigSummary& /*config*/) {
-  if (!node_.executor.service.empty()) return audit_unit_and_directory();
-  const auto current = TRY(facts());
-  if (!current.running) return findings::Findings();
-  return audit_server(current.running->id);
+  auto found = TRY(audit_mount());
+  if (!node_.executor.service.empty()) {
+    findings::append(found, TRY(audit_unit_and_directory()));
+  } else if (const auto current = TRY(facts()); current.running) {
+    findings::append(found, TRY(audit_server(current.running->id)));
+  }
+  return found;
+}
+
+Result<findings::Findings> HostExecutor::audit_mount() {
+  const auto mount = TRY(run_script({"noexec", dir_.string()})).value("mount");
+  if (mount.empty()) return findings::Findings();
+  return findings::Findings{directory_not_executable(node_, mount)};
 }
 
 Result<findings::Findings> HostExecutor::audit_unit_and_directory() {
@@ -363,8 +387,9 @@ Result<findings::Findings> HostExecutor::audit_unit_and_directory() {
   return found;
 }
 
-Result<UnitProgram> HostExecutor::unit_program() {
-  return UnitProgram::read(TRY(run_script({"program", dir_.string(), node_.executor.service})));
+Result<UnitProgram> HostExecutor::unit_program(const std::string& planned_version) {
+  return UnitProgram::read(
+      TRY(run_script({"program", dir_.string(), node_.executor.service, planned_version})));
 }
 
 std::string HostExecutor::find_package(const std::string& version) {
@@ -378,14 +403,14 @@ std::string HostExecutor::find_package(const std::string& version) {
 
 Result<findings::Findings> HostExecutor::audit_release(const plan::Release& release) {
   if (node_.executor.service.empty()) return findings::Findings();
-  return audit_program(TRY(unit_program()), node_, release);
+  return audit_program(TRY(unit_program(release.version)), node_, release);
 }
 
 std::vector<std::string> HostExecutor::describe_change(const plan::Release& release) {
   if (!node_.executor.start.empty()) return {"your commands get the new binary"};
   if (node_.executor.service.empty())
     return {"the servers restart from natsctl's copy of the new binary"};
-  const auto program = unit_program();
+  const auto program = unit_program(release.version);
   if (!program || program->path.empty()) return {};  // the checks report it
   return {describe_program_change(*program, release)};
 }
@@ -556,10 +581,8 @@ std::string HostExecutor::last_output(int lines) {
 
 Result<base::CommandResult> HostExecutor::run(const base::Command& command) {
   if (command.as_server) return run_with(TRY(context()), command);
-  auto privileged = command;
-  if (node_.executor.sudo && node_.executor.container.empty())
-    privileged.argv.insert(privileged.argv.begin(), {"sh", "-c", kAsRootScript, "natsctl"});
-  auto result = TRY(transport_->run(privileged));
+  const bool needs_root = node_.executor.sudo && node_.executor.container.empty();
+  auto result = TRY(needs_root ? run_as_root(*transport_, command) : transport_->run(command));
   result.output += result.errors;
   return result;
 }
@@ -634,6 +657,8 @@ Error host_error(const std::string& host,
     code = ErrorCode::refused;
     output_text.erase(0, output_text.rfind('\n') + 1);  // the earlier lines are its consequences
     remedy = get_root;
+    if (spec.sudo && has("password is required"))
+      remedy = "run natsctl at a terminal, use --sudo-password-file, or " + remedy;
   } else if (has("No space left on device")) {
     remedy = "free disk space in " + spec.dir.string();
   } else if (has("masked")) {

@@ -91,7 +91,8 @@ class HostExecutor final : public Executor {
                                          const base::ProcessId& server = {}) const;
   base::Result<HostResponse> begin_job(const std::string& verb, const RestartSpec& spec);
   base::Result<HostResponse> wait_for_job(HostResponse response);
-  base::Result<UnitProgram> unit_program();
+  base::Result<UnitProgram> unit_program(const std::string& planned_version = {});
+  base::Result<findings::Findings> audit_mount();
   base::Result<findings::Findings> audit_unit_and_directory();
   void remember_identity(const HostResponse& response);
   base::Result<std::string> login();
@@ -125,6 +126,9 @@ class HostExecutor final : public Executor {
 // are none: such a server would accept everybody on port 4222. Pure.
 base::Result<std::vector<std::string>> next_arguments(const StartSpec& spec,
                                                       const ServerContext& predecessor);
+
+// Fails unless the version can be used as a directory name and as a word in a list. Pure.
+base::Result<void> check_release_name(const std::string& version);
 
 // Runs a command of the script on the host of `spec` with arguments and stdin.
 base::Result<HostResponse> run_host_script(net::Transport& transport,

@@ -6,6 +6,7 @@
 #include "platform/host/host_executor.h"
 #include "platform/host/host_script.h"
 #include "platform/local_records.h"
+#include "platform/sudo.h"
 
 #include <algorithm>
 
@@ -59,12 +60,12 @@ class HostRecordStore final : public RecordStore {
                           .input = input,
                           .separate_stderr = true,
                           .progress = "waiting for the record of " + name_};
-    if (spec_.sudo && !spec_.user_unit) command.argv.emplace_back("sudo");
     command.argv.insert(command.argv.end(),
                         {spec_.container.empty() ? "process" : "container", revision});
     command.argv.insert(command.argv.end(), server_.begin(), server_.end());
     for (int attempt = 0; attempt < kMaxRecordAttempts; ++attempt) {
-      const auto result = TRY(transport_->run(command));
+      const auto result = TRY(spec_.sudo && !spec_.user_unit ? run_as_root(*transport_, command)
+                                                             : transport_->run(command));
       if (result.status == kTryAgainStatus) continue;
       if (result.status == kOtherRevisionStatus) return std::optional<std::string>();
       const auto begin = result.output.find(kRecordMarker);

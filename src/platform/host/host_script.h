@@ -9,6 +9,9 @@ const char* host_script();
 // Returns launch.sh, the shell functions that start a server with the context of its predecessor.
 const char* launch_script();
 
+// Returns sudo.sh, the shell functions that run a command as root.
+const char* sudo_script();
+
 // Returns record.sh, the shell script of host_record_store.h.
 const char* record_script();
 

@@ -1,11 +1,11 @@
-# The verbs of HostExecutor as one POSIX shell script, preceded by the functions of launch.sh, rights.sh, program.sh and restart.sh. It is
-# passed with each call as an argument of `sh -c`, so nothing needs to be installed on the host, and read-only verbs write nothing there.
+# The verbs of HostExecutor as one POSIX shell script, preceded by the functions of launch.sh, sudo.sh, rights.sh, program.sh and restart.sh.
+# It is passed with each call as an argument of `sh -c`, so nothing needs to be installed on the host, and read-only verbs write nothing there.
 # stdin belongs to the verb.
 #
 #   sh -c SCRIPT natsctl RIGHTS DIR VERB WORD...
 #
-# RIGHTS is "own" or "sudo", which runs privileged commands with `sudo -n`. The suffix ",user" selects the units of the user's own
-# service manager (systemctl --user). DIR is the node's directory, or empty.
+# RIGHTS is "own", "sudo", which runs privileged commands with sudo, or "sudo-password", for which stdin begins with a line that has the
+# password. The suffix ",user" selects the units of the user's own service manager (systemctl --user). DIR is the node's directory, or empty.
 #
 # The response consists of lines "name value" after the line "natsctl-host"; earlier output comes from the login shell. Within a value,
 # the byte 037 stands for a line end. Every verb can be repeated after an interruption at any point. Exit status: 0; with an error
@@ -29,7 +29,8 @@ as_user() {
   journalctl() { command journalctl --user "$@"; }
   units=${XDG_CONFIG_HOME:-$HOME/.config}/systemd/user
 }
-case $1 in sudo*) [ "$own_user" = 0 ] || root='sudo -n' admin='sudo -n' ;; esac
+case $1 in sudo*) [ "$own_user" = 0 ] || root=as_root admin=as_root ;; esac
+case $1 in sudo-password*) read_sudo_password ;; esac
 case $1 in *,user) as_user ;; esac
 unchecked_directory=$2
 verb=$3
@@ -49,7 +50,7 @@ fail() { echo "$*" >&2; exit 1; }
 gone() { echo "process $1 is no longer running" >&2; exit 2; }
 needs_root() { echo "$*" >&2; exit 4; }
 is_root() { [ -n "$root" ] || [ "$own_user" = 0 ]; }
-check_sudo() { $root true 2>/dev/null || needs_root "sudo is missing, asks for a password, or does not allow every command"; }
+check_sudo() { said=$($root true 2>&1) || needs_root "${said:-sudo fails without a message}"; }
 not_inspectable() { # PID
   [ -n "$(start_ticks "$1")" ] && ! is_root && needs_root "the server runs as another user, or with other privileges"
   fail "process $1 cannot be inspected"
@@ -354,8 +355,13 @@ TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Ni
     pid=$(main_pid "$1") && echo "pid $pid" && echo "start $(start_ticks "$pid")"
     [ -z "$scope" ] || [ -e "/var/lib/systemd/linger/$(id -un)" ] || echo "ends_with_session yes"
     : ;;
-  program) # DIR UNIT
-    describe_program "$1" "$2" ;;
+  program) # DIR UNIT VERSION
+    describe_program "$@" ;;
+  noexec) # DIR -> the mount point of its file system, if that runs no programs
+    at=$1
+    until [ -e "$at" ]; do at=$(dirname "$at"); done
+    at=$(findmnt -no OPTIONS,TARGET -T "$at" 2>/dev/null | tail -n 1)
+    case ,${at%% *}, in *,noexec,*) field mount "/${at#* /}" ;; esac ;;
   offer) # DIR PORT HOST PIDFILE UNIT VERSION: the package from which the node gets that release, if any
     at=$1/releases/$6
     if [ -e "$at/package.deb" ] && [ -e "$at/nats-server" ]; then

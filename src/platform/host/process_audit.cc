@@ -44,6 +44,15 @@ const findings::Kind kDirectoryInaccessible(
                     "from there as the server's user, and starts a plain process from there. Home "
                     "directories are often closed to that user."});
 
+const findings::Kind kDirectoryNoexec(
+    {.id = "directory-noexec",
+     .severity = findings::Severity::error,
+     .why = "No binary that natsctl stores there can run.",
+     .explanation = "natsctl stores the releases of a node in executor.dir. It tests the config "
+                    "from there, and starts plain processes and the temporary node from there. "
+                    "Hardened hosts often mount /var or /home with `noexec`. `--save plan.yaml` "
+                    "writes a plan in which you can change executor.dir."});
+
 const findings::Kind kRestartLoop(
     {.id = "restart-loop",
      .severity = findings::Severity::risk,
@@ -120,6 +129,15 @@ void add_lost_attribute(AuditReport& report,
 }
 
 }  // namespace
+
+findings::Finding directory_not_executable(const plan::Node& node, const std::string& mount) {
+  return kDirectoryNoexec.at(
+      node.name,
+      fmt::format("natsctl keeps its binaries in {}, but {} is mounted with noexec.",
+                  node.executor.dir.parent_path().string(),
+                  mount),
+      "Set executor.dir to another file system, such as /opt/natsctl/{node}.");
+}
 
 findings::Finding directory_inaccessible(const plan::Node& node,
                                          const ServerContext& running,

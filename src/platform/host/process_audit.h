@@ -20,6 +20,9 @@ findings::Finding directory_inaccessible(const plan::Node& node,
                                          const ServerContext& running,
                                          const std::string& directory);
 
+// Returns the finding for an executor.dir on a file system that is mounted with `noexec`.
+findings::Finding directory_not_executable(const plan::Node& node, const std::string& mount);
+
 // Reports a supervisor, a systemd unit or a shell loop that runs the server, unless the node has the
 // commands to control it. `parents` is the response to the verb `supervisor` of host_script.sh.
 findings::Findings audit_supervisor(const HostResponse& parents, const plan::Node& node);

@@ -68,6 +68,72 @@ remember_program() { # DIR UNIT: for the time when the server is stopped
 }
 
 version_line() { as_server "$identity" "$1" -v 2>&1 </dev/null | head -n 1; } # BINARY
+installed_release() { staged_as "$1" "$file" || version_line "$file" | sed -n 's/.*: v//p'; } # DIR, after find_program
+
+# ---- links to a versioned directory or file
+
+with_version() ( # TEXT OLD NEW -> the text with the new version wherever it has the old one
+  text=$1 result=''
+  while case $text in *"$2"*) ;; *) false ;; esac; do
+    result=$result${text%%"$2"*}$3 text=${text#*"$2"}
+  done
+  echo "$result$text" )
+
+# VERSION, after find_program: true if the target of a link on the way to the program names that version. Sets `link`, its `link_target`,
+# and `below`, the rest of the path.
+find_versioned_link() {
+  below=$named/ link='' links=0
+  while [ -n "$below" ]; do
+    link=$link/${below%%/*} below=${below#*/}
+    link=${link%/}
+    [ -n "$link" ] && $writer test -L "$link" || continue
+    [ $((links += 1)) -le 40 ] && link_target=$($writer readlink "$link") || return 1
+    case /$link_target/ in *[!0-9]"$1"[!0-9]*) return 0 ;; esac
+    case $link_target in /*) link='' ;; *) link=${link%/*} ;; esac
+    below=$link_target/$below
+  done
+  return 1
+}
+
+# Whatever else is reached through the link, such as a config or data, would be lost to the server if the link moved.
+has_only_program() { # DIRECTORY
+  others=$($writer find "$1/" \( ! -type d -o -empty \) ! -samefile "$file" ! -iname 'LICENSE*' ! -iname 'README*' ! -iname 'CHANGELOG*') &&
+    [ -z "$others" ]
+}
+
+may_create() { # PATH
+  until $writer test -e "$1"; do set -- "$(dirname "$1")"; done
+  $writer test -w "$1"
+}
+
+# OLD NEW, after find_program: true if the release NEW can be installed beside the program, which is release OLD. Sets `link`, its
+# `next_target`, and the program `next_file` to which it then leads.
+can_move_link() {
+  [ -z "$package" ] && [ -n "$1" ] && [ "$1" != "$2" ] && [ "$named" != "$file" ] || return 1
+  case $file in *"$1"*) find_versioned_link "$1" ;; *) false ;; esac || return 1
+  [ -z "$below" ] || has_only_program "$link" || return 1
+  next_target=$(with_version "$link_target" "$1" "$2")
+  case $next_target in /*) next_file=$next_target ;; *) next_file=${link%/*}/$next_target ;; esac
+  next_file=$next_file/$below
+  next_file=${next_file%/}
+  [ "$writer" != "$root" ] || ! controls "$identity" "$next_file" way || return 1
+  next_file=$($writer readlink -m "$next_file") && [ "$next_file" = "$(with_version "$file" "$1" "$2")" ] &&
+    $writer test -w "${link%/*}/" && may_create "${next_file%/*}/"
+}
+
+make_directory_like() { # MODEL DIRECTORY
+  ! $writer test -d "$2/" || return 0
+  make_directory_like "${1%/*}" "${2%/*}" && $writer install -d -m "$($writer stat -c %a "$1")" "$2" || exit 1
+  $writer chown --reference="$1" "$2" 2>/dev/null || :
+}
+
+# FILE, after can_move_link: the old release stays where it is, and one rename of the link selects the new one
+install_beside() {
+  make_directory_like "${file%/*}" "${next_file%/*}"
+  same "$next_file" "$1" || replace "$next_file" "$1" "$file"
+  $writer ln -sfn "$next_target" "$link.natsctl-new" && $writer mv -fT "$link.natsctl-new" "$link" && $writer sync "${link%/*}/" || exit 1
+  file=$next_file
+}
 
 # ---- dpkg and apt
 
@@ -186,11 +252,12 @@ finish_installation() { # DIR PROGRAM
   :
 }
 
-# PROGRAM FILE: one rename gives the program the content of the file. It keeps its owner, mode, capabilities and SELinux label.
+# PROGRAM FILE [MODEL]: one rename gives the program the content of the file. It keeps its owner, mode, capabilities and SELinux label, or
+# gets those of the model.
 replace() {
-  new=$1.natsctl-new
+  new=$1.natsctl-new model=${3:-$1}
   $writer rm -f "$new" && $writer install -m 755 "$2" "$new" &&
-    { ! $writer test -e "$1" || $writer cp --attributes-only --preserve=all --no-preserve=timestamps "$1" "$new"; } &&
+    { ! $writer test -e "$model" || $writer cp --attributes-only --preserve=all --no-preserve=timestamps "$model" "$new"; } &&
     $writer sync "$new" && $writer mv -f "$new" "$1" && $writer sync "${1%/*}" || { $writer rm -f "$new"; exit 1; }
 }
 
@@ -223,14 +290,18 @@ install_release() {
   fi
   if [ "$original" != "$listed" ] && same "$original" "$release/nats-server"; then
     undivert
-  elif ! same "$file" "$release/nats-server"; then
+  elif same "$file" "$release/nats-server"; then
+    :
+  elif can_move_link "$(installed_release "$1")" "$3"; then
+    install_beside "$release/nats-server"
+  else
     [ -z "$package" ] || [ "$original" != "$listed" ] || divert
     replace "$file" "$release/nats-server"
   fi
   finish_installation "$1" "$file"
 }
 
-# DIR UNIT: prints what unit_program.h needs
+# DIR UNIT VERSION: prints what unit_program.h needs. VERSION is the planned release, or empty.
 describe_program() {
   find_program "$1" "$2" || { ! main_pid "$2" >/dev/null; return; }
   field program "$file"
@@ -258,5 +329,6 @@ describe_program() {
     echo "$at"
   fi
   at=$(staged_as "$1" "$file") && echo "release $at"
+  [ -n "$3" ] && [ "$named" != "$file" ] && can_move_link "$(installed_release "$1")" "$3" && field link "$link" && field next_program "$next_file"
   :
 }

@@ -2,8 +2,8 @@
 # The record of a server on its host; host_record_store.h describes the mechanism. The script gets its own text, so that it can go on
 # with other rights:
 #
-#   sh -c 'eval "$1"' natsctl SCRIPT [sudo] process REVISION OWNER PORT ADDRESS MONITOR_PORT DIR CONFIG
-#   sh -c 'eval "$1"' natsctl SCRIPT [sudo] container REVISION OWNER NAME SOCKET
+#   sh -c 'eval "$1"' natsctl SCRIPT process REVISION OWNER PORT ADDRESS MONITOR_PORT DIR CONFIG
+#   sh -c 'eval "$1"' natsctl SCRIPT container REVISION OWNER NAME SOCKET
 #
 # The response starts with the line "natsctl-record OWNER". OWNER says who controls the server, and is empty while that is unknown. With
 # the REVISION "read", the text follows. Otherwise stdin is the new text, followed by the line "natsctl-end". Exit status: 0, 1 (failed),
@@ -89,11 +89,6 @@ access() { # DIRECTORY
   write_record
 }
 
-if [ "$1" = sudo ]; then
-  shift
-  # shellcheck disable=SC2016
-  [ "$self" = 0 ] || exec sudo -n sh -c 'eval "$1"' natsctl "$script" "$@"
-fi
 cd / || exit 1
 revision=$2
 case $1 in

@@ -10,11 +10,11 @@ as_server() (
   identity=$1
   shift
   if [ "${identity%%:*}" = "$own_user" ] || ! is_root; then exec env -i "$@"; fi
-  case $identity in '' | 0:*) exec $root env -i "$@" ;; esac
+  case $identity in '' | 0:*) $root env -i "$@"; exit ;; esac
   setpriv=$(command -v setpriv) && ! [ "$setpriv" -ef /bin/busybox ] || fail "setpriv is needed to act as user ${identity%%:*}; install util-linux"
   options=$(identity_options "$identity") && cd / || exit 1
   # shellcheck disable=SC2086
-  exec $root $detached env -i "$setpriv" --no-new-privs $options -- "$@" )
+  $root $detached env -i "$setpriv" --no-new-privs $options -- "$@" )
 
 # PID, after read_identity. A program like sudo is root, but has the environment of the user who has started it.
 is_genuine() { [ "$user" != 0 ] || ! is_root || $root test -f "/proc/$1/exe" -a ! -u "/proc/$1/exe"; }

@@ -49,8 +49,11 @@ const findings::Kind kVersionedPath(
     {.id = "versioned-path",
      .severity = findings::Severity::note,
      .why = "natsctl replaces that file, so the path will name the wrong release.",
-     .explanation = "natsctl changes neither the unit nor a symbolic link, since your "
-                    "configuration management may own them. Prefer a path without a version."});
+     .explanation =
+         "natsctl does not change the unit. If the unit runs its program through a symbolic link "
+         "to a versioned directory or file, natsctl installs the new release beside it and moves "
+         "the link. It does not if that directory has other files, such as a config or data, or if "
+         "the server's user owns the directory but may not move the link."});
 
 std::uint64_t number_in(const HostResponse& response, const char* name) {
   const auto number = base::parse_int(response.value(name));
@@ -102,7 +105,9 @@ UnitProgram UnitProgram::read(const HostResponse& response) {
           .package_version = response.value("package_version"),
           .is_held = response.is_set("held"),
           .diverted = response.value("diverted"),
-          .original = response.value("original")};
+          .original = response.value("original"),
+          .next_path = response.value("next_program"),
+          .link = response.value("link")};
 }
 
 findings::Findings audit_program(const UnitProgram& program,
@@ -132,14 +137,18 @@ findings::Findings audit_program(const UnitProgram& program,
                fmt::format("{} share {}.", base::first_few(units, 3), program.path),
                "Upgrade all of them in one run, or give each its own file.");
   }
-  if (!installed.empty() && program.path.find(installed) != std::string::npos)
+  if (program.link.empty() && !installed.empty() &&
+      program.path.find(installed) != std::string::npos)
     report.add(kVersionedPath,
                fmt::format("The unit runs {}.", program.path),
-               "Let the unit run a path without a version.");
+               "Let the unit run a link to a directory of root that has only the program.");
   return report.found;
 }
 
 std::string describe_program_change(const UnitProgram& program, const plan::Release& release) {
+  if (!program.link.empty())
+    return fmt::format(
+        "{} is installed, and the link {} is moved", program.next_path, program.link);
   if (release.package.empty()) {
     return fmt::format("{} is replaced{}",
                        program.path,

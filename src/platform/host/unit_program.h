@@ -9,10 +9,12 @@
 #include <string>
 #include <vector>
 
-// The program that a systemd unit runs. natsctl changes neither the unit nor its links. It makes that
-// file the new release, so that the owner's commands tell the truth afterwards (I26):
+// The program that a systemd unit runs. natsctl does not change the unit. It makes that program the new
+// release, so that the owner's commands tell the truth afterwards (I26):
 //
 // - If a Debian package owns it and apt offers the release, dpkg installs that package.
+// - If a link leads to it whose target names its version, the release is installed beside it, and one
+//   rename moves the link. Nothing but the program and its documents may be behind that link.
 // - Otherwise one rename replaces the file. If a Debian package owns it, a diversion keeps the package
 //   from bringing its own binary back. The diversion ends when the package has the active release.
 //
@@ -40,6 +42,9 @@ struct UnitProgram {
   // With a diversion: the path in the package, and where dpkg puts that file instead.
   std::string diverted = {};
   std::string original = {};
+  // If the planned release is installed beside the program: its place, and the link that then moves.
+  std::string next_path = {};
+  std::string link = {};
 
   static UnitProgram read(const HostResponse& response);
 };

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/sudo.h"
+
+#include "base/text.h"
+#include "platform/host/host_script.h"
+
+#include <map>
+#include <mutex>
+#include <optional>
+#include <utility>
+
+#include <fmt/core.h>
+
+namespace platform {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
+
+constexpr const char* kRunAsRootScript = R"sh(read_sudo_password
+[ "$(id -u)" != 0 ] || exec "$@"
+as_root "$@")sh";
+// A ticket of the terminal does not count, because it may expire during the run.
+constexpr const char* kTrySudoScript = R"sh([ "$(id -u)" = 0 ] || LC_ALL=C sudo -n -k true)sh";
+
+// The second wording is that of sudo-rs.
+Result<bool> asks_for_password(net::Transport& transport) {
+  const auto result =
+      TRY(transport.run({.argv = {"sh", "-c", kTrySudoScript}, .separate_stderr = true}));
+  return result.errors.find("password is required") != std::string::npos ||
+         result.errors.find("authentication is required") != std::string::npos;
+}
+
+// Returns the last words of a sudo that refuses; empty if it accepts the password.
+Result<std::string> refusal_of(net::Transport& transport, const std::string& password) {
+  const auto script =
+      std::string(sudo_script()) + "read_sudo_password; export LC_ALL=C; as_root true";
+  const auto result = TRY(transport.run(
+      {.argv = {"sh", "-c", script}, .input = password + "\n", .separate_stderr = true}));
+  if (result.ok()) return std::string();
+  auto lines = base::split(result.errors, '\n');
+  std::erase_if(lines,
+                [](auto& line) { return line.empty() || line.starts_with("This incident"); });
+  return lines.empty() ? fmt::format("exit status {}", result.status) : lines.back();
+}
+
+class SudoPasswords {
+ public:
+  void reset(SudoPasswordSource source) {
+    const std::lock_guard guard(mutex_);
+    source_ = std::move(source);
+    by_host_.clear();
+    latest_.clear();
+    refusal_.reset();
+  }
+
+  Result<std::string> of(net::Transport& transport) {
+    const auto host = transport.host();
+    std::unique_lock lock(mutex_);
+    if (!source_.read) return std::string();
+    if (!by_host_.contains(host)) {
+      lock.unlock();
+      const bool is_needed = TRY(asks_for_password(transport));
+      lock.lock();
+      if (is_needed && !by_host_.contains(host)) TRY(find_accepted(transport));
+      by_host_.emplace(host, is_needed ? latest_ : std::string());
+    }
+    return by_host_.at(host);
+  }
+
+ private:
+  // Makes `latest_` a password that the host accepts.
+  Result<void> find_accepted(net::Transport& transport) {
+    int attempts = source_.attempts;
+    while (!refusal_) {
+      if (latest_.empty()) {
+        --attempts;
+        TRY(read_next(transport.host()));
+      }
+      const auto said = TRY(refusal_of(transport, latest_));
+      if (said.empty()) return {};
+      latest_.clear();
+      const bool is_wrong = said.find("incorrect") != std::string::npos;
+      if (!is_wrong || attempts == 0 || source_.attempts == 1)
+        refuse(transport.host(), said, is_wrong);
+    }
+    return *refusal_;
+  }
+
+  Result<void> read_next(const std::string& host) {
+    auto password = source_.read(host);
+    if (password && !password->empty()) {
+      latest_ = *std::move(password);
+      return {};
+    }
+    refusal_ = Error(ErrorCode::refused,
+                     fmt::format("sudo on {} needs a password: {}",
+                                 host,
+                                 password ? "an empty one was given" : password.error().what));
+    return *refusal_;
+  }
+
+  void refuse(const std::string& host, const std::string& said, bool is_wrong) {
+    refusal_ = Error(ErrorCode::refused,
+                     fmt::format("sudo on {} refuses: {} ({})",
+                                 host,
+                                 said,
+                                 is_wrong ? "give the password of the user that natsctl has there"
+                                          : "allow it as in examples/ssh-systemd/sudoers"));
+  }
+
+  std::mutex mutex_;
+  SudoPasswordSource source_;
+  std::map<std::string, std::string> by_host_;
+  std::string latest_;
+  std::optional<Error> refusal_;
+};
+
+SudoPasswords& sudo_passwords() {
+  static SudoPasswords all;
+  return all;
+}
+
+}  // namespace
+
+void set_sudo_password_source(SudoPasswordSource source) {
+  sudo_passwords().reset(std::move(source));
+}
+
+Result<std::string> sudo_password(net::Transport& transport) {
+  return sudo_passwords().of(transport);
+}
+
+Result<base::CommandResult> run_as_root(net::Transport& transport, base::Command command) {
+  command.input.insert(0, TRY(sudo_password(transport)) + "\n");
+  command.argv.insert(command.argv.begin(),
+                      {"sh", "-c", std::string(sudo_script()) + kRunAsRootScript, "natsctl"});
+  return transport.run(command);
+}
+
+}  // namespace platform
