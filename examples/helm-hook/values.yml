@@ -2,7 +2,9 @@
 #
 #   helm upgrade nats nats/nats -f your-values.yaml -f values.yml --timeout 30m
 
-# Kubernetes no longer replaces Pods by itself.
+# Kubernetes no longer replaces Pods by itself. With Helm 4, an existing release needs this once beforehand:
+#
+#   kubectl patch statefulset nats -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'
 statefulSet:
   merge:
     spec:
@@ -50,6 +52,7 @@ extraResources:
   - { apiGroups: [apps], resources: [statefulsets], resourceNames: [nats], verbs: [get, patch] }
   - { apiGroups: [""], resources: [pods], verbs: [get, list, create, delete] }
   - { apiGroups: [""], resources: [pods/log], verbs: [get] }
+  - { apiGroups: [""], resources: [events], verbs: [create] }
   - { apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list] }
   - { apiGroups: [""], resources: [configmaps], resourceNames: [nats-config], verbs: [get] }
 

@@ -12,6 +12,8 @@ rules:
 - { apiGroups: [""], resources: [pods/log], verbs: [get] }
 # Connections to the servers, unless natsctl runs where it reaches the Pods directly.
 - { apiGroups: [""], resources: [pods/portforward], verbs: [create] }
+# Optional: the Events of a run, for `kubectl describe statefulset`.
+- { apiGroups: [""], resources: [events], verbs: [create] }
 # Read by `natsctl check`.
 - { apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list] }
 - { apiGroups: [""], resources: [configmaps], resourceNames: [nats-config], verbs: [get] }

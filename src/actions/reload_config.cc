@@ -65,7 +65,7 @@ Result<void> handle_rejection(Context& context,
   const auto facts = TRY(executor.facts());
   const auto binary = executor.program(facts.active_release);
   const auto config_problem =
-      binary ? config::find_rejection(executor, node, *binary) : std::string();
+      binary ? TRY(config::find_rejection(executor, node, *binary)) : std::string();
   const auto reason = config_problem.empty() ? find_logged_rejection(executor) : config_problem;
   if (!config_problem.empty() || !has_argument(context, "fallback")) {
     return Error(

@@ -60,10 +60,12 @@ base::Result<void> stage_and_test(Context& context, const plan::Node& node) {
   if (auto staged = release::stage(*executor, release, node); !staged)
     return std::move(staged).error().in(node.name);
   const auto binary = TRY(executor->program(release.version));
-  const auto rejection = config::find_rejection(*executor, node, binary);
-  if (rejection.empty()) return {};
+  auto rejection = config::find_rejection(*executor, node, binary);
+  if (!rejection)
+    return std::move(rejection).error().in(node.name + ": its config cannot be tested");
+  if (rejection->empty()) return {};
   return base::Error(base::ErrorCode::refused,
-                     node.name + ": " + release.version + " rejects its config: " + rejection);
+                     node.name + ": " + release.version + " rejects its config: " + *rejection);
 }
 
 base::Result<void> apply(Context& context) {

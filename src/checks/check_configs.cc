@@ -43,6 +43,13 @@ const findings::Kind kConfigRejected(
          "natsctl runs `nats-server -t` with the plan's release on each config. The "
          "running release must accept the config too, so that a rollback can start it."});
 
+const findings::Kind kConfigUntested(
+    {.id = "config-untested",
+     .severity = findings::Severity::error,
+     .why = "natsctl cannot tell whether the server would start with that release.",
+     .explanation = "natsctl could not run `nats-server -t` with the plan's release, for example "
+                    "because Kubernetes refused the trial Pod. The config itself may be correct."});
+
 const findings::Kind kUsersDiffer(
     {.id = "users-differ",
      .severity = findings::Severity::risk,
@@ -114,11 +121,16 @@ findings::Findings check_release_accepts_config(const RunningNode& running) {
   const auto binary = binary_to_test(running);
   if (binary.empty()) return {};
   const auto rejection = config::find_rejection(running.executor, running.node, binary);
-  if (rejection.empty()) return {};
-  return {kConfigRejected.at(
-      running.node.name,
-      fmt::format("{} rejects its config: {}.", running.input.plan.release.version, rejection),
-      "Correct the config so that both releases accept it.")};
+  const auto& version = running.input.plan.release.version;
+  if (!rejection) {
+    return {kConfigUntested.at(
+        running.node.name,
+        fmt::format("Its config cannot be tested with {}: {}.", version, rejection.error().what))};
+  }
+  if (rejection->empty()) return {};
+  return {kConfigRejected.at(running.node.name,
+                             fmt::format("{} rejects its config: {}.", version, *rejection),
+                             "Correct the config so that both releases accept it.")};
 }
 
 findings::Findings check_edited_config(const RunningNode& running) {

@@ -61,15 +61,14 @@ base::Result<std::string> digest_of_file(const ServerOnHost& server) {
 
 }  // namespace
 
-std::string find_rejection(platform::Executor& executor,
-                           const plan::Node& node,
-                           const plan::fs::path& binary) {
-  if (node.config.empty()) return {};
-  const auto outcome = test_config(executor, node, binary);
-  if (!outcome) return outcome.error().what;
-  if (outcome->ok()) return {};
-  const auto reason = redact_variables(outcome->output);
-  return reason.empty() ? "exit status " + std::to_string(outcome->status) : reason;
+base::Result<std::string> find_rejection(platform::Executor& executor,
+                                         const plan::Node& node,
+                                         const plan::fs::path& binary) {
+  if (node.config.empty()) return std::string();
+  const auto outcome = TRY(test_config(executor, node, binary));
+  if (outcome.ok()) return std::string();
+  const auto reason = redact_variables(outcome.output);
+  return reason.empty() ? "exit status " + std::to_string(outcome.status) : reason;
 }
 
 std::string digest_in(const std::string& output) {

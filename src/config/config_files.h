@@ -16,10 +16,11 @@
 namespace config {
 
 // Returns why the binary rejects the node's config with -t; empty if it accepts it. The binary is
-// on the node's host if that has foreign paths, and otherwise on this host.
-std::string find_rejection(platform::Executor& executor,
-                           const plan::Node& node,
-                           const plan::fs::path& binary);
+// on the node's host if that has foreign paths, and otherwise on this host. Returns an error if the
+// test could not be run, which says nothing about the config.
+base::Result<std::string> find_rejection(platform::Executor& executor,
+                                         const plan::Node& node,
+                                         const plan::fs::path& binary);
 
 // "nats-server: configuration file a.conf is valid (sha256:82ba…)" -> "sha256:82ba…". Empty for a
 // release before 2.11 or any other output. Pure.

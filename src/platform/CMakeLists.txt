@@ -1,4 +1,4 @@
-module(platform DEPENDS base nats findings plan net)
+module(platform DEPENDS base nats findings plan net ZLIB::ZLIB)
 
 # Embeds the host scripts in the binary; a change reruns CMake.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS host/launch.sh host/sudo.sh host/rights.sh host/program.sh host/restart.sh host/host_script.sh host/record.sh)

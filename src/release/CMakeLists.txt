@@ -1,1 +1,1 @@
-module(release DEPENDS base nats findings plan net platform cluster ZLIB::ZLIB)
+module(release DEPENDS base nats findings plan net platform cluster)

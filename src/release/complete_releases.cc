@@ -53,19 +53,29 @@ std::vector<plan::Node*> nodes_with_release(plan::Plan& plan) {
   return nodes;
 }
 
+// Returns the name of the running image. If that has only a digest, the files of the image show its variant.
+std::string name_with_variant(platform::Executor& executor, const platform::Facts& facts) {
+  if (!facts.running) return {};
+  const auto& image = facts.running->image;
+  const auto name = plan::split_image(image);
+  if (!name.tag.empty() || name.digest.empty()) return image;
+  const auto alpine = executor.read_file("/etc/alpine-release");
+  if (alpine) return name.repository + ":alpine";
+  return alpine.error().code == ErrorCode::not_found ? name.repository : image;
+}
+
 // Sets the image of a node from the one that it runs. A stopped container keeps its staged release.
 void complete_image(plan::Node& node,
                     plan::Release release,
-                    const platform::Facts& facts,
+                    const std::string& running,
                     findings::Findings& found) {
-  if (!facts.running) return;
-  const auto& image = facts.running->image;
-  release.image = plan::image_with_version(image, release.version);
+  if (running.empty()) return;
+  release.image = plan::image_with_version(running, release.version);
   if (release.image.empty()) {
-    found.push_back(
-        kReleaseUnavailable.at(node.name,
-                               fmt::format("The name of the image {} contains no version.", image),
-                               "Name the image of the new release with --image or release.image."));
+    found.push_back(kReleaseUnavailable.at(
+        node.name,
+        fmt::format("The name {} does not show which image has {}.", running, release.version),
+        "Name the image of the new release with --image or release.image."));
     return;
   }
   node.release = std::move(release);
@@ -176,10 +186,11 @@ findings::Findings complete_releases(plan::Plan& plan,
     // A checksum asks for one particular binary.
     const auto package =
         plan.release.sha256.empty() ? executor.find_package(plan.release.version) : std::string();
+    const auto image = name_with_variant(executor, *facts);
     const std::lock_guard guard(mutex);
     auto& own = *incomplete.at(node.name);
     if (platform::traits_of(node.executor).uses_images) {
-      complete_image(own, plan.release, *facts, found);
+      complete_image(own, plan.release, image, found);
       return;
     }
     if (!package.empty()) {

@@ -11,6 +11,7 @@
 #include "base/units.h"
 #include "net/download.h"
 #include "platform/go_arch.h"
+#include "platform/gunzip.h"
 #include "platform/version_line.h"
 
 #include <algorithm>
@@ -21,8 +22,6 @@
 
 #include <fmt/core.h>
 #include <sys/utsname.h>
-#define ZLIB_CONST
-#include <zlib.h>
 
 namespace release {
 
@@ -102,26 +101,6 @@ std::string platforms_in(const std::string& checksums, const std::string& tag) {
     platforms.push_back(line.substr(at + prefix.size(), end - at - prefix.size()));
   }
   return base::join(platforms, ", ");
-}
-
-// Returns an empty text if the archive is damaged or too large.
-std::string gunzip(const std::string& archive) {
-  constexpr int kGzipFormat = 16;
-  z_stream stream{};
-  stream.next_in = reinterpret_cast<const Bytef*>(archive.data());
-  stream.avail_in = static_cast<uInt>(archive.size());
-  std::string text;
-  std::string buffer(256 * 1024, '\0');
-  int status = inflateInit2(&stream, MAX_WBITS + kGzipFormat);
-  while (status == Z_OK && text.size() <= kMaxArchive) {
-    stream.next_out = reinterpret_cast<Bytef*>(buffer.data());
-    stream.avail_out = static_cast<uInt>(buffer.size());
-    status = ::inflate(&stream, Z_NO_FLUSH);
-    text.append(buffer, 0, buffer.size() - stream.avail_out);
-  }
-  ::inflateEnd(&stream);
-  if (status != Z_STREAM_END) return {};
-  return text;
 }
 
 bool may_use_plain_http(const DownloadOptions& options) {
@@ -297,7 +276,7 @@ class Fetch {
   }
 
   Result<ReleaseBinary> unpack(const std::string& archive) const {
-    const auto binary = base::read_tar(gunzip(archive), files_.binary);
+    const auto binary = base::read_tar(platform::gunzip(archive, kMaxArchive), files_.binary);
     if (!binary)
       return download_error(ErrorCode::protocol,
                             url(files_.archive) + " does not contain " + files_.binary);

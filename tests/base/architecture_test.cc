@@ -77,9 +77,7 @@ const std::vector<LibraryUsers>& library_users() {
        {"src/net/http_client.cc", "src/web/http_server.cc"}},
       {"libnats", std::regex("nats/nats\\.h|nats\\.h"), {"src/net/nats_connection"}},
       {"CLI11", std::regex("CLI/.*"), {"src/cli/", "broker/main/flags.cc"}},
-      {"zlib",
-       std::regex("zlib\\.h"),
-       {"broker/websocket/deflate.cc", "src/release/release_download.cc"}},
+      {"zlib", std::regex("zlib\\.h"), {"broker/websocket/deflate.cc", "src/platform/gunzip.cc"}},
       {"bcrypt", std::regex("crypt\\.h"), {"broker/accounts/password.cc"}},
   };
   return rows;

@@ -49,6 +49,14 @@ TEST_SUITE("checks: configs") {
     CHECK(found.size() == 1);
   }
 
+  TEST_CASE("a test of the config that cannot be run is no rejection") {
+    CheckFixture before;
+    before.host("B").fail["run"] = "exceeded quota";
+    const auto found = before.findings(checks::check_release_accepts_configs);
+    CHECK(support::finds(found, "config-untested", "B"));
+    CHECK(found.size() == 1);
+  }
+
   TEST_CASE("a config of unknown age is a note") {
     CheckFixture before;  // its hosts do not report the times of files
     add_to_config(before, "B", "authorization { token: t }\n");

@@ -83,4 +83,24 @@ TEST_SUITE("checks: release") {
     REQUIRE(found.size() == 1);
     CHECK(support::finds(found, "release-unavailable", "B"));
   }
+
+  TEST_CASE("the new image has the variant of the running one, also if that has only a digest") {
+    const auto image_after = [](const std::string& running, const std::string& file = "/none") {
+      CheckFixture before;
+      before.plan.temp_node.reset();
+      before.plan.release = {.version = "2.11.9", .binary = {}, .sha256 = {}};
+      for (auto& node : before.plan.nodes) {
+        node.executor.type = "docker";
+        before.host(node.name).state.running->image = running;
+        before.host(node.name).files[file] = "";
+      }
+      const auto now = before.cluster.snapshot(before.clock.now());
+      CHECK(release::complete_releases(before.plan, now, before.executors).empty());
+      return before.plan.release_of(before.plan.nodes[0]).image;
+    };
+    CHECK(image_after("bitnami/nats:2.10.27-debian-12-r3") == "bitnami/nats:2.11.9-debian-12-r0");
+    CHECK(image_after("nats:2.10.27-alpine@sha256:5f0c") == "nats:2.11.9-alpine");
+    CHECK(image_after("nats@sha256:5f0c", "/etc/alpine-release") == "nats:2.11.9-alpine");
+    CHECK(image_after("nats@sha256:5f0c") == "nats:2.11.9");
+  }
 }

@@ -56,6 +56,15 @@ ApiResponse list(FakeCluster& cluster, const std::string& kind, const std::strin
 ApiResponse create(FakeCluster& cluster, const std::string& kind, const Json& object) {
   const auto name = object["metadata"]["name"].text();
   if (cluster.find(kind, name)) return failure(409, name + " already exists");
+  if (object["metadata"]["labels"].find("natsctl/trial")) {
+    const auto quota = cluster.setting("max-pods");
+    if (!quota.empty() && cluster.all(kind).size() >= std::stoul(quota))
+      return failure(403, name + " is forbidden: exceeded quota: pods");
+    const auto memory = cluster.setting("only-memory");
+    const auto& limits = object["spec"]["containers"].items().front()["resources"]["limits"];
+    if (!memory.empty() && limits["memory"].text() != memory)
+      return failure(403, name + " is forbidden: minimum memory usage per Container is " + memory);
+  }
   return with_object(cluster.write(kind, object));
 }
 

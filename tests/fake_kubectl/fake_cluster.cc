@@ -58,13 +58,18 @@ base::ProcessId process_of(const Json& pod) {
   return {static_cast<int>(process["pid"].integer()), process["start"].unsigned_integer()};
 }
 
+// Returns the name of the image without its digest.
+std::string tagged_image(const Json& pod) {
+  const auto image = container_of(pod)["image"].text();
+  return image.substr(0, image.find('@'));
+}
+
 Json status(const Json& pod, const Json& state, int restarts, const std::string& id) {
-  const auto one =
-      Json::object({{"name", container_of(pod)["name"]},
-                    {"state", state},
-                    {"restartCount", restarts},
-                    {"imageID", "sha256:" + base::sha256(container_of(pod)["image"].text())},
-                    {"containerID", "fake://" + id}});
+  const auto one = Json::object({{"name", container_of(pod)["name"]},
+                                 {"state", state},
+                                 {"restartCount", restarts},
+                                 {"imageID", "nats@sha256:" + base::sha256(tagged_image(pod))},
+                                 {"containerID", "fake://" + id}});
   return Json(Json::Array{one});
 }
 
@@ -151,7 +156,7 @@ void FakeCluster::erase(const std::string& kind, const std::string& name) {
 
 std::string FakeCluster::program_of(const Json& pod) const {
   const auto images = *Json::parse(*base::read_file(dir_ / "images.json"));
-  return images[container_of(pod)["image"].text()].text();
+  return images[tagged_image(pod)].text();
 }
 
 void FakeCluster::work() {
@@ -256,6 +261,7 @@ void FakeCluster::run(Json pod) {
     pod.set("status",
             Json::object({{"phase", output->ok() ? "Succeeded" : "Failed"},
                           {"containerStatuses", status(pod, ended, 0, "x")}}));
+    if (const auto other = Json::parse(setting("trial-status"))) pod.set("status", *other);
   } else {
     const auto pid =
         base::start_detached({.argv = argv, .log = log, .directory = dir_, .environment = {}});
@@ -267,6 +273,7 @@ void FakeCluster::run(Json pod) {
         "status",
         Json::object(
             {{"phase", "Running"},
+             {"conditions", Json::Array{Json::object({{"type", "Ready"}, {"status", "True"}})}},
              {"containerStatuses",
               status(pod, runs, static_cast<int>(restarts), fmt::format("{}-{}", *pid, start))}}));
   }

@@ -205,7 +205,8 @@ TEST_SUITE("kubernetes: upgrades") {
     REQUIRE(done.exit_code == 0);
     CHECK(support::finds(done.text, "statefulset-owner"));
     CHECK_FALSE(support::finds(done.text, "single-url-clients"));
-    CHECK(done.has("--set container.image.tag=" + new_server().version));
+    // This user may not read the values of the release.
+    CHECK(done.has("Set the image " + image_of(new_server())));
     cluster.check_all_run(new_server());
     CHECK(field_owners(cluster.stateful_set()) == owners);
 

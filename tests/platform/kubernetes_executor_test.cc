@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/digest.h"
 #include "base/files.h"
 #include "base/json.h"
 #include "base/wait.h"
@@ -77,6 +78,22 @@ struct Pods : support::TestHost {
 
   void set_image(const std::string& image) const {
     change_container(R"("image":")" + image + "\"");
+  }
+
+  void set_ready(const char* status) const {
+    const auto ready = Json::object({{"type", "Ready"}, {"status", status}});
+    const auto conditions = Json::object({{"conditions", Json::Array{ready}}});
+    REQUIRE(api().patch("pod", "nats-0", Json::object({{"status", conditions}})));
+  }
+
+  // Returns the reasons of the Events, oldest first.
+  std::vector<std::string> events() const {
+    auto all = api().list("event")->items();
+    std::ranges::sort(all, {}, [](const Json& event) { return event["metadata"]["name"].text(); });
+    std::vector<std::string> reasons;
+    for (const auto& event : all)
+      reasons.push_back(event["reason"].text());
+    return reasons;
   }
 
   // Begins a run on the old release, and stages the new one.
@@ -401,11 +418,112 @@ TEST_SUITE("platform: kubernetes executor") {
     auto other = host.node;
     other.executor.pod = "nats-1";
     const auto peer = platform::make_executor(other);
+    host.set_ready("False");
     CHECK(host.executor->find_unready_peers()->empty());
     CHECK_FALSE(peer->find_unready_peers()->empty());
-    const auto* ready = R"({"status":{"conditions":[{"type":"Ready","status":"True"}]}})";
-    REQUIRE(host.api().patch("pod", "nats-0", *Json::parse(ready)));
+    host.set_ready("True");
     CHECK(peer->find_unready_peers()->empty());
+  }
+
+  TEST_CASE("a run finishes only when the Pod is ready") {
+    Pods host;
+    host.begin_run();
+    host.set_ready("False");
+    support::FakeClock clock(support::FakeClock::Waits::jump);
+    bool has_waited = false;
+    const auto become_ready = [&](const std::string&) {
+      has_waited = true;
+      host.set_ready("True");
+    };
+    const base::WaitScope scope({.clock = &clock, .on_progress = become_ready});
+    CHECK(host.executor->finish_change());
+    CHECK(has_waited);
+  }
+
+  TEST_CASE("a run leaves one Event for each change, and for its start and its end") {
+    Pods host;
+    host.begin_run();
+    REQUIRE(host.executor->begin_change());
+    REQUIRE(host.executor->activate(new_server().version));
+    REQUIRE(host.executor->activate(new_server().version));
+    host.executor->end_change();
+    REQUIRE(host.executor->begin_change());
+    host.restart();
+    REQUIRE(host.executor->finish_change());
+    host.executor->end_change();
+    host.executor->end_change();
+    CHECK(host.events() == std::vector<std::string>{"RunStarted",
+                                                    "ImageChanged",
+                                                    "RunStopped",
+                                                    "RunStarted",
+                                                    "ReplacingPod",
+                                                    "RunFinished"});
+  }
+
+  TEST_CASE("an image that replaces a pinned one is pinned, with the same digest for all Pods") {
+    Pods host;
+    host.set_image(image_of(old_server()) + "@sha256:5f0c");
+    host.begin_run();
+    const auto pinned = image_of(new_server()) + "@sha256:" + base::sha256(image_of(new_server()));
+    CHECK(host.executor->audit_release(host.to_stage(new_server()))->empty());
+    REQUIRE(host.executor->activate(new_server().version));
+    CHECK(template_image(host.set()) == pinned);
+    REQUIRE(host.executor->activate(old_server().version));
+    CHECK(template_image(host.set()) == image_of(old_server()) + "@sha256:5f0c");
+
+    host.configure("trial-status", R"({"phase":"Succeeded","containerStatuses":[
+        {"imageID":"nats@sha256:moved","state":{"terminated":{"exitCode":0}}}]})");
+    auto other = host.node;
+    other.executor.pod = "nats-1";
+    const auto peer = platform::make_executor(other);
+    REQUIRE(peer->stage(host.to_stage(new_server())));
+    CHECK(*peer->program(new_server().version) == "image:" + pinned);
+  }
+
+  TEST_CASE("trials adapt to a quota with room for one, and to a LimitRange with a minimum") {
+    Pods host;
+    host.node.config = host.dir / "nats.conf";
+    host.again();
+    host.change_container(R"("resources":{"limits":{"memory":"8Gi"}})");
+    host.start_foreign();
+    SUBCASE("the quota") {
+      host.configure("max-pods", "2");
+    }
+    SUBCASE("the minimum") {
+      host.configure("only-memory", "8Gi");
+    }
+    support::FakeClock clock(support::FakeClock::Waits::jump);
+    const base::WaitScope scope({.clock = &clock});
+    REQUIRE(host.executor->stage(host.to_stage(new_server())));
+    CHECK(host.api().list("pod")->items().size() == 1);
+    const auto tested = host.executor->run(
+        {{"image:" + image_of(new_server()), "-t", "-c", host.node.config.string()}});
+    CHECK((tested && tested->ok()));
+  }
+
+  TEST_CASE("a trial that Kubernetes refuses or ends is an error, and no result of its command") {
+    Pods host;
+    host.start_foreign();
+    std::string cause;
+    SUBCASE("a full quota") {
+      host.configure("max-pods", "1");
+      cause = "exceeded quota";
+    }
+    SUBCASE("a full node") {
+      host.configure("trial-status",
+                     R"({"phase":"Failed","reason":"OutOfcpu","message":"no cpu"})");
+      cause = "no cpu";
+    }
+    SUBCASE("too little memory") {
+      host.configure("trial-status", R"({"phase":"Failed","containerStatuses":[
+          {"name":"trial","state":{"terminated":{"reason":"OOMKilled","exitCode":137}}}]})");
+      cause = "OOMKilled";
+    }
+    support::FakeClock clock(support::FakeClock::Waits::jump);
+    const base::WaitScope scope({.clock = &clock});
+    const auto tried = host.executor->run({{"image:" + image_of(new_server()), "-v"}});
+    REQUIRE_FALSE(tried);
+    CHECK_MESSAGE(tried.error().what.find(cause) != std::string::npos, tried.error().what);
   }
 
   TEST_CASE("all missing permissions are one finding") {

@@ -3,6 +3,8 @@
 
 #include "base/contains.h"
 #include "base/files.h"
+#include "base/text.h"
+#include "platform/kubernetes/helm_values.h"
 #include "platform/kubernetes/kubectl.h"
 #include "platform/kubernetes/owner.h"
 #include "platform/kubernetes/permissions.h"
@@ -90,6 +92,15 @@ bool has(const std::string& text, const std::string& part) {
   return text.find(part) != std::string::npos;
 }
 
+// Returns Helm's record of a release of the official chart, with these values below container.image.
+Json official_release(const std::string& image_values) {
+  const auto release = *Json::parse(R"({"chart":{
+      "metadata":{"name":"nats","version":"1.3.9","home":"http://github.com/nats-io/k8s"},
+      "values":{"container":{"image":{"repository":"nats","tag":"2.10.27-alpine"}},
+                "reloader":{"image":{"repository":"natsio/reloader","tag":"0.23.0"}}}}})");
+  return changed(release, {"config", "container", "image"}, *Json::parse(image_values));
+}
+
 }  // namespace
 
 TEST_SUITE("platform: pods") {
@@ -158,10 +169,12 @@ TEST_SUITE("platform: pods") {
     CHECK(found == audit_pod(set_of(), pod_of(), node(), around));
   }
 
-  TEST_CASE("a grace period that ends in the middle of the lame duck stops an upgrade") {
+  TEST_CASE("a grace period that ends in the middle of the lame duck is a note") {
     auto around = healthy_context();
     around.config.lame_duck_duration = std::chrono::minutes(2);  // the default of nats-server
-    CHECK(problem_ids(audit_pod(set_of(), pod_of(), node(), around)) == Ids{"pod-grace-period"});
+    const auto found = audit_pod(set_of(), pod_of(), node(), around);
+    CHECK(reports(found, "abrupt-stop"));
+    CHECK(problem_ids(found).empty());
     const auto patient =
         pod_of(changed(recorded("pod"), {"spec", "terminationGracePeriodSeconds"}, 135));
     CHECK(audit_pod(set_of(), patient, node(), around).empty());
@@ -279,27 +292,64 @@ TEST_SUITE("platform: pods") {
     CHECK(names("Argo CD", R"({"managedFields":[{"manager":"argocd-controller"}]})"));
   }
 
-  TEST_CASE("the command for Helm keeps the chart and the other values") {
+  TEST_CASE("a command for Helm is printed only for a release of the official chart") {
     auto set = set_with_metadata(R"({"annotations":{"meta.helm.sh/release-name":"bus"},
                                      "labels":{"helm.sh/chart":"nats-1.3.9"}})");
-    const auto advice = [&](const std::string& image) {
-      set.image = image;
-      return platform::how_to_keep_image(set, "hub:5000/nats:2.10.27-alpine", {});
+    set.image = "hub:5000/nats:2.11.9-alpine";
+    const auto advice = [&](const Json& release) {
+      return platform::how_to_keep_image(set, "hub:5000/nats:2.10.27-alpine", {}, release);
     };
-    CHECK(advice("hub:5000/nats:2.11.9-alpine")
-              .ends_with("helm upgrade bus nats/nats --version 1.3.9 -n shop --reuse-values --set "
-                         "container.image.tag=2.11.9-alpine"));
-    CHECK(advice("nats:2.11.9").ends_with("container.image.fullImageName=nats:2.11.9"));
-    CHECK(has(advice("hub:5000/nats@sha256:5f0c"), "fullImageName=hub:5000/nats@sha256:5f0c"));
+    const auto official = official_release(R"({"registry":"hub:5000"})");
+    CHECK(advice(official).ends_with(
+        "helm upgrade bus nats/nats --version 1.3.9 -n shop --reuse-values --set "
+        "container.image.tag=2.11.9-alpine"));
+    const auto umbrella = changed({}, {"chart", "values", "queue"}, official["chart"]["values"]);
+    CHECK(has(advice(umbrella), "Set queue.container.image.tag=2.11.9-alpine in"));
+    CHECK(has(advice(nullptr), "Set the image " + set.image));
+    const auto namesake = changed(official, {"chart", "metadata", "home"}, "https://bitnami.com");
+    for (const auto& release : {umbrella, namesake, Json(), official_release(R"({"tag":"2.9"})")})
+      CHECK_FALSE(has(advice(release), "nats/nats"));
+  }
+
+  TEST_CASE("the values for Helm select exactly the new image") {
+    const auto values = [](const char* own, const char* former, const char* image) {
+      return base::join(platform::values_for_image(official_release(own), former, image), ",");
+    };
+    CHECK(values(R"({"fullImageName":"nats:2.10.27"})", "nats:2.10.27", "nats:2.11.9") ==
+          "container.image.fullImageName=nats:2.11.9");
+    CHECK(values("{}", "nats:2.10.27-alpine", "hub/nats:2.11.9") ==
+          "container.image.fullImageName=hub/nats:2.11.9");
+    CHECK(values(R"({"digest":"sha256:a"})", "nats@sha256:a", "nats@sha256:b") ==
+          "container.image.digest=sha256:b");
+    CHECK(values(R"({"digest":"sha256:a"})", "nats@sha256:a", "nats:2.11.9@sha256:b") ==
+          "container.image.tag=2.11.9@sha256:b,container.image.digest=");
   }
 
   TEST_CASE("a StatefulSet cannot add an option or a value to the command for Helm") {
-    auto set =
-        set_with_metadata(R"({"annotations":{"meta.helm.sh/release-name":"--post-renderer=x"}})");
-    set.image = "nats:2.11.9,extraResources[0].kind=RoleBinding";
-    const auto advice = platform::how_to_keep_image(set, "nats:2.10.27", {});
-    CHECK_FALSE(has(advice, "--post-renderer"));
-    CHECK_FALSE(has(advice, "extraResources"));
+    const auto has_command = [](const std::string& release, const std::string& image) {
+      auto set =
+          set_with_metadata(R"({"annotations":{"meta.helm.sh/release-name":")" + release + "\"}}");
+      set.image = image;
+      return has(
+          platform::how_to_keep_image(set, "nats:2.10.27-alpine", {}, official_release("{}")),
+          "--set");
+    };
+    CHECK(has_command("bus", "nats:2.11.9"));
+    CHECK_FALSE(has_command("--post-renderer=x", "nats:2.11.9"));
+    CHECK_FALSE(has_command("bus", "nats:2.11.9,extraResources[0].kind=RoleBinding"));
+  }
+
+  TEST_CASE("a trial has the kinds of resources of a member, in small amounts") {
+    const auto resources_for = [](const char* of_member) {
+      const auto pods = with_container(
+          recorded("statefulset")["spec"]["template"], "resources", *Json::parse(of_member));
+      const auto set = set_of(changed(recorded("statefulset"), {"spec", "template"}, pods));
+      const auto trial = platform::trial_pod(set, {"nats-0", "nats", "nats:2.10.27", {"-v"}});
+      return trial["spec"]["containers"].items().front()["resources"].dump();
+    };
+    CHECK(resources_for("{}") == "{}");
+    CHECK(resources_for(R"({"requests":{"cpu":"4"},"limits":{"memory":"8Gi"}})") ==
+          R"({"requests":{"cpu":"10m","memory":"32Mi"},"limits":{"memory":"256Mi"}})");
   }
 
   TEST_CASE("a trial is as isolated as a member") {

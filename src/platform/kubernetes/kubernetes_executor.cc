@@ -9,7 +9,9 @@
 #include "base/wait.h"
 #include "net/dialer.h"
 #include "net/reachability.h"
+#include "plan/image_reference.h"
 #include "platform/audit.h"
+#include "platform/kubernetes/helm_values.h"
 #include "platform/kubernetes/owner.h"
 #include "platform/kubernetes/permissions.h"
 #include "platform/kubernetes/pod_audit.h"
@@ -18,6 +20,8 @@
 #include "platform/kubernetes/trial_pod.h"
 #include "platform/last_output.h"
 #include "platform/version_line.h"
+
+#include <mutex>
 
 #include <fmt/core.h>
 
@@ -34,6 +38,9 @@ constexpr base::nanoseconds kPodPollInterval = std::chrono::milliseconds(100);
 // After an outage of the API server, a controller backs off for up to a minute before each attempt
 // to watch or list. Source: kubernetes/client-go tools/cache/reflector.go
 constexpr base::nanoseconds kControllerTimeout = std::chrono::minutes(3);
+// A server is healthy by then, and only its probes are late.
+constexpr base::nanoseconds kReadinessTimeout = std::chrono::minutes(5);
+constexpr base::nanoseconds kReadinessPollInterval = std::chrono::milliseconds(250);
 // min grace period after which the kubelet kills the process
 constexpr std::chrono::seconds kMinGracePeriod(1);
 constexpr base::nanoseconds kDrainPollInterval = std::chrono::milliseconds(20);
@@ -49,6 +56,23 @@ constexpr int kMaxPodErrorLines = 15;
 bool is_log_deleted(const std::string& output) {
   return output.find("unable to retrieve container logs for") != std::string::npos ||
          output.starts_with("rpc error:");
+}
+
+// An image that replaces one with a digest gets a digest, too.
+bool needs_pin(const StatefulSet& set, const std::string& image) {
+  return !plan::split_image(set.image).digest.empty() && plan::split_image(image).digest.empty();
+}
+
+// Returns the image with the digest that a Pod of the StatefulSet has staged for the release, so that a
+// tag that moves changes nothing. Returns the release's own image if there is none.
+std::string with_known_pin(const StatefulSet& set, const plan::Release& release) {
+  if (set.image.starts_with(release.image + "@")) return set.image;
+  for (int ordinal = 0; ordinal < set.replicas && needs_pin(set, release.image); ++ordinal) {
+    auto record = read_record(set, fmt::format("{}-{}", set.name, ordinal));
+    if (record && record->releases[release.version].starts_with(release.image + "@"))
+      return record->releases[release.version];
+  }
+  return release.image;
 }
 
 }  // namespace
@@ -152,12 +176,13 @@ std::string KubernetesExecutor::last_output(int lines) {
 std::vector<std::string> KubernetesExecutor::describe_change(const plan::Release& release) {
   const auto stateful_set = client_.set(Age::recent);
   if (!stateful_set || release.image.empty()) return {};
-  if (stateful_set->image == release.image)
+  if (stateful_set->image == with_known_pin(*stateful_set, release))
     return {fmt::format("each Pod is replaced; the template already has {}", release.image)};
   const auto owner = owner_of(*stateful_set).name;
-  return {fmt::format("StatefulSet {} gets the image {}, and each Pod is replaced{}",
+  return {fmt::format("StatefulSet {} gets the image {}{}, and each Pod is replaced{}",
                       stateful_set->name,
                       release.image,
+                      needs_pin(*stateful_set, release.image) ? " with its digest" : "",
                       owner.empty() ? "" : "; you then update " + owner)};
 }
 
@@ -182,7 +207,26 @@ std::string KubernetesExecutor::find_foreign_change() {
   return unchanged ? "" : unchanged.error().what;
 }
 
+Result<void> KubernetesExecutor::wait_until_ready() {
+  const auto is_ready = [&]() -> Result<bool> {
+    const auto found = TRY(client_.pod());
+    if (found) return found->ready && !found->terminating;
+    return ordinal_of(pod_) >= TRY(client_.set()).replicas;
+  };
+  const base::Wait wait{fmt::format("{}: waiting for Pod {} to be ready", node_.name, pod_),
+                        kReadinessTimeout,
+                        kReadinessPollInterval};
+  if (TRY(base::wait_until(wait, is_ready))) return {};
+  return Error(ErrorCode::timeout,
+               fmt::format("Pod {0} is not ready after {1}, so no Service sends clients there. "
+                           "This shows why: {2} describe pod {0}",
+                           pod_,
+                           base::format_duration(kReadinessTimeout),
+                           Kubectl::command_prefix(node_.executor)));
+}
+
 Result<void> KubernetesExecutor::finish_change() {
+  TRY(wait_until_ready());
   const auto [stateful_set, found] = TRY(client_.set_and_pod());
   if (!found || found->image == stateful_set.image) return client_.finish_run();
   return Error(ErrorCode::refused,
@@ -202,8 +246,12 @@ std::vector<std::string> KubernetesExecutor::manual_follow_ups() {
   std::vector<std::string> left;
   const bool has_new_image =
       stateful_set->image == rollout->image && rollout->image != rollout->former_image;
-  if (has_new_image)
-    left.push_back(how_to_keep_image(*stateful_set, rollout->former_image, node_.executor));
+  if (has_new_image) {
+    left.push_back(how_to_keep_image(*stateful_set,
+                                     rollout->former_image,
+                                     node_.executor,
+                                     read_helm_release(kubectl_, *stateful_set)));
+  }
   std::vector<std::string> outdated;
   for (const auto& pod : *pods) {
     if (pod.revision != stateful_set->revision) outdated.push_back(pod.name);
@@ -327,13 +375,11 @@ Result<void> KubernetesExecutor::drain_without_prestop(const Pod& pod, std::chro
   }
 }
 
-// The Pod's own grace period is not exceeded, because a sidecar may use all of it while the server is down.
+// The grace period of a deletion replaces that of the Pod, which may be too short for lame duck mode.
 Result<void> KubernetesExecutor::delete_pod(const Pod& pod,
                                             Signal signal,
                                             base::nanoseconds timeout) {
-  const auto grace =
-      std::max(kMinGracePeriod,
-               std::min(pod.grace_period, std::chrono::floor<std::chrono::seconds>(timeout)));
+  const auto grace = std::max(kMinGracePeriod, std::chrono::floor<std::chrono::seconds>(timeout));
   if (signal == Signal::lame_duck &&
       !has_lame_duck_prestop(container_in(pod.object["spec"], container_)))
     return drain_without_prestop(pod, grace);
@@ -345,9 +391,15 @@ Result<void> KubernetesExecutor::delete_pod(const Pod& pod,
 }
 
 Result<void> KubernetesExecutor::restart(const RestartSpec& spec) {
-  TRY(wait_for_controller());
+  const auto stateful_set = TRY(wait_for_controller());
   const auto pod = TRY(pod_of_server(spec.server));
-  return delete_pod(pod, spec.signal, spec.stop_timeout);
+  TRY(delete_pod(pod, spec.signal, spec.stop_timeout));
+  if (!pod.terminating) {
+    client_.add_event(stateful_set,
+                      "ReplacingPod",
+                      fmt::format("Pod {} is replaced by one with {}", pod_, stateful_set.image));
+  }
+  return {};
 }
 
 Result<void> KubernetesExecutor::signal(Signal signal, const base::ProcessId& expected) {
@@ -433,19 +485,44 @@ Result<findings::Findings> KubernetesExecutor::audit_release(const plan::Release
   const auto stateful_set = TRY(client_.set(Age::recent));
   const auto record = TRY(read_record(stateful_set, pod_));
   const auto staged = record.releases.find(release.version);
-  if (staged != record.releases.end() && staged->second == release.image)
+  if (staged != record.releases.end() && staged->second == with_known_pin(stateful_set, release))
     return findings::Findings();
   return findings::Findings{kImageUntested.at(
       node_.name,
       fmt::format("{} has not been run on the Pod's Kubernetes node yet.", release.image))};
 }
 
+Result<void> KubernetesExecutor::stage(const plan::Release& planned) {
+  auto release = planned;
+  const auto recent = TRY(client_.set(Age::recent));
+  if (release.image.empty() || !needs_pin(recent, release.image)) return stage_image(release);
+  // The first Pod decides the digest for all.
+  static std::mutex first;
+  std::unique_lock lock(first);
+  const auto stateful_set = TRY(client_.set());
+  release.image = with_known_pin(stateful_set, planned);
+  if (release.image != planned.image) {
+    lock.unlock();
+    return stage_image(release);
+  }
+  const auto image_id = TRY(verify_image(planned, {{"-v"}}));
+  const auto digest = plan::split_image(image_id).digest;
+  if (digest.empty()) {
+    return Error(ErrorCode::refused,
+                 fmt::format("StatefulSet {} pins its image, but Kubernetes reports no digest for "
+                             "{}; name the image with its digest in --image or release.image",
+                             stateful_set.name,
+                             planned.image));
+  }
+  release.image += "@" + digest;
+  return stage_image(release);
+}
+
 // Runs the trial also for a staged release, because the rest of the template may have changed. It
 // does not while the server is down.
-Result<void> KubernetesExecutor::stage(const plan::Release& planned) {
+Result<void> KubernetesExecutor::stage_image(plan::Release release) {
   const auto [stateful_set, found] = TRY(client_.set_and_pod());
   const auto record = TRY(read_record(stateful_set, pod_));
-  auto release = planned;
   if (release.image.empty()) release.image = stateful_set.image;  // the plan keeps the release
   const auto existing = record.releases.find(release.version);
   const bool same = existing != record.releases.end() && existing->second == release.image;
@@ -458,21 +535,20 @@ Result<void> KubernetesExecutor::stage(const plan::Release& planned) {
                              stateful_set.image,
                              release.image));
   }
-  TRY(verify_image(release, version_arguments(stateful_set, container_)));
+  std::vector<std::vector<std::string>> arguments = {version_arguments(stateful_set, container_)};
+  // The config is tested next.
+  if (!node_.config.empty()) arguments.push_back({"-t", "-c", node_.config.string()});
+  TRY(verify_image(release, arguments));
   return client_.write_record(
       [&](PodRecord& latest) { latest.stage(release.version, release.image); });
 }
 
-Result<void> KubernetesExecutor::verify_image(const plan::Release& release,
-                                              const std::vector<std::string>& args) {
-  std::vector<std::vector<std::string>> arguments = {args};
-  // The config is tested next.
-  if (!node_.config.empty()) arguments.push_back({"-t", "-c", node_.config.string()});
+Result<std::string> KubernetesExecutor::verify_image(
+    const plan::Release& release, const std::vector<std::vector<std::string>>& arguments) {
   const auto tried = try_image(release.image, arguments);
   if (!tried) {
     return Error(ErrorCode::refused,
-                 fmt::format("{}: {} cannot be run on the Pod's Kubernetes node: {}",
-                             node_.name,
+                 fmt::format("{} cannot be run on the Pod's Kubernetes node: {}",
                              release.image,
                              tried.error().what));
   }
@@ -501,7 +577,7 @@ Result<void> KubernetesExecutor::verify_image(const plan::Release& release,
                              tried->errors,
                              release.image_id));
   }
-  return {};
+  return tried->errors;
 }
 
 Result<base::CommandResult> KubernetesExecutor::run(const base::Command& command) {
@@ -570,7 +646,11 @@ Result<std::string> KubernetesExecutor::read_file(const plan::fs::path& file) {
   if (*mounted) return std::move((*mounted)->text);
   auto read = kubectl_.exec(pod_, container_, {"cat", "--", file.string()});
   if (read) return read;
-  return Error(read.error())
+  // An image without `cat` has hardly any files.
+  const auto& what = read.error().what;
+  const bool is_missing = what.find("No such file") != std::string::npos ||
+                          what.find("executable file") != std::string::npos;
+  return Error(is_missing ? ErrorCode::not_found : read.error().code, what)
       .in(fmt::format("{}: not in a ConfigMap or Secret of Pod {}, and not readable in the Pod",
                       file.string(),
                       pod_));

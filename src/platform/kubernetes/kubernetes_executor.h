@@ -16,7 +16,8 @@
 // config and the rest of the template are not changed.
 //
 //   stage     runs a trial Pod from the template on the Kubernetes node of the server's Pod, to check
-//             that the image can be pulled there, starts, and reports the release's version
+//             that the image can be pulled there, starts, and reports the release's version. If the
+//             template pins its image, the new one is staged with the digest of that trial
 //   activate  sets the image in the StatefulSet's template and its update strategy to OnDelete, in
 //             a single patch that also records the previous ones. Only this writes the template, and
 //             only if it has another image. The running Pod stays
@@ -80,8 +81,10 @@ class KubernetesExecutor final : public Executor {
 
  private:
   base::Result<std::string> staged_image(const std::string& version);
-  base::Result<void> verify_image(const plan::Release& release,
-                                  const std::vector<std::string>& args);
+  base::Result<void> stage_image(plan::Release release);
+  // The first of the command lines prints the version. Returns the ID of the image.
+  base::Result<std::string> verify_image(const plan::Release& release,
+                                         const std::vector<std::vector<std::string>>& arguments);
 
   base::Result<Pod> pod_of_server(const base::ProcessId& server);
   std::vector<std::string> signal_command(Signal signal) const;
@@ -91,6 +94,7 @@ class KubernetesExecutor final : public Executor {
   base::Result<void> drain_without_prestop(const Pod& pod, std::chrono::seconds grace);
   base::Result<StatefulSet> wait_for_controller();
   base::Result<base::ProcessId> wait_for_next_pod();
+  base::Result<void> wait_until_ready();
   base::Error start_error(const Pod& pod);
 
   // Returns the result of the first of several command lines.

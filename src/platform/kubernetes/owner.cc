@@ -2,9 +2,10 @@
 #include "platform/kubernetes/owner.h"
 
 #include "base/shell.h"
+#include "base/text.h"
+#include "platform/kubernetes/helm_values.h"
 
 #include <algorithm>
-#include <regex>
 #include <vector>
 
 #include <fmt/format.h>
@@ -14,8 +15,6 @@ namespace platform {
 namespace {
 
 using base::Json;
-
-constexpr const char* kHelmRelease = "meta.helm.sh/release-name";
 
 // Source: argo-cd.readthedocs.io, "Resource Tracking". Its default label before 3.0 is also Helm's.
 std::string argo_owner(const Json& meta) {
@@ -29,42 +28,28 @@ std::string argo_owner(const Json& meta) {
   return has_written ? "Argo CD" : "";
 }
 
-// Returns the value for --set. Source: k8s/helm/charts/nats, values.yaml.
-std::string helm_value(const std::string& image, const std::string& former_image) {
-  // Helm would take what follows a comma for another value.
-  if (image.find_first_of(",\\{") != std::string::npos)
-    return "container.image.fullImageName=IMAGE";
-  const auto colon = image.rfind(':');
-  const bool is_other_tag =
-      colon != std::string::npos && former_image.starts_with(image.substr(0, colon + 1)) &&
-      image.find_first_of("@/", colon) == std::string::npos && image.find('@') == std::string::npos;
-  return is_other_tag ? "container.image.tag=" + image.substr(colon + 1)
-                      : "container.image.fullImageName=" + image;
-}
-
-// The release does not record where its chart came from. That of the official one is known.
-std::string helm_command(const StatefulSet& set,
-                         const std::string& former_image,
-                         const plan::ExecutorSpec& spec) {
-  static const std::regex official_chart(R"(nats-(\d+\.\d+\.\d+.*))");
+// A release does not record where its chart came from, so only the official one gets a command.
+std::string helm_advice(const StatefulSet& set,
+                        const std::string& former_image,
+                        const plan::ExecutorSpec& spec,
+                        const Json& release) {
   const auto& meta = set.object["metadata"];
-  const auto chart = meta["labels"]["helm.sh/chart"].text();
+  const auto name = meta["annotations"][kHelmRelease].text();
+  const auto values = values_for_image(release, former_image, set.image);
+  const auto version = official_chart_version(release);
   // Quotes do not keep a name from being an option, such as --post-renderer=PROGRAM.
-  const auto release = meta["annotations"][kHelmRelease].text();
-  std::vector<std::string> words = {
-      "helm", "upgrade", is_object_name(release) ? release : "RELEASE"};
-  if (std::smatch match; std::regex_match(chart, match, official_chart)) {
-    words.insert(words.end(), {"nats/nats", "--version", match.str(1)});
-  } else {
-    words.emplace_back("CHART");
+  if (values.empty() || version.empty() || !is_object_name(name)) {
+    return fmt::format("Set {} in the values of Helm release {}.",
+                       values.empty() ? "the image " + set.image : base::join(values, ","),
+                       name);
   }
-  const auto name_space = meta["annotations"]["meta.helm.sh/release-namespace"];
-  words.insert(words.end(), {"-n", name_space.text(meta["namespace"].text())});
+  std::vector<std::string> words = {
+      "helm", "upgrade", name, "nats/nats", "--version", version, "-n", meta["namespace"].text()};
   if (!spec.context.empty()) words.insert(words.end(), {"--kube-context", spec.context});
   if (!spec.kubeconfig.empty())
     words.insert(words.end(), {"--kubeconfig", spec.kubeconfig.string()});
-  words.insert(words.end(), {"--reuse-values", "--set", helm_value(set.image, former_image)});
-  return base::shell_line(words);
+  words.insert(words.end(), {"--reuse-values", "--set", base::join(values, ",")});
+  return "Prevent that with: " + base::shell_line(words);
 }
 
 }  // namespace
@@ -84,12 +69,13 @@ Owner owner_of(const StatefulSet& set) {
 
 std::string how_to_keep_image(const StatefulSet& set,
                               const std::string& former_image,
-                              const plan::ExecutorSpec& spec) {
+                              const plan::ExecutorSpec& spec,
+                              const Json& helm_release) {
   const auto owner = owner_of(set);
   if (owner.tool == Owner::Tool::helm) {
-    return fmt::format("The next `helm upgrade` would bring back {}. Prevent that with: {}",
+    return fmt::format("The next `helm upgrade` would bring back {}. {}",
                        former_image,
-                       helm_command(set, former_image, spec));
+                       helm_advice(set, former_image, spec, helm_release));
   }
   if (owner.reconciles()) {
     return fmt::format("Commit the image {} for {} to Git. Its next sync would bring back {}.",

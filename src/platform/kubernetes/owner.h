@@ -22,8 +22,10 @@ struct Owner {
 Owner owner_of(const StatefulSet& set);
 
 // Says how the operator makes the image of the template the owner's, which still has `former_image`.
+// `helm_release` is the result of read_helm_release().
 std::string how_to_keep_image(const StatefulSet& set,
                               const std::string& former_image,
-                              const plan::ExecutorSpec& spec);
+                              const plan::ExecutorSpec& spec,
+                              const base::Json& helm_release);
 
 }  // namespace platform

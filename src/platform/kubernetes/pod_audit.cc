@@ -17,20 +17,8 @@ namespace {
 
 using base::Json;
 
-// Lame duck mode takes longer than its duration: it also stops JetStream and closes the remaining
-// connections.
-constexpr std::chrono::seconds kStopMargin(15);
 // A server with much JetStream data takes minutes to become current.
 constexpr std::chrono::seconds kMinStartupTimeout = std::chrono::minutes(5);
-
-const findings::Kind kPodGracePeriod(
-    {.id = "pod-grace-period",
-     .severity = findings::Severity::error,
-     .why = "The server would be killed before it has drained its clients.",
-     .explanation = "natsctl stops a server by deleting its Pod. Kubernetes kills the process "
-                    "after terminationGracePeriodSeconds. That time must cover lame_duck_duration, "
-                    "and 15 seconds for the shutdown of JetStream.",
-     .source = "kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle"});
 
 const findings::Kind kPodProbes(
     {.id = "pod-probes",
@@ -131,17 +119,15 @@ void check_pod_stop(AuditReport& report,
                  "The Pod's containers share a process namespace, so the server's PID is unknown.",
                  "Set the node's pid_file in the plan, such as /var/run/nats/nats.pid.");
     }
+    return;
   }
   const std::chrono::seconds grace(spec["terminationGracePeriodSeconds"].integer(30));
-  const auto required = std::chrono::ceil<std::chrono::seconds>(lame_duck_duration) + kStopMargin;
-  if (grace >= required) return;
-  report.add(kPodGracePeriod,
+  if (grace >= lame_duck_duration) return;
+  report.add(kAbruptStop,
              fmt::format("The Pod's grace period is {}, but lame duck mode takes up to {}.",
                          base::format_duration(grace),
                          base::format_duration(lame_duck_duration)),
-             fmt::format("Set terminationGracePeriodSeconds: {} or a shorter lame_duck_duration, "
-                         "and recreate the Pods.",
-                         required.count()));
+             "Increase terminationGracePeriodSeconds, or shorten lame_duck_duration.");
 }
 
 void check_probes(AuditReport& report, const Json& container, const PodAuditContext& context) {

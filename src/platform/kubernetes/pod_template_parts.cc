@@ -38,7 +38,7 @@ PodTemplateParts copy_pod_template(const StatefulSet& set, const std::string& co
       .spec = Json::object({{"restartPolicy", "Never"}, {"automountServiceAccountToken", false}})};
   copy(parts.container,
        model,
-       {"env", "envFrom", "securityContext", "imagePullPolicy", "volumeMounts"});
+       {"env", "envFrom", "securityContext", "imagePullPolicy", "volumeMounts", "resources"});
   // Keep the binary of the template's command, which overrides the entry point of the image.
   const auto command = model["command"].texts();
   if (!command.empty())
@@ -54,6 +54,7 @@ PodTemplateParts copy_pod_template(const StatefulSet& set, const std::string& co
         "securityContext",
         "runtimeClassName",
         "hostUsers",
+        "resources",
         "tolerations",
         "nodeSelector"});
   if (const auto* nodes = pods["affinity"].find("nodeAffinity"))

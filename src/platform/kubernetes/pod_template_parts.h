@@ -6,8 +6,8 @@
 #include <string>
 
 // The parts of a StatefulSet's template that natsctl's own Pods copy: config, secrets, variables,
-// pull secrets, isolation and placement. Excludes persistent volume claims, which only the servers
-// may use, and the service account token. Pure.
+// pull secrets, resources, isolation and placement. Excludes persistent volume claims, which only the
+// servers may use, and the service account token. Pure.
 namespace platform {
 
 struct PodTemplateParts {

@@ -150,10 +150,39 @@ Result<void> StatefulSetClient::change_set(
     if (!wanted.spec.is_null()) patch.set("spec", wanted.spec);
     auto patched = kubectl_.patch("statefulset", before.name, patch, Kubectl::Merge::strategic);
     if (!patched) return std::move(patched).error().in("StatefulSet " + before.name);
-    if (wanted.spec.is_null()) return {};  // nobody else writes natsctl's annotations
-    const base::CleanupScope cleanup;
-    return restore_owners(before);
+    if (!wanted.spec.is_null()) {  // nobody else writes natsctl's annotations
+      const base::CleanupScope cleanup;
+      TRY(restore_owners(before));
+    }
+    if (!wanted.reason.empty()) add_event(before, wanted.reason, wanted.message);
+    return {};
   });
+}
+
+void StatefulSetClient::add_event(const StatefulSet& set,
+                                  const std::string& reason,
+                                  const std::string& message) {
+  const auto now = base::wall_now();
+  const auto time = base::format_time(std::chrono::floor<std::chrono::seconds>(now));
+  const auto& meta = set.object["metadata"];
+  const auto subject = Json::object({{"apiVersion", "apps/v1"},
+                                     {"kind", "StatefulSet"},
+                                     {"namespace", meta["namespace"]},
+                                     {"name", set.name},
+                                     {"uid", meta["uid"]}});
+  const auto event_name = fmt::format("{}.{:x}", set.name, now.time_since_epoch().count());
+  static_cast<void>(
+      kubectl_.create(Json::object({{"apiVersion", "v1"},
+                                    {"kind", "Event"},
+                                    {"metadata", Json::object({{"name", event_name}})},
+                                    {"involvedObject", subject},
+                                    {"type", "Normal"},
+                                    {"reason", reason},
+                                    {"message", message},
+                                    {"source", Json::object({{"component", kFieldManager}})},
+                                    {"firstTimestamp", time},
+                                    {"lastTimestamp", time},
+                                    {"count", 1}})));
 }
 
 // A patch takes over every field that it changes. Only one that changes no field can undo that.
@@ -198,7 +227,10 @@ Result<void> StatefulSetClient::begin_run() {
     rollout.is_finished = false;
     rollout.fingerprint = fingerprint_of(
         stateful_set, node_.executor.container, stateful_set.image, stateful_set.strategy);
-    return rollout == before ? Change() : Change{.annotations = annotations_with(rollout)};
+    if (rollout == before) return Change();
+    return Change{.annotations = annotations_with(rollout),
+                  .reason = "RunStarted",
+                  .message = "A run has started or resumed"};
   });
 }
 
@@ -207,7 +239,7 @@ Result<void> StatefulSetClient::finish_run() {
   return change_set([&](const StatefulSet& stateful_set) -> Result<Change> {
     TRY(check_unchanged(stateful_set));
     auto rollout = TRY(read_rollout(stateful_set));
-    if (rollout.image.empty() || std::exchange(rollout.is_finished, true)) return Change();
+    if (std::exchange(rollout.is_finished, true)) return Change();
     return Change{.annotations = annotations_with(rollout)};
   });
 }
@@ -220,7 +252,12 @@ Result<void> StatefulSetClient::end_run() {
     rollout.fingerprint.clear();
     if (std::exchange(rollout.is_finished, false) || rollout.image == rollout.former_image)
       rollout.former_image = rollout.image = "";
-    return rollout == before ? Change() : Change{.annotations = annotations_with(rollout)};
+    if (rollout == before) return Change();
+    return Change{.annotations = annotations_with(rollout),
+                  .reason = before.is_finished ? "RunFinished" : "RunStopped",
+                  .message = fmt::format("The run has left the image {} and the update strategy {}",
+                                         stateful_set.image,
+                                         stateful_set.strategy)};
   };
   TRY(change_set(clear));
   return restore_owners({});  // also those of a natsctl that died between its two patches
@@ -258,9 +295,12 @@ Result<void> StatefulSetClient::update_template_image(const std::string& image) 
     const auto container = Json::object({{"name", name}, {"image", image}});
     const auto pods = Json::object({{"containers", Json(Json::Array{container})}});
     const auto strategy = Json::object({{"type", kOnDelete}, {"rollingUpdate", nullptr}});
-    return Change{.annotations = annotations_with(rollout),
-                  .spec = Json::object({{"updateStrategy", strategy},
-                                        {"template", Json::object({{"spec", pods}})}})};
+    return Change{
+        .annotations = annotations_with(rollout),
+        .spec = Json::object(
+            {{"updateStrategy", strategy}, {"template", Json::object({{"spec", pods}})}}),
+        .reason = "ImageChanged",
+        .message = fmt::format("New Pods get {} instead of {}", image, stateful_set.image)};
   });
 }
 

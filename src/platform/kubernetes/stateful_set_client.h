@@ -58,10 +58,15 @@ class StatefulSetClient final : public RecordStore {
   // Adds a replica if the StatefulSet was scaled down and has lost exactly this Pod.
   base::Result<void> scale_up();
 
+  // Adds an Event to the StatefulSet, if the user may. A run does not depend on it.
+  void add_event(const StatefulSet& set, const std::string& reason, const std::string& message);
+
  private:
   struct Change {
     base::Json annotations = {};
     base::Json spec = {};
+    std::string reason = {};  // of the Event that reports the change; empty: none
+    std::string message = {};
   };
 
   // Applies what `change` returns for the current StatefulSet, unless that is empty.

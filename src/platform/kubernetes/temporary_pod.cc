@@ -48,14 +48,12 @@ Json service_of(const StatefulSet& set, const TemporaryPod& temporary) {
 Json pod_of(const StatefulSet& set, const TemporaryPod& temporary) {
   auto [container, spec] = copy_pod_template(set, temporary.container);
   const auto& template_spec = set.object["spec"]["template"]["spec"];
-  const auto& model = container_in(template_spec, temporary.container);
   container.set("name", temporary.container);
   container.set("image", temporary.image);
   container.set("args", Json(temporary.args));
   const auto drain = Json::object({{"command", Json::Array{"nats-server", "--signal", "ldm=1"}}});
   container.set("lifecycle", Json::object({{"preStop", Json::object({{"exec", drain}})}}));
   spec.set("activeDeadlineSeconds", std::int64_t{temporary.lifetime.count()});
-  if (const auto* resources = model.find("resources")) container.set("resources", *resources);
   // A mounted Secret is read-only, but the server may need to write next to its config. Therefore
   // the files are mounted individually into a writable directory.
   auto mounts = container["volumeMounts"].is_null() ? Json::array() : container["volumeMounts"];

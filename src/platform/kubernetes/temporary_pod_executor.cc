@@ -121,8 +121,9 @@ Result<findings::Findings> TemporaryPodExecutor::audit(const ConfigSummary& /*co
 
 Result<void> TemporaryPodExecutor::stage(const plan::Release& release) {
   TRY(model_.stage(release));
+  const auto staged = TRY(model_.program(release.version)).string();
   auto pod_record = TRY(record());
-  pod_record.releases[release.version] = release.image;
+  pod_record.releases[release.version] = staged.substr(std::string_view(kImagePrefix).size());
   return write_record(pod_record);
 }
 

@@ -16,10 +16,35 @@ using base::Json;
 constexpr int kMaxLifetimeSeconds =
     900;  // max lifetime if it is not deleted; a trial takes seconds
 
+// Keeps the kinds of requests and limits of a container or Pod, with amounts that suffice for a trial.
+void shrink_resources(Json& owner) {
+  static const auto amounts =
+      Json::object({{"requests", Json::object({{"cpu", "10m"}, {"memory", "32Mi"}})},
+                    {"limits", Json::object({{"cpu", "250m"}, {"memory", "256Mi"}})}});
+  if (!owner.find("resources")) return;
+  auto small = Json::object();
+  for (const auto* kind : {"cpu", "memory"}) {
+    const auto add = [&](const char* bound) {
+      auto of_bound = small[bound];
+      of_bound.set(kind, amounts[bound][kind]);
+      small.set(bound, std::move(of_bound));
+    };
+    const bool has_limit = owner["resources"]["limits"].find(kind) != nullptr;
+    if (has_limit) add("limits");
+    // Without a request, the limit would be requested.
+    if (has_limit || owner["resources"]["requests"].find(kind)) add("requests");
+  }
+  owner.set("resources", std::move(small));
+}
+
 }  // namespace
 
 Json trial_pod(const StatefulSet& set, const Trial& trial) {
   auto [container, spec] = copy_pod_template(set, trial.container);
+  if (trial.size == Trial::Size::small) {
+    shrink_resources(container);
+    shrink_resources(spec);
+  }
   container.set("name", kTrialContainer);
   container.set("image", trial.image);
   container.set("args", Json(trial.args));

@@ -22,6 +22,10 @@ struct Trial {
   std::string image;
   std::vector<std::string> args;
   std::string node_name = {};  // the Kubernetes node to run on; empty: selected by the scheduler
+  // A quota demands the kinds of resources that a member has. But the Kubernetes node of a large server
+  // may have no room for a second one, so a trial asks for less, unless a LimitRange forbids that.
+  enum class Size { small, member };
+  Size size = Size::small;
 };
 
 // Builds a Pod like those of the StatefulSet (pod_template_parts.h). It is not restarted,

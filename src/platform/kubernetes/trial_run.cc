@@ -3,7 +3,12 @@
 
 #include "base/text.h"
 #include "base/wait.h"
+#include "base/workers.h"
 #include "platform/kubernetes/template_sources.h"
+
+#include <atomic>
+#include <mutex>
+#include <shared_mutex>
 
 #include <fmt/core.h>
 
@@ -21,6 +26,9 @@ constexpr base::nanoseconds kTrialTimeout = std::chrono::minutes(10);
 // allows for a retry by the kubelet
 constexpr base::nanoseconds kImageErrorTimeout = std::chrono::seconds(20);
 constexpr base::nanoseconds kTrialPollInterval = std::chrono::milliseconds(100);
+// A quota counts a deleted Pod until its controller has noticed the deletion.
+constexpr base::nanoseconds kQuotaTimeout = std::chrono::seconds(15);
+constexpr base::nanoseconds kQuotaPollInterval = std::chrono::milliseconds(500);
 constexpr int kMaxTrialLines = 1000;
 
 // Deletes terminated trial Pods of killed natsctl processes.
@@ -33,23 +41,58 @@ Result<void> remove_finished_trials(Kubectl& kubectl, const std::string& target_
   return {};
 }
 
-// The Pod exists already if the response to an earlier request was lost.
+// After a conflict, the Pod exists already if the response to an earlier request was lost. Otherwise
+// the conflict was about the usage of a quota.
 Result<Json> create_trial(Kubectl& kubectl, const Json& pod) {
   auto created = kubectl.create(pod);
   if (created || created.error().code != ErrorCode::protocol) return created;
-  return kubectl.get("pod", pod["metadata"]["name"].text());
+  auto existing = kubectl.get("pod", pod["metadata"]["name"].text());
+  return existing ? std::move(existing) : std::move(created);
 }
 
-base::CommandResult result_of_trial(Kubectl& kubectl, const Json& object) {
+// Source: kubernetes staging/src/k8s.io/apiserver/pkg/admission/plugin/resourcequota/controller.go
+bool lacks_quota(const Error& error) {
+  return error.code == ErrorCode::protocol ||
+         error.what.find("exceeded quota") != std::string::npos;
+}
+
+Result<Json> create_trial_within_quota(Kubectl& kubectl, const Json& pod, base::Time deadline) {
+  const auto timeout = std::max<base::nanoseconds>(deadline - base::real_clock().now(), {});
+  Result<Json> created = Json();
+  const auto is_decided = [&] {
+    created = create_trial(kubectl, pod);
+    return created || !lacks_quota(created.error());
+  };
+  TRY(base::wait_until(
+      {"waiting for room for a trial Pod in the ResourceQuota", timeout, kQuotaPollInterval},
+      is_decided));
+  if (created || created.error().code == ErrorCode::canceled) return created;
+  return Error(ErrorCode::refused,
+               fmt::format("Kubernetes refuses the trial Pod: {}{}",
+                           created.error().what,
+                           lacks_quota(created.error())
+                               ? "; make room for one small Pod in the ResourceQuota"
+                               : ""));
+}
+
+// A Pod that the kubelet has rejected, evicted or killed says nothing about the release or the config.
+Result<base::CommandResult> result_of_trial(Kubectl& kubectl, const Json& object) {
+  const auto& statuses = object["status"]["containerStatuses"].items();
+  const auto status = statuses.empty() ? Json() : statuses.front();
+  const auto& terminated = status["state"]["terminated"];
+  const auto message = read_pod(object, kTrialContainer).message;
+  if (terminated.is_null() || terminated["reason"].text() == "OOMKilled" ||
+      object["status"]["reason"].is_text()) {
+    return Error(
+        ErrorCode::refused,
+        "Kubernetes has ended the trial Pod: " + object["status"]["message"].text(message));
+  }
   const auto logs =
       kubectl.logs(object["metadata"]["name"].text(), kTrialContainer, kMaxTrialLines);
-  const bool has_failed = object["status"]["phase"].text() == "Failed";
-  const auto& status = object["status"]["containerStatuses"].items();
-  const auto terminated = status.empty() ? Json() : status.front()["state"]["terminated"];
-  base::CommandResult result{.status = static_cast<int>(terminated["exitCode"].integer(has_failed)),
+  base::CommandResult result{.status = static_cast<int>(terminated["exitCode"].integer()),
                              .output = logs ? *logs : ""};
-  if (base::trim(result.output).empty()) result.output = read_pod(object, kTrialContainer).message;
-  if (!status.empty()) result.errors = status.front()["imageID"].text();
+  if (base::trim(result.output).empty()) result.output = message;
+  result.errors = status["imageID"].text();
   return result;
 }
 
@@ -79,6 +122,33 @@ Result<base::CommandResult> wait_for_trial(Kubectl& kubectl, const Json& trial) 
   return result_of_trial(kubectl, object);
 }
 
+// The trials of all servers run together. One that is refused is repeated while no other runs, because
+// they may have used up a quota. If it was refused for another reason, it gets the resources of a member.
+Result<base::CommandResult> run_trial(Kubectl& kubectl, const StatefulSet& set, Trial trial) {
+  static std::shared_mutex turn;
+  static std::atomic<base::Time> last_removal;
+  const auto finish = [&](const Json& pod) -> Result<base::CommandResult> {
+    auto result = wait_for_trial(kubectl, pod);
+    const base::CleanupScope cleanup;
+    TRY(kubectl.remove(pod, std::chrono::seconds(0)));
+    last_removal = base::real_clock().now();
+    return result;
+  };
+  {
+    const std::shared_lock together(turn);
+    const auto created = create_trial(kubectl, trial_pod(set, trial));
+    if (created) return finish(*created);
+    if (!lacks_quota(created.error())) {
+      if (created.error().code != ErrorCode::refused) return created.error();
+      trial.size = Trial::Size::member;
+    }
+  }
+  const auto refusal = base::real_clock().now();
+  const std::lock_guard alone(turn);
+  const auto deadline = std::max(refusal, last_removal.load()) + kQuotaTimeout;
+  return finish(TRY(create_trial_within_quota(kubectl, trial_pod(set, trial), deadline)));
+}
+
 }  // namespace
 
 std::string first_line_of(const base::CommandResult& result) {
@@ -95,22 +165,10 @@ Result<base::CommandResult> TrialRunner::run(const StatefulSet& set,
   if (const auto known = passed_.find(key_of(trials.front())); known != passed_.end())
     return known->second;
   TRY(remove_finished_trials(kubectl_, trials.front().target_pod));
-  std::vector<Json> pods;
-  std::vector<base::CommandResult> results;
-  const auto run_all = [&]() -> Result<void> {
-    for (const auto& trial : trials)
-      pods.push_back(TRY(create_trial(kubectl_, trial_pod(set, trial))));
-    for (const auto& pod : pods)
-      results.push_back(TRY(wait_for_trial(kubectl_, pod)));
-    return {};
-  };
-  const auto finished = run_all();
-  const base::CleanupScope cleanup;
-  for (const auto& pod : pods)
-    TRY(kubectl_.remove(pod, std::chrono::seconds(0)));
-  if (!finished) return finished.error();
+  const auto results = base::map_concurrently(
+      trials, trials.size(), [&](const Trial& trial) { return run_trial(kubectl_, set, trial); });
   for (std::size_t i = 0; i < trials.size() && sources; ++i) {
-    if (results[i].ok()) passed_[key_of(trials[i])] = results[i];
+    if (results[i] && results[i]->ok()) passed_[key_of(trials[i])] = *results[i];
   }
   return results.front();
 }

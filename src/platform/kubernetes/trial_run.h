@@ -17,9 +17,10 @@ class TrialRunner {
  public:
   explicit TrialRunner(Kubectl& kubectl) : kubectl_(kubectl) {}
 
-  // Creates the Pods together, waits until they have terminated, and deletes them. Returns the result
-  // of the first. There, `errors` is the ID of the image as the kubelet reports it. The other trials
-  // save the time of later calls. Returns ErrorCode::refused if a Pod cannot be started.
+  // Creates the Pods, waits until they have terminated, and deletes them. They run together, or one at
+  // a time if a quota demands it. Returns the result of the first. There, `errors` is the ID of the image
+  // as the kubelet reports it. The other trials save the time of later calls. Returns ErrorCode::refused
+  // if Kubernetes does not let the Pod run to its end.
   base::Result<base::CommandResult> run(const StatefulSet& set, const std::vector<Trial>& trials);
 
  private:

@@ -1,0 +1,1 @@
+image: { registry: localhost, repository: bitnami/nats, tag: "", digest: "" }
