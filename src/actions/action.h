@@ -72,6 +72,8 @@ struct Context {
   base::Result<void> pause(base::nanoseconds duration) const;
 };
 
+struct Manual;  // common/manual_commands.h
+
 struct Action {
   std::string name;  // in playbook/action_type.h, which has its properties
   // Returns whether the action is already done.
@@ -81,9 +83,8 @@ struct Action {
   std::function<base::Result<void>(Context&)> apply;
   // Returns the commands that do this by hand, for a shell on the operator's host. The runbook adds
   // the checks (playbook/runbook.h). None: an upgrade by hand does without the action.
-  std::function<std::vector<std::string>(const plan::Plan&, const playbook::Step&)>
-      manual_commands =
-          [](const plan::Plan&, const playbook::Step&) { return std::vector<std::string>(); };
+  std::function<std::vector<std::string>(const Manual&, const playbook::Step&)> manual_commands =
+      [](const Manual&, const playbook::Step&) { return std::vector<std::string>(); };
 };
 
 }  // namespace actions

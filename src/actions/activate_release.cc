@@ -50,14 +50,14 @@ base::Result<void> revert(Context& context) {
   return executor->activate(version);
 }
 
-std::vector<std::string> activation_commands(const plan::Plan& plan, const playbook::Step& step) {
-  const auto* node = manual_node(plan, step);
-  return node ? runbook_of(plan, *node)->activate() : Lines();
+std::vector<std::string> activation_commands(const Manual& manual, const playbook::Step& step) {
+  const auto* runbook = manual.runbook_of(step);
+  return runbook ? runbook->activate() : Lines();
 }
 
-std::vector<std::string> revert_commands(const plan::Plan& plan, const playbook::Step& step) {
-  const auto* node = manual_node(plan, step);
-  return node ? runbook_of(plan, *node)->revert() : Lines();
+std::vector<std::string> revert_commands(const Manual& manual, const playbook::Step& step) {
+  const auto* runbook = manual.runbook_of(step);
+  return runbook ? runbook->revert() : Lines();
 }
 
 }  // namespace

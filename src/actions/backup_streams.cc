@@ -7,6 +7,7 @@
 #include "actions/common/replicas.h"
 #include "base/files.h"
 #include "base/first_few.h"
+#include "base/printable.h"
 #include "base/s2_reader.h"
 #include "base/shell.h"
 #include "base/text.h"
@@ -179,10 +180,18 @@ Result<void> verify_backup(const base::fs::path& file) {
 Action backup_streams() {
   return {.name = "backup-streams",
           .apply = back_up_all_streams,
-          .manual_commands = [](const plan::Plan& plan, const playbook::Step&) {
-            return Lines{
-                fmt::format("nats account backup --check {}   # as a user of each account",
-                            actions::quoted((plan.policy.jetstream.backup / "ACCOUNT").string()))};
+          .manual_commands = [](const Manual& manual, const playbook::Step&) {
+            Lines lines;
+            for (const auto& [key, group] : manual.groups) {
+              // An account's name must not lead out of the directory.
+              const auto name = base::url_encode(group.account);
+              const auto directory = manual.plan.policy.jetstream.backup / ("account-" + name);
+              const auto line = fmt::format("nats account backup --check {}   # as a user of {}",
+                                            base::shell_word(directory.string()),
+                                            base::printable_line(group.account));
+              if (lines.empty() || lines.back() != line) lines.push_back(line);
+            }
+            return lines;
           }};
 }
 

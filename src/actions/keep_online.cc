@@ -186,29 +186,62 @@ Result<void> help_stay_online(Context& context) {
                     .risk = risk});
 }
 
+// ---- by hand
+
+Lines commands_that_add_replicas(const Manual& manual, const playbook::Step&) {
+  const auto count = std::to_string(kOnlineReplicas);
+  Lines lines;
+  for (const auto& [key, group] : manual.scaled) {
+    lines.push_back(await_group("scale", group, count));
+    if (!group.consumer.empty()) {
+      lines.push_back(await_group("current", group, count));
+      continue;
+    }
+    for (const auto& follower : manual.with_consumers(group)) {
+      if (follower.consumer.empty() || !manual.scaled.contains(follower.key()))
+        lines.push_back(await_group("current", follower, count));
+    }
+    lines.push_back(await_group("each copied", group));
+  }
+  return lines;
+}
+
+// A group keeps the replica of its leader. Consumers go with their stream. Those of a work queue or an
+// interest stream may never have fewer replicas than it.
+Lines commands_that_restore_replicas(const Manual& manual, const playbook::Step&) {
+  Lines leaders;
+  Lines first;
+  Lines streams;
+  Lines last;
+  for (const auto& [key, group] : manual.scaled) {
+    const auto original = original_state_of(group);
+    if (group.consumer.empty()) {
+      for (const auto& follower : manual.with_consumers(group))
+        leaders.push_back(await_group("lead", follower, original.leader));
+    }
+    auto& consumers = group.replicas.front().stream->config.retention == "limits" ? first : last;
+    for (const auto* function : {"scale", "current"}) {
+      (group.consumer.empty() ? streams : consumers)
+          .push_back(await_group(function, group, std::to_string(original.replicas)));
+    }
+  }
+  for (const auto& more : {first, streams, last})
+    leaders.insert(leaders.end(), more.begin(), more.end());
+  return leaders;
+}
+
 }  // namespace
 
 Action add_replicas() {
   return {.name = "add-replicas",
           .apply = help_stay_online,
-          .manual_commands = [](const plan::Plan&, const playbook::Step&) {
-            return Lines{
-                "nats stream report   # write down the replica counts and leaders",
-                "nats stream edit STREAM --replicas 3   # each that natsctl check keeps online",
-                "nats consumer edit STREAM CONSUMER --replicas 3   # likewise",
-                "nats stream info STREAM   # until all replicas are current"};
-          }};
+          .manual_commands = commands_that_add_replicas};
 }
 
 Action restore_replicas() {
   return {.name = "restore-replicas",
           .apply = help_restore,
-          .manual_commands = [](const plan::Plan&, const playbook::Step&) {
-            return Lines{
-                "nats stream cluster step-down STREAM   # until it has its previous leader",
-                "nats consumer edit STREAM CONSUMER --replicas COUNT   # as written down",
-                "nats stream edit STREAM --replicas COUNT"};
-          }};
+          .manual_commands = commands_that_restore_replicas};
 }
 
 }  // namespace actions

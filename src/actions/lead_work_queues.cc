@@ -3,6 +3,7 @@
 #include "actions/common/manual_commands.h"
 #include "actions/common/replicas.h"
 #include "cluster/leaders.h"
+#include "cluster/replication.h"
 #include "cluster/restart_risks.h"
 #include "rules/changes.h"
 
@@ -87,19 +88,36 @@ base::Result<void> help_queues(Context& context) {
                         }});
 }
 
+// Returns whether enough replicas of the stream can vote for the step's node, once that is upgraded.
+bool can_be_elected(const Manual& manual,
+                    const playbook::Step& step,
+                    const cluster::RaftGroupView& stream) {
+  if (!cluster::has_only_old_voters(manual.plan, stream, manual.now)) return true;
+  const bool is_scaled = manual.scaled.contains(stream.key());
+  int voters = 0;
+  for (const auto& member : playbook::members_of(manual.steps)) {
+    if (is_scaled || stream.replica_on(member)) ++voters;
+    if (member == step.node) break;
+  }
+  return 2 * voters > (is_scaled ? cluster::kOnlineReplicas : stream.expected_replicas());
+}
+
+Lines commands_that_lead_queues(const Manual& manual, const playbook::Step& step) {
+  Lines lines;
+  for (const auto& [key, stream] : manual.queues) {
+    if (!can_be_elected(manual, step, stream)) continue;
+    for (const auto& group : manual.with_consumers(stream))
+      lines.push_back(await_group("lead", group, step.node));
+  }
+  return lines;
+}
+
 }  // namespace
 
 Action lead_work_queues() {
   return {.name = "lead-work-queues",
           .apply = help_queues,
-          .manual_commands = [](const plan::Plan& plan, const playbook::Step& step) {
-            if (!rules::kLeaderOrdersRemovals.is_in(plan.release.version)) return Lines();
-            return Lines{
-                "# Only if the others run a release before 2.11, for each work queue and interest "
-                "stream:",
-                "#   nats stream cluster step-down STREAM, until " + step.node + " leads",
-                "#   nats consumer cluster step-down STREAM CONSUMER, likewise"};
-          }};
+          .manual_commands = commands_that_lead_queues};
 }
 
 }  // namespace actions

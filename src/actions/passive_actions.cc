@@ -150,8 +150,8 @@ Action wait_for_gate() {
 Action soak() {
   return {.name = "soak",
           .apply = wait_for_soak,
-          .manual_commands = [](const plan::Plan& plan, const playbook::Step& step) {
-            const auto time = soak_time(plan, step);
+          .manual_commands = [](const Manual& manual, const playbook::Step& step) {
+            const auto time = soak_time(manual.plan, step);
             const auto seconds =
                 std::chrono::ceil<std::chrono::seconds>(time ? *time : base::nanoseconds{});
             return Lines{fmt::format("sleep {}", seconds.count())};
@@ -165,7 +165,7 @@ Action verify() {
 Action run_command() {
   return {.name = "run-command",
           .apply = run_hook,
-          .manual_commands = [](const plan::Plan&, const playbook::Step& step) {
+          .manual_commands = [](const Manual&, const playbook::Step& step) {
             return Lines{"NATSCTL_NODE=" + quoted(step.node) + " sh -c " +
                          quoted(read_command_line(step))};
           }};

@@ -99,10 +99,10 @@ Result<void> apply(Context& context) {
   return handle_rejection(context, *node, *executor);
 }
 
-std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook::Step& step) {
-  const auto* node = manual_node(plan, step);
-  if (!node) return {};
-  return {runbook_of(plan, *node)->signal(platform::Signal::reload),
+std::vector<std::string> manual_commands(const Manual& manual, const playbook::Step& step) {
+  const auto* runbook = manual.runbook_of(step);
+  if (!runbook) return {};
+  return {runbook->signal(platform::Signal::reload),
           "get varz | jq -r '.data // . | .config_load_time'   # it is new, or the log names what "
           "needs a restart"};
 }

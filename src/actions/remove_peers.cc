@@ -115,12 +115,17 @@ Result<void> remove_named_peers(Context& context) {
 }  // namespace
 
 Action remove_peers() {
-  return {
-      .name = "remove-peers",
-      .apply = remove_named_peers,
-      .manual_commands = [](const plan::Plan&, const playbook::Step&) {
-        return Lines{"nats server cluster peer-remove NAME   # as a user of the system account"};
-      }};
+  return {.name = "remove-peers",
+          .apply = remove_named_peers,
+          .manual_commands = [](const Manual&, const playbook::Step& step) {
+            Lines lines;
+            const auto options = playbook::repair_options_of({.list = {step}});
+            for (const auto& peer : options.peers) {
+              lines.push_back("nats server cluster peer-remove " + actions::quoted(peer) +
+                              "   # as a user of the system account");
+            }
+            return lines;
+          }};
 }
 
 }  // namespace actions

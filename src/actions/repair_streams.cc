@@ -420,11 +420,9 @@ Result<void> check_equal(const StreamReadings& readings) {
 Action repair_streams() {
   return {.name = "repair-streams",
           .apply = repair_damaged_streams,
-          .manual_commands = [](const plan::Plan&, const playbook::Step&) {
-            return Lines{"nats stream cluster step-down STREAM   # until a good replica leads",
-                         "nats stream backup STREAM DIRECTORY",
-                         "nats stream edit STREAM --replicas 1",
-                         "nats stream edit STREAM --replicas COUNT"};
+          // Which replica is a good one cannot be told by hand.
+          .manual_commands = [](const Manual& manual, const playbook::Step&) {
+            return Lines{manual.natsctl({"repair"})};
           }};
 }
 

@@ -60,9 +60,9 @@ Result<void> restart_member(Context& context) {
   return restart_if_raft_responses_lost(context, *node);
 }
 
-Lines restart_commands(const plan::Plan& plan, const playbook::Step& step) {
-  const auto* node = manual_node(plan, step);
-  return node ? runbook_of(plan, *node)->restart() : Lines();
+Lines restart_commands(const Manual& manual, const playbook::Step& step) {
+  const auto* runbook = manual.runbook_of(step);
+  return runbook ? runbook->restart() : Lines();
 }
 
 }  // namespace

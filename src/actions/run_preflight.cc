@@ -19,10 +19,10 @@ base::Result<void> repeat_checks(Context& context) {
   return findings::refusal(found, plan.policy.accept);
 }
 
-Lines manual_preflight(const plan::Plan& plan, const playbook::Step& step) {
-  const auto* node = manual_node(plan, step);
-  if (node == nullptr || node->config.empty()) return {};
-  return {runbook_of(plan, *node)->test_config()};
+Lines manual_preflight(const Manual& manual, const playbook::Step& step) {
+  const auto* runbook = manual.runbook_of(step);
+  if (runbook == nullptr || manual.plan.find(step.node)->config.empty()) return {};
+  return {runbook->test_config()};
 }
 
 }  // namespace

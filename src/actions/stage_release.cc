@@ -90,9 +90,9 @@ base::Result<void> apply(Context& context) {
       base::join(errors, "\n"));
 }
 
-std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook::Step& step) {
-  const auto* node = manual_node(plan, step);
-  return node ? runbook_of(plan, *node)->stage() : Lines();
+std::vector<std::string> manual_commands(const Manual& manual, const playbook::Step& step) {
+  const auto* runbook = manual.runbook_of(step);
+  return runbook ? runbook->stage() : Lines();
 }
 
 }  // namespace

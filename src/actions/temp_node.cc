@@ -226,12 +226,12 @@ Result<void> remove(Context& context) {
 }
 
 // The config of the temporary node is derived from a member's, which is no work to do by hand.
-Lines add_commands(const plan::Plan& plan, const playbook::Step&) {
-  return {"natsctl add-temp-node " + quoted(plan.file.string())};
+Lines add_commands(const Manual& manual, const playbook::Step&) {
+  return {manual.natsctl({"add-temp-node"})};
 }
 
-Lines remove_commands(const plan::Plan& plan, const playbook::Step&) {
-  return {"natsctl remove-temp-node " + quoted(plan.file.string())};
+Lines remove_commands(const Manual& manual, const playbook::Step&) {
+  return {manual.natsctl({"remove-temp-node"})};
 }
 
 }  // namespace

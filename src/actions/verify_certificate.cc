@@ -46,8 +46,8 @@ Result<void> apply(Context& context) {
           expected->expires_at));
 }
 
-std::vector<std::string> manual_commands(const plan::Plan& plan, const playbook::Step& step) {
-  const auto* node = manual_node(plan, step);
+std::vector<std::string> manual_commands(const Manual& manual, const playbook::Step& step) {
+  const auto* node = manual.plan.find(step.node);
   if (!node) return {};
   return {"nats server check connection -s tls://" + node->client.text() +
           "   # trusting only the new CA"};

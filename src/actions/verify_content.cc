@@ -4,7 +4,6 @@
 #include "actions/action_factories.h"
 #include "actions/common/damaged_leaders.h"
 #include "actions/common/for_each_group.h"
-#include "actions/common/manual_commands.h"
 #include "actions/common/replicas.h"
 #include "base/digest.h"
 #include "base/files.h"
@@ -301,13 +300,7 @@ Result<std::size_t> compare_content(const ReplicaContent& earlier, const Replica
 }
 
 Action verify_content() {
-  return {.name = "verify-content",
-          .apply = verify_selected_streams,
-          .manual_commands = [](const plan::Plan&, const playbook::Step&) {
-            return Lines{
-                "nats stream get STREAM SEQUENCE --json | sha256sum   # of each message",
-                "nats stream cluster step-down STREAM   # repeat with each replica as the leader"};
-          }};
+  return {.name = "verify-content", .apply = verify_selected_streams};
 }
 
 }  // namespace actions

@@ -6,6 +6,7 @@
 #include "net/simple_client.h"
 #include "output/event_format.h"
 #include "plan/nats_context.h"
+#include "upgrade/runbook.h"
 #include "upgrade/session.h"
 
 #include <algorithm>
@@ -25,6 +26,8 @@ struct TrafficOptions {
   int count = 0;
   std::string interval = "0s";
   std::string timeout = "2s";
+  std::string plan;
+  std::string account;
 };
 
 std::shared_ptr<TrafficOptions> add_client_options(CLI::App& app) {
@@ -109,6 +112,10 @@ int pub(const Globals& globals, const TrafficOptions& options) {
 }
 
 int request(const Globals& globals, const TrafficOptions& options) {
+  if (!options.plan.empty()) {
+    return upgrade::send_stream_request(
+        globals, {options.plan, options.account, options.subject, options.data});
+  }
   if (const auto timeout = base::parse_duration(options.timeout); !timeout) {
     return fail(base::Error(timeout.error()).in("--timeout"), run::kUsageError);
   }
@@ -149,6 +156,14 @@ Command request_command() {
             app.add_option("DATA", options->data, "Payload")->type_name("");
             app.add_option("--timeout", options->timeout, "Timeout of the request")
                 ->type_name("DURATION");
+            auto* plan = app.add_option("--plan",
+                                        options->plan,
+                                        "Reach a stream or consumer of this plan's cluster as an "
+                                        "upgrade does; SUBJECT is one of the JetStream API")
+                             ->type_name("FILE");
+            plan->needs(app.add_option("--account", options->account, "Account of that stream")
+                            ->type_name("NAME")
+                            ->needs(plan));
             return [options](const Globals& globals) { return request(globals, *options); };
           }};
 }

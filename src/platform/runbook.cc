@@ -19,10 +19,18 @@ Runbook::Runbook(plan::Node node, plan::Release release)
 
 std::string Runbook::request(const std::string& path) const {
   if (node_.monitor) {
-    const auto line = "curl -s " + base::shell_word(node_.monitor_url() + path);
-    if (!spec().is_remote() || node_.monitor.is_loopback()) return on_host(line);
+    const auto curl = "curl -s " + base::shell_word(node_.monitor_url() + path);
+    auto line = on_host(curl);
+    if (!spec().is_remote()) return line;
     // A firewall may be in the way, and the host may lack curl.
-    return line + " --max-time 2 || " + on_host(line);
+    if (!node_.monitor.is_loopback()) line = curl + " --max-time 2 || " + line;
+    if (node_.monitor_tls) return line;
+    return line +
+           fmt::format(
+               " ||\n    printf 'GET %s HTTP/1.0\\r\\n\\r\\n' {} | ssh -W {} {} | sed '1,/^.$/d'",
+               base::shell_word(node_.monitor_path + path),
+               base::shell_word(node_.monitor.text()),
+               base::shell_word(spec().host));
   }
   auto endpoint = path.substr(1);
   std::transform(endpoint.begin(), endpoint.end(), endpoint.begin(), [](unsigned char c) {

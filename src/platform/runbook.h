@@ -12,7 +12,8 @@ namespace platform {
 
 using Lines = std::vector<std::string>;
 
-// The shell commands with which an operator does by hand what the executor of a node does. Pure.
+// The shell commands with which an operator does by hand what the executor of a node does. All
+// functions but read_deployment() are pure. A command may call `await` of playbook/runbook.h.
 class Runbook {
  public:
   Runbook(plan::Node node, plan::Release release);
@@ -33,6 +34,9 @@ class Runbook {
   // Requests a monitoring endpoint such as "/varz": with curl, or with the nats CLI as a user of the
   // system account.
   virtual std::string request(const std::string& path) const;
+
+  // Reads what the commands must know about the node's container or StatefulSet. Read-only.
+  virtual base::Result<void> read_deployment(const plan::Policy::Drain& /*drain*/) { return {}; }
 
  protected:
   const plan::Node& node() const { return node_; }

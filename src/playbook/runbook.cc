@@ -121,7 +121,11 @@ std::string describe_way_back(const RunbookInput& input) {
   return "Each server keeps its previous release. If a step fails, change no other server, and "
          "follow "
          "\"Going back\" at the end for this one. To undo all, follow it for each upgraded server, "
-         "last one first.";
+         "last one first." +
+         std::string(input.functions.empty()
+                         ? ""
+                         : " Then restore the replica counts, and remove a temporary server, as in "
+                           "\"After the last server\".");
 }
 
 std::string first_page(const RunbookInput& input) {
@@ -141,7 +145,7 @@ std::string first_page(const RunbookInput& input) {
 
 constexpr std::string_view kSetup = R"sh(## Set up a shell
 
-Type all commands into one bash on this host, which needs curl and jq.{system}
+Type all commands into one bash on this host, which needs {programs}.{system}
 A command for another host begins with `ssh`. Go on only if a step ends without an error.
 First paste this. The table has what differs between the servers, and `use NAME` selects one.
 
@@ -150,18 +154,22 @@ SERVERS='
 {table}'
 use() {{ read -r {variables} < <(awk -v name="$1" '$1 == name' <<<"$SERVERS") || {{ echo "no server $1"; false; }}; }}
 each() {{ for name in {names}; do (use $name && "$@") || {{ WHO=$name; return 1; }}; done; }}
-await() {{ WHO=${{NODE-}}; for _ in $(seq {timeout}); do "$@" && echo "ok: $*" && return; sleep 1; done; echo "FAILED at $WHO: $*"; false; }}
+await() {{
+  local end=$((SECONDS + {timeout})); WHO=${{NODE-}}
+  until "$@"; do [ $SECONDS -lt $end ] || {{ echo "FAILED at $WHO: $*"; return 1; }}; sleep 1; done; echo "ok: $*"
+}}
 {ssh}get() {{
   {request}
 }}
-field() {{ get $1 2>/dev/null | jq -r ".data // . | $2"; }}
+field() {{ get "$1" 2>/dev/null | jq -r "${{@:3}}" ".data // . | $2"; }}
 is() {{ [ "$(field "$@")" = true ]; }}
 runs() {{ is varz ".version == \"$1\""; }}
-gone() {{ ! is varz ".server_id == \"$ID\""; }}
+identify() {{ ID=$(field varz .server_id); [ -n "$ID" ]; }}
+replaced() {{ is varz '.server_id != $id' --arg id "$ID"; }}
 healthy() {{
   {check}
 }}
-```
+{functions}```
 
 )sh";
 
@@ -204,6 +212,10 @@ std::string title_of(const Step& step) {
       {"stage-release", "Put the new release next to the running one"},
       {"add-temp-node", "Add a temporary server, which takes clients meanwhile"},
       {"remove-temp-node", "Remove the temporary server"},
+      {"backup-streams", "Back up the streams"},
+      {"add-replicas", "Add replicas, so that streams stay online"},
+      {"restore-replicas", "Return the streams to their servers and replica counts"},
+      {"lead-work-queues", "Let the upgraded server lead the work queues and interest streams"},
       {"wait", "Wait until all servers are healthy"},
       {"activate-release", "Switch to the new release"},
       {"revert-release", "Switch to the previous release"},
@@ -212,14 +224,17 @@ std::string title_of(const Step& step) {
       {"run-command", "Run the command of the plan"},
       {"soak", "Watch the cluster for a while"},
       {"verify", "Verify the result"}};
+  if (step.type().adds_temp_node() && is_access_only(step))
+    return "Add a temporary server, which gives access to the streams of all accounts";
   const auto title = kTitles.find(step.action);
   return title != kTitles.end() ? title->second : "This step " + step.type().meaning;
 }
 
-// Returns where the commands take effect: "on `$HOST`", "on this host". Checks only read.
+// Returns where the commands take effect: "on `$HOST`", "on this host". Checks only read, and
+// an indented line continues a command.
 std::string hosts_of(const std::string& script) {
   static const std::regex remote(R"(^(?:ssh |\w+ --host ssh://)([^ ]+))");
-  static const std::regex neutral(R"(^(await |ID=|sleep |case |esac|;;|[^ ]+\)$|\s*#))");
+  static const std::regex neutral(R"(^(await |ID=|sleep |case |esac|;;|[^ ]+\)$|#| |fi$))");
   Texts hosts;
   for (const auto& line : base::split(script, '\n')) {
     std::smatch match;
@@ -238,14 +253,16 @@ std::string fenced(const std::string& script) {
   return fmt::format("{0}sh\n{1}\n{0}\n", fence, script);
 }
 
-// A server is gone when another one, or none, answers at its address.
+// Only the answer of another server proves a restart, since a running one may be out of reach. A server
+// that has failed may not answer before its restart.
 Texts script_of(const Step& step, const RunbookInput& input) {
   const auto& type = step.type();
-  if (is_access_only(step)) return {};
+  if (is_access_only(step) && !input.needs_access) return {};
   auto lines = input.commands(step);
   if (type.restarts_member()) {
-    lines.insert(lines.begin(), "ID=$(field varz .server_id)");
-    lines.emplace_back("await gone");
+    const bool answers = !step.is_undo() && input.view.nodes.at(step.node).reachable;
+    lines.insert(lines.begin(), answers ? "await identify" : "ID=$(field varz .server_id)");
+    lines.emplace_back("await replaced");
   }
   const auto version = base::shell_word(input.plan.release.version);
   if (step.action == kVerify && release_change_of(input.preview.steps) != ReleaseChange::none)
@@ -318,6 +335,13 @@ class Procedure {
 
   std::string text() {
     std::string steps;
+    if (!input_.save_plan.empty()) {
+      steps = fmt::format(
+          "## Save the plan\n\n{}. Write the file that later steps need, on this "
+          "host:\n{}\n",
+          ++number_,
+          fenced(base::printable(input_.save_plan)));
+    }
     for (const auto& part : parts_of(input_))
       steps += section(part);
     if (!omitted_.empty()) {
@@ -394,8 +418,8 @@ class Procedure {
   std::string health_check(const plan::Node& node) const {
     const auto& plan = input_.plan;
     const auto& steps = input_.preview.steps.list;
-    const bool has_temp_node = std::ranges::any_of(steps, [](const Step& step) {
-      return step.type().adds_temp_node() && !is_access_only(step);
+    const bool has_temp_node = std::ranges::any_of(steps, [&](const Step& step) {
+      return step.type().adds_temp_node() && (input_.needs_access || !is_access_only(step));
     });
     const auto members = has_temp_node ? fmt::format(" | select(.remote_name != {})",
                                                      base::Json(plan.temp_node->node.name).dump())
@@ -436,6 +460,8 @@ class Procedure {
                  request.find("$SYSTEM") == std::string::npos
                      ? ""
                      : " Set `SYSTEM` to a context of the nats CLI for the system account."),
+        fmt::arg("programs", input_.functions.empty() ? "curl and jq" : "curl, jq and natsctl"),
+        fmt::arg("functions", base::printable(input_.functions)),
         fmt::arg("table", to_columns(table)),
         fmt::arg("variables", base::join(table.front(), " ")),
         fmt::arg("names", base::join(names, " ")),

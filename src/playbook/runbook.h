@@ -29,6 +29,12 @@ struct RunbookInput {
   std::function<std::string(const plan::Node&)> service_name = [](const plan::Node&) {
     return std::string();
   };
+  // Further shell functions, which the commands call.
+  std::string functions = {};
+  // Whether the commands use a temporary node that only gives access. Otherwise it is left out.
+  bool needs_access = false;
+  // The command that writes the plan file which other commands name; empty: none is needed.
+  std::string save_plan = {};
 };
 
 // Returns the steps as Markdown, for a change board and for an operator. The first page has purpose,

@@ -3,7 +3,10 @@
 
 #include "output/console.h"
 #include "plan/temp_node.h"
+#include "playbook/temp_node_choice.h"
 #include "upgrade/execute_run.h"
+
+#include <algorithm>
 
 #include <fmt/format.h>
 
@@ -46,6 +49,13 @@ playbook::Steps addition_steps(const plan::Plan& plan) {
   return steps;
 }
 
+// Returns whether an upgrade would add the node only for its access to streams, as a runbook does then.
+bool is_for_streams(Session& session) {
+  const auto view = session.view();
+  return playbook::only_gives_access(session.plan, view) &&
+         std::ranges::any_of(view.nodes, [](const auto& node) { return node.second.jetstream; });
+}
+
 }  // namespace
 
 int change_temp_node(const Settings& settings, const TempNodeOptions& options, bool add) {
@@ -67,6 +77,7 @@ int change_temp_node(const Settings& settings, const TempNodeOptions& options, b
       fmt::format("{} {}", plan.temp_node->node.name, add ? "joined the cluster" : "removed");
   if (add) {
     new_run.steps = addition_steps(plan);
+    if (is_for_streams(*session)) new_run.steps.list = {with_access_node(plan, {}).list.front()};
   } else {
     new_run.steps.list = {removal_step(plan)};
   }

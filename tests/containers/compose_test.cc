@@ -2,6 +2,7 @@
 
 // Upgrades of projects of the real Compose by an ordinary user, and the everyday commands afterwards.
 #include "tests/containers/compose_project.h"
+#include "tests/e2e/runbook_operator.h"
 #include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 #include "tests/support/findings.h"
@@ -66,6 +67,27 @@ void lose_state(ComposeProject& project, int upgraded) {
 }
 
 }  // namespace
+
+TEST_SUITE("containers: runbook") {
+  TEST_CASE("an ordinary user follows the runbook for Compose, and goes back") {
+    if (!containers::has_compose()) return;
+    const auto file = [](const support::Release& release) {
+      return file_with(image_of(release), "", "-js -sd /data");
+    };
+    ComposeProject project({{"compose.yaml", file(old_server())}});
+    e2e::RunbookOperator person(
+        {"nats://127.0.0.1:14222", "nats://127.0.0.1:14232", "nats://127.0.0.1:14242"},
+        [&](const auto& script) { project.natsctl.run_script(script); });
+    const auto runbook = project.natsctl.run({"runbook", project.write_plan(new_server())});
+    CAPTURE(runbook.text);
+    REQUIRE(runbook.exit_code == 0);
+    person.upgrade(runbook.text);
+    CHECK(project.text_of("compose.yaml") == file(new_server()));
+    project.check_is_settled_on(new_server());
+    person.go_back(runbook.text, "b");
+    CHECK(project.engine.inspect("shop-b-1")["Config"]["Image"].text() == image_of(old_server()));
+  }
+}
 
 TEST_SUITE("rehearsal: Compose") {
   // As in "NATS and Docker" of the NATS documentation: no names, no tag, and one monitoring port.

@@ -86,6 +86,12 @@ Natsctl::CommandOutput Natsctl::run_other(std::vector<std::string> argv) {
   return wait();
 }
 
+void Natsctl::run_script(const std::string& script) {
+  const auto path = "PATH=" + std::filesystem::path(program_).parent_path().string() + ":$PATH\n";
+  const auto result = run_other({"/bin/bash", "-e", dir_.file("script.sh", path + script)});
+  REQUIRE_MESSAGE(result.exit_code == 0, result.text);
+}
+
 Natsctl::CommandOutput Natsctl::run(const std::vector<std::string>& words) {
   start(words);
   return wait();

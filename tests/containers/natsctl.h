@@ -34,6 +34,9 @@ class Natsctl {
   CommandOutput run_other(std::vector<std::string> argv);    // a program other than natsctl
   CommandOutput run(const std::vector<std::string>& words);  // waits for its exit
 
+  // Runs a script with `bash -e` and natsctl in the PATH, and requires that it succeeds.
+  void run_script(const std::string& script);
+
   // Runs it until this record of its journal kills it (tests/e2e/preload/kill_at.cc).
   void run_until(const std::string& record, const std::vector<std::string>& words);
 

@@ -5,6 +5,7 @@
 #include "net/nats_connection.h"
 #include "probe/probe_connection.h"
 #include "tests/containers/container_cluster.h"
+#include "tests/e2e/runbook_operator.h"
 #include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 #include "tests/support/wire.h"
@@ -149,7 +150,45 @@ void fail_and_recover(const std::string& type) {
   check_one_recovered(cluster);
 }
 
+void follow_runbook(const std::string& type) {
+  ContainerCluster cluster(type, "SIGTERM");
+  auto& natsctl = cluster.natsctl;
+  std::vector<std::string> urls;
+  for (const auto& name : ContainerCluster::kNames) {
+    const auto config = base::read_or_empty(natsctl.dir() / (name + ".conf"));
+    natsctl.dir().file(name + ".conf", config + "jetstream { store_dir: /data }\n");
+    cluster.engine().post("/containers/" + ContainerCluster::container_of(name) + "/restart");
+    urls.push_back("nats://" + ContainerCluster::address_of(name, 4222).text());
+  }
+  e2e::RunbookOperator person(urls, [&](const auto& script) { natsctl.run_script(script); });
+  cluster.engine().load(cluster.archive_of(new_server()));
+  cluster.write_plan("");
+  natsctl.become_ordinary_user(cluster.engine().socket());
+  const auto runbook = natsctl.run({"runbook", cluster.plan()});
+  CAPTURE(runbook.text);
+  REQUIRE(runbook.exit_code == 0);
+  CHECK_FALSE(runbook.has("SHOP=open"));  // a variable may be a secret
+  person.upgrade(runbook.text);
+  person.go_back(runbook.text, "b");
+  for (const auto& name : ContainerCluster::kNames) {
+    CHECK(cluster.version(name) == (name == "b" ? old_server() : new_server()).version);
+    check_is_like(cluster.engine().inspect(ContainerCluster::container_of(name)),
+                  cluster.before(name));
+  }
+  CHECK(cluster.engine().get("/containers/json?all=1").items().size() == urls.size());
+}
+
 }  // namespace
+
+TEST_SUITE("containers: runbook") {
+  TEST_CASE("an ordinary user follows the runbook for Docker, and goes back") {
+    follow_runbook("docker");
+  }
+
+  TEST_CASE("an ordinary user follows the runbook for Podman, and goes back") {
+    follow_runbook("podman");
+  }
+}
 
 TEST_SUITE("rehearsal: containers") {
   TEST_CASE("three Docker containers are upgraded under traffic, and rolled back") {

@@ -4,6 +4,7 @@
 // network that reaches nothing but the API server.
 #include "base/files.h"
 #include "net/nats_connection.h"
+#include "tests/e2e/runbook_operator.h"
 #include "tests/kubernetes/helm_release.h"
 #include "tests/project_paths.h"
 #include "tests/support/ended_with.h"
@@ -178,6 +179,36 @@ void upgrade_killed_at(const Cluster& cluster, const std::string& place) {
 }
 
 }  // namespace
+
+TEST_SUITE("kubernetes: runbook") {
+  TEST_CASE("the runbook works from a laptop under Pod Security, and restores the strategy") {
+    const Cluster cluster(
+        "container: { merge: { securityContext: { runAsNonRoot: true, runAsUser: 1000, "
+        "allowPrivilegeEscalation: false, capabilities: { drop: [ALL] }, "
+        "seccompProfile: { type: RuntimeDefault } } } }");
+    cluster.lab.kubectl(
+        {"label", "namespace", "shop", "pod-security.kubernetes.io/enforce=restricted"});
+    e2e::RunbookOperator person({cluster.service_url()}, [&](const std::string& script) {
+      REQUIRE(base::write_file(cluster.lab.home() / "runbook.sh", script));
+      const auto result = cluster.lab.on_laptop({"bash", "-e", "runbook.sh"});
+      REQUIRE_MESSAGE(result.exit_code == 0, result.text);
+    });
+    const auto runbook = cluster.natsctl(
+        {"runbook", "--statefulset", "nats", "--to", new_server().version, "--via", "none"});
+    CAPTURE(runbook.text);
+    REQUIRE(runbook.exit_code == 0);
+    person.upgrade(runbook.text);
+    cluster.check_all_run(new_server());
+    const auto helm = cluster.helm_upgrade_to(new_server());
+    CHECK_MESSAGE(helm.exit_code == 0, helm.text);
+
+    // Kubernetes must not take the other Pods back by itself.
+    person.go_back(runbook.text, "nats-1");
+    CHECK(cluster.images() ==
+          Words{image_of(new_server()), image_of(old_server()), image_of(new_server())});
+    CHECK(cluster.stateful_set()["spec"]["updateStrategy"]["type"].text() == "OnDelete");
+  }
+}
 
 TEST_SUITE("kubernetes: upgrades") {
   TEST_CASE("a Helm release is upgraded from 2.9 with one command, and Helm works afterwards") {

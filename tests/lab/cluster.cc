@@ -93,6 +93,13 @@ CommandOutput Cluster::natsctl(const std::vector<std::string>& words) const {
 
 pid_t Cluster::start_as_operator(const std::string& login,
                                  const std::vector<std::string>& words) const {
+  std::vector<std::string> argv = {"natsctl"};
+  argv.insert(argv.end(), words.begin(), words.end());
+  return start_program_as_operator(login, argv);
+}
+
+pid_t Cluster::start_program_as_operator(const std::string& login,
+                                         const std::vector<std::string>& words) const {
   const auto home = hosts_.dir() / login;
   if (!fs::exists(home)) {
     // The build directory may be closed to that user, who reaches h2 only through ssh.
@@ -105,10 +112,10 @@ pid_t Cluster::start_as_operator(const std::string& login,
   }
   auto argv = base::split("setpriv --reuid 65534 --regid 65534 --clear-groups env -i", ' ');
   argv.insert(argv.end(),
-              {"PATH=/usr/bin:/bin",
+              {"--chdir=" + home.string(),
+               "PATH=/usr/bin:/bin:" + home.string(),
                "HOME=" + home.string(),
-               "XDG_RUNTIME_DIR=" + (home / "run").string(),
-               home / "natsctl"});
+               "XDG_RUNTIME_DIR=" + (home / "run").string()});
   argv.insert(argv.end(), words.begin(), words.end());
   return start(argv);
 }

@@ -30,6 +30,9 @@ class Cluster {
   // Like start_natsctl(), as an ordinary user with an ssh key and nothing else. `login` is that
   // user's account on the hosts, which has sudo.
   pid_t start_as_operator(const std::string& login, const std::vector<std::string>& words) const;
+  // Runs any program as that user, in the home directory, with natsctl in the PATH.
+  pid_t start_program_as_operator(const std::string& login,
+                                  const std::vector<std::string>& words) const;
   // Returns the words that name the cluster for such a user.
   std::vector<std::string> over_ssh(const std::string& login) const;
   // A copy of the new binary that every user can read.

@@ -2,6 +2,7 @@
 
 // An operator follows the runbook on three systemd hosts behind ssh.
 #include "base/files.h"
+#include "tests/e2e/runbook_operator.h"
 #include "tests/lab/cluster.h"
 #include "tests/support/runbook_script.h"
 
@@ -33,5 +34,37 @@ TEST_SUITE("runbook: hosts behind ssh") {
     CHECK(cluster.version(1) == old_version);
     CHECK(cluster.version(0) != old_version);
     CHECK(cluster.on(1, "systemctl is-active nats-server") == "active\n");
+  }
+
+  TEST_CASE("an ordinary user follows the runbook, and a stream without a login stays online") {
+    const lab::Cluster cluster;
+    std::vector<std::string> urls;
+    for (std::size_t i = 0; i < cluster.size(); ++i) {
+      cluster.on(
+          i,
+          "install -d -o nats /var/lib/streams && cat >>/etc/nats-server.conf <<'END'\n"
+          "jetstream { store_dir: /var/lib/streams }\n"
+          "accounts { SHOP { jetstream: enabled, users: [ { user: shop, password: shop } ] } }\n"
+          "END\n"
+          "systemctl restart nats-server");
+      urls.push_back("nats://shop:shop@" + cluster.client(i).text());
+    }
+    e2e::RunbookOperator person(urls, [&](const std::string& script) {
+      const auto file = cluster.hosts().dir() / "deploy/runbook.sh";
+      REQUIRE(base::write_file(file, script));
+      const auto result =
+          cluster.end_of(cluster.start_program_as_operator("deploy", {"bash", "-e", file}));
+      REQUIRE_MESSAGE(result.exit_code == 0, result.text);
+    });
+    const auto old_version = cluster.version(1);
+    auto words = cluster.over_ssh("deploy");
+    words.insert(words.begin(), {"runbook", "--sudo", "--binary", cluster.shared_binary()});
+    const auto runbook = cluster.end_of(cluster.start_as_operator("deploy", words));
+    CAPTURE(runbook.text);
+    REQUIRE(runbook.exit_code == 0);
+    person.upgrade(runbook.text);
+    cluster.check_upgraded();
+    person.go_back(runbook.text, "B");
+    CHECK(cluster.version(1) == old_version);
   }
 }

@@ -30,7 +30,7 @@ TEST_SUITE("platform: runbook") {
     CHECK(restart[0].starts_with("ssh h1 '"));
     CHECK(restart[0].find("sudo kill -USR2") != std::string::npos);
     CHECK(restart[0].ends_with("; sudo systemctl start nats'"));
-    CHECK(runbook->request("/varz") == "ssh h1 'curl -s http://127.0.0.1:8222/varz'");
+    CHECK(runbook->request("/varz").starts_with("ssh h1 'curl -s http://127.0.0.1:8222/varz' ||"));
   }
 
   TEST_CASE("the program of a unit is replaced, and diverted only if a package owns it") {
@@ -51,25 +51,18 @@ TEST_SUITE("platform: runbook") {
     const auto runbook = runbook_with({.type = "docker", .container = "a"});
     const auto lines = runbook->restart();
     CHECK(lines.front().starts_with("docker kill --signal SIGUSR2 a"));
-    CHECK(lines.back().starts_with("docker start a"));
+    CHECK(lines.back().find("docker start a") != std::string::npos);
     for (const auto& line : lines)
       CHECK(line.find("--restart") == std::string::npos);
     CHECK(runbook->signal(platform::Signal::reload) == "docker kill --signal SIGHUP a");
   }
 
-  TEST_CASE("a container of a Compose project is recreated by Compose, and is not renamed") {
-    const auto runbook =
-        runbook_with({.type = "docker", .container = "a", .launcher = "docker compose up a"});
-    CHECK(runbook->restart().back() == "docker compose up a");
-    CHECK(runbook->activate().at(0).find("rename") == std::string::npos);
-  }
-
   TEST_CASE("a Pod is deleted only after its template has changed, and a reload does not stop it") {
     const auto runbook = runbook_with({.type = "kubernetes", .container = "nats", .pod = "nats-0"});
     const auto activation = runbook->activate().at(0);
-    CHECK(activation.find("set image statefulset/nats --field-manager=natsctl nats=nats:2.10.27") !=
-          std::string::npos);
-    CHECK(activation.find("OnDelete") < activation.find("set image"));
+    const auto first_patch = activation.substr(0, activation.find("&&"));
+    CHECK(first_patch.find(R"({"name":"nats","image":"nats:2.10.27"})") != std::string::npos);
+    CHECK(first_patch.find("OnDelete") != std::string::npos);
     CHECK(runbook->restart().front().starts_with("kubectl delete pod nats-0"));
     CHECK(runbook->signal(platform::Signal::reload).ends_with("nats-server --signal reload=1"));
   }

@@ -46,9 +46,12 @@ inline std::string script_of_upgrade(const std::string& runbook) {
   return script;
 }
 
+inline std::string script_of_setup(const std::string& runbook) {
+  return sections_of(runbook).at(1).commands;
+}
+
 inline std::string script_of_going_back(const std::string& runbook, const std::string& server) {
-  const auto sections = sections_of(runbook);
-  return sections.at(1).commands + "use " + server + "\n" + sections.back().commands;
+  return script_of_setup(runbook) + "use " + server + "\n" + sections_of(runbook).back().commands;
 }
 
 }  // namespace support

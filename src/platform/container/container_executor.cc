@@ -440,14 +440,6 @@ std::vector<std::string> ContainerExecutor::describe_change(const plan::Release&
   return {"each container is replaced by a copy with the image " + release.image};
 }
 
-void ContainerExecutor::add_runbook_details(plan::ExecutorSpec& spec) {
-  const auto current = container();
-  const auto service = current ? compose_of(*current) : std::nullopt;
-  if (!service) return;
-  spec.launcher =
-      ComposeHost(spec, *service).compose_line({"up", "-d", "--no-deps", service->service});
-}
-
 // The engine has no logins for registries. Its command line program has those of the user.
 Result<void> ContainerExecutor::fetch(const plan::Release& release) {
   auto fetched = images_.fetch(release);

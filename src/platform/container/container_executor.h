@@ -43,7 +43,6 @@ class ContainerExecutor final : public Executor {
   base::Result<findings::Findings> audit(const ConfigSummary& config) override;
   base::Result<findings::Findings> audit_release(const plan::Release& release) override;
   std::vector<std::string> describe_change(const plan::Release& release) override;
-  void add_runbook_details(plan::ExecutorSpec& spec) override;
   base::Result<void> stage(const plan::Release& release) override;
   base::Result<void> adopt(const std::string& running_version) override;
   base::Result<void> activate(const std::string& version) override;

@@ -1,8 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/container/container_runbook.h"
 
+#include "base/contains.h"
 #include "base/shell.h"
+#include "base/text.h"
 #include "plan/secret_arguments.h"
+#include "platform/container/compose_file.h"
+#include "platform/container/compose_host.h"
+#include "platform/container/container_names.h"
+#include "platform/container/container_spec.h"
 #include "platform/container/engine.h"
 #include "platform/platform.h"
 
@@ -12,69 +18,94 @@ namespace platform {
 
 namespace {
 
+using base::Json;
 using base::shell_word;
+
+// Adds the filters of jq that make `to` of `from`. They have only what differs, and so none of the
+// secrets that variables, arguments and labels may contain.
+void add_jq_edits(const std::string& path, const Json& from, const Json& to, Lines& edits) {
+  const auto is_empty = [](const Json& value) {
+    return value.is_null() || value == Json::array() || value == Json::object();
+  };
+  const auto path_of = [&](const std::string& key) {
+    return fmt::format("{}[{}]", path.empty() ? "." : path, Json(key).dump());
+  };
+  if (from == to || (is_empty(from) && is_empty(to))) return;
+  if (from.is_object() && to.is_object()) {
+    for (const auto& [key, value] : from.fields()) {
+      if (!to.find(key) && !is_empty(value)) edits.push_back("del(" + path_of(key) + ")");
+    }
+    for (const auto& [key, value] : to.fields())
+      add_jq_edits(path_of(key), from[key], value, edits);
+  } else if (path == R"(.["Env"])") {
+    auto removed = from.items();
+    std::erase_if(removed, [&](const Json& entry) { return base::contains(to.items(), entry); });
+    edits.push_back(path + " -= " + Json(removed).dump());
+  } else {
+    edits.push_back(path + " = " + to.dump());
+  }
+}
 
 class ContainerRunbook final : public Runbook {
  public:
   using Runbook::Runbook;
 
+  base::Result<void> read_deployment(const plan::Policy::Drain& /*drain*/) override {
+    const auto client = make_engine(spec());
+    const auto found = TRY(inspect_member(*client, spec().container));
+    if (!found && has_unit()) return {};
+    if (!found) return base::Error(base::ErrorCode::not_found, "no container " + spec().container);
+    model_ = *found;
+    model_image_ = TRY(client->image(model_.image));
+    const auto service = compose_of(model_);
+    if (service && !service->files.empty()) read_compose_project(*service);
+    return {};
+  }
+
   Lines stage() const override {
     const auto& archive = release().image_archive;
-    return {archive.empty()
-                ? fmt::format("{} pull {}", engine(), image())
-                : fmt::format("{} load --input {}", engine(), shell_word(archive.string())),
-            fmt::format("{} run --rm {} -v   # {}", engine(), image(), release().version)};
+    const auto image = shell_word(release().image);
+    const auto pull =
+        fmt::format("{0} image inspect {1} >/dev/null 2>&1 || {0} pull {1}", engine(), image);
+    return {archive.empty() ? on_host(pull)
+                            : on_host(engine() + " load") + " < " + shell_word(archive.string()),
+            on_host(fmt::format("{} run --rm --network none {} -v", engine(), image)) +
+                " | grep -F " + shell_word("v" + release().version)};
   }
 
   std::string test_config() const override {
-    return fmt::format("{} run --rm --network none --volumes-from {}:ro {} -t {}",
-                       engine(),
-                       name(),
-                       image(),
-                       base::shell_line(plan::without_secrets(start_spec(node()).args)));
-  }
-
-  Lines activate() const override {
-    if (has_unit()) return {change_unit(release().version)};
-    if (has_compose()) return {change_compose_file(image())};
-    return {fmt::format(
-        "{0} create --name {1}.natsctl-new … {2}   # other options as in `{0} inspect {1}`",
+    return on_host(fmt::format(
+        "{0} container inspect --format '{{{{range .Config.Env}}}}{{{{println .}}}}{{{{end}}}}' "
+        "{1} |\n"
+        "  {0} run --rm --network none --env-file /dev/stdin --volumes-from {1}:ro {2} -t {3}",
         engine(),
         name(),
-        image())};
+        shell_word(release().image),
+        base::shell_line(plan::without_secrets(start_spec(node()).args))));
   }
 
-  Lines revert() const override {
-    if (has_unit()) return {change_unit("the previous release")};
-    if (has_compose()) return {change_compose_file("the previous one")};
-    return {fmt::format("{0} rename {1}.natsctl-previous {1}.natsctl-new", engine(), name())};
-  }
+  Lines activate() const override { return select(release().image); }
 
-  Lines start() const {
-    if (has_unit()) return {as_root(systemctl() + " restart " + shell_word(spec().service))};
-    if (has_compose()) return {spec().launcher};
-    return {
-        fmt::format("{0} inspect {1}.natsctl-new >/dev/null 2>&1 && {0} rename {1} "
-                    "{1}.natsctl-previous && {0} rename {1}.natsctl-new {1}",
-                    engine(),
-                    name()),
-        fmt::format(
-            "{0} start {1}   # remove {1}.natsctl-previous after the upgrade", engine(), name())};
-  }
+  Lines revert() const override { return select(model_.image_name); }
 
   // `stop` waits for the exit, and keeps the engine from starting the old container again. A server in
-  // lame duck mode ignores its SIGTERM.
+  // lame duck mode ignores its SIGTERM. One command, so that a lost connection cannot leave it stopped.
   Lines restart() const override {
-    auto lines = start();
-    lines.insert(
-        lines.begin(),
-        fmt::format(
-            "{} && sleep 1 && {} stop -t 3600 {}", signal(Signal::lame_duck), engine(), name()));
-    return lines;
+    const auto stop = fmt::format(
+        "{0} kill --signal SIGUSR2 {1} && sleep 0.3; {0} stop -t 3600 {1}", engine(), name());
+    if (has_unit()) {
+      return {on_host(fmt::format(
+          "{}; {}{} restart {}", stop, sudo(), systemctl(), shell_word(spec().service)))};
+    }
+    if (!compose_) return {on_host(stop + " &&\n" + swap())};
+    const auto up = fmt::format("{} up -d --no-deps {}", compose_->command, compose_->service);
+    if (compose_->is_remote) return {on_host(stop + " &&\n  " + up)};
+    return {on_host(stop) + " &&\n  " + up};
   }
 
   std::string signal(Signal signal) const override {
-    return fmt::format("{} kill --signal SIG{} {}", engine(), shell_signal_name(signal), name());
+    return on_host(
+        fmt::format("{} kill --signal SIG{} {}", engine(), shell_signal_name(signal), name()));
   }
 
   // curl cannot resolve the name of a container.
@@ -83,44 +114,172 @@ class ContainerRunbook final : public Runbook {
     const auto inspect = fmt::format(
         "{} inspect --format '{{{{range .NetworkSettings.Networks}}}}{{{{.IPAddress}}}} "
         "{{{{end}}}}' {}",
-        spec().type,
+        engine(),
         name());
-    return on_host(fmt::format(
-        "curl -s http://$({} | cut -d' ' -f1):{}{}", inspect, node().monitor.port, path));
+    return on_host(fmt::format("curl -s {}://$({} | cut -d' ' -f1):{}{}",
+                               node().monitor_tls ? "-k https" : "http",
+                               inspect,
+                               node().monitor.port,
+                               shell_word(node().monitor_path + path)));
   }
 
  private:
-  bool has_unit() const { return !spec().service.empty(); }
+  struct Compose {
+    std::string command;  // with the options that select the project
+    std::string service;  // quoted
+    bool is_remote = false;
+    // What selects the image, and the text of its file. Absent if natsctl cannot edit it.
+    std::optional<ImageSource> source = {};
+    std::string text = {};
+  };
 
-  bool has_compose() const { return !spec().launcher.empty(); }
+  bool has_unit() const { return !spec().service.empty(); }
 
   std::string name() const { return shell_word(spec().container); }
 
-  std::string image() const { return shell_word(release().image); }
+  std::string sudo() const { return spec().sudo && !spec().user_unit ? "sudo " : ""; }
 
-  // The engine's CLI, with the host of the node.
+  // The engine's CLI, for the host of the node.
   std::string engine() const {
-    if (!spec().is_remote()) return spec().type;
-    return spec().type == "podman" ? fmt::format("ssh {} podman", shell_word(spec().host))
-                                   : "docker --host " + shell_word(ssh_url(spec()));
+    const auto program = sudo() + spec().type;
+    if (spec().socket.empty()) return program;
+    return fmt::format("{} {} {}",
+                       program,
+                       spec().type == "podman" ? "--url" : "--host",
+                       shell_word("unix://" + spec().socket.string()));
   }
 
-  std::string change_compose_file(const std::string& image) const {
+  void read_compose_project(const ComposeService& service) {
+    ComposeHost host(spec(), service);
+    const auto program = host.is_remote() == spec().is_remote() ? engine() : spec().type;
+    Compose compose{.command = program + " compose " + base::shell_line(project_options(service)),
+                    .service = shell_word(service.service),
+                    .is_remote = host.is_remote()};
+    const auto source =
+        find_image_source(service,
+                          {[&](const plan::fs::path& file) { return host.read(file); },
+                           [&](const std::string& variable) { return host.variable(variable); }});
+    if (source && !source->file.empty() && host.may_write(source->file)) {
+      if (const auto text = host.read(source->file)) {
+        compose.source = *source;
+        compose.text = *text;
+      }
+    }
+    compose_ = std::move(compose);
+  }
+
+  // Makes the next start run the image.
+  Lines select(const std::string& image) const {
+    if (has_unit()) return {change_unit(image)};
+    return compose_ ? change_compose_file(*compose_, image) : create_copy(image);
+  }
+
+  // Services can share the text that selects their image, so the edit may have been made already.
+  Lines change_compose_file(const Compose& compose, const std::string& image) const {
+    const auto there = [&](const std::string& line) {
+      return compose.is_remote ? on_host(line) : line;
+    };
+    const auto edit = compose_edit(compose, image);
+    const auto selected = fmt::format(
+        "selected() {{ {} |\n  jq -r --arg name {} '.services[$name].image' | grep -Fx {}; }}",
+        there(compose.command + " config --format json"),
+        compose.service,
+        shell_word(edit ? edit->image : image));
+    if (!edit) return {"# First set this image in the files of the project.", selected, "selected"};
+    return {selected,
+            fmt::format("selected || {{ {} && selected; }}", there(sudo() + edit->command))};
+  }
+
+  struct Edit {
+    std::string command;
+    std::string image;  // as the file spells it
+  };
+
+  // Returns the edit that replaces the other one of the two releases by the image.
+  std::optional<Edit> compose_edit(const Compose& compose, const std::string& image) const {
+    if (!compose.source) return std::nullopt;
+    auto source = *compose.source;
+    const auto& other = image == release().image ? model_.image_name : release().image;
+    const auto from = value_for_image(source, other);
+    const auto to = value_for_image(source, image);
+    if (!from || !to) return std::nullopt;
+    const auto text = with_value(compose.text, source, *from);
+    source.value = *from;
+    return Edit{edit_command(text, source, *to), source.before + *to + source.after};
+  }
+
+  // Neither CLI can copy a container with all its settings, so this uses the engine's API.
+  Lines create_copy(const std::string& image) const {
+    const auto next = new_container_name(spec().container);
+    // The defaults of an image that is not pulled yet may be any others.
+    const auto unknown = Json::object({{"User", "?"}, {"WorkingDir", "?"}});
+    CopyOptions options{.image = image, .image_id = {}, .defaults = unknown};
+    if (spec().type == "podman") options.addresses = addresses_by_network(model_);
+    const auto copy = copy_container_spec(model_, model_image_, options);
+    auto present = model_.response["Config"];
+    present.set("HostConfig", model_.response["HostConfig"]);
+    Lines edits = {".Config + {HostConfig}"};
+    add_jq_edits("", present, without_source_label(copy.body), edits);
+    Lines lines = {
+        on_host(fmt::format("{} rm -f {} 2>/dev/null", engine(), shell_word(next))) + " || true",
+        fmt::format("{} | jq {} |\n  {}",
+                    call_api("-f", container_path(spec().container) + "/json"),
+                    shell_word(base::join(edits, "\n  | ")),
+                    call_api("-d @-", "/containers/create?name=" + base::url_encode(next)))};
+    for (const auto& [network, endpoint] : copy.networks) {
+      const auto body = Json::object({{"Container", next}, {"EndpointConfig", endpoint}});
+      lines.push_back(call_api("-f -d " + shell_word(body.dump()),
+                               "/networks/" + base::url_encode(network) + "/connect"));
+    }
+    lines.push_back(on_host(fmt::format(
+        "{} container inspect --format '{{{{.Config.Image}}}}' {}", engine(), shell_word(next))));
+    return lines;
+  }
+
+  // The model of a copy by hand is removed, so that a recovery cannot return to it.
+  static Json without_source_label(Json body) {
+    auto labels = body["Labels"].fields();
+    std::erase_if(labels, [](const Json::Field& label) { return label.first == kSourceLabel; });
+    body.set("Labels", Json(labels));
+    return body;
+  }
+
+  std::string call_api(const std::string& options, const std::string& path) const {
+    return on_host(fmt::format("{}curl -sS --unix-socket {} {}{} {}",
+                               sudo(),
+                               shell_word(engine_socket(spec()).string()),
+                               options == "-f" ? "" : "-H Content-Type:application/json ",
+                               options,
+                               shell_word("http://localhost" + path)));
+  }
+
+  // The previous container has the server's volumes, and must not start after a reboot. It comes back if
+  // its copy cannot be started.
+  std::string swap() const {
     return fmt::format(
-        "{} inspect {} | grep compose.project.config_files   # there, set the image to {}",
+        "  if ! {0} container inspect {2} >/dev/null 2>&1; then {0} start {1}\n"
+        "  elif {0} rename {1} {3} && {0} rename {2} {1} &&\n"
+        "    {0} start {1}; then {0} rm -f {3}\n"
+        "  else {0} rename {1} {2}; {0} rename {3} {1}\n"
+        "    {0} start {1}; false; fi",
         engine(),
         name(),
-        image);
+        shell_word(new_container_name(spec().container)),
+        shell_word(previous_container_name(spec().container)));
   }
 
-  std::string change_unit(const std::string& version) const {
+  std::string change_unit(const std::string& image) const {
     return on_host(fmt::format(
                "{} show -p SourcePath,FragmentPath {}", systemctl(), shell_word(spec().service))) +
            fmt::format(
-               "   # in the first of these files, set the image of {}, then run {} daemon-reload",
-               version,
+               "   # in the first of these files, set the image {}, then run {} daemon-reload",
+               image.empty() ? "of the previous release" : base::quoted(image),
                systemctl());
   }
+
+  Container model_;  // empty for a unit that is stopped
+  Json model_image_;
+  std::optional<Compose> compose_;
 };
 
 }  // namespace

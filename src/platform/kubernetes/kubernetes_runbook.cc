@@ -4,55 +4,101 @@
 #include "base/shell.h"
 #include "platform/kubernetes/kubectl.h"
 #include "platform/kubernetes/pod.h"
+#include "platform/kubernetes/rollout.h"
+#include "platform/kubernetes/trial_pod.h"
+
+#include <string_view>
 
 #include <fmt/core.h>
 
+// The commands need the permissions of natsctl itself (examples/statefulset/rbac.yml), which lack `watch`.
 namespace platform {
 
 namespace {
 
+using base::Json;
 using base::shell_word;
+
+// A program for jq that makes a trial Pod of a StatefulSet. The Pod itself is not printed, because its
+// variables may be secrets.
+constexpr std::string_view kTrialOfStatefulSet = R"jq(.spec as $set | $set.template.spec
+  | (.containers[] | select(.name == {container})
+     | {{env, envFrom, resources, securityContext, imagePullPolicy, volumeMounts, command: .command[:1], image: {image}}}) as $server
+  | {{apiVersion: "v1", kind: "Pod", metadata: {{name: {name}, labels: {{"{label}": {pod}}}}},
+     spec: {{securityContext, serviceAccountName, imagePullSecrets, runtimeClassName, hostUsers, tolerations, nodeSelector,
+       affinity: (.affinity | {{nodeAffinity}}), restartPolicy: "Never", activeDeadlineSeconds: 600,
+       volumes: [(.volumes[]? | if .persistentVolumeClaim or .ephemeral then {{name, emptyDir: {{}}}} else . end),
+         ($set.volumeClaimTemplates[]? | {{name: .metadata.name, emptyDir: {{}}}})],
+       initContainers: [$server + {{name: "version", args: ["-v"]}}],
+       containers: [$server + {{name: "config", args: {arguments}}}]}}}})jq";
 
 class PodRunbook final : public Runbook {
  public:
   using Runbook::Runbook;
 
-  Lines stage() const override {
-    return {trial("-v   # " + release().version),
-            kubectl(fmt::format("get statefulset {} -o jsonpath='{{.spec.updateStrategy}}'   # "
-                                "restore this after the last Pod",
-                                shell_word(stateful_set_of(spec().pod))))};
+  base::Result<void> read_deployment(const plan::Policy::Drain& drain) override {
+    Kubectl client(spec());
+    const auto object = TRY(client.get("statefulset", stateful_set_of(spec().pod)));
+    const auto set = read_stateful_set(object, spec().container);
+    // An unfinished run has noted what the owner had set.
+    const auto rollout = TRY(read_rollout(set));
+    former_image_ = rollout.former_image.empty() ? set.image : rollout.former_image;
+    strategy_ = rollout.former_strategy.is_null() ? object["spec"]["updateStrategy"]
+                                                  : rollout.former_strategy;
+    const auto& pods = object["spec"]["template"]["spec"];
+    has_prestop_ = has_lame_duck_prestop(container_in(pods, spec().container));
+    const auto needed = std::chrono::ceil<std::chrono::seconds>(drain.duration + drain.grace);
+    if (pods["terminationGracePeriodSeconds"].integer() < needed.count())
+      grace_option_ = fmt::format(" --grace-period={}", needed.count());
+    return {};
   }
 
-  std::string test_config() const override {
-    return trial("-t -c " + shell_word(node().config.string())) +
-           "   # with the config mounted there";
+  // The trial of the config also pulls the image.
+  Lines stage() const override { return node().config.empty() ? Lines{trial({"-v"})} : Lines(); }
+
+  std::string test_config() const override { return trial({"-t", "-c", node().config.string()}); }
+
+  Lines activate() const override {
+    auto lines = change_template(release().image);
+    lines.emplace_back("# Afterwards set this image in the Helm values or manifests, too.");
+    return lines;
   }
 
-  Lines activate() const override { return {change_template(release().image)}; }
-
-  Lines revert() const override { return {change_template("THE FORMER IMAGE")}; }
+  Lines revert() const override { return change_template(former_image_); }
 
   Lines restart() const override {
-    return {kubectl(fmt::format("delete pod {}   # its preStop drains it", pod())),
-            fmt::format("until {}; do sleep 1; done", kubectl("get pod " + pod())),
-            start().front()};
-  }
-
-  Lines start() const {
-    return {kubectl(fmt::format(
-        "wait --for=condition=Ready --timeout=5m pod/{}   # recreated by its StatefulSet", pod()))};
+    Lines lines;
+    if (!has_prestop_) lines.push_back(signal(Signal::lame_duck) + " || true   # it may be down");
+    lines.push_back(kubectl(fmt::format("delete pod {} --wait=false{}", pod(), grace_option_)));
+    lines.push_back(
+        fmt::format("recreated() {{ {} | jq '.metadata.deletionTimestamp == null and\n"
+                    "  any(.status.conditions[]?; .type == \"Ready\" and .status == \"True\")' | "
+                    "grep -q true; }}",
+                    kubectl(fmt::format("get pod {} --ignore-not-found -o json", pod()))));
+    lines.emplace_back("await recreated");
+    if (strategy_["type"].text() != kOnDelete) lines.push_back(restore_strategy());
+    return lines;
   }
 
   std::string signal(Signal signal) const override {
-    if (signal == Signal::lame_duck)
-      return kubectl(fmt::format("delete pod {} --wait=false   # its preStop drains it", pod()));
     const auto process = node().pid_file.empty() ? "1" : shell_word(node().pid_file.string());
     return kubectl(fmt::format("exec {} -c {} -- nats-server --signal {}={}",
                                pod(),
-                               spec().container,
+                               shell_word(spec().container),
                                signal_name(signal),
                                process));
+  }
+
+  // Names and addresses of Pods mean nothing outside of the cluster. The API server vouches for the Pod,
+  // whose certificate is not for a local address.
+  std::string request(const std::string& path) const override {
+    if (!node().monitor) return Runbook::request(path);
+    return fmt::format(
+        "(exec 3< <(exec {}); trap 'kill $!' EXIT\n    read -r _ _ at _ <&3 && curl -s --max-time "
+        "10 {}://$at{})",
+        kubectl(fmt::format("port-forward --address 127.0.0.1 {} :{}", pod(), node().monitor.port)),
+        node().monitor_tls ? "-k https" : "http",
+        shell_word(node().monitor_path + path));
   }
 
  private:
@@ -62,30 +108,71 @@ class PodRunbook final : public Runbook {
 
   std::string pod() const { return shell_word(spec().pod); }
 
-  // Runs the release's image once, in a Pod of its own.
-  std::string trial(const std::string& arguments) const {
-    return kubectl(fmt::format("run natsctl-trial --rm -i --restart=Never --image={} -- {}",
-                               shell_word(release().image),
-                               arguments));
+  std::string set() const { return shell_word("statefulset/" + stateful_set_of(spec().pod)); }
+
+  // Runs the release's image once, in a Pod with the settings and the files of the servers.
+  std::string trial(const std::vector<std::string>& arguments) const {
+    const auto name = "natsctl-trial-" + spec().pod;
+    const auto program = fmt::format(kTrialOfStatefulSet,
+                                     fmt::arg("container", Json(spec().container).dump()),
+                                     fmt::arg("image", Json(release().image).dump()),
+                                     fmt::arg("name", Json(name).dump()),
+                                     fmt::arg("label", kTrialLabel),
+                                     fmt::arg("pod", Json(spec().pod).dump()),
+                                     fmt::arg("arguments", Json(arguments).dump()));
+    return fmt::format(
+        "{kubectl} get {set} -o json | jq {program} | {kubectl} create -f -\n"
+        "phase() {{ {kubectl} get pod {name} -o 'jsonpath={{.status.phase}}'; }}\n"
+        "while phase | grep -qE 'Pending|Running'; do sleep 1; done; PHASE=$(phase)\n"
+        "OUTPUT=$({kubectl} logs {name} --all-containers --ignore-errors); echo \"$OUTPUT\"\n"
+        "{kubectl} delete pod {name} --wait=false\n"
+        "[[ $PHASE = Succeeded && $OUTPUT = *{version}* ]] || {{ echo 'FAILED: the trial'; false; "
+        "}}",
+        fmt::arg("kubectl", Kubectl::command_prefix(spec())),
+        fmt::arg("set", set()),
+        fmt::arg("program", shell_word(program)),
+        fmt::arg("name", shell_word(name)),
+        fmt::arg("version", shell_word("v" + release().version)));
+  }
+
+  // A field that the manager of these commands owns would be a conflict at the next `helm upgrade`.
+  std::string patch(const Json& change) const {
+    const auto others = kubectl(fmt::format(
+        "get {} --show-managed-fields -o json |\n"
+        R"(    jq -c '{{metadata:{{managedFields:[.metadata.managedFields[]|select(.manager!="{}")]}}}}')",
+        set(),
+        kFieldManager));
+    return kubectl(fmt::format("patch {} --field-manager={} -p {} &&\n  ",
+                               set(),
+                               kFieldManager,
+                               shell_word(Json::object({{"spec", change}}).dump()))) +
+           kubectl(fmt::format("patch {} --type merge -p \"$({})\"", set(), others));
   }
 
   // Existing Pods get the image only when they are deleted.
-  std::string change_template(const std::string& image) const {
-    const auto set = shell_word("statefulset/" + stateful_set_of(spec().pod));
-    const auto* strategy =
-        R"('{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}')";
-    // A field that the manager of these commands owns would be a conflict at the next `helm upgrade`.
-    const auto others = kubectl(
-        fmt::format(R"(get {} --show-managed-fields -o json | jq -c '{{metadata:{{managedFields:)"
-                    R"([.metadata.managedFields[]|select(.manager!="{}")]}}}}')",
-                    set,
-                    kFieldManager));
-    const auto as_manager = fmt::format("{} --field-manager={}", set, kFieldManager);
-    return kubectl(fmt::format("patch {} -p {} && ", as_manager, strategy)) +
-           kubectl(fmt::format(
-               "set image {} {}={} && ", as_manager, spec().container, shell_word(image))) +
-           kubectl(fmt::format("patch {} --type merge -p \"$({})\"", set, others));
+  Lines change_template(const std::string& image) const {
+    const auto server = Json::object({{"name", spec().container}, {"image", image}});
+    const auto pods = Json::object({{"containers", Json(Json::Array{server})}});
+    const auto strategy = Json::object({{"type", kOnDelete}, {"rollingUpdate", nullptr}});
+    return {patch(Json::object(
+        {{"updateStrategy", strategy}, {"template", Json::object({{"spec", pods}})}}))};
   }
+
+  // Any earlier, Kubernetes would replace the remaining Pods by itself.
+  std::string restore_strategy() const {
+    return fmt::format(
+        "# The update strategy is restored when every Pod has the template.\n"
+        "if {} | jq '.spec.updateStrategy.type == \"OnDelete\" and\n"
+        "  .status.observedGeneration == .metadata.generation and "
+        ".status.updatedReplicas == .spec.replicas' | grep -q true; then\n  {}\nfi",
+        kubectl(fmt::format("get {} -o json", set())),
+        patch(Json::object({{"updateStrategy", strategy_}})));
+  }
+
+  std::string former_image_;
+  Json strategy_;  // the owner's
+  bool has_prestop_ = true;
+  std::string grace_option_;  // if the Pod's own grace period would cut the drain short
 };
 
 }  // namespace
