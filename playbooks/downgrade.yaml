@@ -23,6 +23,7 @@ steps:
       - activate-release
       - restart-node: { gate: node-healthy }                       # through lame duck mode; the platform completes it
       - wait-for-reconnects                                        # reports missing clients
+      - lead-work-queues: { when: jetstream }                      # only in downgrades across 2.11
       - wait: { gate: jetstream-healthy, when: jetstream }         # on failure the run pauses and the member keeps the release
       - compare-interest                                           # messages reach the subscribers of every server
   - verify-content

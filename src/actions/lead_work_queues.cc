@@ -25,15 +25,28 @@ bool is_upgraded(const cluster::Snapshot& now, const std::string& node) {
   return sample && sample->varz && rules::kLeaderOrdersRemovals.is_in(sample->varz->version);
 }
 
+// Returns the step's node. If that has gone back to an older release, returns another upgraded replica of
+// the stream, preferably its leader. Empty if there is none.
+std::string next_leader(const Context& context,
+                        const cluster::Snapshot& now,
+                        const cluster::RaftGroupView& stream) {
+  if (is_upgraded(now, context.step.node)) return context.step.node;
+  if (stream.leader() && is_upgraded(now, stream.leader()->node)) return stream.leader()->node;
+  const auto found = std::ranges::find_if(
+      stream.replicas, [&](const auto& replica) { return is_upgraded(now, replica.node); });
+  return found == stream.replicas.end() ? "" : found->node;
+}
+
 // Returns the streams that need an upgraded leader and can get one. Includes those that the step's
 // node does not report yet.
 base::Result<GroupKeys> find_queues(Context& context, Failures& failures) {
   constexpr auto kElectionTime = std::chrono::seconds(10);  // a stream without a leader is silent
   const auto now = context.poller.poll_now();
   GroupKeys keys;
-  if (!is_upgraded(now, context.step.node)) return keys;
   for (const auto& [key, group] : cluster::raft_groups(now)) {
-    if (cluster::needs_upgraded_leader(context.plan, group, now)) keys.insert(key);
+    if (cluster::needs_upgraded_leader(context.plan, group, now) &&
+        !next_leader(context, now, group).empty())
+      keys.insert(key);
   }
   const auto is_possible = [&](const Round& round,
                                const cluster::RaftGroupView& group) -> base::Result<void> {
@@ -47,20 +60,21 @@ base::Result<GroupKeys> find_queues(Context& context, Failures& failures) {
 }
 
 base::Result<Failures> lead_queues(Context& context) {
-  const auto& node = context.step.node;
   Failures failures;
   const auto queues = TRY(find_queues(context, failures));
   if (queues.empty()) return failures;
   failures.merge(TRY(wait_for_replicas(context, queues, context.plan.policy.gates.timeout)));
   const auto leaders = cluster::find_leaders(context.poller);
-  std::vector<std::string> moved;
+  std::map<std::string, std::vector<std::string>> moved;  // by the new leader
   for (const bool of_streams : {true, false}) {
     LeaderByKey moves;
     for (const auto& [key, group] : leaders.groups) {
       const auto stream = group.stream_key();
-      if (group.consumer.empty() == of_streams && queues.contains(stream) &&
-          !failures.contains(stream) && group.replica_on(node) &&
-          !is_upgraded(leaders.snapshot, group.leader()->node))
+      if (group.consumer.empty() != of_streams || !queues.contains(stream) ||
+          failures.contains(stream) || !leaders.groups.contains(stream))
+        continue;
+      const auto node = next_leader(context, leaders.snapshot, leaders.groups.at(stream));
+      if (group.replica_on(node) && !is_upgraded(leaders.snapshot, group.leader()->node))
         moves[key] = node;
     }
     for (const auto& [key, reason] : TRY(transfer_leaders(context, moves))) {
@@ -68,12 +82,12 @@ base::Result<Failures> lead_queues(Context& context) {
       moves.erase(key);
     }
     for (const auto& [key, leader] : moves)
-      moved.push_back(key);
+      moved[leader].push_back(key);
   }
-  if (!moved.empty()) {
+  for (const auto& [node, keys] : moved) {
     context.add_note(fmt::format("{} leads {}, so that all replicas remove acknowledged messages",
                                  node,
-                                 cluster::count_of_groups(leaders, moved)));
+                                 cluster::count_of_groups(leaders, keys)));
   }
   return failures;
 }

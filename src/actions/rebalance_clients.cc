@@ -88,6 +88,7 @@ class Rebalance {
         const auto drained = drain_server(context_, temp->node, IfNotMoved::retry);
         if (!drained.incomplete_reason.empty())
           return Error(ErrorCode::refused, drained.incomplete_reason).in(temp->node.name);
+        TRY(wait_for_reconnects(context_));  // only then do its applications count as back
       }
     }
     return clients::clients_by_node(context_.poller, context_.plan, cluster_);

@@ -5,6 +5,8 @@
 #include "checks/running_node.h"
 #include "config/access.h"
 #include "config/config_files.h"
+#include "net/dialer.h"
+#include "net/port_check.h"
 #include "platform/platform.h"
 #include "release/binary_version.h"
 #include "release/complete_releases.h"
@@ -71,6 +73,14 @@ const findings::Kind kConfigEdited(
          "Harmful changes that monitoring does show are reported as `config-change`, which you "
          "accept separately."});
 
+const findings::Kind kRouteLoginRejected(
+    {.id = "route-login-rejected",
+     .severity = findings::Severity::error,
+     .why = "After its restart, the server could not join the cluster.",
+     .explanation =
+         "If a config may have been edited, natsctl tries its route password at another member. "
+         "That member's log shows the attempt. natsctl cannot try routes with TLS."});
+
 const findings::Kind kConfigMaybeEdited(
     {.id = "config-maybe-edited",
      .severity = findings::Severity::note,
@@ -133,10 +143,31 @@ findings::Findings check_release_accepts_config(const RunningNode& running) {
                              "Correct the config so that both releases accept it.")};
 }
 
+// The password travels only where no other host can read it.
+findings::Findings check_route_login(const RunningNode& running) {
+  constexpr auto kTimeout = std::chrono::seconds(2);
+  const auto login = running.config.route_login();
+  const auto& plan = running.input.plan;
+  for (const auto* peer : plan.nodes_of_cluster(plan.cluster_of(running.node))) {
+    if (!login || peer->name == running.node.name || !peer->route) continue;
+    const auto address = net::qualified(peer->route, peer->executor);
+    const auto traits = platform::traits_of(peer->executor);
+    const bool is_here = !traits.is_behind_ssh && !traits.has_ephemeral_address;
+    const auto socket = is_here ? net::dial(address, kTimeout) : net::dial_through_tunnel(address);
+    if (!socket || !net::rejects_route_login(*socket, *login, kTimeout)) break;
+    return {kRouteLoginRejected.at(
+        running.node.name,
+        fmt::format("{} rejects the route password that this config has now.", peer->name),
+        "Restore that password, or first reload all servers with the new one.")};
+  }
+  return {};
+}
+
 findings::Findings check_edited_config(const RunningNode& running) {
   const auto edit = config::find_pending_edit(
       {running.node, running.varz, running.executor, &running.host}, running.config);
   if (!edit) return {};
+  if (auto rejected = check_route_login(running); !rejected.empty()) return rejected;
   const auto files = base::first_few(edit->files, 3);
   const auto secured = config::protected_by_secrets(running.config);
   const auto review = fmt::format("Review the edit{}{}.",

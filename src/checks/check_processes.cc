@@ -217,9 +217,10 @@ findings::Findings check_process(const plan::Node& node,
 }  // namespace
 
 findings::Finding port_closed(const plan::Node& node, int port) {
-  return kPortClosed.at(node.name,
-                        fmt::format("Port {} is closed to this host, and sshd forbids tunnels.", port),
-                        "Open that port, or set AllowTcpForwarding to `local` there.");
+  return kPortClosed.at(
+      node.name,
+      fmt::format("Port {} is closed to this host, and sshd forbids tunnels.", port),
+      "Open that port, or set AllowTcpForwarding to `local` there.");
 }
 
 findings::Findings check_processes(const Input& input) {

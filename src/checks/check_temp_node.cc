@@ -42,7 +42,8 @@ findings::Findings check_temp_host(const plan::Node& node, platform::Executor& e
   if (!facts->may_write) found.push_back(directory_not_writable(node));
   for (const auto& address : {node.client, node.route, node.monitor}) {
     if (!address) continue;
-    if (address != node.route && net::is_certainly_out_of_reach(net::qualified(address, node.executor)))
+    if (address != node.route &&
+        net::is_certainly_out_of_reach(net::qualified(address, node.executor)))
       found.push_back(port_closed(node, address.port));
     if (!is_in_use(address, node, *facts)) continue;
     found.push_back(kPortInUse.at(node.name,

@@ -146,9 +146,9 @@ class ObstacleFinder {
     // The leader counts a message of a source as stored when it proposes it, and a scale-down drops the
     // proposals. Source: nats-server server/stream.go, processInboundSourceMsg; seen with 2.11.17 to 2.14.5.
     if (!stream.sources.empty()) return "scaling it down again can skip a message of its sources";
-    // Seen in two rollbacks from 2.10.29 to 2.9.25.
+    // Seen in three rollbacks from 2.10.29 to 2.9.25, whose plan still has the release of the upgrade.
     if (stream.config.max_msgs_per_subject > 0 && running_.has(rules::kBinaryStreamSnapshots) &&
-        rules::kBinaryStreamSnapshots.is_missing_in(plan_.release.version))
+        during_run_.lacks(rules::kBinaryStreamSnapshots))
       return "on 2.9, the additional replica of a bucket may never catch up with a newer leader";
     // See the compatibility rule raft-delete-range.
     if (!stream.config.mirror.is_null() && during_run_.lacks(rules::kReadsDeleteRanges) &&

@@ -142,7 +142,8 @@ bool needs_upgraded_leader(const plan::Plan& plan,
   const auto& stream = *group.replicas.front().stream;
   return group.consumer.empty() && stream.config.retention != "limits" &&
          group.expected_replicas() > 1 && !stream.consumer_detail.empty() &&
-         rules::kLeaderOrdersRemovals.is_in(plan.release.version) &&
+         (rules::kLeaderOrdersRemovals.is_in(plan.release.version) ||
+          !std::ranges::all_of(group.replicas, is_old)) &&
          std::ranges::any_of(group.replicas, is_old) && !is_known_unhealthy(plan, group);
 }
 

@@ -133,6 +133,12 @@ std::string ServerConfig::cluster_name() const {
   return text_at(tree_, "cluster.name");
 }
 
+std::optional<nats::Url> ServerConfig::route_login() const {
+  const auto password = text_at(tree_, "cluster.authorization.password");
+  if (password.empty() || is_bcrypt_hash(password)) return std::nullopt;
+  return nats::Url{.user = text_at(tree_, "cluster.authorization.user"), .password = password};
+}
+
 std::vector<std::string> ServerConfig::tags() const {
   std::vector<std::string> tags;
   for (const auto& tag : value_at(tree_, "server_tags").items())

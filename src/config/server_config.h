@@ -119,6 +119,9 @@ class ServerConfig {
   // Returns the address that it announces instead, if any.
   std::optional<nats::HostPort> advertised(Listener listener) const;
 
+  // Returns the user and the password of its routes; nothing if it has none, or only a hash.
+  std::optional<nats::Url> route_login() const;
+
   // Returns the clusters to which it has configured gateways.
   std::vector<std::string> gateways() const;
 

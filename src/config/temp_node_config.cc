@@ -55,6 +55,17 @@ Addresses routes_to(const plan::Plan& plan, const std::string& cluster) {
   return routes;
 }
 
+// A certificate is valid for the names in the routes of the config, and perhaps not for those of the plan.
+Addresses routes_of_temp_node(const ServerConfig& model, Addresses planned) {
+  if (!model.tls(Listener::cluster)) return planned;
+  Addresses routes;
+  for (const auto& item : value_at(model.tree(), "cluster.routes").items()) {
+    if (const auto url = nats::Url::parse(item.as_text())) routes.push_back(url->address());
+  }
+  if (routes.size() < planned.size()) routes.insert(routes.end(), planned.begin(), planned.end());
+  return routes;
+}
+
 const plan::Node& model_of(const plan::Plan& plan) {
   const auto* model = plan.find(plan.temp_node->copy_from);
   return model ? *model : plan.nodes.front();
@@ -108,7 +119,7 @@ Result<ServerConfig> derive_from_member(const plan::Plan& plan, const ServerConf
     editor.remove(listener);
   set_addresses(config, node);
   if (!cluster.empty() && config.cluster_name().empty()) editor.set_cluster_name(cluster);
-  editor.set_routes(routes_to(plan, cluster));
+  editor.set_routes(routes_of_temp_node(config, routes_to(plan, cluster)));
   editor.set_account_directory(accounts_directory(node).string());
   return config;
 }

@@ -242,10 +242,14 @@ class Discovery {
     return {host, port};
   }
 
-  // Returns whether a process of this host can join the containers without their files.
+  // Returns whether a process on the host of the model can join the containers without their files.
   bool can_join_containers() const {
     const auto& first = *servers_[model_];
-    return first.installation.is_in_local_network && !first.varz.cluster.tls_required &&
+    const auto& place = first.installation;
+    const bool has_route_on_host =
+        platform::traits_of(place.executor).is_behind_ssh &&
+        (place.address.empty() || place.published.contains(first.varz.cluster.cluster_port));
+    return (place.is_in_local_network || has_route_on_host) && !first.varz.cluster.tls_required &&
            first.varz.gateway["name"].text().empty() && first.varz.trusted_operators_jwt.empty() &&
            servers_.size() > 1;
   }

@@ -4,6 +4,7 @@
 #include "cluster/system_account.h"
 #include "discover/membership.h"
 #include "discover/server_lookup.h"
+#include "nats/protocol.h"
 #include "nats/url.h"
 #include "net/dialer.h"
 #include "net/http_client.h"
@@ -81,6 +82,31 @@ Result<DiscoveredServer> inspect_monitoring(const plan::Node& node, const plan::
   return server;
 }
 
+// The system account reaches leaf nodes and hubs, too. They belong to a plan only if a URL names them.
+void keep_named_clusters(std::vector<DiscoveredServer>& servers,
+                         const std::vector<std::string>& urls) {
+  std::vector<nats::Varz> named;
+  for (const auto& text : urls) {
+    const auto url = nats::Url::parse(text);
+    if (!url) continue;
+    const auto info = net::fetch_server_info(
+        {url->host, url->port == 0 ? nats::kDefaultClientPort : url->port}, kPortProbeTimeout);
+    for (const auto& server : servers) {
+      if (info && server.varz.server_id == info->server_id) named.push_back(server.varz);
+    }
+  }
+  const auto has_gateway = [](const nats::Varz& varz) {
+    return !varz.gateway["name"].text().empty();
+  };
+  std::erase_if(servers, [&](const DiscoveredServer& server) {
+    const auto& varz = server.varz;
+    return !named.empty() && std::ranges::none_of(named, [&](const nats::Varz& one) {
+      return one.server_id == varz.server_id || (has_gateway(one) && has_gateway(varz)) ||
+             (one.cluster.cluster_port > 0 && one.cluster.name == varz.cluster.name);
+    });
+  });
+}
+
 }  // namespace
 
 bool is_client_url(const std::string& url) {
@@ -122,6 +148,7 @@ Result<std::vector<DiscoveredServer>> inspect_through_system_account(
     if (!server) return std::move(server).error().in(response.server.name);
     result.push_back(*std::move(server));
   }
+  keep_named_clusters(result, urls);
   set_peer_addresses(result);
   for (auto& server : result) {
     const auto& host = server.varz.host;

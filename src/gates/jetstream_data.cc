@@ -106,12 +106,18 @@ bool has_changing_consumers(const GateContext& context,
 // acknowledged, and none lacks undelivered ones. Followers may remove it minutes late, and may have
 // become the leader by then (observed from 2.11.17).
 bool clears_late(const JetStreamContext& jetstream, const RaftGroupView& stream) {
-  const auto floor = cluster::common_ack_floor(cluster::consumer_states(*jetstream.groups, stream));
+  const auto consumers = cluster::consumer_states(*jetstream.groups, stream);
+  const auto floor = cluster::common_ack_floor(consumers);
   const auto keeps_acknowledged = [&](const GroupReplica& replica) {
     return stream_state(replica).messages > 0 && stream_state(replica).first_seq <= floor;
   };
+  // The replica's own copy of a consumer may be behind the leader's.
   const auto has_undelivered = [&](const GroupReplica& replica) {
-    return stream_state(replica).messages >= cluster::count_undelivered(*replica.stream);
+    const auto& state = stream_state(replica);
+    return state.messages >= cluster::count_undelivered(*replica.stream) ||
+           std::ranges::any_of(consumers, [&](const auto* consumer) {
+             return consumer->delivered.stream_seq + state.messages >= state.last_seq;
+           });
   };
   // Messages that match no filter get a sequence, too.
   const bool may_skip =

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/descriptor.h"
 #include "base/result.h"
 #include "base/units.h"
 #include "nats/server_info.h"
+#include "nats/url.h"
 #include "plan/plan.h"
 
 namespace net {
@@ -16,5 +18,12 @@ bool refuses_connections(const plan::Address& address, base::nanoseconds timeout
 // server that requires the TLS handshake first sends no INFO.
 base::Result<nats::ServerInfo> fetch_server_info(const plan::Address& address,
                                                  base::nanoseconds timeout);
+
+// Logs in at a route port as a server of the cluster does, and leaves before that becomes a route.
+// Returns whether the server has rejected the login. A port with TLS gets none.
+// Source: nats-server server/client.go, processConnect.
+bool rejects_route_login(const base::Descriptor& socket,
+                         const nats::Url& login,
+                         base::nanoseconds timeout);
 
 }  // namespace net

@@ -35,6 +35,12 @@ std::string row(std::string_view label, const std::string& text, const Terminal&
       "  " + terminal.paint(Color::dim, fmt::format("{:<9}", label)), text, terminal.width);
 }
 
+std::string name_clusters(const plan::Plan& plan) {
+  auto names = plan.clusters();
+  std::erase(names, "");
+  return base::first_few(names, kMaxListed);
+}
+
 std::string first_line(const std::string& cluster,
                        const std::string& change,
                        const Texts& facts,
@@ -169,7 +175,7 @@ std::string overview_of_run(const plan::Plan& plan,
   Texts skipped;
   for (const auto& node : preview.steps.skipped)
     skipped.push_back(node.reason);
-  return first_line(plan.cluster,
+  return first_line(name_clusters(plan),
                     (from.empty() ? "" : from + " → ") + outlook.releases.back() +
                         (is_downgrade(plan, now) ? " (a downgrade)" : ""),
                     facts,
@@ -189,7 +195,7 @@ std::string overview_of_repair(const plan::Plan& plan,
                                const RepairOutlook& outlook,
                                const Terminal& terminal) {
   const auto& earlier = outlook.predecessor;
-  auto text = first_line(plan.cluster,
+  auto text = first_line(name_clusters(plan),
                          "repair",
                          size_of_cluster(plan, cluster::observe(plan, now), now),
                          terminal) +

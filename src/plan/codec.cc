@@ -74,17 +74,17 @@ Codec<std::string> url_value() {
 
 Codec<std::string> name_value() {
   auto codec = text_value();
-  codec.schema.set("pattern", "^[A-Za-z0-9_.][A-Za-z0-9_.-]*$");
+  codec.schema.set("pattern", "^[A-Za-z0-9_.:][A-Za-z0-9_.:-]*$");
   codec.read = [](std::string& value, const base::Yaml& yaml, Source&) {
     value = yaml.text();
     const bool is_valid = !value.empty() && std::all_of(value.begin(), value.end(), [](char c) {
       return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-             c == '_' || c == '.' || c == '-';
+             c == '_' || c == '.' || c == ':' || c == '-';
     });
     if (yaml.kind() != base::Yaml::Kind::scalar) return;
     if (!is_valid) {
       yaml.add_problem(fmt::format("invalid node name '{}'", value),
-                       "allowed are letters, digits, '_', '.' and '-'");
+                       "allowed are letters, digits, '_', '.', ':' and '-'");
     } else if (value == "cluster") {
       yaml.add_problem("the node name 'cluster' is reserved",
                        "it identifies steps of the whole cluster");

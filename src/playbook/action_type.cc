@@ -134,8 +134,8 @@ const std::vector<ActionType>& action_types() {
        .duration = 2s},
       {.name = "lead-work-queues",
        .meaning =
-           "from before 2.11 to 2.11 or later: makes the member the leader of work queues and "
-           "interest streams, since it keeps their acknowledged messages under an older leader",
+           "across 2.11, in both directions: lets a member with the newer release lead work queues "
+           "and interest streams, since it keeps their acknowledged messages under an older leader",
        .effect = moves_leaders,
        .scope = each_node},
       {.name = "compare-interest",

@@ -102,6 +102,10 @@ class StepListBuilder {
 
   void add_temp_step(Step step) {
     if (temp_ == Temp::access_only) make_access_only(step);
+    // A node that natsctl can do without joins within seconds, or never.
+    if (step.type().adds_temp_node() && step.gate &&
+        plan_.temp_node->use == plan::TempNode::Use::automatic)
+      step.gate->timeout = std::min<base::nanoseconds>(step.gate->timeout, std::chrono::minutes(1));
     if (temp_ == Temp::with || step.type().adds_temp_node()) return add(std::move(step));
     // The steps until then need the access.
     if (!plan::is_watched_through_temp_node(plan_)) final_step_ = std::move(step);

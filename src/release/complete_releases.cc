@@ -93,17 +93,16 @@ Result<plan::fs::path> copy_from_image(platform::Executor& executor, const plan:
   return file;
 }
 
-// A temporary process next to containers of this host runs their binary, so that an upgrade of images
+// A temporary process next to containers runs their binary, so that an upgrade of images
 // needs no download. If that fails, it gets the official binary like any other process.
 void complete_temp_binary(plan::Plan& plan, platform::Executors& executors) {
   auto& temp = plan.temp_node;
   if (!temp || temp->use == plan::TempNode::Use::never || !temp->binary.empty() ||
-      !plan.release.binary.empty() || platform::traits_of(temp->node.executor).has_foreign_paths)
+      !plan.release.binary.empty() || platform::traits_of(temp->node.executor).uses_images)
     return;
   for (const auto& member : plan.nodes) {
     const auto traits = platform::traits_of(member.executor);
-    if (!traits.uses_images || traits.is_behind_ssh || traits.has_ephemeral_address ||
-        !executors.contains(member.name))
+    if (!traits.uses_images || traits.has_ephemeral_address || !executors.contains(member.name))
       return;
     if (const auto binary = copy_from_image(*executors.at(member.name), member)) {
       temp->binary = *binary;

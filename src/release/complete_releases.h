@@ -26,7 +26,7 @@ findings::Finding download_failure(const base::Error& error);
 // - without release.binary, the package that a host's apt offers, or else the official binary of the
 //   version for the host's platform, downloaded if it is not in the cache yet;
 // - without release.image, the image that each container or Pod runs, with the release's version;
-// - for a temporary process next to containers of this host, TempNode::binary: a copy of their binary.
+// - for a temporary process next to containers, TempNode::binary: a copy of their binary.
 // Skips nodes that already run the version, can borrow it or have a complete release, so repeated calls are
 // cheap. Does not change the cluster. Returns a finding for each binary or image that is needed and
 // cannot be determined; unreachable hosts are skipped, because other checks report them.

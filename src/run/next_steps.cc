@@ -77,7 +77,9 @@ std::vector<Step> verifying_steps(const RunState& state, const std::string& node
   bool has_restarted = false;
   for (const auto& step : state.steps.list) {
     if (step.node != node) continue;
-    if (has_restarted && step.type().effect == Effect::none && compares_data(step))
+    const auto effect = step.type().effect;
+    if (has_restarted &&
+        (effect == Effect::moves_leaders || (effect == Effect::none && compares_data(step))))
       steps.push_back(as_undo(step));
     has_restarted = has_restarted || step.type().restarts_member();
   }

@@ -39,7 +39,8 @@ Move next_move(NodePhase phase, const Observation& seen, Intent intent);
 // Returns the steps of a move. Those of Move::skip_ahead are the ones to skip.
 std::vector<playbook::Step> steps_of(Move move, const RunState& state, const std::string& node);
 
-// Returns the waits after the node's restart that compare the data. A rollback has them, too.
+// Returns the steps after the node's restart that compare the data, and the help that they rely on. A
+// rollback has them, too.
 std::vector<playbook::Step> verifying_steps(const RunState& state, const std::string& node);
 
 // Returns the steps that take back the effects on the whole cluster, the last effect first. They

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "base/wait.h"
 #include "discover/discover_cluster.h"
+#include "nats/url.h"
 #include "plan/image_reference.h"
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
@@ -66,6 +67,11 @@ LoadedPlan refuse(const Settings& settings, const findings::Kind& kind, const ba
   for (const auto& line : base::split(error.what, '\n'))
     found.push_back(kind.at({}, as_sentence(line)));
   return {.exit_code = print_verdict(settings, found, {})};
+}
+
+bool has_login(const std::string& location) {
+  const auto url = nats::Url::parse(location);
+  return url && url->has_user;
 }
 
 base::Error mistake(std::string what) {
@@ -224,6 +230,13 @@ LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, con
     output::print_error(
         "no cluster given; name a plan file, a URL such as http://127.0.0.1:8222, or use\n"
         "--ssh, --compose, --container, --statefulset or --context");
+    return {.exit_code = run::kUsageError};
+  }
+  // The arguments of a run are in its journal and its last lines (I21).
+  if (std::ranges::any_of(source.locations, has_login)) {
+    output::print_error(
+        "a URL must not contain a login, which other users of this host can see.\n"
+        "Use --user with $NATS_PASSWORD, or --system-user with $NATS_SYSTEM_PASSWORD.");
     return {.exit_code = run::kUsageError};
   }
   if (const auto found = platform::find_required_programs(source.search); !found)

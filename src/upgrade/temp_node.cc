@@ -52,7 +52,7 @@ playbook::Steps addition_steps(const plan::Plan& plan) {
 // Returns whether an upgrade would add the node only for its access to streams, as a runbook does then.
 bool is_for_streams(Session& session) {
   const auto view = session.view();
-  return playbook::only_gives_access(session.plan, view) &&
+  return playbook::only_gives_access(session.plan, view, /*may_take_clients=*/true) &&
          std::ranges::any_of(view.nodes, [](const auto& node) { return node.second.jetstream; });
 }
 

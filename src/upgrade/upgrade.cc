@@ -7,6 +7,7 @@
 #include "cluster/snapshot_summary.h"
 #include "output/overview.h"
 #include "plan/plan_reader.h"
+#include "plan/temp_node.h"
 #include "playbook/repair.h"
 #include "playbook/table.h"
 #include "release/complete_releases.h"
@@ -156,6 +157,16 @@ std::optional<plan::Release> target_of(const ReleasePath& path) {
   return target;
 }
 
+// The temporary node is help (I29). A firewall or a scheduler may keep it from joining, which no check can know.
+bool has_failed_for_temp_node(const plan::Plan& plan, const RunSummary& summary) {
+  const auto state = run::fold(summary.events);
+  const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
+  return failed != nullptr && failed->type().adds_temp_node() && !state.has_temp_node() &&
+         summary.reason == run::Reason::not_ready && !summary.is_asked_to_stop && plan.temp_node &&
+         plan.temp_node->use == plan::TempNode::Use::automatic &&
+         !plan::is_watched_through_temp_node(plan);
+}
+
 // A run, or the exit code if it was not started.
 using Hop = std::variant<RunSummary, int>;
 
@@ -214,7 +225,12 @@ Hop run_next_hop(Session& session, bool yes, RunOptions options) {
                        .findings = review.findings,
                        .target = target_of(review.path),
                        .predecessor = review.predecessor};
-  return lookout.after(execute_after_previous(session, new_run, options));
+  auto summary = lookout.after(execute_after_previous(session, new_run, options));
+  if (!has_failed_for_temp_node(session.plan, summary)) return summary;
+  output::print_error("\ngoing on without the temporary node");
+  session.plan.temp_node->use = plan::TempNode::Use::never;
+  session.poller->remove(session.plan.temp_node->node.name);
+  return run_next_hop(session, yes, std::move(options));
 }
 
 std::optional<plan::Plan> next_plan_of(const Settings& settings, const run::RunState& state) {

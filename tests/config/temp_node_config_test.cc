@@ -154,10 +154,14 @@ TEST_SUITE("config: temporary node config") {
     const auto* accounts = config.find("accounts");
     CHECK(only_user(accounts->find("OPS")) == "natsctl");
     CHECK(only_user(accounts->find("APP")) == "natsctl@APP");
-    CHECK(only_user(config.find("authorization")) == "natsctl@$G");
+    const auto& global = config.find("authorization")->find("users")->items();
+    REQUIRE(global.size() == 2);
+    CHECK(global[0].find("user")->as_text() == "natsctl@$G");
     CHECK(accounts->find("APP")->find("jetstream") != nullptr);  // or its API does not respond
     CHECK(accounts->find("APP")->find("exports") != nullptr);
-    CHECK(config.find("no_auth_user") == nullptr);
+    // Clients without a login become a user who may not connect.
+    CHECK(config.find("no_auth_user")->as_text() == global[1].find("user")->as_text());
+    CHECK(global[1].find("allowed_connection_types") != nullptr);
     CHECK(config.find("cluster")->find("no_advertise")->as_boolean());
     CHECK(*text != *config::write_access_config(derive.plan, configs));  // another password
   }

@@ -6,6 +6,7 @@
 #include "cluster/http_monitoring_client.h"
 #include "cluster/snapshot_summary.h"
 #include "cluster/take_sample.h"
+#include "net/nats_connection.h"
 #include "tests/containers/engine_lab.h"
 #include "tests/containers/natsctl.h"
 #include "tests/lab/lab.h"
@@ -64,8 +65,16 @@ END)",
   void upgrade(std::vector<std::string> words) {
     words.insert(words.begin(), {"upgrade", "--to", support::new_server().version, "--yes"});
     words.insert(words.end(), {"--ssh", "h1,h2,h3", "--ssh-config", hosts.dir() / "ssh_config"});
+    net::ConnectSettings settings;  // a cluster with clients gets a temporary node
+    settings.reconnect = net::ConnectSettings::Reconnect::forever;
+    for (const auto& host : names)
+      settings.servers.push_back("nats://" + address_of(host));
+    const auto client = net::NatsConnection::open(settings);
+    REQUIRE(client);
     const auto done = natsctl.run(words);
     REQUIRE_MESSAGE(done.exit_code == 0, done.text);
+    CHECK_MESSAGE((done.has("a temporary server joins on h1") && !done.has("going on without")),
+                  done.text);
     for (const auto& host : names) {
       CAPTURE(host);
       CHECK(hosts.on(host, "docker ps -a --format '{{.Image}}'") == new_image + "\n");

@@ -5,6 +5,7 @@
 #include "base/wait.h"
 #include "discover/ssh_names.h"
 #include "net/listeners.h"
+#include "plan/temp_node.h"
 #include "tests/support/certificates.h"
 #include "tests/support/eventually.h"
 #include "tests/support/own_network.h"
@@ -99,7 +100,7 @@ TEST_SUITE("discover: running servers") {
     CHECK_FALSE(found->plan.system_auth);
   }
 
-  TEST_CASE("a member without monitoring is an error, except in a draft") {
+  TEST_CASE("a member without monitoring gets a temporary node to watch it") {
     const support::ServerProcess a({.clustered = true, .cluster_name = "shop", .monitored = true});
     const support::ServerProcess b(
         {.name = "B", .clustered = true, .cluster_name = "shop", .routes = {a.cluster_port()}});
@@ -111,8 +112,8 @@ TEST_SUITE("discover: running servers") {
     });
     request.is_draft = false;
     const auto found = discover::discover_cluster(request);
-    REQUIRE_FALSE(found);
-    CHECK(found.error().what == fmt::format("B: {}", discover::kNoMonitoring));
+    REQUIRE(found);
+    CHECK(plan::is_watched_through_temp_node(found->plan));
   }
 
   TEST_CASE("all URLs that fail are reported at once") {

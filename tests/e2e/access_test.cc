@@ -164,8 +164,7 @@ TEST_SUITE("e2e: access") {
 
   TEST_CASE("a temporary node that cannot run is left out, unless the plan insists") {
     Tutorial site(true);
-    const auto config = site.testbed.config_of("C");
-    site.testbed.file("C.conf", config.substr(0, config.find("cluster {")));
+    site.testbed.file("C.conf", fmt::format("listen: 127.0.0.1:{}", site.testbed.client_port("C")));
     const support::TerminalProcess stranger(
         {support::Release::real("2.10").binary, "-c", site.testbed.path("C.conf")});
     support::eventually("its port is taken", [&] { return site.has_temp_node(); });
@@ -177,6 +176,16 @@ TEST_SUITE("e2e: access") {
     const auto refused = site.testbed.natsctl({"check", site.testbed.plan()});
     CHECK_MESSAGE((refused.exit_code != 0 && support::finds(refused.text, "port-in-use")),
                   refused.text);
+  }
+
+  TEST_CASE("a run goes on without a temporary node that does not join") {
+    Tutorial site(true);
+    const auto binary = e2e::fake_server_binary(site.testbed, "2.15.0", "exit 1");
+    site.testbed.change_plan("use: auto", "use: auto, binary: " + binary);
+    const auto done = site.testbed.natsctl({"upgrade", "--yes", site.testbed.plan()});
+    CHECK_MESSAGE((done.exit_code == 0 && done.has("going on without the temporary node")),
+                  done.text);
+    CHECK(site.info("A").version == support::Release::real("newest").version);
   }
 
   TEST_CASE("a node that only gives access admits nobody else, also with an old release") {
@@ -194,7 +203,7 @@ TEST_SUITE("e2e: access") {
     anonymous.servers = {fmt::format("nats://127.0.0.1:{}", testbed.client_port("C"))};
     const auto opened = net::NatsConnection::open(anonymous);
     REQUIRE_FALSE(opened);
-    CHECK_MESSAGE(opened.error().what.find("uthorization") != std::string::npos,
+    CHECK_MESSAGE(opened.error().what.find("authentication required") != std::string::npos,
                   opened.error().what);
   }
 

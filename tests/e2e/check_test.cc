@@ -60,6 +60,7 @@ TEST_SUITE("e2e: check") {
       shop.make_consumer("ORDERS", "SAFE");
 
       testbed.change_plan("policy: {", "policy: { jetstream: { keep_online: [] },");
+      testbed.change_plan("use: always", "use: never");
       const auto result = testbed.natsctl({"check", testbed.plan()});
       CAPTURE(result.text);
       CHECK(result.exit_code == 3);

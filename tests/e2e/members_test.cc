@@ -6,6 +6,8 @@
 #include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 
+#include <regex>
+
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
@@ -30,6 +32,22 @@ std::string url_of(int monitor_port) {
 }  // namespace
 
 TEST_SUITE_BEGIN("e2e: members");
+
+TEST_CASE("a server may have a colon in its name, and a URL may not have a password") {
+  const Testbed testbed(e2e::quick());
+  const std::regex name("(name|copy_from): ([AB])\\b");
+  for (const auto* file : {"A.conf", "B.conf", "before.yaml"})
+    testbed.file(file,
+                 std::regex_replace(*base::read_file(testbed.path(file)), name, "$1: 'eu:$2'"));
+  REQUIRE(testbed.natsctl({"up", testbed.before()}).exit_code == 0);
+  const auto restarted = testbed.natsctl({"restart", "--yes", url_of(testbed.monitor_port("A"))});
+  CHECK_MESSAGE((restarted.exit_code == 0 && restarted.has("eu:B")), restarted.text);
+
+  const auto refused = testbed.natsctl(
+      {"check", fmt::format("nats://u:sesame@127.0.0.1:{}", testbed.client_port("A"))});
+  CHECK_MESSAGE((refused.exit_code == 2 && refused.has("NATS_PASSWORD")), refused.text);
+  CHECK_FALSE(refused.has("sesame"));
+}
 
 TEST_CASE("servers that the plan lacks are found, excluded by name, and noticed when they join") {
   auto options = e2e::quick();
@@ -103,7 +121,7 @@ TEST_CASE("a cluster behind gateways must be in the plan, or excluded as a whole
   CHECK_MESSAGE(excluded.exit_code == 0, excluded.text);
 }
 
-TEST_CASE("servers without reachable monitoring are found, and discover prints what to add") {
+TEST_CASE("servers without reachable monitoring are found, and check says what it cannot see") {
   support::ServerSettings settings{
       .release = Release::real("2.9"), .name = "n1", .clustered = true};
   settings.cluster_name = "demo";
@@ -122,12 +140,10 @@ TEST_CASE("servers without reachable monitoring are found, and discover prints w
   CHECK(found.exit_code == 0);
   CHECK(base::read_file(plan)->find(fmt::format("client: 127.0.0.1:{}", second.port())) !=
         std::string::npos);
-  CHECK(found.has("--http_port"));
-  CHECK(base::read_file(plan)->find("excluded_servers: [n2]") != std::string::npos);
   const auto checked = testbed.natsctl({"check", plan});
   CAPTURE(checked.text);
-  CHECK(checked.exit_code == 2);
-  CHECK(checked.has("set a system account login in `system_auth`"));
+  CHECK(checked.exit_code == 0);
+  CHECK(support::finds(checked.text, "not-monitored"));
   CHECK_FALSE(checked.has("no login specified"));
 }
 

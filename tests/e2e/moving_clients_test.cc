@@ -316,7 +316,7 @@ TEST_CASE("2.9 cannot drain in batches, which is reported, and uses lame duck mo
   const auto rebalanced = cluster.testbed.natsctl({"rebalance", cluster.testbed.plan()});
   CAPTURE(rebalanced.text);
   CHECK(rebalanced.exit_code != 0);
-  CHECK(rebalanced.has("its release cannot notify or disconnect single clients"));
+  CHECK(rebalanced.has("servers before 2.10 cannot move single clients"));
   CHECK(cluster.load()["n1"] == 9);
   const auto upgraded = cluster.testbed.natsctl({"upgrade", "--yes", cluster.testbed.plan()});
   CAPTURE(upgraded.text);

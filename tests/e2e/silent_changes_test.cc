@@ -11,6 +11,7 @@
 #include "tests/support/ports.h"
 
 #include <csignal>
+#include <regex>
 #include <sstream>
 
 #include <doctest/doctest.h>
@@ -113,6 +114,26 @@ TEST_CASE("a lowered limit is refused, also by a playbook that keeps the release
   pair.refuses("config-change", {"max_payload"});
   pair.edit("1024", "4096\nwrite_deadline: '1ms'\nmax_pending: 4096");
   pair.refuses("config-change", {"max_pending", "write_deadline"});
+}
+
+TEST_CASE("a changed route password is named before the temporary node needs it") {
+  for (const auto* release : {"2.9", "2.10"}) {
+    CAPTURE(release);
+    auto options = RunningPair::options("max_payload: 4096\n", release);
+    options.cluster = "authorization { user: route, password: first }";
+    const RunningPair pair(options);
+    for (const std::string node : {"A", "B"}) {
+      pair.testbed.file(
+          node + ".conf",
+          std::regex_replace(
+              pair.testbed.config_of(node), std::regex("(nats[a-z-]*://)"), "$1route:first@"));
+    }
+    pair.testbed.up();
+    pair.edit("4096", "8192");
+    pair.notes_edit();
+    pair.edit("password: first", "password: second");
+    CHECK_FALSE(pair.refuses("route-login-rejected").has("second"));
+  }
 }
 
 TEST_CASE("imports and mappings that the config on disk lacks are refused, and no others") {

@@ -243,9 +243,20 @@ TEST_SUITE("e2e: super-cluster") {
     for (const auto& [node, cluster] : options.clusters)
       CHECK(found.has(fmt::format("monitor: 127.0.0.1:{}", testbed.monitor_port(node))));
 
+    // The system account also reaches the leaf node, which no URL names.
+    const auto asked =
+        testbed.natsctl({"discover",
+                         fmt::format("nats://127.0.0.1:{}", testbed.client_port("EA")),
+                         "--system-user",
+                         "sys",
+                         "--system-password-file",
+                         testbed.file("password", "sesame")});
+    CHECK_MESSAGE((asked.has("name: WB\n") && !asked.has("name: L\n")), asked.text);
+
     const auto refused = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
     CAPTURE(refused.text);
     CHECK(refused.exit_code == 3);
+    CHECK(refused.has("EAST, WEST"));
     CHECK(support::finds(refused.text, "stream-offline", "APP/ORDERS"));
     CHECK(support::finds(refused.text, "single-server", "L"));
     testbed.accept({"single-server:L", "stream-offline", "duplicate-messages"});

@@ -111,6 +111,7 @@ ApiResponse respond(FakeCluster& cluster, const ApiRequest& request) {
   const auto path = target.substr(0, target.find('?'));
   const auto parts = base::split(path.substr(path.find("namespaces/")), '/');
   const auto& kind = parts.at(2);
+  if (parameter(target, "dryRun") == "All") return with_object(body);
   if (method == "POST") return create(cluster, kind, body);
   if (parts.size() == 3) return list(cluster, kind, parameter(target, "labelSelector"));
   const auto& name = parts[3];

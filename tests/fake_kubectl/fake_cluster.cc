@@ -273,7 +273,9 @@ void FakeCluster::run(Json pod) {
         "status",
         Json::object(
             {{"phase", "Running"},
-             {"conditions", Json::Array{Json::object({{"type", "Ready"}, {"status", "True"}})}},
+             {"conditions",
+              Json::Array{
+                  Json::object({{"type", "Ready"}, {"status", restarts == 0 ? "True" : "False"}})}},
              {"containerStatuses",
               status(pod, runs, static_cast<int>(restarts), fmt::format("{}-{}", *pid, start))}}));
   }

@@ -36,19 +36,15 @@ class Installation {
     REQUIRE_MESSAGE(done.exit_code == 0, done.text);
   }
 
-  CommandOutput upgrade(const Words& variables = {}, const Words& options = {}) const {
-    Words words = variables;
-    words.insert(words.end(),
-                 {"NATSCTL_ACCEPT=no-rollback,skip-releases,duplicate-messages",
-                  "natsctl",
-                  "upgrade",
-                  "--to",
-                  new_server().version,
-                  "--statefulset",
-                  "nats",
-                  "--yes"});
-    words.insert(words.end(), options.begin(), options.end());
-    return lab.on_laptop(words);
+  CommandOutput upgrade() const {
+    return lab.on_laptop({"NATSCTL_ACCEPT=no-rollback,skip-releases,duplicate-messages",
+                          "natsctl",
+                          "upgrade",
+                          "--to",
+                          new_server().version,
+                          "--statefulset",
+                          "nats",
+                          "--yes"});
   }
 
   // Returns a field of each server's Pod.
@@ -180,18 +176,8 @@ TEST_SUITE("kubernetes: setups") {
       ask_jetstream(client, "jobs", "one");
     }
 
-    const auto done = shop.upgrade(
-        {"NATS_PASSWORD=" + password_of("orders"), "NATS_SYSTEM_PASSWORD=" + password_of("sys")},
-        {"--tlsca",
-         shop.lab.install(authority.file()),
-         "--tlsname",
-         "nats",
-         "--user",
-         "orders",
-         "--system-user",
-         "sys",
-         "--accept",
-         "stream-offline"});
+    // Without a login and a CA. The streams have one replica, and the run accepts no risk for them.
+    const auto done = shop.upgrade();
     INFO(done.text);
     REQUIRE(done.exit_code == 0);
     shop.check_all_ready_with(kubernetes::image_of(new_server()) + "-alpine@" + digest);
@@ -228,6 +214,7 @@ TEST_SUITE("kubernetes: setups") {
     INFO(done.text);
     REQUIRE(done.exit_code == 0);
     shop.check_all_ready_with(new_image);
+    CHECK(done.has("no temporary server"));
     REQUIRE_FALSE(grace.empty());
     CHECK(std::stoi(grace.front()) > 120);  // the default of lame_duck_duration
     CHECK(client->flush(std::chrono::seconds(10)));

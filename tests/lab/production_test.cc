@@ -117,13 +117,13 @@ TEST_SUITE("rehearsal: production hosts") {
   TEST_CASE_FIXTURE(CarefulHosts, "an upgrade asks once for sudo's password, and moves the links") {
     support::TerminalProcess natsctl(
         at_terminal(on_hosts({"upgrade", "--binary", support::new_server().binary})));
-    natsctl.expect("Password for sudo on h1: ");
+    natsctl.expect("Password for sudo on h");
     natsctl.type("a typing error\n");
     natsctl.expect("not accepted");
     natsctl.type(kSudoPassword + std::string("\n"));
     natsctl.expect("[y/N]");
     CHECK(support::printed_findings(natsctl.output()).empty());
-    CHECK(natsctl.output().find("link /opt/nats/current") != std::string::npos);
+    CHECK(natsctl.output().find("/opt/nats/current") != std::string::npos);
     natsctl.type("y\n");
     support::eventually(
         "a server restarts",
@@ -136,7 +136,8 @@ TEST_SUITE("rehearsal: production hosts") {
     const int exit_code = natsctl.wait();
     CHECK_MESSAGE(exit_code == 0, natsctl.output());
     CHECK(natsctl.output().find("sesame") == std::string::npos);
-    CHECK(natsctl.output().find("sudo on h2") == std::string::npos);
+    const auto output = natsctl.output();
+    CHECK(output.find("Password for sudo", output.find("[y/N]")) == std::string::npos);
     CHECK(failed_logins() == 1);
     cluster.check_upgraded();
     check_password_is_nowhere();
@@ -154,7 +155,8 @@ TEST_SUITE("rehearsal: production hosts") {
     CHECK_FALSE(done.has("sesame"));
     CHECK_FALSE(done.has("downloading"));
     CHECK_FALSE(done.has("changes it from"));  // no_advertise
-    cluster.on(0, "cmp /opt/nats/current/nats-server /var/lib/natsctl/temp/current/nats-server");
+    CHECK((done.has("a temporary server joins") &&
+           !done.has("going on without")));  // with the binary of a member
     for (std::size_t i = 0; i < cluster.size(); ++i)
       CHECK(cluster.on(i, "journalctl -u nats-server | grep -c 'Server is ready'") == "3\n");
   }

@@ -204,7 +204,10 @@ hooks: { before_node: "echo ${X} {node}" }
     CHECK(again.plan->excluded_nodes.size() == 1);
 
     const auto closed = with(", monitor: 127.0.0.1:8222", "");
-    CHECK(read(closed).problems.find("excluded_servers: [A]") != std::string::npos);
+    CHECK(read(closed).plan);  // the temporary node can watch it
+    CHECK(
+        read(closed.substr(0, closed.find("temp_node:"))).problems.find("excluded_servers: [A]") !=
+        std::string::npos);
     const auto apart = read(with("temp_node:", "excluded_servers: [A]\ntemp_node:", closed));
     REQUIRE_MESSAGE(apart.plan, apart.problems);
     CHECK(apart.plan->excluded_nodes.empty());
@@ -272,7 +275,8 @@ TEST_SUITE("plan: plan errors") {
          "whole cluster"},
         {"name: B",
          "name: B/2",
-         "9:7: nodes[1].name: invalid node name 'B/2'; allowed are letters, digits, '_', '.' and "
+         "9:7: nodes[1].name: invalid node name 'B/2'; allowed are letters, digits, '_', '.', ':' "
+         "and "
          "'-'"},
         {"127.0.0.1:4333",
          "localhost:6222",

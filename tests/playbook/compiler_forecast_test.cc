@@ -15,12 +15,13 @@ using playbook::Temp;
 std::vector<double> after_upgrade(const std::vector<int>& clients, Temp temp) {
   plan::Plan plan;
   plan.release.version = "2.10.29";
+  plan.policy.rebalance = false;  // as in the runs that were measured
   plan.temp_node.emplace();
   plan.temp_node->node.name = "C";
   plan::ClusterView view;
   for (std::size_t i = 0; i < clients.size(); ++i) {
     const auto name = "N" + std::to_string(i + 1);
-    plan.nodes.push_back({.name = name});
+    plan.nodes.push_back({.name = name, .monitor = {"127.0.0.1", 8222}});
     view.nodes[name] = {
         .reachable = true, .version = "2.10.27", .clients = clients[i], .healthy = true};
   }

@@ -22,7 +22,8 @@ struct Cluster {
   explicit Cluster(const std::map<std::string, int>& clients) {
     plan.release.version = "2.10.29";
     for (const auto& [name, count] : clients) {
-      plan.nodes.push_back({.name = name, .client = {"127.0.0.1", 4222}});
+      plan.nodes.push_back(
+          {.name = name, .client = {"127.0.0.1", 4222}, .monitor = {"127.0.0.1", 8222}});
       view.nodes[name] = {
           .reachable = true, .version = "2.10.27", .clients = count, .healthy = true};
     }
@@ -107,7 +108,7 @@ TEST_SUITE("playbook: compiler") {
     cluster.view.nodes["A"].operator_mode = false;
     for (const auto use : {Use::always, Use::never}) {
       cluster.plan.temp_node->use = use;
-      CHECK_FALSE(gives_access());
+      CHECK_FALSE(gives_access());  // with `always` it takes clients, too
     }
     // One that a killed run has left behind stays what it is.
     cluster.view.nodes["C"] = {.reachable = true, .access_only = true};
@@ -188,7 +189,10 @@ TEST_SUITE("playbook: compiler") {
     Cluster cluster({{"A", 1}, {"B", 2}});
     cluster.plan.policy.canary = {.nodes = 1, .soak = 90s};
     const auto first = ids(cluster.make_preview("rolling").steps);
-    CHECK(first[8] == "cluster/soak");
+    const auto soak = std::ranges::find(first, "cluster/soak");
+    REQUIRE(soak != first.end());
+    CHECK(*(soak - 1) == "A/compare-interest");
+    CHECK(*(soak + 1) == "B/wait");
     cluster.plan.policy.canary.nodes = 2;
     const auto none = ids(cluster.make_preview("rolling").steps);
     CHECK(std::find(none.begin(), none.end(), "cluster/soak") == none.end());
@@ -279,6 +283,8 @@ TEST_SUITE("playbook: temporary node") {
     cluster.view.nodes["A"].advertises = false;
     CHECK(cluster.make_preview().steps.temp_node.starts_with("C is used"));
     cluster.view.nodes["B"].advertises = false;
+    CHECK(cluster.make_preview().steps.temp_node.starts_with("C takes no clients"));
+    cluster.plan.system_auth.emplace();
     CHECK(cluster.make_preview().steps.temp_node.find("no_advertise") != std::string::npos);
     cluster.plan.temp_node->use = plan::TempNode::Use::always;
     CHECK(cluster.make_preview().steps.temp_node.starts_with("C is used: the plan says always"));
@@ -310,7 +316,7 @@ TEST_SUITE("playbook: temporary node") {
   }
 
   TEST_CASE("a playbook without a temporary node does not mention one") {
-    CHECK(Cluster({{"A", 50}, {"B", 50}}).make_preview("rolling").steps.temp_node == "");
+    CHECK(Cluster({{"A", 50}, {"B", 50}}).make_preview("tls-rotate").steps.temp_node == "");
   }
 
   TEST_CASE("a leftover temporary node is removed when all members are upgraded") {
@@ -318,8 +324,8 @@ TEST_SUITE("playbook: temporary node") {
     for (auto& [name, node] : cluster.view.nodes)
       node = {.reachable = true, .version = "2.10.29"};
     CHECK(ids(cluster.make_preview().steps) == Names{"cluster/preflight",
-                                                     "C/remove-temp-node",
                                                      "cluster/compare-interest",
-                                                     "cluster/verify"});
+                                                     "cluster/verify",
+                                                     "C/remove-temp-node"});
   }
 }

@@ -33,8 +33,8 @@ exit 1)sh";
 
 // Arguments: FILE [BYTES]. Without BYTES, only tests the permission. The size reveals an input that
 // has ended early.
-constexpr const char* kReplaceFileScript = R"sh(file=$(readlink -f -- "$1") || exit
-[ -w "$file" ] || { echo "permission denied" >&2; exit 1; }
+constexpr const char* kReplaceFileScript =
+    R"sh(file=$(readlink -f -- "$1") && [ -w "$file" ] || { echo "permission denied" >&2; exit 1; }
 [ -n "$2" ] || exit 0
 text=$(cat; echo .) && text=${text%.} && [ "$(printf %s "$text" | wc -c)" -eq "$2" ] || exit
 if [ -w "$(dirname "$file")" ] && { [ -O "$file" ] || [ "$(id -u)" = 0 ]; }; then

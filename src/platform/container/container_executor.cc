@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "nats/version.h"
 #include "net/dialer.h"
+#include "plan/temp_node.h"
 #include "platform/audit.h"
 #include "platform/container/container_audit.h"
 #include "platform/container/container_names.h"
@@ -15,7 +16,6 @@
 #include "platform/host/host_record_store.h"
 #include "platform/last_output.h"
 #include "platform/platform.h"
-#include "plan/temp_node.h"
 
 #include <algorithm>
 

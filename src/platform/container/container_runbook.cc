@@ -57,6 +57,7 @@ class ContainerRunbook final : public Runbook {
     if (!found) return base::Error(base::ErrorCode::not_found, "no container " + spec().container);
     model_ = *found;
     model_image_ = TRY(client->image(model_.image));
+    if (const auto next = client->image(release().image)) next_image_ = *next;
     const auto service = compose_of(model_);
     if (service && !service->files.empty()) read_compose_project(*service);
     return {};
@@ -213,11 +214,14 @@ class ContainerRunbook final : public Runbook {
     const auto next = new_container_name(spec().container);
     // The defaults of an image that is not pulled yet may be any others.
     const auto unknown = Json::object({{"User", "?"}, {"WorkingDir", "?"}});
-    CopyOptions options{.image = image, .image_id = {}, .defaults = unknown};
+    const auto& known = image == release().image ? next_image_ : model_image_;
+    CopyOptions options{
+        .image = image, .image_id = {}, .defaults = known.is_null() ? unknown : known["Config"]};
     if (spec().type == "podman") options.addresses = addresses_by_network(model_);
     const auto copy = copy_container_spec(model_, model_image_, options);
     auto present = model_.response["Config"];
     present.set("HostConfig", model_.response["HostConfig"]);
+    present.set("Image", "");  // the container has another one when the operator goes back
     Lines edits = {".Config + {HostConfig}"};
     add_jq_edits("", present, without_source_label(copy.body), edits);
     Lines lines = {
@@ -279,6 +283,7 @@ class ContainerRunbook final : public Runbook {
 
   Container model_;  // empty for a unit that is stopped
   Json model_image_;
+  Json next_image_;  // null if the engine does not have it yet
   std::optional<Compose> compose_;
 };
 

@@ -188,6 +188,12 @@ Result<Json> Kubectl::create(const Json& object) {
   return send_json(with_body("POST", as_natsctl(path), object));
 }
 
+Result<void> Kubectl::try_create(const Json& object) {
+  const auto path = TRY(path_of(object["kind"].text()));
+  TRY(send(with_body("POST", as_natsctl(path) + "&dryRun=All", object)));
+  return {};
+}
+
 Result<Json> Kubectl::replace(const Json& object) {
   const auto path = TRY(path_of(object["kind"].text(), object["metadata"]["name"].text()));
   return send_json(with_body("PUT", as_natsctl(path), object));

@@ -67,6 +67,8 @@ class Kubectl {
   // Returns the objects that match a label selector: "app=nats,tier=core".
   base::Result<base::Json> list(const std::string& kind, const std::string& selector = {});
   base::Result<base::Json> create(const base::Json& object);
+  // Asks whether Kubernetes would admit a new object, and stores nothing.
+  base::Result<void> try_create(const base::Json& object);
   base::Result<base::Json> replace(const base::Json& object);
   // Applies a strategic merge patch, which merges containers by name, or else a plain one.
   enum class Merge { plain, strategic };

@@ -51,6 +51,10 @@ Json pod_of(const StatefulSet& set, const TemporaryPod& temporary) {
   container.set("name", temporary.container);
   container.set("image", temporary.image);
   container.set("args", Json(temporary.args));
+  if (auto resources = container["resources"]; temporary.requests_little && !resources.is_null()) {
+    resources.set("requests", Json::object({{"cpu", "10m"}, {"memory", "32Mi"}}));
+    container.set("resources", resources);
+  }
   const auto drain = Json::object({{"command", Json::Array{"nats-server", "--signal", "ldm=1"}}});
   container.set("lifecycle", Json::object({{"preStop", Json::object({{"exec", drain}})}}));
   spec.set("activeDeadlineSeconds", std::int64_t{temporary.lifetime.count()});

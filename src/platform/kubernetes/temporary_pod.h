@@ -24,6 +24,9 @@ struct TemporaryPod {
   std::filesystem::path dir = {};       // its directory in the Pod
   std::vector<std::string> files = {};  // files from the Secret in that directory
   std::chrono::seconds lifetime{};
+  // No Kubernetes node may have room for a further large server. So the Pod has the limits of a member,
+  // but requests little, unless a LimitRange forbids that.
+  bool requests_little = true;
 };
 
 base::Json secret_of(const StatefulSet& set, const TemporaryPod& temporary);

@@ -28,6 +28,24 @@ constexpr base::nanoseconds kMinTemporaryPodLifetime = std::chrono::hours(12);
 constexpr int kMaxSecretUpdateAttempts = 10;  // conflicts with other changes of the Secret
 constexpr int kMaxTemporaryPodErrorLines = 15;
 
+const findings::Kind kTemporaryPodRefused(
+    {.id = "temporary-pod-refused",
+     .severity = findings::Severity::error,
+     .why = "The temporary node cannot be started.",
+     .explanation = "natsctl asks Kubernetes in a dry run whether it would admit the Pod of the "
+                    "temporary node. A ResourceQuota or an admission policy may refuse it."});
+
+// Returns the Pod with the smallest requests that Kubernetes admits.
+Result<Json> admitted_pod(Kubectl& kubectl, const StatefulSet& set, TemporaryPod temporary) {
+  const auto small = pod_of(set, temporary);
+  const auto admitted = kubectl.try_create(small);
+  if (admitted || admitted.error().code == ErrorCode::protocol) return small;
+  temporary.requests_little = false;
+  const auto large = pod_of(set, temporary);
+  if (kubectl.try_create(large)) return large;
+  return admitted.error();
+}
+
 plan::Node model_of(plan::Node node) {
   node.executor.pod = node.executor.copy_from;
   return node;
@@ -115,8 +133,18 @@ Result<Facts> TemporaryPodExecutor::facts() {
 }
 
 Result<findings::Findings> TemporaryPodExecutor::audit(const ConfigSummary& /*config*/) {
-  return check_permissions(
-      kubectl_, temporary_pod_permissions(temporary_.name), "rbac-temp-node.yml");
+  auto denied = TRY(check_permissions(
+      kubectl_, temporary_pod_permissions(temporary_.name), "rbac-temp-node.yml"));
+  if (!denied.empty() || !TRY(current_pod()).name.empty()) return denied;
+  const auto stateful_set = TRY(set());
+  auto model = temporary_;
+  model.image = stateful_set.image;
+  model.lifetime = std::chrono::ceil<std::chrono::seconds>(kMinTemporaryPodLifetime);
+  const auto pod = admitted_pod(kubectl_, stateful_set, model);
+  if (pod) return findings::Findings();
+  if (pod.error().code != ErrorCode::refused) return pod.error();
+  return findings::Findings{kTemporaryPodRefused.at(
+      node_.name, pod.error().what + ".", "Allow one further Pod like those of the StatefulSet.")};
 }
 
 Result<void> TemporaryPodExecutor::stage(const plan::Release& release) {
@@ -181,8 +209,8 @@ Result<base::ProcessId> TemporaryPodExecutor::start(const StartSpec& spec) {
                        is_deleted));
   // A Service that exists may lead elsewhere, and members would send their route password there.
   if (const auto service = TRY(find("service"))) TRY(kubectl_.remove(*service));
-  for (const auto& object :
-       {service_of(stateful_set, server_pod), pod_of(stateful_set, server_pod)}) {
+  const auto pod = TRY(admitted_pod(kubectl_, stateful_set, server_pod));
+  for (const auto& object : {service_of(stateful_set, server_pod), pod}) {
     const auto created = kubectl_.create(object);
     if (!created && created.error().code != ErrorCode::protocol)
       return Error(created.error()).in(node_.name);
