@@ -1,5 +1,5 @@
 # Entry points for developers. CMake (CMakePresets.json) does the work.
-.PHONY: all with-tests dist image demo test test-dist test-streams test-matrix test-scale test-faults test-seeds test-lab test-containers test-kubernetes sweep bench bench-disruption bench-distance bench-helm bench-distance-helm bench-rehearsal sanitize docs lint format clean
+.PHONY: all with-tests dist image demo test test-dist test-streams test-matrix test-scale test-faults test-seeds test-lab test-containers test-kubernetes sweep bench bench-disruption bench-distance bench-machines bench-helm bench-distance-helm bench-rehearsal sanitize docs lint format clean
 
 # Both programs, in build/: natsctl, and releases/VERSION/nats-broker.
 all: build/build.ninja
@@ -125,6 +125,13 @@ bench-distance: build/build.ninja
 	@tests/lab/rootfs
 	@cmake --build --preset release --target distance_bench
 	@build/tests/e2e/distance_bench
+
+# The pauses of streams during reboots and a replacement, and the time to move 2 GB. Needs root, and takes five minutes.
+bench-machines: with-tests
+	@.ci/install-packages test lab
+	@tests/support/get-nats-servers
+	@tests/lab/rootfs
+	@build/tests/lab/lab_tests --no-skip -ts='lab: benchmark'
 
 # What clients notice of manual upgrades and of natsctl; writes the tables of tests/e2e/bench/README.md. Takes two hours.
 bench-disruption: build/build.ninja

@@ -9,6 +9,7 @@
 #include "base/units.h"
 #include "gates/conditions.h"
 #include "playbook/repair.h"
+#include "playbook/replacement.h"
 
 #include <algorithm>
 
@@ -89,7 +90,10 @@ std::vector<gates::ConditionResult> evaluate_final_conditions(Context& context) 
                           context.step);
   // A repair restarts nothing, and brings back messages that a damaged leader lacked at its start.
   if (context.steps != nullptr && playbook::is_repair(*context.steps)) return results;
-  for (auto& result : evaluate({"on-target-version", "no-stream-data-lost"}, context.step))
+  for (auto& result : evaluate({"no-stream-data-lost"}, context.step))
+    results.push_back(std::move(result));
+  if (playbook::replacement_of(context.step)) return results;
+  for (auto& result : evaluate({"on-target-version"}, context.step))
     results.push_back(std::move(result));
   for (const auto& node : context.plan.nodes) {
     if (!was_upgraded(context, node)) continue;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
 #include "actions/common/manual_commands.h"
+#include "actions/common/meta_peers.h"
 #include "actions/common/replicas.h"
 #include "actions/common/scaling.h"
 #include "base/text.h"
@@ -34,26 +35,11 @@ std::vector<cluster::MetaPeer> named_peers(const Context& context, const cluster
 }
 
 Result<void> remove_peer(Context& context, const cluster::MetaPeer& gone) {
-  auto* system = context.poller.system();
-  if (system == nullptr)
-    return Error(ErrorCode::refused, "natsctl has no access to the system account");
   if (!gone.is_silent()) return Error(ErrorCode::refused, "it has returned");
   const auto now = context.poller.latest();
   const auto orphaned =
       cluster::find_orphaned_streams(context.plan, context.poller, now, gone.domain);
-  const auto request = base::Json::object({{"peer", gone.peer.name}, {"peer_id", gone.peer.peer}});
-  // The response may be lost, and the request fails during an election.
-  TRY(retry(context, std::chrono::seconds(30), [&]() -> Result<void> {
-    context.poller.renew_jetstream();
-    const auto later = context.poller.poll_now();
-    const bool is_peer =
-        std::ranges::any_of(cluster::peers_outside_of(later),
-                            [&](const auto& one) { return one.is_named(gone.label()); });
-    if (!is_peer && cluster::has_meta_leader(later, gone.domain)) return {};
-    TRY(system->request("$JS.API.SERVER.REMOVE", request));
-    return Error(ErrorCode::timeout, "it is still a peer");
-  }));
-  context.add_note("removed " + gone.label());
+  TRY(remove_meta_peer(context, gone));
   if (!orphaned.names.empty())
     context.add_note("lost with it: " + base::join(orphaned.names, ", "));
   return {};

@@ -81,17 +81,20 @@ Result<void> stage_replacing_other(platform::Executor& executor,
   return release::stage(executor, release, node);
 }
 
-// Without a binary of its own, the temporary node gets that of a member which runs the release.
-Result<void> stage_temp_release(Context& context,
-                                const plan::Release& release,
-                                const plan::Node& node) {
-  const auto now = context.poller.latest();
-  const auto* lender =
-      release::is_complete(release, node) ? nullptr : release::lender_of_binary(context.plan, now);
-  if (!lender) return stage_replacing_other(*TRY(executor_of(context, node.name)), release, node);
-  const auto facts = TRY(facts_of(context, *lender));
+// Without a binary of its own, the temporary node gets that of its neighbor. Returns the version.
+Result<std::string> stage_temp_release(Context& context, const plan::Node& node) {
+  const auto release = TRY(release::release_of_temp(context.plan));
+  const auto now = context.poller.poll_now();
+  const auto* lender = platform::neighbor_of_temp_node(context.plan);
+  const auto* sample = lender ? now.find(lender->name) : nullptr;
+  if (release::is_complete(release, node) || !sample || !sample->varz) {
+    TRY(stage_replacing_other(*TRY(executor_of(context, node.name)), release, node));
+    return release.version;
+  }
+  const auto facts = TRY(TRY(executor_of(context, lender->name))->facts());
   if (!facts.running) return Error(ErrorCode::not_found, lender->name + ": no server is running");
-  return platform::stage_binary_of_process(node, facts.running->id, release.version);
+  TRY(platform::stage_binary_of_process(node, facts.running->id, sample->varz->version));
+  return sample->varz->version;
 }
 
 // Returns the context of the member whose user and rights the temporary node gets. The user can read the
@@ -166,9 +169,7 @@ Result<void> add(Context& context) {
   const bool is_access_only = playbook::is_access_only(context.step);
   const auto config = TRY(is_access_only ? config::write_access_config(context.plan, configs)
                                          : config::write_temp_config(context.plan, configs));
-  const auto release = TRY(release::release_of_temp(context.plan));
-  TRY(stage_temp_release(context, release, node));
-  TRY(executor->activate(release.version));
+  TRY(executor->activate(TRY(stage_temp_release(context, node))));
   // Removes leftovers. A mounted directory also holds the active release, and is only overwritten.
   if (!platform::traits_of(node.executor).has_read_only_directory)
     TRY(config::remove_temp_config(*executor, *temp));

@@ -26,11 +26,12 @@ namespace checks {
 
 // When checks run.
 enum class Occasion {
-  before_run,       // `check`, `plan`, `upgrade` and `rehearse`
-  before_path,      // for each further release on the path of an upgrade
-  before_node,      // directly before a node is changed, which may be days later
-  before_rollback,  // `rollback`
-  before_repair,    // instead of before_run, if the steps are those of `repair`
+  before_run,          // `check`, `plan`, `upgrade` and `rehearse`
+  before_path,         // for each further release on the path of an upgrade
+  before_node,         // directly before a node is changed, which may be days later
+  before_rollback,     // `rollback`
+  before_repair,       // instead of before_run, if the steps are those of `repair`
+  before_replacement,  // likewise for `replace`
 };
 
 // All that a check may look at. It is collected once for all checks.

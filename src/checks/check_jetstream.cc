@@ -3,8 +3,10 @@
 #include "checks/gate_preview.h"
 #include "checks/jetstream_checks.h"
 #include "checks/stream_plan.h"
+#include "cluster/dependence.h"
 #include "cluster/restart_risks.h"
 #include "gates/jetstream_context.h"
+#include "playbook/replacement.h"
 
 #include <algorithm>
 #include <set>
@@ -108,7 +110,9 @@ bool are_all_servers_seen(const Input& input) {
   });
 }
 
-void add_unhealthy_groups(findings::Findings& found, const cluster::Snapshot& now) {
+void add_unhealthy_groups(findings::Findings& found, const Input& input) {
+  const auto& now = input.now;
+  const auto leaving = playbook::replacement_of(input.steps).leaving;
   gates::JetStreamContext jetstream;
   cluster::RaftGroupCache cache;
   jetstream.groups = cache.of(now, cluster::SampleSelection::latest);
@@ -116,6 +120,9 @@ void add_unhealthy_groups(findings::Findings& found, const cluster::Snapshot& no
   for (const auto& [key, group] : *jetstream.groups) {
     if (gates::may_be_incomplete(jetstream, key)) continue;
     const auto* leader = group.leader();
+    const bool is_being_moved = leader && cluster::is_peer_of(group, leaving) &&
+                                std::ssize(leader->replicas()) >= group.expected_replicas();
+    if (is_being_moved) continue;  // by an earlier attempt
     if (!leader) {
       found.push_back(
           cluster::kStreamUnhealthy.at(group.path(),
@@ -148,9 +155,10 @@ findings::Findings check_jetstream(const Input& input) {
     return found;
   }
   add_unmet(found, kMetaGroupUnhealthy, {"jetstream-enabled", "meta-leader-agreed"}, input);
-  if (input.occasion != Occasion::before_repair)
+  // A repair or a replacement may be about to remove a peer.
+  if (input.occasion == Occasion::before_run)
     add_unmet(found, kMetaGroupUnhealthy, {"meta-peers-match"}, input);
-  if (are_all_servers_seen(input)) add_unhealthy_groups(found, input.now);
+  if (are_all_servers_seen(input)) add_unhealthy_groups(found, input);
   if (found.empty() && has_two_samples(input.now))
     add_unmet(found,
               kReplicasBehind,

@@ -10,6 +10,7 @@
 #include "platform/audit.h"
 #include "platform/for_each_node_parallel.h"
 #include "playbook/repair.h"
+#include "playbook/replacement.h"
 #include "release/complete_releases.h"
 
 #include <algorithm>
@@ -23,18 +24,19 @@ const std::vector<Check>& check_table() {
   using enum Needs;
   static const std::vector<Check> table = {
       // The cluster
-      {check_cluster, snapshot, {before_run, before_repair}},
-      {check_members, servers, {before_run, before_repair}},
-      {check_logins, servers, {before_run, before_repair}},
+      {check_cluster, snapshot, {before_run, before_repair, before_replacement}},
+      {check_members, servers, {before_run, before_repair, before_replacement}},
+      {check_logins, servers, {before_run, before_repair, before_replacement}},
       {check_monitoring, servers, {before_run}},
       {check_interest, servers, {before_run}},
       {check_clients, servers, {before_run}},
       {check_auth_callouts, servers, {before_run}},
 
       // JetStream
-      {check_jetstream, snapshot, {before_run, before_repair}},
+      {check_jetstream, snapshot, {before_run, before_repair, before_replacement}},
       {check_damage, snapshot, {before_run}},
       {check_repair, servers, {before_repair}},
+      {check_replacement, live_cluster, {before_replacement}},
       {check_streams, snapshot, {before_run, before_rollback}},
       {check_store, live_cluster, {before_run, before_rollback}},
       {check_dead_letters, snapshot, {before_run, before_node, before_rollback}},
@@ -48,7 +50,9 @@ const std::vector<Check>& check_table() {
       {check_versions, snapshot, {before_run, before_rollback}},
 
       // Configs
-      {check_configs, snapshot, {before_run, before_repair, before_node, before_rollback}},
+      {check_configs,
+       snapshot,
+       {before_run, before_repair, before_replacement, before_node, before_rollback}},
       {check_users, snapshot, {before_run}},
       {check_release_accepts_configs,
        live_cluster,
@@ -60,8 +64,11 @@ const std::vector<Check>& check_table() {
       {check_resources, live_cluster, {before_run}},
 
       // Hosts
-      {check_host_access, live_cluster, {before_run, before_repair, before_node, before_rollback}},
+      {check_host_access,
+       live_cluster,
+       {before_run, before_repair, before_replacement, before_node, before_rollback}},
       {check_processes, live_cluster, {before_run}},
+      {check_maintenance, live_cluster, {before_run}},
       {check_commands, live_cluster, {before_run}},
       {check_disk_space, snapshot, {before_run}},
       {check_platforms, live_cluster, {before_run}},
@@ -69,7 +76,7 @@ const std::vector<Check>& check_table() {
       {check_new_addresses, live_cluster, {before_run}},
       {check_binary, live_cluster, {before_run, before_path}},
       {check_staging, live_cluster, {before_run, before_path}},
-      {check_temp_node, live_cluster, {before_run, before_repair}},
+      {check_temp_node, live_cluster, {before_run, before_repair, before_replacement}},
   };
   return table;
 }
@@ -164,8 +171,12 @@ findings::Findings check_before_run(plan::Plan& plan,
                                     const cluster::Snapshot& now,
                                     const LiveCluster& live,
                                     const release::DownloadOptions& download) {
-  auto found = release::complete_releases(plan, now, live.executors, download);
-  const auto occasion = playbook::is_repair(steps) ? Occasion::before_repair : Occasion::before_run;
+  using release::ReleaseFor;
+  const auto who = playbook::ignores_release(steps) ? ReleaseFor::temp_node : ReleaseFor::all;
+  auto found = release::complete_releases(plan, now, live.executors, download, who);
+  const auto occasion = playbook::is_repair(steps)        ? Occasion::before_repair
+                        : playbook::replacement_of(steps) ? Occasion::before_replacement
+                                                          : Occasion::before_run;
   findings::append(found,
                    check_live_cluster({occasion, plan, steps, all_members(plan), now, {}}, live));
   return found;

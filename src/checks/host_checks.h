@@ -29,6 +29,14 @@ findings::Finding directory_not_writable(const plan::Node& node);
 // Returns the finding for a port of the node that natsctl reaches neither directly nor through ssh.
 findings::Finding port_closed(const plan::Node& node, int port);
 
+// Checks that the operator's commands can run, and that the hosts can be rebooted.
+findings::Findings check_maintenance(const Input& input);
+
+// Returns the errors if the cluster has no quorum without the servers on the host of this member.
+findings::Findings check_quorum_without_host(const plan::Plan& plan,
+                                             const plan::Node& node,
+                                             const cluster::Snapshot& now);
+
 // Runs the audits of each node's platform: how its server is run.
 findings::Findings check_platforms(const Input& input);
 

@@ -15,6 +15,13 @@ extern const findings::Kind kToBeRepaired;
 // Its risk about each peer that the run removes.
 extern const findings::Kind kPeerDataLost;
 
+// The notes of check_replacement(): what it moves, and what will still refer to the server that leaves.
+extern const findings::Kind kToBeMoved;
+extern const findings::Kind kStillReferenced;
+
+// Checks that the other servers can take over from the one that leaves.
+findings::Findings check_replacement(const Input& input);
+
 // Checks that the meta group and the groups of all streams and consumers are complete.
 findings::Findings check_jetstream(const Input& input);
 

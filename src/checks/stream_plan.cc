@@ -4,6 +4,7 @@
 #include "cluster/leaders.h"
 #include "cluster/replication.h"
 #include "config/temp_node_config.h"
+#include "playbook/maintenance.h"
 
 #include <algorithm>
 
@@ -11,12 +12,13 @@ namespace checks {
 
 bool is_restarted(const Input& input, const std::string& node) {
   const auto* sample = input.now.find(node);
-  const bool is_up_to_date = input.release_change != playbook::ReleaseChange::none && sample &&
-                             sample->varz && sample->varz->version == input.plan.release.version;
+  const bool is_up_to_date = input.release_change != playbook::ReleaseChange::none &&
+                             !playbook::maintains(input.steps, node) && sample && sample->varz &&
+                             sample->varz->version == input.plan.release.version;
   const bool stops_members = std::ranges::any_of(input.steps.list, [](const playbook::Step& step) {
     return step.type().stops_server() && !step.type().concerns_temp_node();
   });
-  return stops_members && !is_up_to_date &&
+  return stops_members && !is_up_to_date && input.plan.is_selected(node) &&
          std::ranges::count(input.nodes, node, &plan::Node::name) > 0;
 }
 

@@ -49,6 +49,7 @@ Command runbook_command();
 Command upgrade_command();
 Command restart_command();
 Command repair_command();
+Command replace_command();
 Command rehearse_command();
 Command drill_command();
 Command resume_command();
@@ -82,6 +83,9 @@ void add_cluster_options(CLI::App& app, upgrade::PlanSource& source);
 
 // Adds these and --playbook.
 void add_plan_options(CLI::App& app, upgrade::PlanSource& source);
+
+// Adds --run, --run-local and --reboot.
+void add_maintenance_options(CLI::App& app, upgrade::PlanSource& source);
 
 // Adds the options of a command that executes or resumes a run.
 void add_run_options(CLI::App& app, upgrade::RunOptions& options);

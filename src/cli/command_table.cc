@@ -23,6 +23,7 @@ const std::vector<Command>& command_table() {
       with_accept(upgrade_command()),
       with_accept(restart_command()),
       with_accept(repair_command()),
+      with_accept(replace_command()),
       with_accept(check_command()),
       explain_command(),
       with_accept(plan_command()),
@@ -105,6 +106,24 @@ void add_plan_options(CLI::App& app, upgrade::PlanSource& source) {
   app.add_option(
          "--playbook", source.playbook, "Name of a built-in playbook, or path of a playbook file")
       ->type_name("NAME");
+}
+
+void add_maintenance_options(CLI::App& app, upgrade::PlanSource& source) {
+  using Reboot = playbook::MaintenanceOptions::Reboot;
+  const char* group = "Maintenance of hosts";
+  auto& options = source.maintenance;
+  app.add_option("--run", options.run, "Run this repeatable shell command on each server's host")
+      ->type_name("COMMAND")
+      ->group(group);
+  app.add_option("--run-local", options.run_local, "Run it here; {host} is each server's machine")
+      ->type_name("COMMAND")
+      ->group(group);
+  const std::map<std::string, Reboot> reboots = {{"true", Reboot::always},
+                                                 {"if-required", Reboot::if_required}};
+  app.add_flag(
+         "--reboot", options.reboot, "Reboot each host; --reboot=if-required: if it asks for it")
+      ->transform(CLI::CheckedTransformer(reboots).description(""))
+      ->group(group);
 }
 
 void add_run_options(CLI::App& app, upgrade::RunOptions& options) {

@@ -17,6 +17,7 @@ Command command_for_plan(std::string name, std::string summary, PlanFunction fun
   return {std::move(name), std::move(summary), [function](CLI::App& app) -> Run {
             auto source = std::make_shared<upgrade::PlanSource>();
             add_plan_options(app, *source);
+            if (function != upgrade::show_runbook) add_maintenance_options(app, *source);
             return
                 [function, source](const Globals& globals) { return function(globals, *source); };
           }};

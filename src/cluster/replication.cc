@@ -62,15 +62,6 @@ std::uint64_t reserved_on(const nats::Jsz& jsz, const std::string& storage) {
   return bytes;
 }
 
-bool has_placement_tags(const Sample& sample, const nats::StreamSettings& stream) {
-  const auto required = stream.placement["tags"].texts();
-  const auto& tags = sample.varz->tags;
-  if (base::contains(tags, kTagWithoutStreams)) return false;
-  return std::all_of(required.begin(), required.end(), [&](const std::string& tag) {
-    return base::contains(tags, base::lower(tag));
-  });
-}
-
 // Other durable consumers follow their stream.
 bool has_too_few_replicas(const RaftGroupView& group) {
   const auto* consumer = group.replicas.front().consumer;
@@ -84,7 +75,7 @@ bool is_selected(const plan::Plan& plan, const ReplicationCandidate& candidate) 
   const auto& selected = plan.policy.jetstream.keep_online;
   const bool is_on_member =
       std::any_of(group.replicas.begin(), group.replicas.end(), [&](const GroupReplica& replica) {
-        return plan.is_member(replica.node);
+        return plan.is_selected(replica.node);
       });
   if (!is_on_member || is_known_unhealthy(plan, group)) return false;
   return !selected || plan::matches_asset(*selected, group.account, group.stream, group.consumer);
@@ -324,6 +315,15 @@ plan::Replication total_of(const std::vector<ReplicationCandidate>& candidates) 
 }
 
 // See the compatibility rule desired-state.
+bool has_placement_tags(const Sample& sample, const nats::StreamSettings& stream) {
+  const auto required = stream.placement["tags"].texts();
+  const auto& tags = sample.varz->tags;
+  if (base::contains(tags, kTagWithoutStreams)) return false;
+  return std::all_of(required.begin(), required.end(), [&](const std::string& tag) {
+    return base::contains(tags, base::lower(tag));
+  });
+}
+
 std::string scaling_obstacle(const Snapshot& now) {
   const auto running = running_releases(now);
   if (!running.lacks(rules::kReadsDesiredState) || !running.has(rules::kScalesByDesiredState))

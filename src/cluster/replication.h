@@ -35,6 +35,9 @@ std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
 // Returns the total of the candidates without an obstacle.
 plan::Replication total_of(const std::vector<ReplicationCandidate>& candidates);
 
+// Returns whether the tags of a responding server let it take a replica of the stream.
+bool has_placement_tags(const Sample& sample, const nats::StreamSettings& stream);
+
 // Returns why no replica count may be changed with the releases that run now; empty if it may.
 std::string scaling_obstacle(const Snapshot& now);
 

@@ -114,6 +114,8 @@ plan::ClusterView observe(const plan::Plan& plan, const Snapshot& snapshot) {
     view.nodes[node.name] = make_node_view(snapshot.find(node.name));
     view.nodes[node.name].restart_time = restart_time(node);
   }
+  for (const auto& node : plan.excluded_nodes)
+    view.excluded_bytes += make_node_view(snapshot.find(node.name)).stored;
   if (plan.temp_node) {
     const auto* sample = snapshot.find(plan.temp_node->node.name);
     if (sample && sample->varz) view.nodes[plan.temp_node->node.name] = make_node_view(sample);

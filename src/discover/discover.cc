@@ -51,6 +51,11 @@ std::tuple<std::string, std::string, int> place_in_plan(const DiscoveredServer* 
   return {varz.server_name == varz.server_id ? "" : varz.server_name, address.host, address.port};
 }
 
+nats::Version version_of(const DiscoveredServer* server) {
+  const auto version = nats::Version::parse(server->varz.version);
+  return version ? *version : nats::Version();
+}
+
 class Discovery {
  public:
   Discovery(const std::vector<DiscoveredServer>& servers, const DiscoveryOptions& options)
@@ -135,13 +140,19 @@ class Discovery {
     result_.plan.nodes.push_back(std::move(node));
   }
 
-  // The model is the first member that runs, if possible on the host of a running temporary node.
+  // The model is the first member that runs, if possible on the host of a running temporary node. In a
+  // replacement it has the newest release, so that the temporary node can borrow its binary.
   void choose_model() {
     const auto rank = [&](const DiscoveredServer* server) {
       const auto& place = server->installation;
       const bool is_elsewhere = running_temp_ != nullptr &&
                                 running_temp_->installation.executor.host != place.executor.host;
-      return std::pair(is_elsewhere, place.is_down);
+      const bool is_outdated =
+          !options_.leaving.empty() && std::ranges::any_of(servers_, [&](const auto* other) {
+            return version_of(other) > version_of(server);
+          });
+      return std::tuple(
+          server->varz.server_name == options_.leaving, is_elsewhere, place.is_down, is_outdated);
     };
     model_ =
         static_cast<std::size_t>(std::ranges::min_element(servers_, {}, rank) - servers_.begin());
@@ -185,10 +196,7 @@ class Discovery {
     auto& release = result_.plan.release;
     // If several releases run, an upgrade is half done, and the newest one is its target.
     auto servers = servers_;
-    std::ranges::stable_sort(servers, std::greater(), [](const DiscoveredServer* server) {
-      const auto version = nats::Version::parse(server->varz.version);
-      return version ? *version : nats::Version();
-    });
+    std::ranges::stable_sort(servers, std::greater(), version_of);
     release.version = options_.version.empty() ? servers.front()->varz.version : options_.version;
     const auto uses_images = [](const DiscoveredServer* server) {
       return platform::traits_of(server->installation.executor).uses_images;

@@ -64,6 +64,7 @@ struct DiscoveryOptions {
   // Returns whether a port of this host is free for the temporary node. Empty: every port that no
   // member uses counts as free.
   std::function<bool(int port)> is_free = {};
+  std::string leaving = {};  // a member that the temporary node must not depend on
 };
 
 struct DiscoveredPlan {

@@ -87,7 +87,8 @@ base::Result<DiscoveredPlan> discover_cluster(const Request& request) {
                            .version = request.version,
                            .binary = request.binary,
                            .image = request.image,
-                           .is_free = is_free_port};
+                           .is_free = is_free_port,
+                           .leaving = request.leaving};
   TRY(choose_pending_release(options, found.servers));
   auto result = discover(found.servers, options);
   if (!request.is_draft && !result.gaps.empty()) {

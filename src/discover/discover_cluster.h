@@ -24,6 +24,7 @@ struct Request {
   std::string image = {};
   // The operator gets the plan to complete it, so its gaps are notes instead of an error.
   bool is_draft = false;
+  std::string leaving = {};  // as in DiscoveryOptions
 };
 
 // Finds the servers of a running cluster and returns a plan for them. Read-only. Returns

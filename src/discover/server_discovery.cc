@@ -539,8 +539,9 @@ class ClusterSearch {
     const auto model = *running;
     const auto add_unit_on = [&](const std::string& host) {
       if (has_member_on(host)) return;
-      if (const auto unit = platform::inspect_unit_like(model.installation, host))
-        add_down_member(*unit, model);
+      const auto unit = platform::inspect_unit_like(model.installation, host);
+      if (unit && unit->is_retired) retired_hosts_.insert(host);
+      if (unit && !unit->is_retired) add_down_member(*unit, model);
     };
     for (const auto& candidate : down_)
       add_down_member(candidate.installation, model);
@@ -559,7 +560,9 @@ class ClusterSearch {
     auto missing = missing_peers(servers());
     std::erase_if(missing, [](const auto& peer) { return is_temp_node(peer); });
     if (missing.empty()) absent = absent_meta_peers(servers());
-    std::erase_if(empty_hosts_, [&](const auto& host) { return has_member_on(host); });
+    std::erase_if(empty_hosts_, [&](const auto& host) {
+      return has_member_on(host) || retired_hosts_.contains(host);
+    });
     if (absent.empty()) absent = empty_hosts_;
     if (absent.empty() && names.empty()) absent = closed_urls_;
     names.insert(names.end(), absent.begin(), absent.end());
@@ -570,6 +573,7 @@ class ClusterSearch {
     // A StatefulSet names all its members.
     if (!names.empty() || !search_.stateful_set.empty()) return;
     for (const auto& route : unused_routes(servers())) {
+      if (retired_hosts_.contains(ssh_names_.destination(route.host))) continue;
       names.push_back(route.text());
       found_.notes.push_back(fmt::format(
           "no server is at the configured route {}; if it is a member, start it", route.text()));
@@ -609,6 +613,7 @@ class ClusterSearch {
   Candidates of_other_users_;    // see server_users()
   Candidates unidentified_;      // each with its problem
   Candidates down_;
+  std::set<std::string> retired_hosts_;
   std::vector<std::string> empty_hosts_;  // named by the operator, but without a running member
   std::vector<std::string> closed_urls_;  // named by the operator, but nothing listens there
   Awaited awaited_;

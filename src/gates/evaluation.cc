@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "cluster/snapshot_summary.h"
+#include "playbook/replacement.h"
 
 #include <fmt/core.h>
 
@@ -49,6 +50,9 @@ std::vector<const plan::Node*> expected_nodes(const GateContext& context) {
     for (const auto& node : *list)
       nodes.push_back(&node);
   }
+  if (const auto leaving = playbook::replacement_of(context.step).leaving;
+      !leaving.empty() && !fresh_sample(context, leaving))
+    std::erase_if(nodes, [&](const auto* node) { return node->name == leaving; });
   if (context.temp_node_expected && context.plan.temp_node)
     nodes.push_back(&context.plan.temp_node->node);
   return nodes;

@@ -7,6 +7,8 @@
 #include "cluster/raft_groups.h"
 #include "cluster/snapshot_summary.h"
 #include "nats/version.h"
+#include "playbook/maintenance.h"
+#include "playbook/replacement.h"
 #include "playbook/table.h"
 #include "run/next_steps.h"
 
@@ -92,6 +94,19 @@ std::string path_text(const std::string& from, const Outlook& outlook) {
                      from,
                      base::join(outlook.releases, " → "),
                      omitted.empty() ? "" : "; " + omitted);
+}
+
+std::string describe_maintenance(const playbook::Steps& steps) {
+  Texts parts;
+  for (const auto& step : steps.list) {
+    if (step.args.contains(playbook::kRunLocal))
+      add_once(parts, "`" + step.argument(playbook::kRunLocal) + "` here");
+    if (step.args.contains(playbook::kRun))
+      add_once(parts, "`" + step.argument(playbook::kRun) + "` on its host");
+    if (step.action == playbook::kRebootHost)
+      add_once(parts, step.args.contains(playbook::kIf) ? "a reboot if required" : "a reboot");
+  }
+  return base::join(parts, ", then ");
 }
 
 std::string host_rows(Texts changes, const Terminal& terminal) {
@@ -185,6 +200,7 @@ std::string overview_of_run(const plan::Plan& plan,
          row("path", path_text(from, outlook), terminal) +
          row("order", order_of(nodes, view), terminal) +
          row("skipped", base::first_few(skipped, kMaxListed), terminal) +
+         row("for each", describe_maintenance(preview.steps), terminal) +
          row("during", temporary_changes(plan, preview, outlook.kept_online), terminal) +
          host_rows(outlook.host_changes, terminal);
 }
@@ -217,6 +233,32 @@ std::string overview_of_repair(const plan::Plan& plan,
                  "remains, until the others are copied from it",
              terminal) +
          row("backup", outlook.backup, terminal);
+}
+
+std::string overview_of_replacement(const plan::Plan& plan,
+                                    const playbook::Preview& preview,
+                                    const cluster::Snapshot& now,
+                                    const ReplacementOutlook& outlook,
+                                    const Terminal& terminal) {
+  const auto [leaving, successor] = playbook::replacement_of(preview.steps);
+  const auto view = cluster::observe(plan, now);
+  Texts remaining;
+  for (const auto& node : plan.nodes)
+    remaining.push_back(node.name);
+  const auto& earlier = outlook.predecessor;
+  const auto moved = fmt::format("{} ({}), and the clients of {}",
+                                 base::first_few(outlook.streams, kMaxListed),
+                                 base::format_bytes(view.excluded_bytes),
+                                 leaving);
+  return first_line(name_clusters(plan),
+                    successor.empty() ? leaving + " leaves" : leaving + " → " + successor,
+                    {"about " + playbook::about(preview.chosen.total)},
+                    terminal) +
+         row("resumes", earlier ? describe_run(*earlier) : "", terminal) +
+         row("moves", outlook.streams.empty() ? "the clients of " + leaving : moved, terminal) +
+         row("during", temporary_changes(plan, preview, {}), terminal) +
+         row("then", leaving + " stops for good; its store is not deleted", terminal) +
+         row("remain", base::first_few(remaining, kMaxOrderedNodes), terminal);
 }
 
 std::string overview_of_rollback(const run::RunState& state,

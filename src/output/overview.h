@@ -47,6 +47,17 @@ std::string overview_of_repair(const plan::Plan& plan,
                                const RepairOutlook& outlook,
                                const Terminal& terminal);
 
+struct ReplacementOutlook {
+  std::vector<std::string> streams;  // to move
+  std::optional<run::RunRecord> predecessor = {};
+};
+
+std::string overview_of_replacement(const plan::Plan& plan,
+                                    const playbook::Preview& preview,
+                                    const cluster::Snapshot& now,
+                                    const ReplacementOutlook& outlook,
+                                    const Terminal& terminal);
+
 std::string overview_of_rollback(const run::RunState& state,
                                  const cluster::Snapshot& now,
                                  const Terminal& terminal);

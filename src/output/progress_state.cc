@@ -2,6 +2,7 @@
 #include "output/progress_state.h"
 
 #include "base/text.h"
+#include "playbook/replacement.h"
 #include "run/control_request.h"
 #include "run/ways_out.h"
 
@@ -108,6 +109,8 @@ Notes notes_of(const ProgressState& progress) {
         });
     if (server == progress.temp_node) {
       notes[server] = "temporary";
+    } else if (playbook::ignores_release(state.steps)) {
+      notes[server] = "";
     } else if (is_returning(state.phase_of(server))) {
       notes[server] = "recovering";
     } else if (skipped || !state.has_steps_left(server)) {

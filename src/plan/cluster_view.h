@@ -34,6 +34,7 @@ struct NodeView {
   std::uint64_t stored = 0;    // bytes of these streams
   // What its platform takes to stop and start a server, in addition to the server's own time.
   base::nanoseconds restart_time{};
+  std::string machine = {};  // as platform::Facts::machine, if a run needs it
 
   bool operator==(const NodeView&) const = default;
 };
@@ -65,7 +66,8 @@ struct ClusterView {
   // By node name; contains every node of the plan.
   std::map<std::string, NodeView> nodes;
   Replication replication = {};
-  std::uint64_t stream_bytes = 0;  // of one replica of each stream
+  std::uint64_t excluded_bytes = 0;  // of the streams on excluded nodes, such as one that leaves
+  std::uint64_t stream_bytes = 0;    // of one replica of each stream
   // The replicas that policy.jetstream.verify_content selects, and their total size.
   std::int64_t verified_replicas = 0;
   std::int64_t verified_messages = 0;

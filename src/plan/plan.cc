@@ -107,6 +107,10 @@ bool Plan::is_member(const std::string& name) const {
       nodes.begin(), nodes.end(), [&](const Node& node) { return node.name == name; });
 }
 
+bool Plan::is_selected(const std::string& name) const {
+  return is_member(name) && (only.empty() || base::contains(only, name));
+}
+
 bool Plan::excludes(const std::string& server) const {
   return base::contains(excluded_servers, server);
 }

@@ -102,6 +102,11 @@ struct ExecutorSpec {
     return is_remote() && (address.is_loopback() || (is_container() && address.host == container));
   }
 
+  // Returns the name of the ssh destination without a user; "localhost" if there is none.
+  std::string host_name() const {
+    return host.empty() ? "localhost" : host.substr(host.find('@') + 1);
+  }
+
   bool is_pod() const { return type == "kubernetes"; }
 
   bool is_temporary_pod() const { return is_pod() && !copy_from.empty(); }
@@ -285,6 +290,8 @@ struct Plan {
   std::vector<std::string> excluded_servers;
   // Excluded servers that `nodes` describes: monitored, but not changed.
   std::vector<Node> excluded_nodes;
+  // Not in the plan file: the members that a restart is limited to; empty: all.
+  std::vector<std::string> only;
   std::optional<TempNode> temp_node;
   Policy policy;
   std::optional<Probe> probe;
@@ -298,6 +305,9 @@ struct Plan {
 
   // Returns whether `nodes` contains it: neither an excluded node nor the temporary one.
   bool is_member(const std::string& name) const;
+
+  // Returns whether it is a member that `only` does not leave out.
+  bool is_selected(const std::string& name) const;
 
   // Returns the release with the binary or image for this node. Without complete_releases(), these
   // are only known if the plan file contains them.

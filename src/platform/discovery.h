@@ -56,6 +56,7 @@ struct Installation {
   // The container and the processes of this host can connect to each other. That is not so with a
   // rootless engine, or one in a virtual machine.
   bool is_in_local_network = false;
+  bool is_retired = false;        // `natsctl replace` has removed it from its cluster
   bool is_down = false;           // it does not run, or is about to exit
   bool is_binary_trusted = true;  // of this host: only root and natsctl's user can change it
 };

@@ -41,6 +41,8 @@ struct Facts {
   std::string next_image = {};
   // The platform works on a restart() of any natsctl, and has not started the next server yet.
   bool is_restarting = false;
+  // The machine of the server, if the platform chooses it: the Kubernetes node of a Pod.
+  std::string machine = {};
 };
 
 enum class Signal { interrupt, terminate, kill, lame_duck, reload, reopen_log };
@@ -83,6 +85,7 @@ struct RestartSpec {
   Signal signal = Signal::lame_duck;  // or Signal::interrupt
   base::nanoseconds stop_timeout{};   // afterwards the platform ends the server by force
   StartSpec start = {};
+  bool reboots_host = false;  // only for a unit that machine.h accepts; the boot starts the server
 };
 
 // Finds, starts and stops the server of one node. Part of its Executor.

@@ -63,6 +63,21 @@ const std::vector<ActionType>& action_types() {
        .arguments = {"good"},
        .duration = 15s,
        .undo = "restore-replicas"},
+      {.name = "move-streams",
+       .meaning = "moves the streams and consumers of the server that `natsctl replace` names to "
+                  "other servers",
+       .effect = moves_replicas,
+       .duration = 3s},
+      {.name = "retire-server",
+       .meaning =
+           "moves the clients of that server, which must hold no stream, stops it, keeps its "
+           "unit from starting again, and removes it from the JetStream meta group",
+       .effect = retires_server,
+       .duration = 3s,
+       .undo = "reinstate-server"},
+      {.name = "reinstate-server",
+       .meaning = "starts that server again, unless it was removed from the meta group",
+       .effect = reinstates_server},
       {.name = "wait",
        .meaning = "waits for its gate; may give a stalled mirror or source another leader"},
       {.name = "step-down",
@@ -98,6 +113,23 @@ const std::vector<ActionType>& action_types() {
        .effect = restarts_server,
        .scope = each_node,
        .duration = 500ms},
+      {.name = "maintain-host",
+       .meaning =
+           "waits until the cluster can do without the node, and runs the shell command "
+           "`run_local` on this host and `run` on that of the node; they may contain {node} and "
+           "{host}",
+       .effect = runs_command,
+       .scope = each_node,
+       .arguments = {"run", "run_local"},
+       .duration = 10s},
+      {.name = "reboot-host",
+       .meaning =
+           "like restart-node, but the host reboots after the stop; with `if: required`, only "
+           "if its distribution asks for that",
+       .effect = restarts_server,
+       .scope = each_node,
+       .arguments = {"if"},
+       .duration = 1min},
       {.name = "reload-config",
        .meaning = "reloads the configuration without a restart; `fallback: restart` if the "
                   "playbook restarts the server when a reload is not enough, `force: yes` to "
@@ -136,8 +168,7 @@ const std::vector<ActionType>& action_types() {
        .meaning =
            "across 2.11, in both directions: lets a member with the newer release lead work queues "
            "and interest streams, since it keeps their acknowledged messages under an older leader",
-       .effect = moves_leaders,
-       .scope = each_node},
+       .effect = moves_leaders},
       {.name = "compare-interest",
        .meaning = "verifies that each server knows the subscriptions of the others in its cluster, "
                   "so that messages reach them; moves stream leaders in natsctl's account if that "

@@ -25,8 +25,11 @@ enum class Effect {
   restores_replicas,
   rebuilds_replicas,  // of damaged streams
   removes_peers,      // of the meta group
-  stages_release,     // stores files next to those in use
-  selects_release,    // changes which release the next start runs
+  moves_replicas,     // to other servers, for good
+  retires_server,     // stops it for good
+  reinstates_server,
+  stages_release,   // stores files next to those in use
+  selects_release,  // changes which release the next start runs
   reloads_config,
   drains_server,  // moves the clients of a member that is about to restart
   restarts_server,
@@ -69,9 +72,10 @@ struct ActionType {
            effect == Effect::balances_leaders || effect == Effect::balances_clients;
   }
 
-  // Whether a failure ends the run, after its undo. No server has changed, so nothing is worth resuming.
+  // Whether a failure ends the run, after its undo. No member has changed, so nothing is worth resuming.
   bool ends_run_on_failure() const {
-    return effect == Effect::rebuilds_replicas || effect == Effect::removes_peers;
+    return effect == Effect::rebuilds_replicas || effect == Effect::removes_peers ||
+           effect == Effect::moves_replicas || effect == Effect::retires_server;
   }
 
   bool stops_server() const {

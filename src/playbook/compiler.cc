@@ -4,6 +4,7 @@
 #include "base/contains.h"
 #include "plan/temp_node.h"
 #include "plan/variables.h"
+#include "playbook/maintenance.h"
 #include "playbook/node_order.h"
 #include "playbook/temp_node_choice.h"
 
@@ -27,7 +28,11 @@ class StepListBuilder {
                   Temp temp)
       : plan_(plan),
         playbook_(playbook),
-        node_order_(order_nodes(plan, playbook.order, view, playbook.release)),
+        view_(view),
+        node_order_(order_nodes(plan,
+                                playbook.order,
+                                view,
+                                maintains(playbook) ? ReleaseChange::none : playbook.release)),
         is_temp_node_running_(runs_temp_node(plan, view)),
         uses_temp_node_(plan.temp_node && temp != Temp::without),
         temp_(temp),
@@ -125,6 +130,33 @@ class StepListBuilder {
     add_hooks(plan_.hooks.after_node, node, "after");
   }
 
+  std::string host_of(const std::string& node) const {
+    const auto seen = view_.nodes.find(node);
+    if (seen != view_.nodes.end() && !seen->second.machine.empty()) return seen->second.machine;
+    return plan_.find(node)->executor.host_name();
+  }
+
+  // A host with several members reboots in the turn of the last one, so their order must stay.
+  void add_step_of_turn(Step step, std::size_t turn) {
+    const auto seen = view_.nodes.find(step.node);
+    const bool runs_release = seen != view_.nodes.end() && seen->second.reachable &&
+                              seen->second.version == plan_.release.version;
+    if (step.type().effect == Effect::selects_release && runs_release && maintains(playbook_))
+      return;
+    if (!is_maintenance(step.action)) return add(std::move(step));
+    const auto host = host_of(step.node);
+    const bool is_last_on_host =
+        std::none_of(std::next(node_order_.nodes.begin(), static_cast<std::ptrdiff_t>(turn + 1)),
+                     node_order_.nodes.end(),
+                     [&](const auto& later) { return host_of(later) == host; });
+    if (step.action == kRebootHost && !is_last_on_host) {
+      steps_.order = {"plan-order"};
+      return add({step_id(step.node, "restart-node"), "restart-node", step.node, {}, step.gate});
+    }
+    step.args[kHost] = host;
+    add(std::move(step));
+  }
+
   void add_nodes(const Phase& phase) {
     add_left_over_steps(phase);
     const auto canary_nodes = static_cast<std::size_t>(plan_.policy.canary.nodes);
@@ -134,7 +166,7 @@ class StepListBuilder {
       const auto& node = node_order_.nodes[i];
       add_hooks(plan_.hooks.before_node, node, "before");
       for (const auto& step : phase.steps) {
-        if (is_enabled(step)) add(make(step, node));
+        if (is_enabled(step)) add_step_of_turn(make(step, node), i);
       }
       add_hooks(plan_.hooks.after_node, node, "after");
       if (i + 1 == canary && canary < node_order_.nodes.size()) add_canary_steps();
@@ -189,7 +221,7 @@ class StepListBuilder {
     if (from.action == kPreflight && playbook_.release != ReleaseChange::any)
       step.args["release"] = release_change_name(playbook_.release);
     for (const auto& [name, value] : from.args)
-      step.args[name] = expand_variables(value, node);
+      step.args[name] = is_maintenance(from.action) ? value : expand_variables(value, node);
     if (!from.gate.empty()) step.gate = gate_for(from.gate);
     return step;
   }
@@ -219,6 +251,7 @@ class StepListBuilder {
 
   const Plan& plan_;
   const Playbook& playbook_;
+  const plan::ClusterView& view_;
   const NodeOrder node_order_;
   const bool is_temp_node_running_;
   const bool uses_temp_node_;

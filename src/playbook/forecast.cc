@@ -97,6 +97,8 @@ nanoseconds time_for_size(const plan::Plan& plan,
     case Effect::restores_replicas:
       return kScalingPerGroup * scaled +
              kLeaderRound * leader_rounds(plan.release.version, view.replication.names.size());
+    case Effect::moves_replicas:
+      return transfer_time(view.excluded_bytes, kCopiedBytesPerSecond);
     case Effect::backs_up_streams:
       return transfer_time(view.stream_bytes, kCopiedBytesPerSecond);
     case Effect::reads_replicas:

@@ -49,7 +49,10 @@ NodeOrder order_nodes(const plan::Plan& plan,
   };
   for (const auto& node : plan.nodes) {
     const auto node_view = view_of(node.name);
-    if (!includes_upgraded && node_view.reachable && node_view.version == plan.release.version) {
+    if (!plan.is_selected(node.name)) {
+      result.skipped.push_back({node.name, node.name + " is not selected"});
+    } else if (!includes_upgraded && node_view.reachable &&
+               node_view.version == plan.release.version) {
       result.skipped.push_back(
           {node.name, fmt::format("{} already runs {}", node.name, node_view.version)});
     } else if (includes_upgraded && view.left_over.restarted.contains(node.name)) {

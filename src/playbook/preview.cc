@@ -2,6 +2,7 @@
 #include "playbook/preview.h"
 
 #include "playbook/compiler.h"
+#include "playbook/maintenance.h"
 #include "playbook/temp_node_choice.h"
 
 namespace playbook {
@@ -35,12 +36,14 @@ Preview make_preview(const plan::Plan& plan,
                      const plan::ClusterView& view) {
   Preview result;
   const auto* temp_step = find_temp_step(playbook);
-  const bool access_only =
-      temp_step && only_gives_access(plan, view, !temp_step->args.contains(kOnlyFor));
+  // The clients of a temporary node would go down with its host.
+  const bool may_take_clients =
+      temp_step && !temp_step->args.contains(kOnlyFor) && !maintains(playbook);
+  const bool access_only = temp_step && only_gives_access(plan, view, may_take_clients);
   result.steps = compile(plan, playbook, view, access_only ? Temp::access_only : Temp::without);
   result.last = explain_last_node(result.steps, view);
   result.chosen = forecast(plan, result.steps, view);
-  if (!temp_step || (temp_step->args.contains(kOnlyFor) && !access_only)) return result;
+  if (!temp_step || (!may_take_clients && !access_only)) return result;
   if (!plan.temp_node) {
     result.steps.temp_node = "no temporary node in the plan";
     return result;
@@ -53,7 +56,7 @@ Preview make_preview(const plan::Plan& plan,
                              " takes no clients; it gives natsctl access to the system account";
     return result;
   }
-  if (temp_step->args.contains(kOnlyFor)) return result;
+  if (!may_take_clients) return result;
   auto with = compile(
       plan, playbook, view, is_needed_for_balance(plan, view) ? Temp::with_access : Temp::with);
   auto with_temp = forecast(plan, with, view);

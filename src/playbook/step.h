@@ -37,6 +37,12 @@ struct Step {
 
   const ActionType& type() const { return action_type(action); }
 
+  // Returns the value of an argument; empty if the step lacks it.
+  std::string argument(const std::string& name) const {
+    const auto at = args.find(name);
+    return at == args.end() ? "" : at->second;
+  }
+
   bool is_of_member() const { return !node.empty() && !type().concerns_temp_node(); }
 
   // Returns whether the step takes back a change of its run.

@@ -43,10 +43,11 @@ using base::ErrorCode;
 using base::Result;
 
 // Returns all nodes, including the temporary node if it runs the plan's release.
-std::vector<plan::Node*> nodes_with_release(plan::Plan& plan) {
+std::vector<plan::Node*> nodes_with_release(plan::Plan& plan, ReleaseFor who) {
   std::vector<plan::Node*> nodes;
-  for (auto& node : plan.nodes)
-    nodes.push_back(&node);
+  for (auto& node : plan.nodes) {
+    if (who == ReleaseFor::all) nodes.push_back(&node);
+  }
   const auto& temp = plan.temp_node;
   if (temp && temp->use != plan::TempNode::Use::never && temp->binary.empty())
     nodes.push_back(&plan.temp_node->node);
@@ -115,6 +116,19 @@ bool is_staged(const platform::Facts& facts, const std::string& version) {
   return std::find(facts.releases.begin(), facts.releases.end(), version) != facts.releases.end();
 }
 
+// Returns whether the temporary node can do with the binary of the member on its host. A node that runs
+// already needs one only if it ends.
+bool can_borrow_binary(const plan::Plan& plan,
+                       const plan::Node& temp,
+                       const cluster::Snapshot& now) {
+  const auto* neighbor = platform::neighbor_of_temp_node(plan);
+  if (!neighbor || !plan.release.sha256.empty()) return false;
+  const auto* own = now.find(temp.name);
+  const auto* sample = now.find(neighbor->name);
+  return (own && own->varz) ||
+         (sample && sample->varz && sample->varz->version == plan.release.version);
+}
+
 // The nodes of one platform.
 struct Download {
   std::vector<plan::Node*> nodes;
@@ -144,14 +158,6 @@ findings::Finding download_failure(const Error& error) {
                                "Use https, or pin the binary with release.sha256.");
 }
 
-const plan::Node* lender_of_binary(const plan::Plan& plan, const cluster::Snapshot& now) {
-  const auto* neighbor = platform::neighbor_of_temp_node(plan);
-  if (!neighbor || !plan.release.sha256.empty()) return nullptr;
-  const auto* sample = now.find(neighbor->name);
-  const bool runs_it = sample && sample->varz && sample->varz->version == plan.release.version;
-  return runs_it ? neighbor : nullptr;
-}
-
 bool is_complete(const plan::Release& release, const plan::Node& node) {
   return platform::traits_of(node.executor).uses_images
              ? !release.image.empty()
@@ -161,16 +167,17 @@ bool is_complete(const plan::Release& release, const plan::Node& node) {
 findings::Findings complete_releases(plan::Plan& plan,
                                      const cluster::Snapshot& now,
                                      platform::Executors& executors,
-                                     const DownloadOptions& options) {
+                                     const DownloadOptions& options,
+                                     ReleaseFor who) {
   complete_temp_binary(plan, executors);
   std::map<std::string, plan::Node*> incomplete;
   std::vector<const plan::Node*> inspected;
-  for (auto* node : nodes_with_release(plan)) {
+  for (auto* node : nodes_with_release(plan, who)) {
     const auto* sample = now.find(node->name);
     const bool runs_it = sample && sample->varz && sample->varz->version == plan.release.version;
     if (runs_it || is_complete(plan.release_of(*node), *node) || !executors.contains(node->name))
       continue;
-    if (!plan.is_member(node->name) && lender_of_binary(plan, now)) continue;
+    if (!plan.is_member(node->name) && can_borrow_binary(plan, *node, now)) continue;
     incomplete[node->name] = node;
 
     if (!platform::traits_of(node->executor).inherits_release) inspected.push_back(node);

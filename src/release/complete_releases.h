@@ -22,6 +22,8 @@ base::Result<plan::Release> with_download(plan::Release release,
 // Returns the finding for an error of with_download().
 findings::Finding download_failure(const base::Error& error);
 
+enum class ReleaseFor { all, temp_node };
+
 // Determines what a plan leaves open about the release, and sets Node::release accordingly:
 // - without release.binary, the package that a host's apt offers, or else the official binary of the
 //   version for the host's platform, downloaded if it is not in the cache yet;
@@ -33,11 +35,8 @@ findings::Finding download_failure(const base::Error& error);
 findings::Findings complete_releases(plan::Plan& plan,
                                      const cluster::Snapshot& now,
                                      platform::Executors& executors,
-                                     const DownloadOptions& options = {});
-
-// Returns the member whose binary the temporary node can run, since it has the plan's release and is on
-// the same host; nullptr if there is none, or if the plan asks for a particular binary.
-const plan::Node* lender_of_binary(const plan::Plan& plan, const cluster::Snapshot& now);
+                                     const DownloadOptions& options = {},
+                                     ReleaseFor who = ReleaseFor::all);
 
 // Returns whether the release has the binary, the package or the image that the node needs.
 bool is_complete(const plan::Release& release, const plan::Node& node);

@@ -9,6 +9,7 @@
 #include "gates/conditions.h"
 #include "net/dialer.h"
 #include "platform/for_each_node_parallel.h"
+#include "playbook/maintenance.h"
 
 #include <algorithm>
 #include <mutex>
@@ -143,7 +144,7 @@ const Step* Execution::find_lost_temp_node(const Step& step) {
       std::ranges::find_if(list, [](auto& one) { return one.type().adds_temp_node(); });
   if (add == list.end() || !state().has_temp_node() || step.node == add->node ||
       !(state().done.contains(add->id) || step.is_undo()) ||
-      state().phase_of(step.node) == NodePhase::recovering)
+      playbook::is_maintenance(step.action) || state().phase_of(step.node) == NodePhase::recovering)
     return nullptr;
   const auto now = context.poller.latest();
   if (const auto* sample = now.find(add->node); sample != nullptr && sample->varz) return nullptr;

@@ -7,6 +7,7 @@
 #include "cluster/snapshot_summary.h"
 #include "net/dialer.h"
 #include "plan/temp_node.h"
+#include "playbook/maintenance.h"
 #include "run/control_request.h"
 #include "run/drift.h"
 #include "run/next_steps.h"
@@ -31,7 +32,8 @@ Result<Outcome> IncidentHandler::handle_failure(const Step& step, const Error& f
   const auto& state = run_.state();
   // What natsctl cannot see is no evidence of harm (I23). The step stays incomplete, as after Ctrl-C.
   if (const auto tunnels = net::tunnel_status(run_.context.plan.nodes);
-      tunnels.is_used && !tunnels.failure.empty() && changed_the_cluster(state)) {
+      tunnels.is_used && !tunnels.failure.empty() && changed_the_cluster(state) &&
+      !playbook::is_maintenance(step.action)) {
     return Outcome::paused(Reason::connection_lost,
                            fmt::format("the tunnel broke during {}: {}", step.id, tunnels.failure));
   }
@@ -47,6 +49,8 @@ Result<Outcome> IncidentHandler::handle_failure(const Step& step, const Error& f
   // Help that has failed is no harm, so it is no reason for a recovery or a rollback (I29).
   if (type.is_help() && !failure.risks.empty() && changed_the_cluster(state))
     return Outcome::paused(Reason::step_failed, failure.what).unless_accepted(failure.risks);
+  if (step.action == playbook::kMaintainHost)
+    return Outcome::paused(Reason::step_failed, failure.what);
   if (step.is_of_member()) {
     const auto cause = fmt::format("{} failed: {}", step.id, failure.what);
     if (auto early = TRY(settle_node(run_, step.node, Intent::recover, cause)))

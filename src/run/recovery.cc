@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/recovery.h"
 
+#include "playbook/maintenance.h"
 #include "run/rollback_checks.h"
 
 #include <algorithm>
@@ -36,7 +37,7 @@ class Settlement {
     }
     if (!seen) return not_recovered(seen.error());
     const auto move = next_move(phase, *seen, intent);
-    if (move == Move::none) return EarlyOutcome();
+    if (move == Move::none || is_left_to_operator(phase, *seen, intent)) return EarlyOutcome();
     if (move == Move::skip_ahead) return skip_ahead();
     if (move == Move::complete) return complete();
     // A server with the new release, or a stopped one, is better than data loss.
@@ -49,6 +50,14 @@ class Settlement {
   }
 
  private:
+  // The operator's command may restart the server, also with another release. That neither completes the
+  // turn of the node, nor is it natsctl's to undo.
+  bool is_left_to_operator(NodePhase phase, const Observation& seen, Intent intent) const {
+    return playbook::maintains(run_.state().steps, node_) && phase < NodePhase::activated &&
+           intent != Intent::roll_back && seen.server != ServerState::down &&
+           seen.server != ServerState::original;
+  }
+
   std::vector<Step> steps(Move move) const { return steps_of(move, run_.state(), node_); }
 
   Result<void> execute(const Step& step) { return run_.execute(step, run_.options.immediate); }

@@ -3,6 +3,7 @@
 
 #include "base/contains.h"
 #include "cluster/data_loss.h"
+#include "playbook/maintenance.h"
 #include "playbook/reorder_nodes.h"
 
 #include <algorithm>
@@ -109,6 +110,8 @@ struct Transition {
     const auto* step = state.find(event.step);
     if (step == nullptr) return take_back(event.step.substr(event.step.rfind('/') + 1));
     std::erase(state.undo, step->action);
+    if (step->type().effect == playbook::Effect::retires_server)  // from now on it must not return
+      std::erase(state.undo, step->type().undo);
     if (step->type().effect == playbook::Effect::balances_clients) state.balance = event.text;
     if (step->is_of_member()) advance(step->node);
     // The gate has compared the data. What disappears later is not the work of this restart.
@@ -331,14 +334,18 @@ RunRecord record_of(const RunState& state) {
                    .unlisted_groups = earlier.unlisted_groups};
   if (earlier.playbook == state.playbook) record.server_ids = earlier.server_ids;
   for (const auto& [node, phase] : state.nodes) {
-    if (phase != NodePhase::pending && state.before.contains(node))
+    // A server that an unfinished command has restarted is not done.
+    const auto first =
+        playbook::maintains(state.steps, node) ? NodePhase::restarting : NodePhase::preparing;
+    if (phase >= first && state.before.contains(node))
       record.server_ids[node] = state.before.at(node).server_id;
   }
   if (record.node_in_progress.empty() && state.has_steps_left(earlier.node_in_progress))
     record.node_in_progress = earlier.node_in_progress;
-  // A new run notices by itself what keeps a node from its turn.
+  // A new run notices by itself what keeps a node from its turn, and repeats a command.
   const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
-  if (failed != nullptr && (!failed->is_of_member() || failed->node == record.node_in_progress))
+  if (failed != nullptr && failed->action != playbook::kMaintainHost &&
+      (!failed->is_of_member() || failed->node == record.node_in_progress))
     record.failed_step = failed->id;
   return record;
 }

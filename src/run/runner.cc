@@ -9,15 +9,18 @@
 #include "base/text.h"
 #include "base/wait.h"
 #include "checks/check_table.h"
+#include "checks/jetstream_checks.h"
 #include "checks/late_incompatibility.h"
 #include "cluster/data_loss.h"
 #include "cluster/snapshot_summary.h"
 #include "plan/temp_node.h"
 #include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
+#include "playbook/maintenance.h"
 #include "playbook/playbook.h"
 #include "playbook/reorder_nodes.h"
 #include "playbook/repair.h"
+#include "playbook/replacement.h"
 #include "run/go_ahead.h"
 #include "run/recovery.h"
 #include "run/ways_out.h"
@@ -88,6 +91,8 @@ Result<Outcome> Runner::execute_steps() {
     std::vector<std::string> members;
     for (const auto& node : run_.context.plan.nodes)
       members.push_back(node.name);
+    if (const auto replacement = playbook::replacement_of(state().steps))
+      members.push_back(replacement.leaving);
     TRY(run_.record_baseline(run_.context.poller.poll_now(), members));
   }
   for (;;) {
@@ -159,6 +164,7 @@ Result<void> Runner::execute(const Step& step) {
   } else if (step.type().restarts_member() && phase < NodePhase::restarting &&
              playbook::has_effect(state().steps, playbook::Effect::runs_command)) {
     TRY(check_config(step.node));  // a hook may have edited it (I5)
+    if (step.action == playbook::kRebootHost) TRY(renew_baseline(step));
   }
   TRY(base::check_canceled());
   // A node in progress is completed before a graceful stop takes effect; elsewhere the run stops at
@@ -181,6 +187,18 @@ Result<void> Runner::prepare_change(const Step& step, const std::stop_token& sto
   const auto snapshot = TRY(run_.wait_for_complete_snapshot(step, stop));
   TRY(run_.record_baseline(snapshot, {step.node}));
   return run_.recorder.reserve();
+}
+
+// A command may have restarted the server. Only a further restart shows that its host has rebooted.
+Result<void> Runner::renew_baseline(const Step& step) {
+  const auto now = run_.context.poller.poll_now();
+  const auto* sample = now.find(step.node);
+  const auto before = state().before.find(step.node);
+  if (sample == nullptr || !sample->varz || before == state().before.end() ||
+      sample->varz->server_id == before->second.server_id)
+    return {};
+  const auto snapshot = TRY(run_.wait_for_complete_snapshot(step, run_.options.immediate));
+  return run_.record_baseline(snapshot, {step.node}, state().version_before(step.node));
 }
 
 // Another operator or tool may be restarting the server. Two of them would start it twice.
@@ -305,6 +323,10 @@ std::vector<std::string> Runner::tidy_up(const Outcome& outcome) {
         actions::name_groups(actions::keys_of(state().scaled)),
         actions::restore_commands(state().scaled, run_.recorder.directory())));
   }
+  if (outcome.reason == Reason::succeeded) {
+    for (const auto& note : findings::with_id(state().findings, checks::kStillReferenced.id))
+      left.push_back(note.what);
+  }
   if (const auto removed = run_.remove_temp_node_files(); !removed)
     left.push_back(removed.error().what);
   const auto& temp = run_.context.plan.temp_node;
@@ -325,7 +347,7 @@ std::vector<std::string> Runner::tidy_up(const Outcome& outcome) {
 
 // The platform must start the same release again (I26).
 EarlyOutcome Runner::finish_changes() {
-  if (state().command != kUpgrade || playbook::is_repair(state().steps)) return {};
+  if (state().command != kUpgrade || playbook::ignores_release(state().steps)) return {};
   for (const auto& node : run_.context.plan.nodes) {
     if (!state().predecessor && !state().nodes.contains(node.name)) continue;
     const auto finished = run_.context.executors.at(node.name)->finish_change();
@@ -351,7 +373,8 @@ Result<Outcome> Runner::final_outcome() {
     if (const auto held = run_.hold_lease(); run_.leases.conflict()) return held.error();
   }
   if (auto early = finish_changes()) return *std::move(early);
-  if (options.find_outdated_servers && state().command == kUpgrade) {
+  if (options.find_outdated_servers && state().command == kUpgrade &&
+      !playbook::ignores_release(state().steps)) {
     if (auto servers = options.find_outdated_servers(); !servers.empty())
       return Outcome::paused(Reason::outdated_servers, std::move(servers));
     const auto notes = checks::find_late_incompatibilities(

@@ -53,6 +53,7 @@ class Runner {
   base::Result<bool> update_node_order(const playbook::Step& next);
   base::Result<void> execute(const playbook::Step& step);
   base::Result<void> prepare_change(const playbook::Step& step, const std::stop_token& stop);
+  base::Result<void> renew_baseline(const playbook::Step& step);
   base::Result<void> check_accepts_clients(const std::string& node) const;
   base::Result<void> check_config(const std::string& node) const;
   base::Result<EarlyOutcome> repeat_verification();

@@ -9,6 +9,7 @@
 #include "cluster/data_loss.h"
 #include "net/dialer.h"
 #include "platform/last_output.h"
+#include "playbook/maintenance.h"
 #include "playbook/playbook.h"
 
 #include <algorithm>
@@ -182,7 +183,8 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
       {.plan = context_.plan,
        .step = step,
        .before = state.before,
-       .temp_node_expected = state.has_temp_node() && !step.type().removes_temp_node(),
+       .temp_node_expected = state.has_temp_node() && !step.type().removes_temp_node() &&
+                             !playbook::is_maintenance(step.action),
        .stop = stop,
        .on_results =
            [&](const std::vector<gates::ConditionResult>& results) {

@@ -6,6 +6,8 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "findings/acceptances.h"
+#include "playbook/maintenance.h"
+#include "playbook/replacement.h"
 #include "run/next_steps.h"
 
 #include <algorithm>
@@ -150,10 +152,22 @@ std::string describe_wait(const RunState& state) {
 std::string describe_servers(const RunState& state) {
   if (state.reason == Reason::superseded) return "This run changes nothing any more.";
   if (state.ever_touched.empty()) return "Nothing was changed.";
+  if (const auto leaving = playbook::replacement_of(state.steps).leaving; !leaving.empty()) {
+    const auto* retire = state.find_action("retire-server");
+    if (retire != nullptr && state.done.contains(retire->id))
+      return leaving + " has left the cluster.";
+    return base::contains(state.undo, "reinstate-server")
+               ? leaving + " holds no stream, and may be stopped."
+               : "Streams and clients may have moved from " + leaving + " to other servers.";
+  }
   const auto changes_member = [](const playbook::ActionType& type) {
     return !type.concerns_temp_node() &&
            (type.stops_server() || type.effect == playbook::Effect::reloads_config);
   };
+  if (const auto* command = state.find_action(playbook::kMaintainHost);
+      command != nullptr && state.ever_touched.contains(command->id) &&
+      !has_ever(state, changes_member))
+    return "Your command has run for " + command->node + ". No other server was touched.";
   if (!has_ever(state, changes_member))
     return describe_unchanged_servers(state) + describe_moves(state);
   std::map<std::string, std::vector<std::string>> nodes_by_state;

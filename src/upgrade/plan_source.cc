@@ -202,6 +202,40 @@ int prepare_repair(plan::Plan& plan, const PlanSource& source) {
   return run::kSuccess;
 }
 
+// Makes the server that leaves an excluded node. If it is not found, an earlier attempt may have stopped it.
+int prepare_replacement(plan::Plan& plan, const playbook::Replacement& replacement) {
+  const auto& name = replacement.leaving;
+  if (name == replacement.successor && replacement)
+    return output::fail(mistake("--with: the successor needs a name of its own"), run::kUsageError);
+  const auto node = std::ranges::find(plan.nodes, name, &plan::Node::name);
+  if (node == plan.nodes.end()) return run::kSuccess;
+  if (plan.nodes.size() == 1)
+    return output::fail(mistake(name + " is the only server; start its successor first"),
+                        run::kUsageError);
+  plan.excluded_servers.push_back(name);
+  plan.excluded_nodes.push_back(*node);
+  plan.nodes.erase(node);
+  if (plan.temp_node && plan.temp_node->copy_from == name) {
+    plan.temp_node->copy_from = plan.nodes.front().name;
+    plan::place_temp_node(plan);
+  }
+  return run::kSuccess;
+}
+
+int select_members(plan::Plan& plan, const std::vector<std::string>& only) {
+  std::vector<std::string> members;
+  for (const auto& node : plan.nodes)
+    members.push_back(node.name);
+  for (const auto& name : only) {
+    if (plan.is_member(name)) continue;
+    const auto what =
+        fmt::format("--only: no server {}; there are {}", name, base::join(members, ", "));
+    return output::fail(mistake(what), run::kUsageError);
+  }
+  plan.only = only;
+  return run::kSuccess;
+}
+
 // An unfinished run may have stopped a server, or left its temporary node.
 void mention_unfinished_run(const Settings& settings) {
   const auto store = settings.store();
@@ -255,7 +289,8 @@ LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, con
                                                 .version = release->version,
                                                 .binary = release->binary,
                                                 .image = release->image,
-                                                .is_draft = source.is_draft});
+                                                .is_draft = source.is_draft,
+                                                .leaving = source.replacement.leaving});
   if (!discovered) {
     auto refused = refuse(settings, kClusterNotFound, discovered.error());
     if (refused.exit_code == run::kRefused) mention_unfinished_run(settings);
@@ -267,7 +302,8 @@ LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, con
     output::print_error(note);
   findings::Findings unplanned;
   for (const auto& name : discovered->down) {
-    if (!discovered->plan.is_member(name) && !base::contains(source.repair.peers, name))
+    if (!discovered->plan.is_member(name) && !base::contains(source.repair.peers, name) &&
+        name != source.replacement.leaving)
       unplanned.push_back(kMemberDown.at(
           name,
           "This member is down.",
@@ -291,7 +327,9 @@ int save_plan(const LoadedPlan& loaded) {
   return written ? run::kSuccess : output::fail(written.error(), run::kInternalError);
 }
 
-LoadedPlan load_plan(const Settings& settings, const PlanSource& source, NamedFiles files) {
+namespace {
+
+LoadedPlan load_whole_plan(const Settings& settings, const PlanSource& source, NamedFiles files) {
   const bool is_saved = !source.save.empty();
   const auto file =
       is_saved ? fs::absolute(source.save) : settings.state_dir / "clusters/plan.yaml";
@@ -300,6 +338,8 @@ LoadedPlan load_plan(const Settings& settings, const PlanSource& source, NamedFi
       is_file ? read_plan_file(settings, source, files) : discover_plan(settings, source, file);
   if (!loaded.plan) return loaded;
   if (const int exit_code = prepare_repair(*loaded.plan, source)) return {.exit_code = exit_code};
+  if (const int exit_code = prepare_replacement(*loaded.plan, source.replacement))
+    return {.exit_code = exit_code};
   auto& playbook = loaded.plan->policy.playbook;
   if (!is_file && !source.names_release()) playbook = "restart";
   if (!source.playbook.empty())
@@ -314,6 +354,14 @@ LoadedPlan load_plan(const Settings& settings, const PlanSource& source, NamedFi
   auto valid = validate(settings, *loaded.plan);
   valid.down = std::move(loaded.down);
   return valid;
+}
+
+}  // namespace
+
+LoadedPlan load_plan(const Settings& settings, const PlanSource& source, NamedFiles files) {
+  auto loaded = load_whole_plan(settings, source, files);
+  const int exit_code = loaded.plan ? select_members(*loaded.plan, source.only) : run::kSuccess;
+  return exit_code == run::kSuccess ? loaded : LoadedPlan{.exit_code = exit_code};
 }
 
 void print_problems(const base::Problems& problems) {

@@ -4,7 +4,9 @@
 #include "base/problem.h"
 #include "plan/plan.h"
 #include "platform/discovery.h"
+#include "playbook/maintenance.h"
 #include "playbook/repair.h"
+#include "playbook/replacement.h"
 #include "upgrade/settings.h"
 
 #include <map>
@@ -30,7 +32,10 @@ struct PlanSource {
   std::string save = {};      // a new file for the plan
   std::string playbook = {};  // a built-in playbook or a file; empty: that of the plan
 
-  playbook::RepairOptions repair = {};  // its peers are no members
+  playbook::RepairOptions repair = {};     // its peers are no members
+  playbook::Replacement replacement = {};  // the server that leaves is excluded
+  playbook::MaintenanceOptions maintenance = {};
+  std::vector<std::string> only = {};  // see Plan::only
 
   // Not an argument: a discovered plan may have gaps, because it will be edited or changes nothing.
   bool is_draft = false;

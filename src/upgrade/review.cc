@@ -133,6 +133,13 @@ std::vector<std::string> host_changes(const Session& session, const playbook::St
   });
 }
 
+std::vector<std::string> subjects_of(const findings::Findings& found, std::string_view id) {
+  std::vector<std::string> subjects;
+  for (const auto& finding : findings::with_id(found, id))
+    subjects.push_back(finding.subject);
+  return subjects;
+}
+
 std::string repair_overview(const Session& session, const Review& review) {
   const auto& backup = session.plan.policy.jetstream.backup;
   const output::RepairOutlook outlook{
@@ -268,6 +275,10 @@ Review review_cluster(Session& session,
   const auto now = path.releases.size() == 1 ? poller.latest() : poller.poll_now();
   auto view = cluster::observe(session.plan, now);
   if (unfinished.record) view.left_over = left_over_of(*unfinished.record, playbook, view);
+  for (auto& [name, node] : view.nodes) {
+    if (!node.has_template || !playbook::maintains(playbook)) continue;
+    if (const auto facts = session.executors.at(name)->facts()) node.machine = facts->machine;
+  }
   // It takes a request to each host, and matters only for a node that takes clients.
   if (session.plan.temp_node && playbook::choose_temp_node(session.plan, view).use) {
     view.can_share_temp_node =
@@ -290,10 +301,16 @@ Review review_cluster(Session& session,
 std::string overview_text(const Session& session, const Review& review) {
   const auto& settings = session.settings;
   if (playbook::is_repair(review.preview.steps)) return repair_overview(session, review);
+  if (session.replacement) {
+    return output::overview_of_replacement(
+        session.plan,
+        review.preview,
+        review.now,
+        {subjects_of(review.findings, checks::kToBeMoved.id), review.predecessor},
+        settings.terminal());
+  }
   // Unlike the preview, the checks know to which accounts the run will have access.
-  std::vector<std::string> kept_online;
-  for (const auto& note : findings::with_id(review.findings, checks::kKeptOnline.id))
-    kept_online.push_back(note.subject);
+  const auto kept_online = subjects_of(review.findings, checks::kKeptOnline.id);
   auto on_hosts = host_changes(session, review.preview.steps);
   for (const auto& note : findings::with_id(review.findings, kNoTempNode.id))
     on_hosts.push_back("no temporary server: " + note.what.substr(0, note.what.size() - 1));

@@ -10,6 +10,8 @@
 #include "playbook/playbook_reader.h"
 #include "release/complete_releases.h"
 
+#include <fmt/core.h>
+
 namespace upgrade {
 
 namespace {
@@ -56,8 +58,11 @@ Session::Session(const Settings& options, plan::Plan initial_plan)
     executors[node.name] = platform::make_executor(node);
     poller->add(node);
   }
-  for (const auto& node : plan.excluded_nodes)
+  for (const auto& node : plan.excluded_nodes) {
+    if (plan.policy.playbook == playbook::kReplace)
+      executors[node.name] = platform::make_executor(node);
     poller->add(node);
+  }
   if (!plan.temp_node) return;
   const auto& temp = plan.temp_node->node;
   executors[temp.name] = platform::make_executor(temp);
@@ -98,6 +103,8 @@ OpenedSession open_session(const Settings& settings, const PlanSource& source, N
   auto session = std::make_unique<Session>(settings, *std::move(loaded.plan));
   session->found_down = std::move(loaded.down);
   session->repair = source.repair;
+  session->replacement = source.replacement;
+  session->maintenance = source.maintenance;
   session->has_plan_file = source.is_file() || !source.save.empty();
   return {.session = std::move(session)};
 }
@@ -117,8 +124,18 @@ std::optional<playbook::Playbook> load_playbook(const plan::Plan& plan) {
 
 std::optional<playbook::Playbook> load_playbook(const Session& session) {
   auto playbook = load_playbook(session.plan);
-  if (playbook) playbook::add_arguments(*playbook, session.repair);
-  return playbook;
+  if (!playbook) return playbook;
+  if (playbook->name == playbook::kReplace && !session.replacement) {
+    output::print_error("the playbook replace is that of `natsctl replace SERVER`");
+    return std::nullopt;
+  }
+  playbook::add_arguments(*playbook, session.repair);
+  playbook::add_arguments(*playbook, session.replacement);
+  if (playbook::add_maintenance(*playbook, session.maintenance)) return playbook;
+  output::print_error(fmt::format(
+      "--run, --run-local and --reboot need a playbook that restarts every server, and {} does not",
+      playbook->name));
+  return std::nullopt;
 }
 
 }  // namespace upgrade

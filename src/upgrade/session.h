@@ -32,7 +32,9 @@ struct Session {
   std::unique_ptr<cluster::Poller> poller;  // polls all of them
   bool has_plan_file = true;                // false: the plan was discovered, and is not saved
   std::vector<std::string> found_down;      // as LoadedPlan::down
-  playbook::RepairOptions repair;           // as PlanSource::repair
+  playbook::RepairOptions repair;           // these three as in PlanSource
+  playbook::Replacement replacement;
+  playbook::MaintenanceOptions maintenance;
 
   Session(const Settings& options, plan::Plan initial_plan);
 
@@ -64,7 +66,7 @@ bool has_required_programs(const plan::Plan& plan);
 
 // Loads the playbook that the plan names. Prints all errors.
 std::optional<playbook::Playbook> load_playbook(const plan::Plan& plan);
-// Also gives its steps the arguments of a repair.
+// Also adds what the options of a repair, a replacement or a maintenance ask for.
 std::optional<playbook::Playbook> load_playbook(const Session& session);
 
 }  // namespace upgrade

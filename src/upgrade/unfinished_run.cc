@@ -50,7 +50,7 @@ const findings::Kind kRunInProgress(
 const findings::Kind kRepairDuringRun(
     {.id = "repair-during-run",
      .severity = findings::Severity::error,
-     .why = "A repair would take that run over without finishing it.",
+     .why = "A repair or a replacement would take that run over without finishing it.",
      .explanation = "End the run, repair the cluster, and then repeat the command of the run. The "
                     "servers that already have the new release keep it."});
 
@@ -121,6 +121,20 @@ bool wait_for_last_restart(Session& session, const run::RunRecord& record) {
   return true;
 }
 
+void wait_for_last_moves(Session& session) {
+  playbook::Step step;
+  step.args[playbook::kLeaving] = session.replacement.leaving;
+  const auto is_settled = [&] {
+    const auto now = session.poller->poll_now();
+    return gates::all_met(
+        gates::evaluate({"healthz-ok", "meta-leader-agreed", "raft-groups-have-leader"},
+                        {session.plan, step, now, {}, session.clock->now()}));
+  };
+  if (is_settled()) return;
+  output::print_error("waiting until the streams that are being moved have leaders");
+  static_cast<void>(base::wait_until({.timeout = kTimeToBecomeHealthy}, is_settled));
+}
+
 plan::LeftOver left_over_of(const run::RunRecord& record,
                             const playbook::Playbook& playbook,
                             const plan::ClusterView& view) {
@@ -141,7 +155,8 @@ findings::Findings check_take_over(const run::Leases::Status& status,
   if (!status.obstacle.empty()) return {kRunInProgress.at("", as_sentence(status.obstacle))};
   const auto& record = status.record;
   const bool has_changed_members = record && !record->server_ids.empty();
-  if (has_changed_members && playbook.name == playbook::kRepair) {
+  if (has_changed_members &&
+      (playbook.name == playbook::kRepair || playbook.name == playbook::kReplace)) {
     return {kRepairDuringRun.at(
         record->run,
         "That run has changed servers, and is not finished.",
@@ -157,7 +172,10 @@ findings::Findings check_take_over(const run::Leases::Status& status,
   }
   if (!record || record->node_in_progress.empty()) return {};
   const bool is_member = plan.is_member(record->node_in_progress);
-  if (is_member && record->release == plan.release.version) return {};
+  const bool has_begun = record->server_ids.contains(record->node_in_progress);
+  if (is_member &&
+      (record->release == plan.release.version || (!has_begun && playbook::maintains(playbook))))
+    return {};
   return {kUnfinishedRun.at(record->run,
                             fmt::format("That run has not completed {}.", record->node_in_progress),
                             is_member

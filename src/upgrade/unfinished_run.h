@@ -20,6 +20,9 @@ run::Leases::Status read_unfinished_run(Session& session, bool take_over = false
 // healthy. Returns false if the server is down and nothing starts it. Read-only.
 bool wait_for_last_restart(Session& session, const run::RunRecord& record);
 
+// Waits up to a minute for the elections that follow the requests of an unfinished replacement.
+void wait_for_last_moves(Session& session);
+
 // Pure.
 plan::LeftOver left_over_of(const run::RunRecord& record,
                             const playbook::Playbook& playbook,

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "upgrade/upgrade.h"
 
+#include "actions/maintenance.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "checks/jetstream_checks.h"
+#include "cluster/gone_peers.h"
 #include "cluster/snapshot_summary.h"
 #include "output/overview.h"
 #include "plan/plan_reader.h"
@@ -63,9 +65,13 @@ std::string action_of(const playbook::Playbook& playbook,
   const auto cluster = plan.cluster.empty() ? "the cluster" : plan.cluster;
   const auto change = playbook::release_change_of(review.preview.steps);
   if (playbook::is_repair(review.preview.steps)) return "Repair " + cluster;
+  if (const auto [leaving, successor] = playbook::replacement_of(review.preview.steps);
+      !leaving.empty())
+    return successor.empty() ? "Remove " + leaving + " from " + cluster
+                             : "Replace " + leaving + " with " + successor;
   if (change == playbook::ReleaseChange::none) {
     return playbook.name == "restart"
-               ? "Restart " + cluster
+               ? "Restart " + (plan.only.empty() ? cluster : base::join(plan.only, ", "))
                : fmt::format("Run the playbook {} on {}", playbook.name, cluster);
   }
   return fmt::format("{} {} to {}",
@@ -99,6 +105,9 @@ int report_nothing_to_repair(const Session& session, const Review& review) {
 
 std::string success_message(const plan::Plan& plan, const Review& review) {
   if (playbook::is_repair(review.preview.steps)) return result_of_repair(review);
+  if (const auto [leaving, successor] = playbook::replacement_of(review.preview.steps);
+      !leaving.empty())
+    return leaving + (successor.empty() ? " has left the cluster" : " is replaced by " + successor);
   auto text = fmt::format(
       "{} runs {}", plan.cluster.empty() ? "the cluster" : plan.cluster, plan.release.version);
   if (const auto other = output::other_releases(plan, review.now); !other.empty())
@@ -146,6 +155,21 @@ int complete_last_restart(Session& session,
   if (const int exit_code = execute_run(session, start, options).exit_code()) return exit_code;
   wait_for_last_restart(session, record);
   return run::kSuccess;
+}
+
+std::vector<std::string> members_of(const plan::Plan& plan) {
+  std::vector<std::string> names;
+  for (const auto& node : plan.nodes)
+    names.push_back(node.name);
+  return names;
+}
+
+// Returns whether the server that is to leave still belongs to the cluster.
+bool is_in_cluster(const Session& session, const Review& review) {
+  const auto& name = session.replacement.leaving;
+  return session.plan.find(name) != nullptr ||
+         std::ranges::any_of(cluster::peers_outside_of(review.now),
+                             [&](const auto& peer) { return peer.is_named(name); });
 }
 
 // Returns the release that the runs after this one lead to, with their path.
@@ -196,12 +220,19 @@ Hop run_next_hop(Session& session, bool yes, RunOptions options) {
     if (const int exit_code = complete_last_restart(session, *unfinished.record, yes, options))
       return exit_code;
   }
+  if (unfinished.record && session.replacement) wait_for_last_moves(session);
   auto review = review_cluster(session, *playbook, unfinished);
   findings::append(review.findings, check_deadline(review, options));
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
   const bool is_blocked = !findings::blocking(review.findings, session.plan.policy.accept).empty();
   if (playbook::is_repair(review.preview.steps) && !is_blocked && result_of_repair(review).empty())
     return report_nothing_to_repair(session, review);
+  if (session.replacement && !review.predecessor && !is_in_cluster(session, review))
+    return output::fail(settings.output,
+                        run::Reason::usage_error,
+                        fmt::format("the cluster has no server {}; it has {}",
+                                    session.replacement.leaving,
+                                    base::join(members_of(session.plan), ", ")));
   const auto reviewed_at = session.clock->now();
   const bool needs_answer =
       changes_anything(review.preview.steps) || is_blocked || review.predecessor;
@@ -227,7 +258,7 @@ Hop run_next_hop(Session& session, bool yes, RunOptions options) {
                        .predecessor = review.predecessor};
   auto summary = lookout.after(execute_after_previous(session, new_run, options));
   if (!has_failed_for_temp_node(session.plan, summary)) return summary;
-  output::print_error("\ngoing on without the temporary node");
+  output::print_error("going on without the temporary node");
   session.plan.temp_node->use = plan::TempNode::Use::never;
   session.poller->remove(session.plan.temp_node->node.name);
   return run_next_hop(session, yes, std::move(options));
@@ -296,7 +327,21 @@ int upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
   auto hop = run_next_hop(*session, options.yes, *run_options);
   session.reset();  // stops its polling
   if (const auto* exit_code = std::get_if<int>(&hop)) return *exit_code;
-  return follow_path(settings, std::get<RunSummary>(std::move(hop)), *run_options);
+  const auto changed = findings::with_id(run::fold(std::get<RunSummary>(hop).events).findings,
+                                         actions::kReleaseChanged.id);
+  if (changed.empty() || options.source.playbook != "restart" || !options.source.only.empty())
+    return follow_path(settings, std::get<RunSummary>(std::move(hop)), *run_options);
+  // The other hosts will get that release, too. The upgrade takes the paused run over.
+  auto upgrade = options;
+  upgrade.source.playbook = "rolling";
+  upgrade.source.to = changed.front().subject;
+  auto of_upgrade = settings;
+  if (const auto command = std::ranges::find(of_upgrade.arguments, "restart");
+      command != of_upgrade.arguments.end())
+    *command = "upgrade";
+  of_upgrade.arguments.insert(of_upgrade.arguments.end(), {"--to", upgrade.source.to});
+  output::print_error("going on as an upgrade to " + upgrade.source.to);
+  return upgrade_cluster(of_upgrade, upgrade);
 }
 
 bool has_next_hop(const Settings& settings, const run::RunState& state) {

@@ -169,7 +169,10 @@ std::string activity_of(const output::StepResult& step) {
     case Effect::moves_clients:
     case Effect::drains_server:
       return "moving its clients away";
+    case Effect::moves_replicas:
+      return "moving streams";
     case Effect::removes_server:
+    case Effect::retires_server:
       return "stopping";
     case Effect::stages_release:
     case Effect::selects_release:

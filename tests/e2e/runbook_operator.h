@@ -43,7 +43,11 @@ class RunbookOperator {
     CHECK(after["state"]["messages"].integer() >= kFirstMessages + confirmed);
   }
 
-  void go_back(const std::string& runbook, const std::string& server) const {
+  // 2.9 cannot read a stream that 2.10 has written, as the runbook says.
+  void go_back(const std::string& runbook, const std::string& server) {
+    support::eventually("the stream is deleted", [&] {
+      return client.api("STREAM.DELETE.ORDERS")["success"] == base::Json(true);
+    });
     shell_(support::script_of_going_back(runbook, server));
   }
 

@@ -651,6 +651,9 @@ TEST_SUITE("e2e: streams, slow" * doctest::skip()) {
     shop.make_leader("ORDERS", "D");
     shop.expect(run::kRefused, shop.restart());
     shop.testbed.accept({"stream-damaged:ORDERS"});
+    const auto replaced =
+        shop.expect(run::kRefused, {"replace", "A", "--yes", shop.testbed.plan()});
+    CHECK_MESSAGE(replaced.has("A new replica could inherit that"), replaced.text);
     shop.expect(0, shop.restart());
     CHECK(shop.client->leader("ORDERS") != "D");
     CHECK(shop.lacking().starts_with("0 0 "));

@@ -444,6 +444,29 @@ TEST_SUITE("kubernetes: upgrades") {
     is_refused({"restart", "--statefulset", "nats", "--yes"}, "GOMEMLIMIT");
   }
 
+  TEST_CASE("one Pod is restarted by a local command that deletes it, as a drain does") {
+    const Cluster cluster;
+    const auto run = [&](Words words) {
+      words.insert(words.end(), {"--statefulset", "nats", "--yes"});
+      return cluster.natsctl(words);
+    };
+    const auto inside = run({"restart", "--run", "true"});
+    CHECK_MESSAGE(inside.has("cannot-run-command"), inside.text);
+    const auto replaced = run({"replace", "nats-1"});
+    CHECK_MESSAGE(replaced.has("only processes and systemd units"), replaced.text);
+    CHECK(cluster.replaced_pods() == 0);
+
+    const auto done = run({"restart",
+                           "--only",
+                           "nats-1",
+                           "--run-local",
+                           "echo {host} >host; kubectl delete pod {node}"});
+    REQUIRE_MESSAGE(done.exit_code == 0, done.text);
+    CHECK(base::read_or_empty(cluster.lab.home() / "host").starts_with("machine-"));
+    CHECK(cluster.replaced_pods() == 1);
+    cluster.check_nothing_left();
+  }
+
   TEST_CASE("a Pod is recovered if the new image does not start") {
     const Cluster cluster("config: { merge: { log_file: /logs/nats.log } }");
     // The config is valid, but the server exits: this image lacks its log directory.

@@ -100,24 +100,7 @@ pid_t Cluster::start_as_operator(const std::string& login,
 
 pid_t Cluster::start_program_as_operator(const std::string& login,
                                          const std::vector<std::string>& words) const {
-  const auto home = hosts_.dir() / login;
-  if (!fs::exists(home)) {
-    // The build directory may be closed to that user, who reaches h2 only through ssh.
-    constexpr auto kPrepare = R"sh(mkdir "$0" "$0/run" && cd "$0" && cp ../key "$2" . &&
-      sed "s|User .*|User $1|; s|IdentityFile .*|IdentityFile $0/key|" ../ssh_config >ssh_config &&
-      chown -R 65534 . &&
-      ip rule add uidrange 65534-65534 to 10.78.0.2 ipproto tcp dport 23-32767 prohibit)sh";
-    const auto prepared = run({"sh", "-c", kPrepare, home, login, support::in_build("natsctl")});
-    REQUIRE_MESSAGE(prepared.exit_code == 0, prepared.text);
-  }
-  auto argv = base::split("setpriv --reuid 65534 --regid 65534 --clear-groups env -i", ' ');
-  argv.insert(argv.end(),
-              {"--chdir=" + home.string(),
-               "PATH=/usr/bin:/bin:" + home.string(),
-               "HOME=" + home.string(),
-               "XDG_RUNTIME_DIR=" + (home / "run").string()});
-  argv.insert(argv.end(), words.begin(), words.end());
-  return start(argv);
+  return start(hosts_.as_operator(login, login, words));
 }
 
 std::vector<std::string> Cluster::over_ssh(const std::string& login) const {

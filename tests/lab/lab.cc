@@ -2,6 +2,7 @@
 #include "tests/lab/lab.h"
 
 #include "base/process.h"
+#include "base/text.h"
 #include "tests/project_paths.h"
 #include "tests/support/eventually.h"
 #include "tests/support/real_servers.h"
@@ -98,6 +99,30 @@ void Lab::offer_package(const std::string& host,
                         const support::Release& release,
                         const std::string& version) const {
   script({"package", host, release.binary.string(), version});
+}
+
+std::vector<std::string> Lab::as_operator(const std::string& name,
+                                          const std::string& login,
+                                          const std::vector<std::string>& words) const {
+  const auto home = dir() / name;
+  if (!std::filesystem::exists(home)) {
+    // The build directory may be closed to that user.
+    constexpr auto kPrepare = R"sh(mkdir "$0" "$0/run" && cd "$0" && cp ../key "$2" . &&
+      sed "s|User .*|User $1|; s|IdentityFile .*|IdentityFile $0/key|" ../ssh_config >ssh_config &&
+      chown -R 65534 . &&
+      ip rule add uidrange 65534-65534 to 10.78.0.2 ipproto tcp dport 23-32767 prohibit)sh";
+    const auto prepared =
+        base::run_command({{"sh", "-c", kPrepare, home, login, support::in_build("natsctl")}});
+    if (!prepared || !prepared->ok()) throw std::runtime_error("no home directory " + name);
+  }
+  auto argv = base::split("setpriv --reuid 65534 --regid 65534 --clear-groups env -i", ' ');
+  argv.insert(argv.end(),
+              {"--chdir=" + home.string(),
+               "PATH=/usr/bin:/bin:" + home.string(),
+               "HOME=" + home.string(),
+               "XDG_RUNTIME_DIR=" + (home / "run").string()});
+  argv.insert(argv.end(), words.begin(), words.end());
+  return argv;
 }
 
 void Lab::forget_connections() {

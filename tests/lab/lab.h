@@ -48,6 +48,13 @@ class Lab {
                      const support::Release& release,
                      const std::string& version) const;
 
+  // Returns the command line that runs a program as an ordinary user with an ssh key and nothing else. The
+  // home directory is dir()/NAME, and has natsctl and the file ssh_config. `login` is that user's account
+  // on the hosts. The user reaches h2 only through ssh.
+  std::vector<std::string> as_operator(const std::string& name,
+                                       const std::string& login,
+                                       const std::vector<std::string>& words) const;
+
   // Later ssh commands do not reuse existing connections.
   void forget_connections();
 

@@ -2,6 +2,7 @@
 #include "playbook/compiler.h"
 
 #include "gates/conditions.h"
+#include "playbook/maintenance.h"
 #include "playbook/node_order.h"
 #include "playbook/playbook_reader.h"
 #include "playbook/preview.h"
@@ -244,6 +245,36 @@ TEST_SUITE("playbook: built-in playbooks") {
     CHECK(unless.at("A/wait-2") == "");  // its gate is required in both cases
     CHECK(preview.chosen.moved == 0);
     CHECK(*playbook::steps_from_json(playbook::to_json(preview.steps)) == preview.steps);
+  }
+}
+
+TEST_SUITE("playbook: maintenance") {
+  TEST_CASE("commands precede the new release, and a host with two members reboots once") {
+    Cluster cluster({{"A", 1}, {"B", 2}, {"D", 3}});
+    for (auto& node : cluster.plan.nodes)
+      node.executor = {.type = "ssh", .host = node.name == "B" ? "h2" : "ann@h1"};
+    cluster.view.nodes["B"].version = cluster.plan.release.version;  // its host is maintained, too
+    base::Problems problems;
+    auto book = *playbook::load_playbook("rolling", gates::condition_words(), problems);
+    const playbook::MaintenanceOptions options{
+        "apt-get upgrade", {}, playbook::MaintenanceOptions::Reboot::always};
+    REQUIRE(playbook::add_maintenance(book, options));
+    Names changes;
+    for (const auto& step : playbook::make_preview(cluster.plan, book, cluster.view).steps.list) {
+      if (step.is_of_member() && step.type().changes() && step.action != "move-clients")
+        changes.push_back(step.id + " " + step.argument("host"));
+    }
+    CHECK(changes == Names{"A/maintain-host h1",
+                           "A/activate-release ",
+                           "A/restart-node ",
+                           "B/maintain-host h2",
+
+                           "B/reboot-host h2",
+                           "D/maintain-host h1",
+                           "D/activate-release ",
+                           "D/reboot-host h1"});
+    auto reloads = *playbook::load_playbook("config", gates::condition_words(), problems);
+    CHECK_FALSE(playbook::add_maintenance(reloads, options));
   }
 }
 

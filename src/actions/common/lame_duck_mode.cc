@@ -12,6 +12,7 @@
 #include "cluster/snapshot_summary.h"
 #include "net/nats_connection.h"
 #include "platform/platform.h"
+#include "playbook/maintenance.h"
 
 #include <algorithm>
 #include <atomic>
@@ -76,11 +77,13 @@ base::Result<void> enter_lame_duck_mode(Context& context,
                                         const base::ProcessId& id,
                                         base::nanoseconds limit) {
   auto* executor = TRY(executor_of(context, node.name));
-  auto sent = context.plan.is_member(node.name)
-                  ? executor->restart({.server = id,
-                                       .stop_timeout = limit + kEscalationTime,
-                                       .start = platform::start_spec(node)})
-                  : executor->signal(platform::Signal::lame_duck, id);
+  auto sent =
+      context.plan.is_member(node.name)
+          ? executor->restart({.server = id,
+                               .stop_timeout = limit + kEscalationTime,
+                               .start = platform::start_spec(node),
+                               .reboots_host = context.step.action == playbook::kRebootHost})
+          : executor->signal(platform::Signal::lame_duck, id);
   if (sent)
     base::report_progress(fmt::format("{}: process {} is in lame duck mode", node.name, id.pid));
   return sent || sent.error().code != ErrorCode::not_found ? sent : base::Result<void>();

@@ -48,6 +48,23 @@ Result<platform::Executor*> executor_of(const Context& context, const std::strin
   return at->second.get();
 }
 
+Context context_for(const Context& context, const playbook::Step& part) {
+  return {.plan = context.plan,
+          .step = part,
+          .before = context.before,
+          .executors = context.executors,
+          .poller = context.poller,
+          .clock = context.clock,
+          .stop = context.stop,
+          .run_id = context.run_id,
+          .temp_node_expected = context.temp_node_expected,
+          .add_note = context.add_note,
+          .record_findings = context.record_findings,
+          .wait_until_dispensable = context.wait_until_dispensable,
+          .steps = context.steps,
+          .run_directory = context.run_directory};
+}
+
 Result<platform::Facts> facts_of(Context& context, const plan::Node& node) {
   auto* executor = TRY(executor_of(context, node.name));
   if (node.name != context.step.node) return executor->facts();
@@ -141,7 +158,8 @@ Result<ServerState> observe_server(Context& context, const plan::Node& node) {
 Result<void> start_and_wait(Context& context, const plan::Node& node) {
   auto* executor = TRY(executor_of(context, node.name));
   auto spec = platform::start_spec(node);
-  if (!context.plan.is_member(node.name)) spec.ttl = context.plan.temp_node->ttl;
+  const auto& temp = context.plan.temp_node;
+  if (temp && temp->node.name == node.name) spec.ttl = temp->ttl;
   const auto id = TRY(executor->start(spec));
   base::report_progress(fmt::format("{}: started (process {})", node.name, id.pid));
   context.poller.add(node);

@@ -15,6 +15,9 @@ base::Result<const plan::Node*> node_of(const Context& context);
 
 base::Result<platform::Executor*> executor_of(const Context& context, const std::string& node);
 
+// Returns the context for a part of the step that concerns another node, which `part` names.
+Context context_for(const Context& context, const playbook::Step& part);
+
 // Returns the state of the node's host. For the node of the step it is cached until adopt() changes
 // it; this is safe because a process is identified by PID and start time, which every operation
 // verifies.

@@ -9,6 +9,7 @@
 #include "platform/host/host_executor.h"
 #include "platform/host/host_response.h"
 #include "platform/host/systemd_unit.h"
+#include "platform/machine.h"
 
 #include <regex>
 
@@ -104,6 +105,7 @@ Result<Installation> inspect_unit_like(Installation model, const std::string& ho
   std::smatch match;
   if (!std::regex_search(unit["ExecStart"], match, command))
     return Error(ErrorCode::not_found, "no unit");
+  model.is_retired = unit["DropInPaths"].find(kRetiredDropIn) != std::string::npos;
   // Variables probably have the same values as for the model.
   if (match.str(1).find('$') == std::string::npos) model.command = base::split(match.str(1), ' ');
   return model;

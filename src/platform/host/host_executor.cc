@@ -488,7 +488,7 @@ Result<HostResponse> HostExecutor::begin_job(const std::string& verb, const Rest
   };
   add({shell_signal_name(spec.signal), whole_seconds(spec.stop_timeout)});
   if (!executor.service.empty()) {
-    add({"", "unit"});
+    add({"", "unit", spec.reboots_host ? "reboot" : "start"});
     return run_script(arguments);
   }
   if (spec.server.pid != 0) TRY(record_context(spec.server));

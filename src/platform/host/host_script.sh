@@ -332,7 +332,7 @@ case $verb in
     for limit in CPU FSIZE DATA STACK CORE RSS NOFILE AS NPROC MEMLOCK LOCKS SIGPENDING MSGQUEUE; do
       limits=$limits,Limit$limit,Limit${limit}Soft
     done
-    systemctl show -p "LoadState,ActiveState,SubState,UnitFileState,ExecStart,ExecStop,KillSignal,\
+    systemctl show -p "LoadState,ActiveState,SubState,UnitFileState,DropInPaths,ExecStart,ExecStop,KillSignal,\
 TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Nice,Environment$limits" -- "$1" |
       sed 's/^/property /'
     user=$(property User "$1")
@@ -471,6 +471,30 @@ TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Ni
   drop-in) # UNIT: stdin is the drop-in
     drop_in "$1"
     $admin systemctl daemon-reload ;;
+  boot) # UNIT STORE: what machine.h needs to know
+    echo "id $(cat /proc/sys/kernel/random/boot_id)"
+    { [ -e /run/reboot-required ] || [ -e /run/reboot-needed ] || { $root needs-restarting -r >/dev/null 2>&1; [ $? = 1 ]; }; } && echo "requested yes"
+    [ -z "$1" ] || systemctl show -p UnitFileState,WantedBy,RequiredBy -- "$1" | sed 's/=/ /'
+    [ -z "$2" ] || { field store "$($root readlink -m "$2")"; echo "file_system $($root stat -fc %T "$2" 2>/dev/null)"; } ;;
+  installed) # DIR UNIT -> the version of the program that the unit runs next
+    find_program "$1" "$2" && echo "version $(installed_release "$1")"
+    : ;;
+  maintain) # COMMAND: goes on without natsctl, since an interrupted dpkg would need a repair. The next such command waits for it.
+    at=$(mktemp) && exec 4>"$at" 5<"$at" && rm "$at" || exit 1
+    leave_session
+    $outside setsid -w sh -c 'cd && DEBIAN_FRONTEND=noninteractive exec flock -o . sh -c "$0"' "$1" </dev/null >&4 2>&1
+    echo "status $?"
+    tail -n 15 <&5 | sed 's/^/output /' ;;
+  retire) # UNIT: keeps it from starting. The drop-in asserts that it does not exist.
+    at=$units/$1.d/90-natsctl-retired.conf
+    [ -e "$at" ] || printf '%s\n' "# natsctl replace has retired this server. Its unit was $(systemctl is-enabled -- "$1")." \
+      '[Unit]' "AssertPathExists=!$at" '[Service]' Restart=no | put "$admin" "$at" 644 || exit 1
+    $admin systemctl disable -- "$1" 2>/dev/null
+    $admin systemctl daemon-reload ;;
+  reinstate) # UNIT: undoes that
+    at=$units/$1.d/90-natsctl-retired.conf
+    ! grep -qs 'was enabled\.' "$at" || $admin systemctl enable -- "$1" 2>/dev/null || exit 1
+    $admin rm -f "$at" && { $admin rmdir "${at%/*}" 2>/dev/null; $admin systemctl daemon-reload; } ;;
   restart) # see begin_job
     begin_job "$@" ;;
   start) # the same words; responds like `started`

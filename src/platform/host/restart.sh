@@ -35,14 +35,17 @@ update() { # FILE MODE OWNER TEXT: writes nothing if the file has that text, sin
   [ "$(as_reader "$1" cat "$1" 2>/dev/null)" = "$4" ] || printf '%s\n' "$4" | (put "$root" "$1" "$2" "$3") || exit 1
 }
 
-# DIR: writes job.sh, and sets `outside` to the prefix that runs it. That leaves natsctl's login session or service if it can, because
-# systemd may end all processes of these.
-prepare_job() {
+# Sets `outside` to a prefix that leaves natsctl's login session or service if it can, because systemd may end all processes of these.
+leave_session() {
+  outside="$admin systemd-run $scope --scope --quiet --description=natsctl"
+  { [ -d /run/systemd/system ] && { is_root || [ -n "$scope" ]; } && $outside true 2>/dev/null; } || outside=$admin
+}
+
+prepare_job() { # DIR: writes job.sh, which `outside` then runs
   # shellcheck disable=SC2016
   text=$(xargs -0 sh -c 'printf %s "$2"' <"/proc/$$/cmdline") || exit 1
   update "$1/job.sh" 644 '' "$text"
-  outside="$admin systemd-run $scope --scope --quiet --description=natsctl"
-  { [ -d /run/systemd/system ] && { is_root || [ -n "$scope" ]; } && $outside true 2>/dev/null; } || outside=$admin
+  leave_session
 }
 
 # NODE MONITOR_PORT PID: true if a job has not started the next server yet. PID is the node's server, if one is found. Sets `job`, and
@@ -93,7 +96,7 @@ report_start() {
 # NODE MONITOR_PORT PID START SIGNAL SECONDS USER KIND WORD...: starts a job that stops the process, unless PID is 0, and then starts a
 # server of that user. Returns when the job has sent the signal. KIND and its words are one of these:
 #
-#   unit
+#   unit THEN              THEN is "start" or "reboot"
 #   command STOP           stdin is a script that runs the operator's start command
 #   process TTL NAME       stdin is a script that replaces itself with the server
 begin_job() {
@@ -136,7 +139,7 @@ run_job() { # PID NODE LOGIN START SIGNAL SECONDS USER KIND WORD...
   exec >&2
   [ "$kind" = unit ] || trap '[ $? = 0 ] || ln -f "$dir/job.log" "$dir/job.failed"' EXIT
   [ "$old" = 0 ] || end_server
-  [ "$kind" != unit ] || { start_unit "$unit"; return; }
+  [ "$kind" != unit ] || { { [ "$1" = reboot ] && reboot_host "$unit"; } || start_unit "$unit"; return; }
   lock_node "$dir"
   rm -f "$dir/job.failed"
   release=$(readlink "$dir/current") || fail "$dir has no active release"
@@ -155,6 +158,9 @@ end_server() {
 
 has_server() { server=$(find_server "$dir" "$port" "$host" "$pid_file" '') && [ -n "$server" ]; }
 has_stopped() { [ "$(property ActiveState "$1")" != deactivating ]; } # UNIT
+
+# UNIT: the pause lets natsctl see the exit of the server. The job stays until the shutdown ends it, since the restart is not over.
+reboot_host() { systemctl stop -- "$1" && sleep 1 && systemctl reboot && sleep 600; }
 
 start_unit() { # UNIT
   within 20 0.05 has_stopped "$1"

@@ -116,6 +116,7 @@ Result<Facts> KubernetesExecutor::facts() {
     facts.releases.push_back(version);
   if (found)
     facts.persistent_directories = persistent_directories(*found, node_.executor.container);
+  if (found) facts.machine = found->node_name;
   if (!found || !found->running) return facts;
   RunningServer server{.id = process_of(*found),
                        .binary = kImagePrefix + found->image,

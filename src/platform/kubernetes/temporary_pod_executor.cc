@@ -120,6 +120,7 @@ Result<Facts> TemporaryPodExecutor::facts() {
   facts.active_release = pod_record.active;
   for (const auto& [version, image] : pod_record.releases)
     facts.releases.push_back(version);
+  facts.machine = pod.node_name;
   if (!pod.running) return facts;
   RunningServer server{
       .id = process_of(pod),

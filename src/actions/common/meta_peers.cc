@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "actions/common/meta_peers.h"
+
+#include "actions/common/replicas.h"
+
+#include <algorithm>
+
+namespace actions {
+
+base::Result<void> remove_meta_peer(Context& context, const cluster::MetaPeer& gone) {
+  using base::Error;
+  using base::ErrorCode;
+  using base::Result;
+  auto* system = context.poller.system();
+  if (system == nullptr)
+    return Error(ErrorCode::refused, "natsctl has no access to the system account");
+  const auto request = base::Json::object({{"peer", gone.peer.name}, {"peer_id", gone.peer.peer}});
+  // The response may be lost, and the request fails during an election.
+  TRY(retry(context, std::chrono::seconds(30), [&]() -> Result<void> {
+    context.poller.renew_jetstream();
+    const auto later = context.poller.poll_now();
+    const bool is_peer =
+        std::ranges::any_of(cluster::peers_outside_of(later),
+                            [&](const auto& one) { return one.is_named(gone.label()); });
+    if (!is_peer && cluster::has_meta_leader(later, gone.domain)) return {};
+    TRY(system->request("$JS.API.SERVER.REMOVE", request));
+    return Error(ErrorCode::timeout, "it is still a peer");
+  }));
+  context.add_note("removed " + gone.label());
+  return {};
+}
+
+}  // namespace actions

@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "actions/maintenance.h"
+
+#include "actions/action_factories.h"
+#include "actions/common/lame_duck_mode.h"
+#include "actions/common/lost_raft_responses.h"
+#include "actions/common/server.h"
+#include "base/files.h"
+#include "base/shell.h"
+#include "base/text.h"
+#include "checks/host_checks.h"
+#include "platform/last_output.h"
+#include "platform/machine.h"
+#include "platform/platform.h"
+#include "playbook/maintenance.h"
+
+#include <fmt/core.h>
+
+namespace actions {
+
+const findings::Kind kReleaseChanged(
+    {.id = "release-changed",
+     .severity = findings::Severity::error,
+     .why = "The rules between these releases have not been checked.",
+     .explanation =
+         "A package manager may upgrade nats-server, too. natsctl notices that after your command, "
+         "and touches no further host. `natsctl restart` then goes on as an upgrade to that "
+         "release, with its checks and its confirmation. To avoid that, hold the package, or use "
+         "`natsctl upgrade --to VERSION` with the same options."});
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
+
+// ---- maintain-host
+
+constexpr base::nanoseconds kMaintenanceTimeout = std::chrono::hours(1);
+
+// Kubernetes reports the name of its node, so the names are quoted.
+std::string with_names(std::string command, const playbook::Step& step) {
+  for (const auto& [variable, name] :
+       {std::pair("{host}", step.argument(playbook::kHost)), std::pair("{node}", step.node)}) {
+    const auto word = base::shell_word(name);
+    for (auto at = command.find(variable); at != std::string::npos;
+         at = command.find(variable, at + word.size()))
+      command.replace(at, std::string_view(variable).size(), word);
+  }
+  return command;
+}
+
+Result<void> check_status(const std::string& command,
+                          const std::string& host,
+                          const Result<base::CommandResult>& result) {
+  constexpr std::size_t kMaxOutput = 1500;
+  if (!result) return Error(result.error()).in(fmt::format("`{}` on {}", command, host));
+  if (result->ok()) return {};
+  const auto output = base::trim(result->output);
+  return Error(ErrorCode::io,
+               fmt::format("`{}` exited with status {} on {}{}",
+                           command,
+                           result->status,
+                           host,
+                           platform::format_last_lines(std::string(output.substr(
+                               output.size() - std::min(output.size(), kMaxOutput))))));
+}
+
+// `kubectl drain` refuses a Pod that no controller would replace. The run starts it again afterwards.
+Result<void> clear_machine_of_temp_node(Context& context) {
+  if (!context.temp_node_expected || !context.plan.temp_node) return {};
+  const auto facts = TRY(facts_of(context, context.plan.temp_node->node));
+  if (facts.machine != context.step.argument(playbook::kHost)) return {};
+  return remove_temp_node().apply(context);
+}
+
+Result<void> check_release(Context& context, const plan::Node& node) {
+  const auto now = context.poller.poll_now(node.name);
+  const auto* sample = now.find(node.name);
+  const auto before = context.before.find(node.name);
+  for (const auto& version : {TRY(platform::installed_version(node)),
+                              sample && sample->varz ? sample->varz->version : std::string()}) {
+    if (version.empty() || version == context.plan.release.version ||
+        (before != context.before.end() && version == before->second.version))
+      continue;
+    const auto finding = kReleaseChanged.at(
+        version,
+        fmt::format("The command has installed nats-server {} for {}.", version, node.name));
+    context.record_findings({finding});
+    return Error(ErrorCode::refused, finding.what);
+  }
+  return {};
+}
+
+Result<void> run_commands(Context& context) {
+  const auto* node = TRY(node_of(context));
+  const auto& step = context.step;
+  const auto host = step.argument(playbook::kHost);
+  TRY(context.wait_until_dispensable());  // a command may stop the server
+  if (const auto command = with_names(step.argument(playbook::kRunLocal), step); !command.empty()) {
+    TRY(clear_machine_of_temp_node(context));
+    const auto result = base::run_command(
+        {.argv = {"/bin/sh", "-c", command},
+         .timeout = kMaintenanceTimeout,
+         .environment = {{"NATSCTL_NODE", node->name}, {"NATSCTL_RUN", context.run_id}},
+         .progress = "waiting for `" + command + "`"});
+    TRY(check_status(command, "this host", result));
+  }
+  if (const auto command = with_names(step.argument(playbook::kRun), step); !command.empty())
+    TRY(check_status(command, host, platform::run_on_machine(*node, command, kMaintenanceTimeout)));
+  return check_release(context, *node);
+}
+
+// ---- reboot-host
+
+// Has the ID of the boot that a request of this run ends. It is written before that request (I13).
+base::fs::path boot_file(const Context& context) {
+  return context.run_directory / ("boot-of-" + context.step.node);
+}
+
+// Waits until the host responds with another boot than `former`, which may be empty.
+Result<platform::Boot> wait_for_host(Context& context,
+                                     const plan::Node& node,
+                                     const std::string& former) {
+  // The firmware of a large machine takes minutes.
+  const auto timeout = 3 * context.plan.policy.gates.timeout;
+  const auto host = node.executor.host_name();
+  Result<platform::Boot> boot = platform::Boot();
+  const auto has_booted = [&]() -> Result<bool> {
+    const base::ProgressScope silence([](const std::string&) {});
+    boot = platform::read_boot(node);
+    if (!boot || boot->id != former) return static_cast<bool>(boot);
+    const auto facts = context.executors.at(node.name)->facts();
+    if (facts && facts->running && !facts->is_restarting &&
+        TRY(platform::read_boot(node)).id == former)
+      return Error(ErrorCode::io,
+                   host + " has refused to reboot; `systemctl reboot` there says why");
+    return false;
+  };
+  if (TRY(context.wait_until(
+          {"waiting for " + host + " to reboot", timeout, std::chrono::milliseconds(500)},
+          has_booted)))
+    return boot;
+  return Error(ErrorCode::timeout,
+               fmt::format("{} is not back after {}: {}",
+                           host,
+                           base::format_duration(timeout),
+                           boot ? "it has not shut down" : boot.error().what));
+}
+
+// The other members of the host have had their turn, and may have leaders and clients again.
+Result<void> relieve_neighbors(Context& context, const plan::Node& node) {
+  for (const auto& other : context.plan.nodes) {
+    if (other.name == node.name || other.executor.host_name() != node.executor.host_name())
+      continue;
+    const playbook::Step part{.id = context.step.id, .action = "move-clients", .node = other.name};
+    auto its = context_for(context, part);
+    TRY(step_down().apply(its));
+    TRY(move_clients_away(its, other));
+  }
+  return findings::refusal(
+      checks::check_quorum_without_host(context.plan, node, context.poller.poll_now()), {});
+}
+
+Result<void> request_reboot(Context& context, const plan::Node& node, const std::string& boot) {
+  TRY(relieve_neighbors(context, node));
+  TRY(adopt(context, node));
+  const auto server = verified_server(context, node);
+  if (!server && server.error().code != ErrorCode::not_found) return server.error();
+  if (!server) TRY(context.wait_until_dispensable());
+  TRY(base::write_file(boot_file(context), boot));
+  auto& executor = *context.executors.at(node.name);
+  if (!server) return executor.restart({.server = {}, .reboots_host = true});
+  bool is_confirmed = false;
+  context.wait_until_dispensable = [&, confirm = context.wait_until_dispensable] {
+    auto confirmed = confirm();
+    is_confirmed = static_cast<bool>(confirmed);
+    return confirmed;
+  };
+  auto stopped = stop_by_lame_duck_mode(context, node, *server);
+  context.wait_until_dispensable = [] { return Result<void>(); };
+  // The host may be gone before natsctl has seen the exit of the server.
+  const bool is_gone = !stopped && is_confirmed && stopped.error().code != ErrorCode::canceled;
+  return is_gone ? Result<void>() : stopped;
+}
+
+Result<void> reboot_member(Context& context) {
+  const auto* node = TRY(node_of(context));
+  auto former = base::read_or_empty(boot_file(context));
+  const auto boot =
+      former.empty() ? TRY(platform::read_boot(*node)) : TRY(wait_for_host(context, *node, {}));
+  if (former.empty() && context.step.args.contains(playbook::kIf) && !boot.is_requested) {
+    context.add_note(node->executor.host_name() + " needs no reboot");
+    const auto restart = restart_node();
+    return TRY(restart.probe(context)) == ActionStatus::yes ? Result<void>()
+                                                            : restart.apply(context);
+  }
+  if (former.empty()) former = boot.id;
+  if (boot.id == former && !TRY(facts_of(context, *node)).is_restarting)
+    TRY(request_reboot(context, *node, former));
+  TRY(wait_for_host(context, *node, former));
+  context.facts.reset();
+  TRY(start_and_wait(context, *node));
+  return restart_if_raft_responses_lost(context, *node);
+}
+
+}  // namespace
+
+Action maintain_host() {
+  return {.name = playbook::kMaintainHost, .apply = run_commands};
+}
+
+Action reboot_host() {
+  return {.name = playbook::kRebootHost, .apply = reboot_member};
+}
+
+}  // namespace actions

@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "playbook/replacement.h"
+
+#include "actions/action_factories.h"
+#include "actions/common/lame_duck_mode.h"
+#include "actions/common/meta_peers.h"
+#include "actions/common/reconnects.h"
+#include "actions/common/replicas.h"
+#include "actions/common/server.h"
+#include "base/first_few.h"
+#include "base/text.h"
+#include "cluster/damage.h"
+#include "cluster/dependence.h"
+#include "cluster/gone_peers.h"
+#include "platform/machine.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+// move-streams, retire-server and reinstate-server: the steps of `natsctl replace`.
+//
+// A peer that is removed takes its replicas with it. Streams that only it had come back empty, and /healthz
+// does not show that. So each stream is moved first: JetStream adds a replica, lets it catch up, and drops
+// the old one. It completes a move without natsctl. The server is stopped only while it holds nothing. Until
+// then it may get new streams, since natsctl does not edit its tags.
+// Source: nats-server server/jetstream_api.go, jsLeaderServerStreamMoveRequest.
+namespace actions {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
+
+// ---- move-streams
+
+class Evacuation {
+ public:
+  Evacuation(Context& context, std::string server)
+      : context_(context), server_(std::move(server)), progress_at_(context.clock.now()) {}
+
+  Result<void> run() {
+    base::Wait wait{.interval = std::chrono::milliseconds(200)};
+    TRY(context_.wait_until(wait, [&] { return advance(wait.progress); }));
+    if (requested_.empty()) return {};
+    TRY(require_success(
+        wait_for_replicas(context_, keys_of(requested_), context_.plan.policy.gates.timeout)));
+    context_.add_note(fmt::format("moved {} with {} away from {}",
+                                  base::count_of(requested_.size(), "stream"),
+                                  base::format_bytes(total_bytes()),
+                                  server_));
+    return {};
+  }
+
+ private:
+  // More at a time would only delay each other, and the elections of the meta group.
+  static constexpr std::size_t kMaxMoves = 16;
+  // A request may be lost in an election.
+  static constexpr auto kRepeatAfter = std::chrono::seconds(5);
+
+  // Requests the moves that are due. Returns whether the server holds nothing.
+  Result<bool> advance(std::string& progress) {
+    context_.poller.renew_jetstream();
+    const auto now = TRY(poll_all_streams(context_));
+    const auto groups = cluster::raft_groups(now);
+    const auto streams = cluster::streams_on(groups, server_);
+    if (streams.empty()) return true;
+    std::uint64_t left = 0;
+    std::vector<std::string> names;
+    for (const auto* stream : streams) {
+      if (names.size() < kMaxMoves) request_if_due(now, *stream);
+      names.push_back(stream->path());
+      left += bytes_left(*stream);
+    }
+    const auto done = total_bytes() - std::min(left, total_bytes());
+    progress = fmt::format("moving {} away from {}: {} of {}",
+                           base::first_few(names, 2),
+                           server_,
+                           base::format_bytes(done),
+                           base::format_bytes(total_bytes()));
+    TRY(check_progress(streams, left, progress));
+    return false;
+  }
+
+  // The newest replica has the fewest bytes. Until there is one, the whole stream is left.
+  std::uint64_t bytes_left(const cluster::RaftGroupView& stream) {
+    const auto bytes = [](const cluster::GroupReplica& one) { return one.stream->state.bytes; };
+    const auto [least, most] = std::ranges::minmax(stream.replicas, {}, bytes);
+    bytes_[stream.key()] = bytes(most);
+    if (!stream.replica_on(server_)) return 0;
+    return is_moving(stream) ? bytes(most) - bytes(least) : bytes(most);
+  }
+
+  std::uint64_t total_bytes() const {
+    std::uint64_t total = 0;
+    for (const auto& [key, bytes] : bytes_)
+      total += bytes;
+    return total;
+  }
+
+  static bool is_moving(const cluster::RaftGroupView& stream) {
+    return std::ssize(stream.replicas) > stream.expected_replicas();
+  }
+
+  // In operator mode, monitoring may show the name of an account, and the API needs its key.
+  static std::string account_id(const cluster::RaftGroupView& stream) {
+    const auto& accounts = stream.replicas.front().sample->jsz.account_details;
+    const auto at = std::ranges::find(accounts, stream.account, &nats::AccountDetail::name);
+    return at == accounts.end() || at->id.empty() ? stream.account : at->id;
+  }
+
+  void request_if_due(const cluster::Snapshot& now, const cluster::RaftGroupView& stream) {
+    const auto time = context_.clock.now();
+    const auto [last, is_first] = requested_.try_emplace(stream.key(), time - kRepeatAfter);
+    if (is_moving(stream) || !stream.replica_on(server_) || time - last->second < kRepeatAfter)
+      return;
+    // The new replica is a copy of the leader.
+    if (const auto damage = cluster::find_damage(now, stream); damage || !stream.leader()) {
+      refusal_ = stream.path() + (damage ? ": " + damage->describe() : " has no leader");
+      return;
+    }
+    last->second = time;
+    auto* system = context_.poller.system();
+    const auto subject =
+        fmt::format("$JS.API.ACCOUNT.STREAM.MOVE.{}.{}", account_id(stream), stream.stream);
+    const auto moved =
+        system ? system->request(subject, base::Json::object({{"server", server_}}))
+               : Error(ErrorCode::refused, "natsctl has no access to the system account");
+    if (!moved) refusal_ = stream.path() + ": " + moved.error().what;
+  }
+
+  // Fails after the time of a gate without progress, and soon if the servers refuse all that is left.
+  Result<void> check_progress(const std::vector<const cluster::RaftGroupView*>& streams,
+                              std::uint64_t left,
+                              const std::string& progress) {
+    const auto time = context_.clock.now();
+    const std::pair state(streams.size(), left);
+    if (state < least_left_) std::tie(least_left_, progress_at_) = std::tie(state, time);
+    const bool is_refused = !refusal_.empty() && std::ranges::none_of(streams, [](auto* one) {
+      return is_moving(*one);
+    });
+    if (!is_refused) refused_since_ = time;
+    if (time - refused_since_.value_or(time) > 4 * kRepeatAfter)
+      return Error(ErrorCode::refused, "cannot move " + refusal_);
+    if (!refused_since_) refused_since_ = time;
+    const auto patience = context_.plan.policy.gates.timeout;
+    if (time - progress_at_ <= patience) return {};
+    return Error(
+        ErrorCode::timeout,
+        fmt::format("no progress for {} while {}", base::format_duration(patience), progress));
+  }
+
+  Context& context_;
+  const std::string server_;
+  std::map<std::string, base::Time> requested_;                    // the last time, by stream
+  std::map<std::string, std::uint64_t> bytes_;                     // by stream
+  std::pair<std::size_t, std::uint64_t> least_left_{SIZE_MAX, 0};  // streams and bytes
+  base::Time progress_at_;
+  std::string refusal_;  // the latest one
+  std::optional<base::Time> refused_since_;
+};
+
+Result<void> move_all_streams(Context& context) {
+  return Evacuation(context, playbook::replacement_of(context.step).leaving).run();
+}
+
+// ---- retire-server
+
+// Returns the server that leaves as a peer of its meta group, once it does not respond.
+std::optional<cluster::MetaPeer> find_stopped_peer(Context& context, const std::string& name) {
+  context.poller.renew_jetstream();
+  for (auto& peer : cluster::peers_outside_of(context.poller.poll_now())) {
+    if (peer.is_named(name)) return std::move(peer);
+  }
+  return std::nullopt;
+}
+
+// Returns the JetStream domain of the server's cluster, once that has a meta leader; nothing if it has no
+// meta group.
+Result<std::optional<std::string>> wait_for_meta_group(Context& context, const std::string& name) {
+  std::optional<std::string> domain;
+  TRY(retry(context, context.plan.policy.gates.timeout, [&]() -> Result<void> {
+    context.poller.renew_jetstream();
+    const auto now = context.poller.poll_now();
+    for (const auto* node : context.plan.nodes_of_cluster(context.plan.cluster_of(name))) {
+      const auto* sample = now.find(node->name);
+      if (sample && cluster::has_jetstream(*sample)) domain = cluster::domain_of(*sample);
+    }
+    if (!domain || cluster::has_meta_leader(now, *domain)) return {};
+    return Error(ErrorCode::timeout, "waiting for a leader of the meta group");
+  }));
+  return domain;
+}
+
+Result<void> stop_for_good(Context& context, const plan::Node& node) {
+  auto part = context.step;
+  part.node = node.name;
+  auto its = context_for(context, part);
+  const auto server = verified_server(its, node);
+  if (!server && server.error().code != ErrorCode::not_found) return server.error();
+  if (server && !is_in_lame_duck_mode(*server, node)) {
+    TRY(step_down().apply(its));
+    TRY(move_clients_away(its, node));
+    TRY(refuse_if_clients_stay_away(its));
+  }
+  if (!server) return platform::retire_unit(node);
+  TRY(adopt(its, node));  // so that it can be started again
+  its.wait_until_dispensable = [&]() -> Result<void> {
+    TRY(move_all_streams(context));
+    TRY(context.wait_until_dispensable());
+    return platform::retire_unit(node);
+  };
+  TRY(stop_by_lame_duck_mode(its, node, *server));
+  TRY(wait_for_reconnects(its));
+  return refuse_if_clients_stay_away(its);
+}
+
+Result<void> check_holds_nothing(Context& context, const cluster::MetaPeer& peer) {
+  const auto now = TRY(poll_all_streams(context));
+  auto names = cluster::find_orphaned_streams(context.plan, context.poller, now, peer.domain).names;
+  const auto groups = cluster::raft_groups(now);
+  for (const auto* stream : cluster::streams_on(groups, peer.label()))
+    names.push_back(stream->path());
+  if (names.empty()) return {};
+  return Error(ErrorCode::refused,
+               fmt::format("{} got {} while it stopped, and so was not removed",
+                           peer.label(),
+                           base::first_few(names, 3)));
+}
+
+Result<void> retire(Context& context) {
+  const auto name = playbook::replacement_of(context.step).leaving;
+  if (const auto* node = context.plan.find(name)) TRY(stop_for_good(context, *node));
+  if (!TRY(wait_for_meta_group(context, name))) return {};
+  const auto peer = find_stopped_peer(context, name);
+  if (!peer) return {};
+  TRY(check_holds_nothing(context, *peer));
+  return remove_meta_peer(context, *peer);
+}
+
+// ---- reinstate-server
+
+// A server that was removed must not return.
+Result<void> reinstate(Context& context) {
+  const auto* node = context.plan.find(playbook::replacement_of(context.step).leaving);
+  if (node == nullptr) return {};
+  auto part = context.step;
+  part.node = node->name;
+  auto its = context_for(context, part);
+  if (const auto server = TRY(facts_of(its, *node)).running) {
+    if (!is_in_lame_duck_mode(*server, *node)) return platform::reinstate_unit(*node);
+    TRY(stop_with_escalation(its, *node, server->id));
+  }
+  if (TRY(wait_for_meta_group(context, node->name)) && !find_stopped_peer(context, node->name)) {
+    context.add_note(node->name + " has already left the meta group, and stays down");
+    return {};
+  }
+  TRY(platform::reinstate_unit(*node));
+  return start_and_wait(its, *node);
+}
+
+}  // namespace
+
+Action move_streams() {
+  return {.name = "move-streams", .apply = move_all_streams};
+}
+
+Action retire_server() {
+  return {.name = "retire-server", .apply = retire};
+}
+
+Action reinstate_server() {
+  return {.name = "reinstate-server", .apply = reinstate};
+}
+
+}  // namespace actions

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/first_few.h"
+#include "checks/host_checks.h"
+#include "cluster/dependence.h"
+#include "plan/temp_node.h"
+#include "platform/for_each_node_parallel.h"
+#include "platform/machine.h"
+#include "playbook/maintenance.h"
+
+#include <mutex>
+
+#include <fmt/core.h>
+
+namespace checks {
+
+namespace {
+
+const findings::Kind kCannotRunCommand(
+    {.id = "cannot-run-command",
+     .severity = findings::Severity::error,
+     .why = "The command of --run would not run.",
+     .explanation =
+         "--run needs a host that natsctl reaches over ssh, or this host. --run-local runs "
+         "a command here, with the name of the server's machine in place of {host}."});
+
+std::vector<const plan::Node*> servers_on_host_of(const plan::Plan& plan, const plan::Node& node) {
+  std::vector<const plan::Node*> servers;
+  for (const auto* list : {&plan.nodes, &plan.excluded_nodes}) {
+    for (const auto& other : *list) {
+      if (other.executor.host_name() == node.executor.host_name()) servers.push_back(&other);
+    }
+  }
+  return servers;
+}
+
+findings::Findings check_reboot(const Input& input, const plan::Node& node) {
+  findings::Findings found;
+  for (const auto* server : servers_on_host_of(input.plan, node)) {
+    const auto* sample = input.now.find(server->name);
+    const auto store = sample && sample->jetstream ? sample->jetstream->jsz.config.store_dir : "";
+    const auto audit = platform::audit_reboot(*server, store);
+    findings::append(
+        found, audit ? *audit : findings::Findings{host_unreachable(server->name, audit.error())});
+  }
+  if (found.empty()) found = check_quorum_without_host(input.plan, node, input.now);
+  if (plan::is_watched_through_temp_node(input.plan))
+    found.push_back(platform::kCannotReboot.at(
+        {},
+        "natsctl sees the servers only through the temporary node, which a reboot would end.",
+        "Give the servers a monitoring port, or pass a login of the system account."));
+  return found;
+}
+
+}  // namespace
+
+findings::Findings check_quorum_without_host(const plan::Plan& plan,
+                                             const plan::Node& node,
+                                             const cluster::Snapshot& now) {
+  constexpr std::size_t kMaxNames = 3;
+  std::set<std::string> servers;
+  for (const auto* server : servers_on_host_of(plan, node))
+    servers.insert(server->name);
+  const auto groups = cluster::groups_without_quorum(now, servers);
+  if (groups.empty()) return {};
+  return {platform::kCannotReboot.at(
+      node.name,
+      fmt::format("Without {} on {}, there is no quorum for {}.",
+                  base::first_few({servers.begin(), servers.end()}, kMaxNames),
+                  node.executor.host_name(),
+                  base::first_few(groups, kMaxNames)),
+      "Spread the servers and their replicas over more hosts.")};
+}
+
+findings::Findings check_maintenance(const Input& input) {
+  findings::Findings found;
+  std::vector<const plan::Node*> rebooted;
+  for (const auto& step : input.steps.list) {
+    if (!playbook::is_maintenance(step.action) || !input.host(step.node)) continue;
+    const auto* node = input.plan.find(step.node);
+    if (step.type().restarts_member()) rebooted.push_back(node);
+    if (const auto why = platform::why_no_commands(*node);
+        step.args.contains(playbook::kRun) && !why.empty())
+      found.push_back(kCannotRunCommand.at(node->name, why + ".", "Use --run-local."));
+  }
+  std::map<std::string, findings::Findings> by_node;
+  std::mutex mutex;
+  platform::for_each_node_parallel(rebooted, [&](const plan::Node& node) {
+    auto some = check_reboot(input, node);
+    const std::lock_guard guard(mutex);
+    by_node[node.name] = std::move(some);
+  });
+  for (const auto& [node, some] : by_node)
+    findings::append(found, some);
+  return found;
+}
+
+}  // namespace checks

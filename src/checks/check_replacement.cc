@@ -1,0 +1,334 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The traps of a replacement. Sources: nats-server issues 3665, 4271, 7481 and 8432, and ADR-62; seen with
+// 2.10.27, 2.12.15 and 2.15.1.
+#include "base/first_few.h"
+#include "base/text.h"
+#include "checks/host_checks.h"
+#include "checks/jetstream_checks.h"
+#include "checks/stream_plan.h"
+#include "checks/version_facts.h"
+#include "cluster/damage.h"
+#include "cluster/dependence.h"
+#include "cluster/gone_peers.h"
+#include "cluster/replication.h"
+#include "cluster/restart_risks.h"
+#include "config/access.h"
+#include "net/socket.h"
+#include "platform/machine.h"
+#include "platform/platform.h"
+#include "playbook/replacement.h"
+#include "rules/changes.h"
+#include "rules/release_path.h"
+#include "rules/rule_reader.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include <fmt/format.h>
+
+namespace checks {
+
+const findings::Kind kToBeMoved(
+    {.id = "to-be-moved",
+     .severity = findings::Severity::note,
+     .why = "The stream stays online while it is copied.",
+     .explanation =
+         "natsctl asks JetStream to move each stream of the server that leaves, with its "
+         "consumers. The meta leader chooses among the servers that have no replica of "
+         "it yet, and that have its tags and the room."});
+
+const findings::Kind kStillReferenced(
+    {.id = "still-referenced",
+     .severity = findings::Severity::note,
+     .why = "natsctl changes no config and deletes no store.",
+     .explanation =
+         "The last lines of a replacement name what is left of the old server. A route to "
+         "it does no harm, unless it is the only one with which a server finds its "
+         "cluster at its next start."});
+
+namespace {
+
+constexpr std::size_t kMaxListedNames = 3;
+
+const findings::Kind kCannotReplace(
+    {.id = "cannot-replace",
+     .severity = findings::Severity::error,
+     .why = "The replacement would stall, lock clients out, or lose data.",
+     .explanation =
+         "natsctl replaces a process or a systemd unit that still runs. Each of its streams needs "
+         "equal replicas, and another server with its tags and the room. A successor must have "
+         "joined the cluster under a name of its own, with the same accounts, and with the same or "
+         "a newer release."});
+
+bool is_same_machine(const plan::Address& one, const plan::Address& other) {
+  if (one.port != other.port || one.host == other.host) return one == other;
+  const auto some = net::socket_addresses(one);
+  const auto others = net::socket_addresses(other);
+  for (const auto* a = some.get(); a != nullptr; a = a->ai_next) {
+    for (const auto* b = others.get(); b != nullptr; b = b->ai_next) {
+      if (a->ai_addrlen == b->ai_addrlen && std::memcmp(a->ai_addr, b->ai_addr, a->ai_addrlen) == 0)
+        return true;
+    }
+  }
+  return false;
+}
+
+class ReplacementCheck {
+ public:
+  explicit ReplacementCheck(const Input& input)
+      : input_(input),
+        names_(playbook::replacement_of(input.steps)),
+        groups_(cluster::raft_groups(input.now)),
+        node_(input.plan.find(names_.leaving)),
+        old_(responding(names_.leaving)),
+        successor_(responding(names_.successor)) {}
+
+  findings::Findings run() {
+    check_other_peers();
+    if (!old_) {
+      check_stopped_server();
+      return found_;
+    }
+    check_platform();
+    if (!names_.successor.empty()) check_successor();
+    if (old_->jetstream) check_meta_group();
+    if (findings::with_id(found_, "cannot-replace").empty()) check_moves();
+    add_references();
+    return found_;
+  }
+
+ private:
+  const cluster::Sample* responding(const std::string& node) const {
+    const auto* sample = input_.now.find(node);
+    return sample && sample->varz ? sample : nullptr;
+  }
+
+  void refuse(const std::string& subject, const std::string& what, const std::string& remedy = {}) {
+    found_.push_back(kCannotReplace.at(subject, what, remedy));
+  }
+
+  void check_other_peers() {
+    for (const auto& gone : cluster::peers_outside_of(input_.now)) {
+      if (!gone.is_named(names_.leaving) && !input_.plan.is_member(gone.label()))
+        refuse(gone.label(),
+               "It is a peer of the meta group, and does not run.",
+               "Start it, or remove it with natsctl repair --remove-peer " + gone.label() + ".");
+    }
+  }
+
+  // An earlier attempt may have emptied and stopped it.
+  void check_stopped_server() {
+    // Only a meta leader knows the peers that do not run.
+    bool may_hold_streams = !cluster::streams_on(groups_, names_.leaving).empty() ||
+                            std::ranges::any_of(input_.now.nodes, [&](const auto& node) {
+                              return cluster::has_jetstream(node.second) &&
+                                     !cluster::has_meta_leader(input_.now, domain_of(node.second));
+                            });
+    for (const auto& gone : cluster::peers_outside_of(input_.now)) {
+      if (!gone.is_named(names_.leaving)) continue;
+      const auto orphaned =
+          cluster::find_orphaned_streams(input_.plan, *input_.poller, input_.now, gone.domain);
+      if (!orphaned.is_complete || !orphaned.names.empty()) may_hold_streams = true;
+    }
+    if (may_hold_streams)
+      refuse(names_.leaving,
+             "It is down, and may hold streams.",
+             "Start it. If it is gone for good, use natsctl repair --remove-peer " +
+                 names_.leaving + ".");
+  }
+
+  void check_platform() {
+    if (const auto why = platform::why_no_retirement(*node_); !why.empty())
+      return refuse(node_->name,
+                    "natsctl replaces only processes and systemd units, and " + why + ".");
+    const auto facts = input_.executors.at(node_->name)->facts();
+    if (!facts) return found_.push_back(host_unreachable(node_->name, facts.error()));
+    if (!facts->running) found_.push_back(platform::server_not_found(*node_));
+    if (input_.plan.nodes_of_cluster(input_.plan.cluster_of(*node_)).empty())
+      refuse(node_->name, "It is the only server of its cluster.", "Start its successor first.");
+  }
+
+  void check_successor() {
+    const auto& name = names_.successor;
+    if (!successor_ || !input_.plan.is_member(name) ||
+        input_.plan.cluster_of(name) != input_.plan.cluster_of(*node_))
+      return refuse(name,
+                    "No server of this name runs in the cluster of " + node_->name + ".",
+                    "Start it with a route to the cluster, and name its host or URL, too.");
+    const auto from = nats::Version::parse(old_->varz->version);
+    const auto to = nats::Version::parse(successor_->varz->version);
+    if (from && to && *to < *from)
+      refuse(
+          name,
+          fmt::format("It runs {}, and {} the newer {}.", to->text(), node_->name, from->text()));
+    if (old_->jetstream && (!successor_->jetstream || domain_of(*old_) != domain_of(*successor_)))
+      refuse(name, "It lacks the JetStream of " + node_->name + ".", "Enable it, in that domain.");
+    const auto config = config::read_server_config(*node_);
+    if (config && input_.configs.at(name)) compare_accounts(*config, *input_.configs.at(name));
+    if (from && to && *from < *to) check_rules(to->text());
+  }
+
+  void compare_accounts(const config::ServerConfig& old, const config::ServerConfig& next) {
+    auto differences = config::access_differences(old, next);
+    const auto has = next.jetstream_accounts();
+    if (const auto had = old.jetstream_accounts(); had && has) {
+      for (const auto& [account, limits] : *had) {
+        if (!has->contains(account)) differences.push_back(account + " has no JetStream");
+      }
+    }
+    if (!differences.empty())
+      refuse(
+          names_.successor,
+          fmt::format(
+              "Compared with {}, {}.", node_->name, base::first_few(differences, kMaxListedNames)),
+          "Give it the same accounts and users.");
+  }
+
+  // The data goes from one release to the other, as in an upgrade.
+  void check_rules(const std::string& version) {
+    auto plan = input_.plan;
+    plan.nodes.push_back(*node_);
+    plan.release.version = version;
+    auto facts = version_facts(plan, input_.now, input_.configs);
+    facts.rollback = rules::Rollback::none;
+    findings::append(found_, rules::evaluate_upgrade(rules::built_in_rules(), facts));
+  }
+
+  void check_meta_group() {
+    const auto& meta = old_->jetstream->jsz.meta_cluster;
+    if (!meta) return refuse(node_->name, "Its JetStream is not clustered, so no stream can move.");
+    if (meta->cluster_size <= 2)
+      refuse(node_->name, "The meta group has no quorum without it.", "Start a third server.");
+    if (meta->cluster_size == 3)
+      found_.push_back(cluster::kJetStreamApiOffline.at(
+          "", "The meta group will have only two servers.", "Start a successor first."));
+    if (!input_.plan.system_auth && !gets_access(input_))
+      refuse(node_->name,
+             "Only the system account can move its streams, and no temporary node gives access.",
+             "Pass a login with --system-user or --system-creds.");
+    const auto scales_by_state = [](const auto& node) {
+      return rules::kScalesByDesiredState.is_in(node.second.varz->version);
+    };
+    auto servers = input_.now.nodes;
+    std::erase_if(servers,
+                  [](const auto& node) { return !node.second.jetstream || !node.second.varz; });
+    if (std::ranges::any_of(servers, scales_by_state) &&
+        !std::ranges::all_of(servers, scales_by_state))
+      refuse(node_->name,
+             "Moves stall while 2.15 runs together with an older release.",
+             "Replace servers within one series, and go to 2.15 with natsctl upgrade.");
+  }
+
+  // Returns why the server cannot take a replica of the stream; empty if it can.
+  std::string find_obstacle(const cluster::Sample& server, const cluster::RaftGroupView& stream) {
+    const auto& detail = *stream.replicas.front().stream;
+    if (!cluster::has_placement_tags(server, detail.config)) return "lacks its placement tags";
+    const auto& jsz = server.jetstream->jsz;
+    const bool in_memory = stream.is_in_memory();
+    const auto needed =
+        (in_memory ? jsz.memory : jsz.storage) + added_[{server.node, in_memory}] + size_of(stream);
+    return cluster::fits_limit(needed, in_memory ? jsz.config.max_memory : jsz.config.max_storage)
+               ? ""
+               : "has no room for it";
+  }
+
+  // A server reserves max_bytes.
+  static std::uint64_t size_of(const cluster::RaftGroupView& stream) {
+    const auto& detail = *stream.replicas.front().stream;
+    return std::max(detail.state.bytes,
+                    static_cast<std::uint64_t>(std::max<std::int64_t>(detail.config.max_bytes, 0)));
+  }
+
+  void check_place(const cluster::RaftGroupView& stream) {
+    // An earlier attempt has begun to move it.
+    if (std::ssize(stream.replicas) > stream.expected_replicas() || !stream.replica_on(node_->name))
+      return;
+    std::vector<std::string> obstacles;
+    for (const auto* node : input_.plan.nodes_of_cluster(input_.plan.cluster_of(*node_))) {
+      const auto* server = responding(node->name);
+      const bool is_meant =
+          !successor_ || server == successor_ || stream.replica_on(names_.successor);
+      if (!server || !server->jetstream || stream.replica_on(node->name) || !is_meant) continue;
+      const auto obstacle = find_obstacle(*server, stream);
+      if (obstacle.empty()) {
+        added_[{node->name, stream.is_in_memory()}] += size_of(stream);
+        return;
+      }
+      obstacles.push_back(node->name + " " + obstacle);
+    }
+    if (obstacles.empty())
+      return refuse(
+          stream.path(),
+          fmt::format("Too few servers remain for its {} replicas.", stream.expected_replicas()),
+          "Start a successor, and name it with --with.");
+    refuse(stream.path(), "It cannot move: " + base::first_few(obstacles, kMaxListedNames) + ".");
+  }
+
+  void check_moves() {
+    const auto damages = cluster::find_lasting_damages(*input_.poller);
+    for (const auto* stream : cluster::streams_on(groups_, node_->name)) {
+      check_place(*stream);
+      const bool is_moving = std::ssize(stream->replicas) > stream->expected_replicas();
+      if (const auto damage = damages.find(stream->key()); damage != damages.end() && !is_moving)
+        refuse(stream->path(),
+               damage->second.describe() + " A new replica could inherit that.",
+               "Run natsctl repair first.");
+      found_.push_back(kToBeMoved.at(
+          stream->path(),
+          "It has " + base::format_bytes(stream->replicas.front().stream->state.bytes) + "."));
+    }
+  }
+
+  bool leads_to_old_server(const std::string& url) const {
+    const auto route = plan::parse_address(url);
+    return route && (is_same_machine(*route, node_->route) ||
+                     *route == plan::Address{node_->executor.host_name(), node_->route.port});
+  }
+
+  void add_references() {
+    const auto add = [&](const std::string& what) {
+      found_.push_back(kStillReferenced.at(node_->name, what));
+    };
+    std::vector<std::string> routed;
+    for (const auto& node : input_.plan.nodes) {
+      const auto* server = responding(node.name);
+      if (!server) continue;
+      const auto& urls = server->varz->cluster.urls;
+      const auto count =
+          std::ranges::count_if(urls, [&](const auto& url) { return leads_to_old_server(url); });
+      if (count > 0) routed.push_back(node.name);
+      if (count > 0 && count == std::ssize(urls))
+        add(fmt::format("{} has no other route than that to {}. Add one before its next start.",
+                        node.name,
+                        node_->name));
+    }
+    if (!routed.empty())
+      add(fmt::format("Remove the route to {} from the config of {}.",
+                      node_->route.text(),
+                      base::join(routed, ", ")));
+    add(fmt::format("Remove {} from the URLs of your clients, and from load balancers.",
+                    node_->client.text()));
+    if (old_->jetstream)
+      add(fmt::format("Its store remains in {} on {}. Start no server on it.",
+                      old_->jetstream->jsz.config.store_dir,
+                      node_->executor.host_name()));
+  }
+
+  const Input& input_;
+  const playbook::Replacement names_;
+  const cluster::RaftGroups groups_;
+  const plan::Node* node_;            // the server that leaves; nullptr if it was not found
+  const cluster::Sample* old_;        // its sample, if it responds
+  const cluster::Sample* successor_;  // likewise
+  std::map<std::pair<std::string, bool>, std::uint64_t> added_;  // by server, and whether in memory
+  findings::Findings found_;
+};
+
+}  // namespace
+
+findings::Findings check_replacement(const Input& input) {
+  return ReplacementCheck(input).run();
+}
+
+}  // namespace checks
