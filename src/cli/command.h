@@ -37,6 +37,7 @@ struct Command {
   // Registers the options; the returned function outlives the call.
   std::function<Run(CLI::App&)> define;
   bool has_accept_option = false;
+  std::string_view group = {};  // its line in the help; empty: it has a line of its own
 };
 
 const std::vector<Command>& command_table();

@@ -2,12 +2,12 @@
 #include "cli/command_line.h"
 
 #include "base/build_info.h"
-#include "base/contains.h"
 #include "base/environment.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "cli/completion.h"
+#include "cli/help.h"
 #include "cli/sudo_password.h"
 #include "upgrade/acceptance.h"
 #include "web/access.h"
@@ -224,40 +224,6 @@ bool read_acceptances(Globals& globals, const std::vector<std::string>& lists) {
   return add_acceptances(globals, lists, "--accept") && is_variable_valid;
 }
 
-// Returns "natsctl drain NODE CLUSTER".
-std::string usage_of(const CLI::App& command) {
-  auto usage = "natsctl " + command.get_name();
-  const auto arguments =
-      command.get_options([](const CLI::Option* option) { return option->get_positional(); });
-  for (const auto* argument : arguments)
-    usage += " " + argument->get_name(true);
-  return usage;
-}
-
-// Suggests a correction for a mistyped command line.
-std::string hint_for(const CLI::App& app, int argc, char** argv) {
-  std::vector<std::string> names;
-  for (const auto& command : command_table())
-    names.push_back(command.name);
-  std::string unknown;
-  bool may_be_value = false;  // the argument after an option may be its value
-  for (int i = 1; i < argc; ++i) {
-    const std::string word = argv[i];
-    if (base::contains(names, word))
-      return fmt::format(
-          "usage: {}; see natsctl {} --help", usage_of(*app.get_subcommand(word)), word);
-    const bool is_option = word.starts_with("-");
-    if (unknown.empty() && !is_option && !may_be_value) unknown = word;
-    may_be_value = is_option && word.find('=') == std::string::npos;
-  }
-  if (unknown.empty()) return "see natsctl --help";
-  const auto suggestion = base::nearest(unknown, names);
-  return fmt::format("unknown command '{}'; {}",
-                     unknown,
-                     suggestion.empty() ? "see natsctl --help"
-                                        : fmt::format("did you mean natsctl {}?", suggestion));
-}
-
 }  // namespace
 
 int run_command_line(int argc, char** argv) {
@@ -265,17 +231,17 @@ int run_command_line(int argc, char** argv) {
   const base::WaitScope scope({.stop = interrupt.graceful(), .stop_cleanup = interrupt.cleanup()});
   Globals globals;
   globals.interrupt = &interrupt;
-  CLI::App app(
-      "natsctl performs rolling upgrades of NATS clusters while they keep serving clients.");
+  CLI::App app("natsctl upgrades NATS clusters while they keep serving clients.");
   app.name("natsctl");
   app.set_version_flag("--version", std::string(base::kNatsctlVersion));
   app.footer(
-      "Examples:\n"
-      "  natsctl upgrade --to 2.14.7 --ssh h1,h2,h3 --sudo\n"
-      "  natsctl upgrade --to 2.14.7 --statefulset nats --namespace shop\n"
-      "  natsctl upgrade --to 2.14.7 --compose shop\n"
+      "  natsctl upgrade --to 2.14 --ssh h1,h2,h3 --sudo\n"
+      "  natsctl upgrade --to 2.14 --statefulset nats --namespace shop\n"
+      "  natsctl upgrade --to 2.14 --compose shop\n"
       "  natsctl upgrade --to latest http://10.0.0.1:8222\n"
       "  natsctl upgrade plan.yaml");
+  app.add_flag_callback(
+      "--help-all", [] { throw CLI::CallForAllHelp(); }, "Print all commands and global options");
   app.require_subcommand(1);
   app.fallthrough();
   add_globals(app, globals);
@@ -293,6 +259,8 @@ int run_command_line(int argc, char** argv) {
     auto* sub = app.add_subcommand(command.name, command.summary)->footer("");
     handlers[sub] = command.define(*sub);
     if (command.has_accept_option) add_accept_option(*sub, accept_lists);
+    // A script need not know which commands ask.
+    if (sub->get_option_no_throw("--yes") == nullptr) sub->add_flag("-y,--yes")->group("");
   }
   if (argc > 1 && argv[1] == kCompleteCommand) {
     print_completions(app, {argv + 2, argv + argc});
@@ -306,12 +274,16 @@ int run_command_line(int argc, char** argv) {
     }
     add_default_web_address(words);
     app.parse(static_cast<int>(words.size()), words.data());
+  } catch (const CLI::CallForAllHelp&) {
+    print(app.get_formatter()->make_help(&app, "natsctl", CLI::AppFormatMode::Normal));
+    return run::kSuccess;
+  } catch (const CLI::CallForHelp&) {
+    print(app.get_subcommands().empty() ? overview(app) : app.help());
+    return run::kSuccess;
   } catch (const CLI::Success& success) {
     return app.exit(success);
   } catch (const CLI::ParseError& wrong) {
-    const auto hint = hint_for(app, argc, argv);
-    if (!hint.starts_with("unknown command")) print_error(wrong.what());
-    print_error(hint);
+    print_error(argc > 1 ? describe_mistake(app, wrong.what()) : overview(app));
     return run::kUsageError;
   }
   complete_globals(globals);

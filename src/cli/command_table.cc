@@ -15,44 +15,53 @@ Command with_accept(Command command) {
   return command;
 }
 
+using Group = std::pair<std::string_view, std::vector<Command>>;
+
+std::vector<Command> table_of(const std::vector<Group>& groups) {
+  std::vector<Command> table;
+  for (const auto& [name, commands] : groups) {
+    for (const auto& command : commands)
+      table.emplace_back(command).group = name;
+  }
+  return table;
+}
+
 }  // namespace
 
 const std::vector<Command>& command_table() {
-  // In the order in which help lists them.
-  static const std::vector<Command> kTable = {
-      with_accept(upgrade_command()),
-      with_accept(restart_command()),
-      with_accept(repair_command()),
-      with_accept(replace_command()),
-      with_accept(check_command()),
-      explain_command(),
-      with_accept(plan_command()),
-      with_accept(rehearse_command()),
-      with_accept(drill_command()),
-      discover_command(),
-      status_command(),
-      pause_command(),
-      with_accept(resume_command()),
-      with_accept(abort_command()),
-      with_accept(rollback_command()),
-      runs_command(),
-      report_command(),
-      journal_command(),
-      runbook_command(),
-      with_accept(add_temp_node_command()),
-      with_accept(remove_temp_node_command()),
-      with_accept(drain_command()),
-      with_accept(rebalance_command()),
-      up_command(),
-      down_command(),
-      sub_command(),
-      pub_command(),
-      request_command(),
-      schema_command(),
-      completion_command(),
-      man_pages_command(),
-      version_command(),
-  };
+  // In the order in which help lists them. Most people need only the first group.
+  static const auto kTable = table_of({
+      {"",
+       {with_accept(check_command()),
+        with_accept(upgrade_command()),
+        status_command(),
+        with_accept(resume_command()),
+        with_accept(rollback_command())}},
+      {"Prepare",
+       {with_accept(plan_command()),
+        with_accept(rehearse_command()),
+        with_accept(drill_command()),
+        explain_command(),
+        discover_command(),
+        runbook_command()}},
+      {"Maintain",
+       {with_accept(restart_command()),
+        with_accept(repair_command()),
+        with_accept(replace_command())}},
+      {"Runs",
+       {pause_command(),
+        with_accept(abort_command()),
+        runs_command(),
+        report_command(),
+        journal_command()}},
+      {"By hand",
+       {with_accept(add_temp_node_command()),
+        with_accept(remove_temp_node_command()),
+        with_accept(drain_command()),
+        with_accept(rebalance_command())}},
+      {"Try", {up_command(), down_command(), sub_command(), pub_command(), request_command()}},
+      {"Set up", {completion_command(), man_pages_command(), schema_command(), version_command()}},
+  });
   return kTable;
 }
 
@@ -95,7 +104,7 @@ void add_cluster_options(CLI::App& app, upgrade::PlanSource& source) {
   app.add_flag("--podman", search.podman, "Use Podman instead of Docker")->group(group);
   add("--socket", search.socket, "FILE", "Socket of the container engine");
   add("--statefulset", search.stateful_set, "NAME", "StatefulSet of the servers");
-  add("--namespace", search.kubernetes.name_space, "NAME", "Namespace of the StatefulSet");
+  add("-n,--namespace", search.kubernetes.name_space, "NAME", "Namespace of the StatefulSet");
   add("--kube-context", search.kubernetes.context, "NAME", "Context of the kubeconfig file");
   add("--kubeconfig", search.kubernetes.kubeconfig, "FILE", "Path of the kubeconfig file");
   add("--save", source.save, "FILE", "Also write the plan to this new file");

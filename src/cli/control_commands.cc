@@ -40,7 +40,7 @@ Command control_command(const std::string& name,
 
 Command resume_command() {
   return {"resume",
-          "Resume a run that was paused, interrupted or killed, or approve one that waits",
+          "Go on with a run that was paused or killed, or approve one that waits",
           [](CLI::App& app) -> Run {
             auto options = add_run_argument(app);
             add_run_options(app, options->run_options);

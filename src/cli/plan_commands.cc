@@ -26,7 +26,9 @@ Command command_for_plan(std::string name, std::string summary, PlanFunction fun
 }  // namespace
 
 Command check_command() {
-  return command_for_plan("check", "Run all preflight checks", upgrade::check_plan);
+  return command_for_plan("check",
+                          "Say whether the cluster can be upgraded, and to what; change nothing",
+                          upgrade::check_plan);
 }
 
 Command plan_command() {

@@ -88,7 +88,7 @@ std::vector<nats::ConnInfo> find_dispensable(const std::string& node,
   const auto has_only_one = [&](const auto& subject) { return subscribers.at(subject) == 1; };
   std::vector<nats::ConnInfo> clients;
   for (const auto& [server, client] : all) {
-    if (server != node || !is_application(client)) continue;
+    if (server != node || !is_application(client) || client.type == "mqtt") continue;
     if (now - client.start < kShortLife && short_lived.contains(application_of(client))) continue;
     const bool moves_well =
         expected.is_back(client) && has_pauses(client) && !answers_servers(client);

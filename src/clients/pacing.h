@@ -23,7 +23,8 @@ std::vector<nats::ConnInfo> choose_batch(const std::vector<nats::ConnInfo>& cand
 // Returns the clients of `node` that an optional step may disconnect. It spares the only subscriber
 // of a subject, such as a responder or the last member of a queue group, unless its application is back
 // from an earlier disconnect of `expected` and its traffic has pauses. It also spares the young
-// connections of applications that have `closed` short-lived ones, since those may not reconnect.
+// connections of applications that have `closed` short-lived ones, since those may not reconnect,
+// and MQTT clients: one came back without its subscription (MQTT.js on 2.15.1).
 std::vector<nats::ConnInfo> find_dispensable(const std::string& node,
                                              const Connections& all,
                                              const std::vector<nats::ConnInfo>& closed,

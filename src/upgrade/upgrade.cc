@@ -315,6 +315,12 @@ int pause_between_hops(const Settings& settings,
                                   run::command_line(state.state_dir, {"resume", state.run})));
 }
 
+bool is_same_series(const std::string& one, const std::string& other) {
+  const auto a = nats::Version::parse(one);
+  const auto b = nats::Version::parse(other);
+  return a && b && a->major == b->major && a->minor == b->minor;
+}
+
 }  // namespace
 
 int upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
@@ -325,6 +331,7 @@ int upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
   auto [session, failure] = open_session(settings, options.source);
   if (!session) return failure;
   auto hop = run_next_hop(*session, options.yes, *run_options);
+  const auto running = session->plan.release.version;
   session.reset();  // stops its polling
   if (const auto* exit_code = std::get_if<int>(&hop)) return *exit_code;
   const auto changed = findings::with_id(run::fold(std::get<RunSummary>(hop).events).findings,
@@ -340,6 +347,11 @@ int upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
       command != of_upgrade.arguments.end())
     *command = "upgrade";
   of_upgrade.arguments.insert(of_upgrade.arguments.end(), {"--to", upgrade.source.to});
+  if (options.yes && !is_same_series(running, upgrade.source.to)) {
+    output::print_error("--yes has confirmed no other series. To go on with it: " +
+                        run::command_line({}, of_upgrade.arguments));
+    return follow_path(settings, std::get<RunSummary>(std::move(hop)), *run_options);
+  }
   output::print_error("going on as an upgrade to " + upgrade.source.to);
   return upgrade_cluster(of_upgrade, upgrade);
 }

@@ -74,6 +74,8 @@ TEST_SUITE("clients: batches") {
     expected.confirm(clients_of(all));
     CHECK(clients::describe_applications(clients::find_dispensable("A", all, {}, expected, {})) ==
           "mailer");
+    all[0].client.type = "mqtt";
+    CHECK(clients::find_dispensable("A", all, {}, expected, {}).empty());
   }
 
   TEST_CASE("a client has arrived when it has its account and its subscriptions") {

@@ -115,10 +115,20 @@ std::set<std::string> anchors_of(const fs::path& document) {
 
 TEST_SUITE("manual") {
   TEST_CASE("the reference of commands is current") {
-    auto text = "# Commands\n\n```\n" + natsctl({"--help"}) + "\n```\n";
+    auto text = "# Commands\n\n```\n" + natsctl({"--help-all"}) + "\n```\n";
     for (const auto& command : cli::command_table())
       text += fmt::format("\n## {}\n\n```\n{}\n```\n", command.name, natsctl({command.name, "-h"}));
     check_reference("commands.md", text);
+  }
+
+  TEST_CASE("the help fits one screen, and names every command") {
+    const auto help = natsctl({"--help"});
+    const auto lines = base::split(help, '\n');
+    CHECK(lines.size() < 24);
+    for (const auto& line : lines)
+      CHECK_MESSAGE(line.size() <= 80, line);
+    for (const auto& command : cli::command_table())
+      CHECK(help.find(command.name) != std::string::npos);
   }
 
   TEST_CASE("the reference of plan keys is current") {

@@ -81,6 +81,9 @@ TEST_CASE("an invalid command line exits with 2 and a hint") {
   const auto result = testbed.natsctl({"upgrad", testbed.plan()});
   CHECK(result.exit_code == 2);
   CHECK(result.has("did you mean natsctl upgrade?"));
+  CHECK(testbed.natsctl({"upgrade", "--statefullset=nats"}).has("did you mean --statefulset?"));
+  CHECK(testbed.natsctl({"status", "--usr", "app", testbed.plan()}).has("did you mean --user?"));
+  CHECK(testbed.natsctl({"runs", "--yes"}).exit_code == 0);
   CHECK(testbed.natsctl({"upgrade"}).exit_code == 2);
   CHECK(testbed.natsctl({"upgrade", "--deadline", "soon", testbed.plan()}).exit_code == 2);
 }

@@ -202,21 +202,15 @@ TEST_SUITE("lab: machines") {
     CAPTURE(stopped.text);
     CHECK(stopped.exit_code != 0);
     CHECK(stopped.has("The command has installed nats-server " + next.version));
-    CHECK(support::finds(stopped.text, "skip-releases"));
+    CHECK(stopped.has("--to " + next.version));
     int upgraded = 0;
     for (int k = 1; k <= 3; ++k)
       upgraded += site.on(k, "/usr/sbin/nats-server -v").find(next.version) != std::string::npos;
     CHECK(upgraded == 1);
 
-    require_success(site.natsctl({"upgrade",
-                                  "--yes",
-                                  "--to",
-                                  next.version,
-                                  "--via",
-                                  "none",
-                                  "--reboot",
-                                  "--accept",
-                                  "skip-releases,no-rollback"}));
+    const auto done = site.natsctl({"upgrade", "--yes", "--to", next.version, "--reboot"});
+    require_success(done);
+    CHECK_MESSAGE(support::finds(done.text, "mixed-releases"), done.text);
     for (int k = 1; k <= 3; ++k)
       CHECK(site.ask(k, "varz")["version"].text() == next.version);
   }

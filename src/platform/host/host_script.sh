@@ -473,13 +473,14 @@ TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Ni
     $admin systemctl daemon-reload ;;
   boot) # UNIT STORE: what machine.h needs to know
     echo "id $(cat /proc/sys/kernel/random/boot_id)"
-    { [ -e /run/reboot-required ] || [ -e /run/reboot-needed ] || { $root needs-restarting -r >/dev/null 2>&1; [ $? = 1 ]; }; } && echo "requested yes"
+    { [ -e /run/reboot-required ] || [ -e /run/reboot-needed ] || { command -v needs-restarting >/dev/null && { $root needs-restarting -r >/dev/null 2>&1; [ $? = 1 ]; }; }; } && echo "requested yes"
     [ -z "$1" ] || systemctl show -p UnitFileState,WantedBy,RequiredBy -- "$1" | sed 's/=/ /'
     [ -z "$2" ] || { field store "$($root readlink -m "$2")"; echo "file_system $($root stat -fc %T "$2" 2>/dev/null)"; } ;;
   installed) # DIR UNIT -> the version of the program that the unit runs next
     find_program "$1" "$2" && echo "version $(installed_release "$1")"
     : ;;
   maintain) # COMMAND: goes on without natsctl, since an interrupted dpkg would need a repair. The next such command waits for it.
+    # shellcheck disable=SC2094 # it is read after the command has ended
     at=$(mktemp) && exec 4>"$at" 5<"$at" && rm "$at" || exit 1
     leave_session
     $outside setsid -w sh -c 'cd && DEBIAN_FRONTEND=noninteractive exec flock -o . sh -c "$0"' "$1" </dev/null >&4 2>&1
