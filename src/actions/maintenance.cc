@@ -141,11 +141,12 @@ Result<platform::Boot> wait_for_host(Context& context,
           {"waiting for " + host + " to reboot", timeout, std::chrono::milliseconds(500)},
           has_booted)))
     return boot;
-  return Error(ErrorCode::timeout,
-               fmt::format("{} is not back after {}: {}",
-                           host,
-                           base::format_duration(timeout),
-                           boot ? "it has not shut down" : boot.error().what));
+  return Error(
+      ErrorCode::timeout,
+      fmt::format("{} is not back after {}: {}",
+                  host,
+                  base::format_duration(timeout),
+                  boot ? "it has not shut down" : "ssh cannot reach it; look at its console"));
 }
 
 // The other members of the host have had their turn, and may have leaders and clients again.
@@ -192,8 +193,10 @@ Result<void> reboot_member(Context& context) {
   if (former.empty() && context.step.args.contains(playbook::kIf) && !boot.is_requested) {
     context.add_note(node->executor.host_name() + " needs no reboot");
     const auto restart = restart_node();
-    return TRY(restart.probe(context)) == ActionStatus::yes ? Result<void>()
-                                                            : restart.apply(context);
+    auto part = context.step;
+    part.action = restart.name;
+    auto its = context_for(context, part);
+    return TRY(restart.probe(its)) == ActionStatus::yes ? Result<void>() : restart.apply(its);
   }
   if (former.empty()) former = boot.id;
   if (boot.id == former && !TRY(facts_of(context, *node)).is_restarting)

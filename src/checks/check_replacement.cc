@@ -207,17 +207,27 @@ class ReplacementCheck {
       refuse(node_->name,
              "Only the system account can move its streams, and no temporary node gives access.",
              "Pass a login with --system-user or --system-creds.");
-    const auto scales_by_state = [](const auto& node) {
-      return rules::kScalesByDesiredState.is_in(node.second.varz->version);
-    };
-    auto servers = input_.now.nodes;
-    std::erase_if(servers,
-                  [](const auto& node) { return !node.second.jetstream || !node.second.varz; });
-    if (std::ranges::any_of(servers, scales_by_state) &&
-        !std::ranges::all_of(servers, scales_by_state))
+    if (mixes(rules::kScalesByDesiredState, rules::kScalesByDesiredState))
       refuse(node_->name,
              "Moves stall while 2.15 runs together with an older release.",
              "Replace servers within one series, and go to 2.15 with natsctl upgrade.");
+    // Such a stream stays without a leader. Seen from 2.9.10 and 2.9.25 to 2.10.27.
+    if (mixes(rules::kVotesWithTerm, rules::kIgnoresOldVotes))
+      refuse(node_->name,
+             "Moves stall while a release before 2.10.10 runs together with a newer one.",
+             "Go to the last patch of 2.10 with natsctl upgrade first.");
+  }
+
+  // Returns whether one server with JetStream lacks the first change, and another has the second.
+  bool mixes(const rules::Change& lacking, const rules::Change& present) const {
+    bool has_older = false;
+    bool has_newer = false;
+    for (const auto& [name, sample] : input_.now.nodes) {
+      if (!sample.jetstream || !sample.varz) continue;
+      has_older |= lacking.is_missing_in(sample.varz->version);
+      has_newer |= present.is_in(sample.varz->version);
+    }
+    return has_older && has_newer;
   }
 
   // Returns why the server cannot take a replica of the stream; empty if it can.

@@ -125,8 +125,8 @@ bool can_borrow_binary(const plan::Plan& plan,
   if (!neighbor || !plan.release.sha256.empty()) return false;
   const auto* own = now.find(temp.name);
   const auto* sample = now.find(neighbor->name);
-  return (own && own->varz) ||
-         (sample && sample->varz && sample->varz->version == plan.release.version);
+  if (!sample || !sample->varz) return true;  // its host reboots
+  return (own && own->varz) || sample->varz->version == plan.release.version;
 }
 
 // The nodes of one platform.

@@ -150,6 +150,16 @@ TEST_SUITE("e2e: machines") {
                   unknown.text);
   }
 
+  TEST_CASE("no stream is moved from 2.9 to 2.10") {
+    FourServers site("2.9");
+    site.testbed.up();
+    e2e::kill_server(site.testbed, "E");
+    site.testbed.manual_start("E", support::Release::real("2.10").binary);
+    site.testbed.wait_for_stable_meta_group();
+    const auto mixed = site.testbed.natsctl(site.replace_a());
+    CHECK_MESSAGE((mixed.exit_code == run::kRefused && mixed.has("Moves stall")), mixed.text);
+  }
+
   TEST_CASE("no stream is moved to 2.15 from an older release, or from a server that is down") {
     FourServers site("2.10");
     site.testbed.up();

@@ -460,7 +460,7 @@ TEST_SUITE("kubernetes: upgrades") {
                            "--only",
                            "nats-1",
                            "--run-local",
-                           "echo {host} >host; kubectl delete pod {node}"});
+                           "echo {host} >host; kubectl delete pod --wait=false {node}"});
     REQUIRE_MESSAGE(done.exit_code == 0, done.text);
     CHECK(base::read_or_empty(cluster.lab.home() / "host").starts_with("machine-"));
     CHECK(cluster.replaced_pods() == 1);

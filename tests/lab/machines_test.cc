@@ -6,6 +6,7 @@
 #include "net/nats_connection.h"
 #include "tests/e2e/stream_workload.h"
 #include "tests/lab/lab.h"
+#include "tests/skip.h"
 #include "tests/support/findings.h"
 
 #include <csignal>
@@ -216,24 +217,21 @@ TEST_SUITE("lab: machines") {
   }
 
   TEST_CASE("a cluster goes to the next series by three replacements under load") {
-    // Debian has no release between 2.10 and 2.15, to which no stream can move.
-    const auto next = support::Release::real("2.10");
-    const Machines site(6, 0);
-    for (int k = 1; k <= 3; ++k)
-      site.start(k, support::Release::real("2.9"));
+    // No stream can move between the series that Debian has.
+    const auto releases = support::Release::installed();
+    if (std::ranges::none_of(releases,
+                             [](const auto& one) { return one.version.starts_with("2.11."); }))
+      return support::skip("$NATS_SERVERS has no release of 2.11");
+    const auto next = support::Release::real("2.11");
+    const Machines site(6, 3);
     e2e::StreamWorkload load(site.urls());
     std::string ssh = "h1,h2,h3";
     for (int old = 1; old <= 3; ++old) {
       site.start(old + 3, next);
       site.wait_for_meta_group(old + 3, 4);
       ssh += "," + Machines::host(old + 3);
-      const Words command = {"replace",
-                             fmt::format("n{}", old),
-                             "--with",
-                             fmt::format("n{}", old + 3),
-                             "--yes",
-                             "--accept",
-                             "duplicate-messages"};
+      const Words command = {
+          "replace", fmt::format("n{}", old), "--with", fmt::format("n{}", old + 3), "--yes"};
       const auto* place = old == 1 ? "move-streams     waiting" : "retire-server    started";
       const auto done =
           old == 3 ? site.natsctl(command, ssh) : site.killed_and_repeated(command, ssh, place, 1);

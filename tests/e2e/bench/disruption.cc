@@ -102,7 +102,7 @@ TEST_CASE("plain") {
 }
 
 TEST_CASE("secured") {
-  check(measure_against_manual("secured", {.secured = true}), {.lost = 1.1, .seconds = 1.0 / 2});
+  check(measure_against_manual("secured", {.secured = true}), {.lost = 1.0, .seconds = 1.0 / 2});
 }
 
 TEST_CASE("2.9") {
