@@ -1,0 +1,27 @@
+# The suites that are too slow for every change. The lab, the container engines and Kubernetes need a whole machine, and are not here.
+name: Long suites
+on:
+  schedule:
+    - cron: '17 2 * * 0'
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  suite:
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [test-faults, test-seeds, test-streams, test-matrix, test-scale, sweep]
+    runs-on: ubuntu-24.04
+    container:
+      image: debian:12
+      options: --init
+    timeout-minutes: 180
+    steps:
+      - name: Install Git and make
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates git make
+          git config --system --add safe.directory '*'
+      - uses: actions/checkout@v4
+      - run: make ${{ matrix.target }}
