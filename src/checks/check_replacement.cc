@@ -108,6 +108,10 @@ class ReplacementCheck {
     found_.push_back(kCannotReplace.at(subject, what, remedy));
   }
 
+  void add_reference(const std::string& what) {
+    found_.push_back(kStillReferenced.at(names_.leaving, what));
+  }
+
   void check_other_peers() {
     for (const auto& gone : cluster::peers_outside_of(input_.now)) {
       if (!gone.is_named(names_.leaving) && !input_.plan.is_member(gone.label()))
@@ -136,6 +140,11 @@ class ReplacementCheck {
              "It is down, and may hold streams.",
              "Start it. If it is gone for good, use natsctl repair --remove-peer " +
                  names_.leaving + ".");
+    add_reference("Remove " + names_.leaving +
+                  " from the routes of the other servers, and from the URLs of your clients.");
+    if (std::ranges::any_of(input_.now.nodes,
+                            [](const auto& node) { return cluster::has_jetstream(node.second); }))
+      add_reference("Its store remains. Start no server on it.");
   }
 
   void check_platform() {
@@ -297,9 +306,6 @@ class ReplacementCheck {
   }
 
   void add_references() {
-    const auto add = [&](const std::string& what) {
-      found_.push_back(kStillReferenced.at(node_->name, what));
-    };
     std::vector<std::string> routed;
     for (const auto& node : input_.plan.nodes) {
       const auto* server = responding(node.name);
@@ -309,20 +315,21 @@ class ReplacementCheck {
           std::ranges::count_if(urls, [&](const auto& url) { return leads_to_old_server(url); });
       if (count > 0) routed.push_back(node.name);
       if (count > 0 && count == std::ssize(urls))
-        add(fmt::format("{} has no other route than that to {}. Add one before its next start.",
+        add_reference(
+            fmt::format("{} has no other route than that to {}. Add one before its next start.",
                         node.name,
                         node_->name));
     }
     if (!routed.empty())
-      add(fmt::format("Remove the route to {} from the config of {}.",
-                      node_->route.text(),
-                      base::join(routed, ", ")));
-    add(fmt::format("Remove {} from the URLs of your clients, and from load balancers.",
-                    node_->client.text()));
+      add_reference(fmt::format("Remove the route to {} from the config of {}.",
+                                node_->route.text(),
+                                base::join(routed, ", ")));
+    add_reference(fmt::format("Remove {} from the URLs of your clients, and from load balancers.",
+                              node_->client.text()));
     if (old_->jetstream)
-      add(fmt::format("Its store remains in {} on {}. Start no server on it.",
-                      old_->jetstream->jsz.config.store_dir,
-                      node_->executor.host_name()));
+      add_reference(fmt::format("Its store remains in {} on {}. Start no server on it.",
+                                old_->jetstream->jsz.config.store_dir,
+                                node_->executor.host_name()));
   }
 
   const Input& input_;

@@ -575,8 +575,10 @@ class ClusterSearch {
     for (const auto& route : unused_routes(servers())) {
       if (retired_hosts_.contains(ssh_names_.destination(route.host))) continue;
       names.push_back(route.text());
-      found_.notes.push_back(fmt::format(
-          "no server is at the configured route {}; if it is a member, start it", route.text()));
+      found_.notes.push_back(
+          fmt::format("no server is at the configured route {}; start it if it is a member, or "
+                      "remove the route",
+                      route.text()));
     }
   }
 

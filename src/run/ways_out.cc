@@ -167,7 +167,7 @@ std::string describe_servers(const RunState& state) {
   if (const auto* command = state.find_action(playbook::kMaintainHost);
       command != nullptr && state.ever_touched.contains(command->id) &&
       !has_ever(state, changes_member))
-    return "Your command has run for " + command->node + ". No other server was touched.";
+    return "Only your command was started, for " + command->node + ". No other server was touched.";
   if (!has_ever(state, changes_member))
     return describe_unchanged_servers(state) + describe_moves(state);
   std::map<std::string, std::vector<std::string>> nodes_by_state;

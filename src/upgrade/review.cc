@@ -222,7 +222,11 @@ void omit_temp_node_that_cannot_run(Review& review,
   temp->use = plan::TempNode::Use::never;
   check_steps(without, session, playbook, view);
   std::erase_if(errors, [&](const auto& error) { return base::contains(without.findings, error); });
-  if (errors.empty()) {
+  const bool has_new_error = std::ranges::any_of(without.findings, [&](const auto& finding) {
+    return finding.severity == findings::Severity::error &&
+           !base::contains(review.findings, finding);
+  });
+  if (errors.empty() || has_new_error) {
     temp->use = plan::TempNode::Use::automatic;
     return;
   }
@@ -373,6 +377,7 @@ int check_plan(const Settings& settings, const PlanSource& source) {
   return with_review(settings, source, [&](const Session& session, const Review& review) {
     const auto& plan = session.plan;
     const bool has_target = source.names_release() || !source.playbook.empty() ||
+                            !source.maintenance.empty() ||
                             (source.is_file() && !output::other_releases(plan, review.now).empty());
     return print_verdict(settings,
                          review.findings,
@@ -398,7 +403,8 @@ int show_plan(const Settings& settings, const PlanSource& source) {
       json.set("findings", output::findings_json(review.findings, plan.policy.accept));
       output::print_line(json.dump_pretty());
     }
-    return run::kSuccess;
+    return ids_with(findings::Severity::error, review.findings).empty() ? run::kSuccess
+                                                                        : run::kRefused;
   });
 }
 

@@ -57,8 +57,8 @@ int confirm(Session& session, const Confirmation& confirmation);
 // `natsctl check`. Without a target, it also says whether to upgrade. Returns the exit code.
 int check_plan(const Settings& settings, const PlanSource& source);
 
-// `natsctl plan`: as `check`, and with the steps in JSON output. Returns the exit code, which does
-// not depend on the findings.
+// `natsctl plan`: as `check`, and with the steps in JSON output. Returns the exit code, which only an
+// error changes, and no risk.
 int show_plan(const Settings& settings, const PlanSource& source);
 
 }  // namespace upgrade

@@ -16,6 +16,7 @@
 #include "run/exit_code.h"
 #include "run/journal.h"
 #include "run/ways_out.h"
+#include "upgrade/lookout.h"
 #include "upgrade/review.h"
 #include "upgrade/session.h"
 #include "upgrade/unfinished_run.h"
@@ -198,6 +199,12 @@ int show_status(const Settings& settings, const StatusOptions& options) {
     return output::fail(base::Error(interval.error()).in("--interval"), run::kUsageError);
   const auto [session, failure] = open_session(settings, options.source, Needs::monitoring);
   if (!session) return failure;
+  if (needs_lookout(*session))
+    return output::fail(settings.output,
+                        run::Reason::findings,
+                        name_unmonitored_members(session->plan) +
+                            " no monitoring port, so their health is unknown; natsctl upgrade "
+                            "looks through a temporary server");
   LiveRun live_run(*session);
   return options.watch ? watch_status(*session, live_run, *interval)
                        : print_status(*session, live_run);

@@ -125,6 +125,7 @@ TEST_SUITE("e2e: access") {
       "servers without monitoring are watched through the temporary node, if the operator agrees") {
     Tutorial site(false);
     const auto id = site.info("A").server_id;
+    CHECK(site.testbed.natsctl({"status", site.testbed.plan()}).has("no monitoring port"));
     const auto checked = site.testbed.natsctl({"check", site.testbed.plan()});
     CHECK_MESSAGE((checked.exit_code == 0 && checked.has("preflight incomplete")), checked.text);
     {

@@ -139,8 +139,14 @@ TEST_SUITE("e2e: machines") {
     client.make_stream("LARGE", 3, R"({"max_bytes":5000000})");
     const auto refused = check();
     CAPTURE(refused.text);
+    CHECK(refused.exit_code == run::kRefused);
     CHECK(refused.has("E lacks its placement tags"));
     CHECK(refused.has("E has no room for it"));
+
+    client.make_stream("EVERYWHERE", 4);
+    const auto too_few = check();
+    CHECK_MESSAGE((too_few.has("Too few servers remain") && !too_few.has("Pass a login")),
+                  too_few.text);
 
     auto other = site.testbed.config_of("E");
     site.testbed.file("E.conf", other.replace(other.find("password: app"), 13, "password: new"));

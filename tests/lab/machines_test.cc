@@ -237,6 +237,7 @@ TEST_SUITE("lab: machines") {
           old == 3 ? site.natsctl(command, ssh) : site.killed_and_repeated(command, ssh, place, 1);
       require_success(done);
       site.wait_for_meta_group(old + 3, 3);
+      CHECK(done.has("Start no server on it"));
       if (old == 3) CHECK(done.has("Remove the route to 10.78.0.3:6222"));
     }
     load.finish();
