@@ -7,6 +7,8 @@
 #include "cluster/restart_risks.h"
 #include "rules/changes.h"
 
+#include <algorithm>
+
 #include <fmt/core.h>
 
 // lead-work-queues: makes an upgraded member the leader of work queues and interest streams. Before

@@ -224,14 +224,7 @@ bool read_acceptances(Globals& globals, const std::vector<std::string>& lists) {
   return add_acceptances(globals, lists, "--accept") && is_variable_valid;
 }
 
-}  // namespace
-
-int run_command_line(int argc, char** argv) {
-  const base::Interrupt interrupt(run::kPaused);
-  const base::WaitScope scope({.stop = interrupt.graceful(), .stop_cleanup = interrupt.cleanup()});
-  Globals globals;
-  globals.interrupt = &interrupt;
-  CLI::App app("natsctl upgrades NATS clusters while they keep serving clients.");
+void add_help(CLI::App& app) {
   app.name("natsctl");
   app.set_version_flag("--version", std::string(base::kNatsctlVersion));
   app.footer(
@@ -242,6 +235,17 @@ int run_command_line(int argc, char** argv) {
       "  natsctl upgrade plan.yaml");
   app.add_flag_callback(
       "--help-all", [] { throw CLI::CallForAllHelp(); }, "Print all commands and global options");
+}
+
+}  // namespace
+
+int run_command_line(int argc, char** argv) {
+  const base::Interrupt interrupt(run::kPaused);
+  const base::WaitScope scope({.stop = interrupt.graceful(), .stop_cleanup = interrupt.cleanup()});
+  Globals globals;
+  globals.interrupt = &interrupt;
+  CLI::App app("natsctl upgrades NATS clusters while they keep serving clients.");
+  add_help(app);
   app.require_subcommand(1);
   app.fallthrough();
   add_globals(app, globals);

@@ -142,7 +142,7 @@ class ContainerRunbook final : public Runbook {
 
   // The engine's CLI, for the host of the node.
   std::string engine() const {
-    const auto program = sudo() + spec().type;
+    auto program = sudo() + spec().type;
     if (spec().socket.empty()) return program;
     return fmt::format("{} {} {}",
                        program,
