@@ -2,7 +2,6 @@
 #include "broker/dispatch/dispatcher.h"
 
 #include "base/json.h"
-#include "broker/accounts/sharing_check.h"
 #include "broker/dispatch/delivery.h"
 #include "broker/dispatch/message_trace.h"
 #include "broker/dispatch/service_latency.h"
@@ -28,24 +27,11 @@ constexpr std::string_view kAckPrefix = "$JS.ACK.";
 // Max chain of service imports; a longer one is treated as a cycle.
 constexpr int kMaxImportDepth = 8;
 
-// Latency status of a request without responders.
-constexpr int kNoRespondersStatus = 503;
-
 constexpr char kNoEcho[] = "Not delivered because of no echo";
 constexpr char kDenied[] = "Not delivered because subscription denies this subject";
 constexpr char kSubscriptionClosed[] = "Not delivered because subscription is closed";
 constexpr char kClientClosed[] = "Not delivered because client is closed";
 constexpr char kExceeded[] = "Not delivered because auto-unsubscribe exceeded";
-
-constexpr int kNoReplyStatus = 400;
-constexpr int kRequesterGoneStatus = 408;
-constexpr int kTimeoutStatus = 504;
-
-// Min interval between sweeps.
-constexpr base::nanoseconds kMinSweepInterval = std::chrono::milliseconds(10);
-
-// Max number of pending latency samples for other servers.
-constexpr std::size_t kMaxRemoteSamples = 4096;
 
 const InterestSource kClients;
 
@@ -226,7 +212,7 @@ unsigned Dispatcher::deliver_arrived(const PublishContext& context) {
       return deliver_routed_reply(context, *routed);
   }
   const Match& match = worker.match(account, message.subject);
-  if (!from_leaf && may_be_sampled(message.reply)) record_remote_sample(context);
+  if (!from_leaf && may_be_sampled(message.reply)) requests_.record_remote_sample(context);
   unsigned receivers = 0;
   for (const SubscriptionPtr& subscription : match.plain)
     receivers += deliver(context, subscription) ? 1 : 0;
@@ -436,7 +422,7 @@ Dispatcher::ForwardingRules Dispatcher::forwarding_rules(const PublishContext& c
 
 // Fast path: only routes, and no queue groups.
 unsigned Dispatcher::write_routes(const PublishContext& context, const Match& match) {
-  if (is_sampled_reply(context.message.subject)) send_latency_half(context);
+  if (is_sampled_reply(context.message.subject)) requests_.send_latency_half(context);
   unsigned written = 0;
   for (const auto& route : match.routes) {
     if (!route->open.load(std::memory_order_relaxed)) continue;
@@ -511,7 +497,7 @@ bool Dispatcher::deliver_to_group(const PublishContext& context,
 
 unsigned Dispatcher::write_deliveries(const PublishContext& context, const ForwardingRules& rules) {
   if (context.arrival == nullptr && is_sampled_reply(context.message.subject))
-    send_latency_half(context);
+    requests_.send_latency_half(context);
   unsigned written = 0;
   for (const ServerDelivery& delivery : context.worker.server_deliveries()) {
     const auto& to = *delivery.to;
@@ -574,7 +560,7 @@ bool Dispatcher::deliver_gateway_request(const PublishContext& context,
 // Sends a routed reply to the requesting cluster and to the hub, which may have a gateway to it.
 // Local subscribers do not receive it.
 unsigned Dispatcher::send_routed_reply(const PublishContext& context, std::string_view routed) {
-  if (is_sampled_reply(context.message.subject)) send_latency_half(context);
+  if (is_sampled_reply(context.message.subject)) requests_.send_latency_half(context);
   OutgoingMessage message = context.message;
   message.subject = routed;
   const PublishContext answer{context.worker, context.account, message, context.publisher};
@@ -642,15 +628,15 @@ unsigned Dispatcher::forward_request(const PublishContext& context,
   if (is_import_cycle(context.publisher, service_import)) return 0;
   std::string reply(context.message.reply);
   const bool has_new_reply = !reply.empty() && !reply.starts_with(kAckPrefix);
-  const auto sample = start_latency_sample(context, service_import);
+  const auto sample = requests_.start_latency_sample(context, service_import);
   if (has_new_reply) {
-    reply = add_pending_response(context.worker,
-                                 *service_import.to,
-                                 {service_import.from,
-                                  std::move(reply),
-                                  service_import.response,
-                                  service_import.threshold,
-                                  sample});
+    reply = requests_.add_pending_response(context.worker,
+                                           *service_import.to,
+                                           {service_import.from,
+                                            std::move(reply),
+                                            service_import.response,
+                                            service_import.threshold,
+                                            sample});
   }
   OutgoingMessage message = context.message;
   message.set_reply(reply);
@@ -676,28 +662,21 @@ unsigned Dispatcher::forward_request(const PublishContext& context,
   const unsigned receivers =
       is_allowed ? publish_in_account(context, *service_import.to, message, service_import) : 0;
   if (receivers > 0 || !has_new_reply) return receivers;
-  const auto request = remove_pending_response(*service_import.to, reply);
-  if (request && request->sample)
-    report_failed_request(context.worker, *service_import.to, *request, kNoRespondersStatus);
+  requests_.fail_without_responders(context.worker, *service_import.to, reply);
   return 0;
 }
 
 unsigned Dispatcher::forward_response(const PublishContext& context,
                                       const ActiveServiceImport& service_import) {
-  const bool last = context.message.body.empty();
-  PendingResponses& responses = context.account.pending_responses();
-  const auto request = responses.take(context.message.subject, last, context.worker.loop().now());
+  const auto request = requests_.take_answered(context);
   if (!request) return 0;
-  if (last || request->response == ResponseType::single)
-    request->account->pending_requests().remove(request->reply, context.message.subject);
-  if (request->sample) report_latency(context, *request);
   OutgoingMessage message = context.message;
   message.subject = request->reply;
   // The response may be a request itself.
   std::string reply(message.reply);
   const bool has_new_reply = !reply.empty() && !reply.starts_with(kAckPrefix);
   if (has_new_reply) {
-    reply = add_pending_response(
+    reply = requests_.add_pending_response(
         context.worker,
         *request->account,
         {&context.account, std::move(reply), request->response, request->threshold});
@@ -707,8 +686,8 @@ unsigned Dispatcher::forward_response(const PublishContext& context,
       publish_in_account(context, *request->account, message, service_import);
   if (receivers > 0) return receivers;
   // The requester is gone; later responses cannot be delivered.
-  remove_pending_response(context.account, context.message.subject);
-  if (has_new_reply) remove_pending_response(*request->account, reply);
+  RequestTracker::remove_pending_response(context.account, context.message.subject);
+  if (has_new_reply) RequestTracker::remove_pending_response(*request->account, reply);
   return 0;
 }
 
@@ -748,19 +727,6 @@ bool Dispatcher::deliver_imported(const PublishContext& context,
   return deliver_here({context.worker, context.account, message, publisher}, subscription);
 }
 
-// Subscribes to the reply subjects of an exporting account, also over routes. Idempotent.
-void Dispatcher::subscribe_to_responses(Account& account) {
-  account.pending_responses().open([&] {
-    auto subscription = std::make_shared<Subscription>();
-    subscription->subject = account.pending_responses().filter();
-    subscription->service_import =
-        std::make_shared<const ActiveServiceImport>(ActiveServiceImport{.to = &account});
-    subscribe(account, subscription);
-    const std::lock_guard lock(mutex_);
-    accounts_with_pending_.push_back(&account);
-  });
-}
-
 // ---- traced messages: delivered as usual, with an event for each step
 
 bool Dispatcher::deliver_traced(const PublishContext& context,
@@ -793,7 +759,7 @@ bool Dispatcher::trace_import(const PublishContext& context,
     disable_trace(message, body);
     return true;
   }
-  const std::string back = add_pending_response(
+  const std::string back = requests_.add_pending_response(
       context.worker,
       *service_import.to,
       {service_import.from, trace.to(), ResponseType::stream, service_import.threshold});
@@ -818,193 +784,6 @@ unsigned Dispatcher::publish_traced(const PublishContext& context) {
 
 void Dispatcher::publish_trace(Account& account, const MessageTrace& trace) const {
   if (trace_publisher_) trace_publisher_(account, trace.to(), trace.report());
-}
-
-// ---- service latency, and requests without a response
-
-// Returns null if the request is not sampled, or if it has no reply subject, which is reported to
-// the exporter as a failure.
-std::shared_ptr<const LatencySample> Dispatcher::start_latency_sample(
-    const PublishContext& context, const ActiveServiceImport& service_import) {
-  if (!service_import.latency || hash_.empty() || context.publisher.requester == nullptr)
-    return nullptr;
-  const std::string_view headers = context.message.body.substr(0, context.message.header_bytes);
-  auto sampled_headers = sampled(*service_import.latency, headers, context.worker.random());
-  if (!sampled_headers) return nullptr;
-  const auto disclosure = service_import.disclosure == RequestorDetail::everything
-                              ? RequestorDetail::everything
-                              : RequestorDetail::account;
-  auto sample = std::make_shared<const LatencySample>(
-      LatencySample{service_import.latency->subject,
-                    context.publisher.requester->request_info(disclosure),
-                    *std::move(sampled_headers),
-                    base::wall_now()});
-  if (!context.message.reply.empty()) return sample;
-  report_failed_request(context.worker, *service_import.to, {.sample = sample}, kNoReplyStatus);
-  return nullptr;
-}
-
-// If the responder is connected to another server, merges that server's half of the sample.
-void Dispatcher::report_latency(const PublishContext& context,
-                                const PendingResponses::Request& request) {
-  const Requester* responder = context.publisher.requester;
-  const std::string info =
-      responder != nullptr ? responder->request_info(RequestorDetail::everything) : std::string();
-  const Json message = latency_answered(*request.sample, info, base::wall_now());
-  const bool is_remote = responder == nullptr && context.publisher.from == nullptr;
-  if (!is_remote)
-    return publish_latency(context.worker, context.account, request.sample->subject, message);
-  Json requester_half = message;
-  requester_half.set("subject", request.sample->subject);
-  const auto responder_half = context.account.pending_responses().add_latency_half(
-      context.message.subject,
-      PendingResponses::Half::requester,
-      requester_half.dump(),
-      context.worker.loop().now() + request.threshold);
-  if (!responder_half) return sweep_later(context.worker, request.threshold);
-  if (const auto half = Json::parse(*responder_half)) {
-    publish_latency(context.worker,
-                    context.account,
-                    request.sample->subject,
-                    latency_merged(message, *half, base::wall_now()));
-  }
-}
-
-void Dispatcher::on_remote_latency(Worker& worker, Account& account, const Json& half) {
-  const std::string id = half["req_id"].text();
-  // A nats-server of another cluster sends the routed form of the reply subject.
-  const auto routed = parse_routed_reply(id);
-  const auto requester_half =
-      account.pending_responses().add_latency_half(routed ? routed->subject : id,
-                                                   PendingResponses::Half::responder,
-                                                   half["m2"].dump(),
-                                                   worker.loop().now() + kResponseThreshold);
-  if (!requester_half) return sweep_later(worker, kResponseThreshold);
-  if (const auto sample = Json::parse(*requester_half)) {
-    publish_latency(worker,
-                    account,
-                    (*sample)["subject"].text(),
-                    latency_merged(*sample, half["m2"], base::wall_now()));
-  }
-}
-
-void Dispatcher::report_failed_request(Worker& worker,
-                                       Account& account,
-                                       const PendingResponses::Request& request,
-                                       int status) {
-  publish_latency(worker,
-                  account,
-                  request.sample->subject,
-                  latency_failed(*request.sample, status, base::wall_now()));
-}
-
-void Dispatcher::publish_latency(Worker& worker,
-                                 Account& account,
-                                 const std::string& subject,
-                                 const Json& message) {
-  const std::string body = message.dump();
-  publish(worker, account, {.subject = subject, .body = body}, {});
-}
-
-// Records a request that another server samples. Requests from other clusters have a routed reply
-// subject, which responders do not receive.
-void Dispatcher::record_remote_sample(const PublishContext& context) {
-  const auto routed = parse_routed_reply(context.message.reply);
-  const std::string_view reply = routed ? routed->subject : context.message.reply;
-  if (!is_sampled_reply(reply)) return;
-  const auto settings = context.account.settings();
-  const auto& services = settings->rules.service_exports;
-  if (hash_.empty() || find_export(services, context.message.subject) == nullptr) return;
-  const std::lock_guard lock(mutex_);
-  if (remote_samples_.size() >= kMaxRemoteSamples) remote_samples_.clear();
-  remote_samples_[std::string(reply)] = base::wall_now();
-}
-
-// Sends this server's half of the sample when the response to a recorded request is sent.
-void Dispatcher::send_latency_half(const PublishContext& context) {
-  base::WallTime received;
-  {
-    const std::lock_guard lock(mutex_);
-    const auto found = remote_samples_.find(context.message.subject);
-    if (found == remote_samples_.end()) return;
-    received = found->second;
-    remote_samples_.erase(found);
-  }
-  if (system_ == nullptr || context.publisher.requester == nullptr) return;
-  const Json half =
-      latency_half(context.account.name(),
-                   context.message.subject,
-                   context.publisher.requester->request_info(RequestorDetail::everything),
-                   received,
-                   base::wall_now());
-  // Deferred, so that the response itself is written to routes first.
-  context.worker.post([this, subject = latency_subject(context.message.subject), half](
-                          Worker& worker) { publish_latency(worker, *system_, subject, half); });
-}
-
-// Returns the reply subject in the exporting account.
-std::string Dispatcher::add_pending_response(Worker& worker,
-                                             Account& exporter,
-                                             PendingResponses::Request request) {
-  subscribe_to_responses(exporter);
-  Account& requester = *request.account;
-  const std::string reply = request.reply;
-  const base::nanoseconds threshold = request.threshold;
-  const std::string suffix = request.sample ? "." + hash_ + ".T" : std::string();
-  std::string subject =
-      exporter.pending_responses().add(std::move(request), worker.loop().now(), suffix);
-  requester.pending_requests().add(reply, {&exporter, subject});
-  sweep_later(worker, threshold);
-  return subject;
-}
-
-std::optional<PendingResponses::Request> Dispatcher::remove_pending_response(
-    Account& exporter, std::string_view subject) {
-  auto request = exporter.pending_responses().remove(subject);
-  if (request) request->account->pending_requests().remove(request->reply, subject);
-  return request;
-}
-
-void Dispatcher::cancel_pending_requests(Worker& worker,
-                                         Account& account,
-                                         std::string_view subject) {
-  if (account.pending_requests().empty()) return;
-  for (const std::string& reply : account.pending_requests().replies(subject)) {
-    if (!account.subscriptions().match(reply).empty()) continue;
-    for (const auto& entry : account.pending_requests().take(reply)) {
-      const auto request = entry.exporter->pending_responses().remove(entry.subject);
-      if (request && request->sample)
-        report_failed_request(worker, *entry.exporter, *request, kRequesterGoneStatus);
-    }
-  }
-}
-
-void Dispatcher::sweep_later(Worker& worker, base::nanoseconds after) {
-  const base::Time at = worker.loop().now() + after;
-  Worker::Sweep& next = worker.sweep();
-  if (next.timer.is_running() && next.at <= at) return;
-  next.at = at;
-  next.timer.start(after, [this, &worker] { sweep(worker); });
-}
-
-void Dispatcher::sweep(Worker& worker) {
-  std::vector<Account*> accounts;
-  {
-    const std::lock_guard lock(mutex_);
-    accounts = accounts_with_pending_;
-  }
-  const base::Time now = worker.loop().now();
-  std::optional<base::Time> next;
-  for (Account* account : accounts) {
-    PendingResponses& responses = account->pending_responses();
-    for (const auto& [subject, request] : responses.expire(now)) {
-      request.account->pending_requests().remove(request.reply, subject);
-      if (request.sample) report_failed_request(worker, *account, request, kTimeoutStatus);
-    }
-    const auto expiry = responses.next_expiry();
-    if (expiry) next = next ? std::min(*next, *expiry) : *expiry;
-  }
-  if (next) sweep_later(worker, std::max<base::nanoseconds>(*next - now, kMinSweepInterval));
 }
 
 }  // namespace broker

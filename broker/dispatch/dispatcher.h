@@ -7,6 +7,8 @@
 #include "broker/dispatch/connection_handle.h"
 #include "broker/dispatch/gateway_sender.h"
 #include "broker/dispatch/interest_registry.h"
+#include "broker/dispatch/publish_context.h"
+#include "broker/dispatch/request_tracker.h"
 #include "broker/dispatch/routed_reply_table.h"
 #include "broker/dispatch/worker.h"
 #include "broker/protocol/headers.h"
@@ -14,7 +16,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -53,38 +54,6 @@
 // subscribe() and unsubscribe() are thread-safe.
 namespace broker {
 
-// The requester, as disclosed to services of other accounts.
-class Requester {
- public:
-  virtual ~Requester() = default;
-
-  // Returns the JSON of the Nats-Request-Info header, limited to `disclosure`.
-  virtual std::string request_info(RequestorDetail disclosure) const = 0;
-};
-
-class MessageTrace;
-
-// The source of a published message.
-struct Publisher {
-  const ConnectionHandle* from = nullptr;  // null: the server itself
-  bool echo = true;                        // false: not delivered to `from`
-  const Requester* requester = nullptr;    // null: nothing to disclose
-
-  // The service import through which the message entered this account, and its publisher in the
-  // previous account. Null: published in this account.
-  const ActiveServiceImport* service_import = nullptr;
-  const Publisher* previous = nullptr;
-
-  MessageTrace* trace = nullptr;  // records trace events; null: not traced
-};
-
-// How a message arrived from another server.
-struct RemoteOrigin {
-  const ConnectionHandle& connection;  // the route, leaf connection or gateway
-  std::string_view queues = {};        // queue groups to serve, separated by spaces
-  std::string_view origin = {};  // for routes: the cluster of the leaf nodes that sent the message
-};
-
 class Dispatcher {
  public:
   // Returns the number of destinations that accepted the message; 0 means "no responders".
@@ -117,24 +86,15 @@ class Dispatcher {
 
   InterestRegistry& interest() { return interest_; }
 
+  RequestTracker& requests() { return requests_; }
+
   // Applies an account's subject mappings; see SubjectMappings::map().
   std::optional<std::string> map(const SubjectMappings& mappings,
                                  std::string_view subject,
                                  Worker& worker) const;
 
-  // Call when interest in `subject` decreases: cancels pending requests whose reply subject has no
-  // subscribers left.
-  void cancel_pending_requests(Worker& worker, Account& account, std::string_view subject);
-
   // Name of this cluster, for cluster-scoped mappings.
   void set_cluster_name(std::string name);
-
-  // Enables service latency; `system` is the system account, which transports samples between
-  // servers. Call before the workers start.
-  void set_latency_identity(std::string hash, Account& system) {
-    hash_ = std::move(hash);
-    system_ = &system;
-  }
 
   // Publishes trace events to a subject of the account. Set before the workers start.
   using TracePublisher =
@@ -144,19 +104,7 @@ class Dispatcher {
 
   void publish_trace(Account& account, const MessageTrace& trace) const;
 
-  // Handles the half of a latency sample from the responder's server, {"account","req_id","m2"};
-  // `account` is the one that it names.
-  void on_remote_latency(Worker& worker, Account& account, const base::Json& half);
-
  private:
-  // A message that is being delivered.
-  struct PublishContext {
-    Worker& worker;
-    Account& account;
-    const OutgoingMessage& message;
-    const Publisher& publisher;
-    const RemoteOrigin* arrival = nullptr;  // null: published here or forwarded between accounts
-  };
   struct ForwardingRules;
 
   unsigned deliver_arrived(const PublishContext& context);
@@ -199,7 +147,6 @@ class Dispatcher {
                               OutgoingMessage message,
                               const ActiveServiceImport& service_import);
   bool deliver_imported(const PublishContext& context, const SubscriptionPtr& subscription);
-  void subscribe_to_responses(Account& account);
 
   // Traced messages.
   unsigned publish_traced(const PublishContext& context);
@@ -209,40 +156,13 @@ class Dispatcher {
                     OutgoingMessage& message,
                     MessageBody& body);
 
-  // Service latency and requests without a response.
-  std::shared_ptr<const LatencySample> start_latency_sample(
-      const PublishContext& context, const ActiveServiceImport& service_import);
-  void report_latency(const PublishContext& context, const PendingResponses::Request& request);
-  void report_failed_request(Worker& worker,
-                             Account& account,
-                             const PendingResponses::Request& request,
-                             int status);
-  void publish_latency(Worker& worker,
-                       Account& account,
-                       const std::string& subject,
-                       const base::Json& message);
-  std::string add_pending_response(Worker& worker,
-                                   Account& exporter,
-                                   PendingResponses::Request request);
-  std::optional<PendingResponses::Request> remove_pending_response(Account& exporter,
-                                                                   std::string_view subject);
-  void record_remote_sample(const PublishContext& context);
-  void send_latency_half(const PublishContext& context);
-  void sweep_later(Worker& worker, base::nanoseconds after);
-  void sweep(Worker& worker);
-
+  RequestTracker requests_{*this};
   RoutedReplyTable routed_replies_;
   InterestRegistry interest_;
-  TracePublisher trace_publisher_;  // null: traces are not published
-  std::string hash_;                // empty: service latency is disabled
-  Account* system_ = nullptr;
+  TracePublisher trace_publisher_;     // null: traces are not published
   GatewaySender* gateways_ = nullptr;  // null: no other clusters
   mutable std::mutex mutex_;
   std::string cluster_name_;  // guarded by mutex_
-  // guarded by mutex_; accounts that ever had pending responses
-  std::vector<Account*> accounts_with_pending_;
-  // Guarded by mutex_; by reply subject of requests sampled by other servers.
-  std::map<std::string, base::WallTime, std::less<>> remote_samples_;
 };
 
 }  // namespace broker

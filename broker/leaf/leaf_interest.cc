@@ -56,7 +56,7 @@ void LeafInterest::clear(Worker& worker) {
     Entry& removed = node.mapped();
     dispatcher.unsubscribe(account, *removed.subscription);
     update_shadow_subscriptions(dispatcher, removed.shadows, {});
-    dispatcher.cancel_pending_requests(worker, account, removed.subscription->subject);
+    dispatcher.requests().cancel_pending_requests(worker, account, removed.subscription->subject);
     return !remaining->empty();
   });
 }

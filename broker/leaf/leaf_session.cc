@@ -260,7 +260,7 @@ void LeafSession::on_interest(const Operation& operation) {
   const std::string_view subject = operation.subject;
   if (operation.verb == Verb::ls_minus) {
     interest_.remove(subject, operation.queue);
-    context_.dispatcher().cancel_pending_requests(worker(), *account_, subject);
+    context_.dispatcher().requests().cancel_pending_requests(worker(), *account_, subject);
     state_.subscriptions = interest_.size();
     return;
   }

@@ -2,10 +2,11 @@
 #include "broker/server/server.h"
 
 #include "base/contains.h"
-#include "broker/accounts/claimed_rules.h"
 #include "broker/cluster/route_session.h"
 #include "broker/dispatch/account_sharing.h"
 #include "broker/leaf/leaf_session.h"
+#include "broker/server/claims_loading.h"
+#include "broker/server/eviction.h"
 #include "broker/server/reload.h"
 #include "broker/server/resolvers.h"
 #include "broker/server/signals.h"
@@ -16,8 +17,6 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
-#include <numeric>
-#include <random>
 #include <utility>
 
 namespace broker {
@@ -677,9 +676,9 @@ base::Result<void> Server::try_reload(base::Result<NextConfig> next) {
     write_ports_file();
   }
   if (plan.cluster_changed && cluster_) cluster_->reload(route_settings(after));
-  if (plan.max_connections_changed) close_excess_clients(after.limits.max_connections);
+  if (plan.max_connections_changed) close_excess_clients(workers_, after.limits.max_connections);
   if (leafs_) leafs_->reload(leaf_settings(after));
-  close_unpinned(*before, after);
+  close_unpinned(workers_, *before, after);
   return {};
 }
 
@@ -698,7 +697,7 @@ void Server::keep_bound_ports(const Options& before, Options& after) const {
 void Server::apply_reload(const Options& before,
                           const Options& after,
                           const std::shared_ptr<OperatorAccounts>& trusted) {
-  if (trusted != nullptr) reload_claims(*trusted);
+  if (trusted != nullptr) reload_claims(accounts_, *trusted);
   set_trace_options(after);
   apply_account_rules(before, after);
   {
@@ -731,64 +730,6 @@ void Server::apply_account_rules(const Options& before, const Options& after) {
   apply_rules(dispatcher_, accounts_, rules);
 }
 
-// Closes routes and leaf nodes whose certificate keys are no longer pinned. Clients stay connected,
-// as in nats-server.
-void Server::close_unpinned(const Options& before, const Options& after) {
-  const auto pins = [](const std::optional<TlsSettings>& tls) {
-    return tls ? tls->pinned_certs : std::vector<std::string>{};
-  };
-  // Unchanged pins need no check.
-  const auto changed = [&](const auto& old_tls, const auto& new_tls) {
-    return pins(old_tls) == pins(new_tls) ? std::vector<std::string>{} : pins(new_tls);
-  };
-  const auto routes = changed(before.cluster.tls, after.cluster.tls);
-  const auto leafs = changed(before.leaf.tls, after.leaf.tls);
-  if (routes.empty() && leafs.empty()) return;
-  const auto closed = workers_.call_all([&](Worker& worker) {
-    int count = 0;
-    const auto check = [&](Session& session, const std::vector<std::string>& required) {
-      if (session.is_pinned(required)) return;
-      session.close(CloseReason::tls_handshake_error);
-      ++count;
-    };
-    for_each_route(worker, [&](RouteSession& route) { check(route, routes); });
-    for_each_leaf(worker, [&](LeafSession& leaf) { check(leaf, leafs); });
-    return count;
-  });
-  const int total = std::accumulate(closed.begin(), closed.end(), 0);
-  if (total > 0) log::info("Disconnect {} clients due to pinned certs reload", total);
-}
-
-// Selected at random, as in nats-server.
-void Server::close_excess_clients(std::int64_t max_connections) {
-  if (max_connections <= 0) return;
-  const auto found = workers_.call_all([](Worker& worker) {
-    std::vector<std::shared_ptr<ConnectionHandle>> clients;
-    for_each_client(worker,
-                    [&](ClientSession& client) { clients.push_back(client.destination()); });
-    return clients;
-  });
-  std::vector<std::shared_ptr<ConnectionHandle>> all;
-  for (const auto& clients : found)
-    all.insert(all.end(), clients.begin(), clients.end());
-  if (all.size() <= static_cast<std::size_t>(max_connections)) return;
-  std::shuffle(all.begin(), all.end(), std::mt19937_64(std::random_device{}()));
-  all.resize(all.size() - static_cast<std::size_t>(max_connections));
-  for (const auto& client : all) {
-    close_client(client, CloseReason::max_connections_exceeded, "maximum connections exceeded");
-  }
-}
-
-void Server::close_client(const std::shared_ptr<ConnectionHandle>& client,
-                          CloseReason reason,
-                          std::string_view message) {
-  workers_.at(client->worker).post([client, reason, message](Worker& worker) {
-    for_each_client(worker, [&](ClientSession& session) {
-      if (session.destination() == client) session.close(reason, message);
-    });
-  });
-}
-
 // ---- accounts in operator mode
 
 base::Result<void> Server::prepare() {
@@ -799,7 +740,7 @@ base::Result<void> Server::prepare() {
   const auto& resolver = options->trust.resolver;
   if (resolver && resolver->kind == ResolverSettings::Kind::url)
     TRY(trusted->resolver()->fetch(""));
-  TRY(find_system_account(*options, *trusted));
+  TRY(find_system_account(accounts_, *options, *trusted));
   const auto make_authenticator = [&](const AuthRules& rules) {
     return std::make_shared<const Authenticator>(rules, accounts_, trusted);
   };
@@ -819,23 +760,10 @@ base::Result<std::shared_ptr<OperatorAccounts>> Server::make_trusted(const Optio
   trusted->set_change_listener([this, weak = std::weak_ptr(trusted)](Account& account) {
     on_claims_changed(account);
     workers_.fetch_thread().submit([this, weak, &account] {
-      if (const auto accounts = weak.lock()) find_exporters(account, *accounts);
+      if (const auto accounts = weak.lock()) find_exporters(accounts_, account, *accounts);
     });
   });
   return trusted;
-}
-
-base::Result<void> Server::find_system_account(const Options& options, OperatorAccounts& trusted) {
-  if (options.system_account.empty()) return {};
-  auto found = trusted.look_up(options.system_account, OperatorAccounts::Fetch::allow_blocking);
-  if (found) return {};
-  const auto kind =
-      options.trust.resolver ? options.trust.resolver->kind : ResolverSettings::Kind::memory;
-  if (options.trust.operators.size() != 1 || kind == ResolverSettings::Kind::memory) {
-    return std::move(found).error().in("error resolving system account");
-  }
-  trusted.bootstrap(accounts_.system());
-  return {};
 }
 
 // Thread-safe. Recomputes exports and imports of all accounts, which may depend on these claims.
@@ -845,8 +773,9 @@ void Server::on_claims_changed(Account& account) {
   apply_claimed_rules();
   const std::int64_t max_connections = account.settings()->rules.limits.max_connections;
   if (max_connections >= 0 && account.clients() > max_connections) {
-    control_.post(
-        [this, &account, max_connections] { close_oldest_clients(account, max_connections); });
+    control_.post([this, &account, max_connections] {
+      if (!is_shut_down_) close_oldest_clients(workers_, account, max_connections);
+    });
   }
   workers_.post_all([&account](Worker& worker) {
     for_each_client(worker, [&](ClientSession& client) {
@@ -859,105 +788,13 @@ void Server::on_claims_changed(Account& account) {
 
 void Server::apply_claimed_rules() {
   const std::lock_guard lock(rules_mutex_);
-  const ClaimsLookup claims_of = [this](const std::string& name) {
-    const Account* known = accounts_.find(name);
-    return known != nullptr ? known->claims() : nullptr;
-  };
-  const auto now = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());
-  std::vector<AccountRules> rules;
-  for (const Account* each : accounts_.all()) {
-    const auto claims = each->claims();
-    if (claims == nullptr) continue;
-    rules.push_back(rules_of(claims->claims, claims_of, now));
-    if (each == &accounts_.system()) add_system_service_exports(rules.back());
-  }
-  apply_rules(dispatcher_, accounts_, rules);
-}
-
-// Fetches the claims of accounts from which `account` imports, if not known yet.
-void Server::find_exporters(const Account& account, OperatorAccounts& trusted) {
-  const auto claims = account.claims();
-  if (claims == nullptr) return;
-  for (const ClaimedImport& import : claims->claims.imports) {
-    const Account* exporter = accounts_.find(import.account);
-    if (exporter != nullptr && exporter->claims() != nullptr) continue;
-    const auto found = trusted.look_up(import.account, OperatorAccounts::Fetch::allow_blocking);
-    if (!found) {
-      log::error("Can't locate account [{}] for import of [{}] (err={})",
-                 import.account,
-                 import.subject,
-                 found.error().what);
-    }
-  }
-}
-
-// The clients of an account, most recently connected first.
-std::vector<std::shared_ptr<ConnectionHandle>> Server::newest_clients(Account& account) {
-  struct Client {
-    base::WallTime start;
-    std::shared_ptr<ConnectionHandle> destination;
-  };
-
-  std::vector<Client> clients;
-  for (auto& found : workers_.call_all([&account](Worker& worker) {
-         std::vector<Client> matching;
-         for_each_client(worker, [&](ClientSession& client) {
-           if (client.identity().account != &account) return;
-           matching.push_back({client.state().start, client.destination()});
-         });
-         return matching;
-       })) {
-    clients.insert(clients.end(), found.begin(), found.end());
-  }
-  std::sort(clients.begin(), clients.end(), [](const Client& a, const Client& b) {
-    return a.start > b.start;
-  });
-  std::vector<std::shared_ptr<ConnectionHandle>> newest;
-  for (const Client& client : clients)
-    newest.push_back(client.destination);
-  return newest;
-}
-
-void Server::close_surplus_client(const std::shared_ptr<ConnectionHandle>& client) {
-  close_client(client,
-               CloseReason::max_account_connections_exceeded,
-               "maximum account active connections exceeded");
-}
-
-void Server::close_oldest_clients(Account& account, std::int64_t max_connections) {
-  if (is_shut_down_) return;
-  const auto clients = newest_clients(account);
-  for (auto i = static_cast<std::size_t>(max_connections); i < clients.size(); ++i)
-    close_surplus_client(clients[i]);
+  apply_rules(dispatcher_, accounts_, claimed_rules(accounts_));
 }
 
 void Server::close_newest_clients(Account& account, std::size_t count) {
   control_.post([this, &account, count] {
-    if (is_shut_down_) return;
-    const auto clients = newest_clients(account);
-    for (std::size_t i = 0; i < std::min(count, clients.size()); ++i)
-      close_surplus_client(clients[i]);
+    if (!is_shut_down_) broker::close_newest_clients(workers_, account, count);
   });
-}
-
-// Called on reload: updates the claims of all accounts in use from the resolver, and removes the
-// claims of accounts that it no longer has.
-// Source: nats-server server/reload.go (reloadAuthorization)
-void Server::reload_claims(OperatorAccounts& trusted) {
-  AccountResolver* resolver = trusted.resolver();
-  if (resolver == nullptr) return;
-  resolver->reload();
-  for (Account* account : accounts_.all()) {
-    if (account->claims() == nullptr) continue;
-    const auto token = resolver->load_cached(account->name());
-    if (!token && token.error().code == base::ErrorCode::timeout) continue;
-    const bool is_valid = token && trusted.update(*account, *token);
-    if (is_valid) continue;
-    log::info("Reloaded: deleting account [{}]: \"{}\"",
-              token ? "bad claims" : "removed",
-              account->name());
-    account->set_claims(nullptr);
-  }
 }
 
 // ---- WebSocket listener

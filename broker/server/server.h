@@ -155,17 +155,8 @@ class Server {
                                     const std::string& host,
                                     int port) const;
   base::Result<std::shared_ptr<OperatorAccounts>> make_trusted(const Options& options);
-  base::Result<void> find_system_account(const Options& options, OperatorAccounts& trusted);
   void on_claims_changed(Account& account);
   void apply_claimed_rules();
-  void find_exporters(const Account& account, OperatorAccounts& trusted);
-  void close_oldest_clients(Account& account, std::int64_t max_connections);
-  std::vector<std::shared_ptr<ConnectionHandle>> newest_clients(Account& account);
-  void close_surplus_client(const std::shared_ptr<ConnectionHandle>& client);
-  void close_client(const std::shared_ptr<ConnectionHandle>& client,
-                    CloseReason reason,
-                    std::string_view message);
-  void reload_claims(OperatorAccounts& trusted);
   std::shared_ptr<const ClientRules> make_rules(const Options& options,
                                                 std::shared_ptr<const Authenticator> authenticator);
 
@@ -207,8 +198,6 @@ class Server {
                     const Options& after,
                     const std::shared_ptr<OperatorAccounts>& trusted);
   void apply_account_rules(const Options& before, const Options& after);
-  void close_excess_clients(std::int64_t max_connections);
-  void close_unpinned(const Options& before, const Options& after);
   void remove_ports_file();
 
   const nats::NkeyPair key_;

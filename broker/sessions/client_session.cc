@@ -16,7 +16,6 @@
 
 #include <algorithm>
 #include <array>
-#include <map>
 #include <utility>
 
 #include <fmt/format.h>
@@ -36,10 +35,6 @@ constexpr std::size_t kMaxCachedPermissions = 1024;
 // Prefixes that servers add to reply subjects when they forward a request. Clients must not use
 // them. Source: nats-server server/client.go (isReservedReply)
 constexpr std::array<std::string_view, 3> kReservedReplies = {"_R_.", "$JS.ACK.", kRoutedReplies};
-
-// Queue group of servers that respond to system requests. Source: nats-server server/events.go
-// (sysGroup)
-constexpr std::string_view kSystemQueue = "_sys_";
 
 // Returns `"v1.30.0:python3:orders"`, without the parts missing in CONNECT.
 std::string client_text(const nats::ClientConnect& connect) {
@@ -69,35 +64,6 @@ std::string violation(std::string_view subject, std::string_view queue) {
     return fmt::format("Permissions Violation for Subscription to \"{}\"", subject);
   return fmt::format(
       "Permissions Violation for Subscription to \"{}\" using queue \"{}\"", subject, queue);
-}
-
-using DeniedSubjects = std::shared_ptr<const SubjectSet>;
-
-bool are_equal_sets(const DeniedSubjects& a, const DeniedSubjects& b) {
-  if (a == nullptr || b == nullptr) return a == b;
-  return *a == *b;
-}
-
-Permissions::SubscribeAccess subscribe_permission(const Identity& identity,
-                                                  std::string_view subject,
-                                                  std::string_view queue) {
-  if (queue == kSystemQueue) return Permissions::SubscribeAccess::denied;
-  if (identity.permissions == nullptr) return Permissions::SubscribeAccess::allowed;
-  return identity.permissions->may_subscribe(subject, queue);
-}
-
-// Combines members of one queue group that are removed together, so that other servers receive one
-// update. Skips members with a message limit, which a publisher may be removing concurrently.
-void merge_queue_members(const std::vector<SubscriptionPtr>& subscriptions) {
-  std::map<std::pair<std::string_view, std::string_view>, Subscription*> groups;
-  for (const SubscriptionPtr& subscription : subscriptions) {
-    if (subscription->queue.empty() || subscription->max > 0) continue;
-    const auto [group, is_new] =
-        groups.try_emplace({subscription->subject, subscription->queue}, subscription.get());
-    if (is_new) continue;
-    ++group->second->weight;
-    subscription->weight = 0;
-  }
 }
 
 std::int64_t count_tokens(std::string_view subject) {
@@ -360,7 +326,7 @@ void ClientSession::on_close(CloseReason reason) {
   expiry_.stop();
   state_ = snapshot_with_subscriptions();
   state_.reason = reason;
-  remove_all_subscriptions();
+  if (!subscriptions_.empty()) subscriptions_.remove_all(worker(), *identity_.account);
   if (identity_.account != nullptr) --identity_.account->clients();
   if (is_counted_) --clients_.connected();
   clients_.notify_closed(state_);
@@ -897,7 +863,7 @@ bool ClientSession::check_subscribe(const Operation& operation,
 void ClientSession::on_subscribe(const Operation& operation) {
   auto permission = Permissions::SubscribeAccess::allowed;
   if (!check_subscribe(operation, permission)) return;
-  if (!subscriptions_.contains(operation.sid)) {
+  if (subscriptions_.find(operation.sid) == nullptr) {
     auto subscription = std::make_shared<Subscription>();
     subscription->subject = operation.subject;
     subscription->queue = operation.queue;
@@ -905,128 +871,36 @@ void ClientSession::on_subscribe(const Operation& operation) {
     subscription->to = destination();
     if (permission == Permissions::SubscribeAccess::filtered)
       subscription->except = identity_.permissions->denied();
-    subscriptions_.insert(subscription);
-    clients_.dispatcher().subscribe(*identity_.account, subscription);
-    update_shadows(subscription);
+    subscriptions_.add(*identity_.account, subscription);
   }
   if (connect_->verbose) send_ok();
 }
 
 void ClientSession::on_unsubscribe(const Operation& operation) {
-  const auto found = subscriptions_.find(operation.sid);
-  if (found != subscriptions_.end()) {
-    Subscription& subscription = **found;
+  if (const SubscriptionPtr subscription = subscriptions_.find(operation.sid)) {
     // Set the limit before reading the counter: a publisher on another worker that delivers in
     // between then removes the subscription itself.
-    if (operation.number > 0) subscription.max = operation.number;
-    // Copied, because drop() erases the table entry.
-    if (operation.number == 0 || subscription.delivered >= operation.number)
-      remove_subscription(SubscriptionPtr(*found));
+    if (operation.number > 0) subscription->max = operation.number;
+    if (operation.number == 0 || subscription->delivered >= operation.number)
+      subscriptions_.remove(worker(), *identity_.account, subscription);
   }
   if (connect_->verbose) send_ok();
 }
 
-void ClientSession::remove_subscription(const SubscriptionPtr& subscription) {
-  clients_.dispatcher().unsubscribe(*identity_.account, *subscription);
-  remove_shadows(clients_.dispatcher(), shadows_, *subscription);
-  clients_.dispatcher().cancel_pending_requests(
-      worker(), *identity_.account, subscription->subject);
-  const auto found = subscriptions_.find(subscription->sid);
-  // The client may have reused the sid for a new subscription.
-  if (found != subscriptions_.end() && *found == subscription) subscriptions_.erase(found);
-}
-
-// Removes all subscriptions in state_ over several iterations; the session may be destroyed before
-// the last one is removed.
-void ClientSession::remove_all_subscriptions() {
-  if (subscriptions_.empty()) return;
-  subscriptions_.clear();
-  merge_queue_members(*state_.subscription_list);
-  worker().run_in_slices([&worker = worker(),
-                          &dispatcher = clients_.dispatcher(),
-                          &account = *identity_.account,
-                          subscriptions = state_.subscription_list,
-                          shadows = std::exchange(shadows_, {}),
-                          removed = std::size_t{0}]() mutable {
-    Subscription& subscription = *(*subscriptions)[removed++];
-    dispatcher.unsubscribe(account, subscription);
-    remove_shadows(dispatcher, shadows, subscription);
-    dispatcher.cancel_pending_requests(worker, account, subscription.subject);
-    return removed < subscriptions->size();
-  });
-}
-
 void ClientSession::on_max_delivered(const SubscriptionPtr& subscription) {
-  remove_subscription(subscription);
+  subscriptions_.remove(worker(), *identity_.account, subscription);
 }
 
-// Checks all subscriptions against the new identity, which may have another account. Unchanged
-// subscriptions are not interrupted.
 void ClientSession::update_subscriptions(Account& previous) {
-  SubscriptionTable updated;
-  for (const SubscriptionPtr& old : subscriptions_) {
-    const auto permission = subscribe_permission(identity_, old->subject, old->queue);
-    if (permission == Permissions::SubscribeAccess::denied) {
-      clients_.dispatcher().unsubscribe(previous, *old);
-      remove_shadows(clients_.dispatcher(), shadows_, *old);
-      write_err(fmt::format("{} (sid \"{}\")", violation(old->subject, {}), old->sid));
-      continue;
-    }
-    auto except = permission == Permissions::SubscribeAccess::filtered
-                      ? identity_.permissions->denied()
-                      : nullptr;
-    SubscriptionPtr subscription = old;
-    if (&previous != identity_.account || !are_equal_sets(old->except, except)) {
-      clients_.dispatcher().unsubscribe(previous, *old);
-      remove_shadows(clients_.dispatcher(), shadows_, *old);
-      subscription = copy_subscription(*old, std::move(except));
-      clients_.dispatcher().subscribe(*identity_.account, subscription);
-      update_shadows(subscription);
-    }
-    updated.insert(std::move(subscription));
-  }
-  subscriptions_ = std::move(updated);
-}
-
-// Updates the shadow subscriptions for the account's stream imports. Unchanged ones are not
-// interrupted.
-void ClientSession::update_shadows(const SubscriptionPtr& subscription) {
-  auto required = make_shadow_subscriptions(*identity_.account, *subscription);
-  const auto found = shadows_.find(subscription.get());
-  if (required.empty() && found == shadows_.end()) return;
-  auto& shadows = found == shadows_.end() ? shadows_[subscription.get()] : found->second;
-  update_shadow_subscriptions(clients_.dispatcher(), shadows, std::move(required));
-  if (shadows.empty()) shadows_.erase(subscription.get());
-}
-
-void ClientSession::remove_shadows(Dispatcher& dispatcher,
-                                   ShadowSubscriptions& shadows,
-                                   const Subscription& subscription) {
-  const auto found = shadows.find(&subscription);
-  if (found == shadows.end()) return;
-  update_shadow_subscriptions(dispatcher, found->second, {});
-  shadows.erase(found);
+  for (const SubscriptionPtr& denied : subscriptions_.authorize(identity_, previous))
+    write_err(fmt::format("{} (sid \"{}\")", violation(denied->subject, {}), denied->sid));
 }
 
 void ClientSession::update_account() {
   if (is_closed() || identity_.account == nullptr) return;
   mappings_ = identity_.account->settings()->mappings;
   update_limits();
-  for (const SubscriptionPtr& subscription : subscriptions_)
-    update_shadows(subscription);
-}
-
-SubscriptionPtr ClientSession::copy_subscription(const Subscription& old,
-                                                 std::shared_ptr<const SubjectSet> except) const {
-  auto subscription = std::make_shared<Subscription>();
-  subscription->subject = old.subject;
-  subscription->queue = old.queue;
-  subscription->sid = old.sid;
-  subscription->to = old.to;
-  subscription->max = old.max.load();
-  subscription->delivered = old.delivered.load();
-  subscription->except = std::move(except);
-  return subscription;
+  subscriptions_.update_imports(*identity_.account);
 }
 
 // ---- snapshots for monitoring and events
@@ -1050,8 +924,7 @@ SessionState ClientSession::snapshot() const {
 
 SessionState ClientSession::snapshot_with_subscriptions() const {
   SessionState state = snapshot();
-  state.subscription_list =
-      std::make_shared<std::vector<SubscriptionPtr>>(subscriptions_.begin(), subscriptions_.end());
+  state.subscription_list = std::make_shared<std::vector<SubscriptionPtr>>(subscriptions_.list());
   return state;
 }
 

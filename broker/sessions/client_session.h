@@ -3,10 +3,10 @@
 
 #include "broker/accounts/jwt_authentication.h"
 #include "broker/dispatch/account_sharing.h"
+#include "broker/sessions/client_subscriptions.h"
 #include "broker/sessions/clients.h"
 #include "broker/sessions/interned_string.h"
 #include "broker/sessions/session.h"
-#include "broker/sessions/subscription_table.h"
 #include "broker/subjects/text_hash.h"
 
 #include <functional>
@@ -81,9 +81,6 @@ class ClientSession final : public Session, private Requester {
   void on_max_delivered(const SubscriptionPtr& subscription) override;
 
  private:
-  using ShadowSubscriptions =
-      std::unordered_map<const Subscription*, std::vector<ShadowSubscription>>;
-
   ClientSession(SessionParams params, Clients& clients, std::shared_ptr<const ClientRules> rules);
   void apply_cookies(nats::ClientConnect& connect) const;
   void start();
@@ -141,15 +138,7 @@ class ClientSession final : public Session, private Requester {
   void on_subscribe(const Operation& operation);
   void on_unsubscribe(const Operation& operation);
   bool check_subscribe(const Operation& operation, Permissions::SubscribeAccess& permission);
-  void remove_subscription(const SubscriptionPtr& subscription);
-  void remove_all_subscriptions();
-  SubscriptionPtr copy_subscription(const Subscription& old,
-                                    std::shared_ptr<const SubjectSet> except) const;
   void update_subscriptions(Account& previous);
-  void update_shadows(const SubscriptionPtr& subscription);
-  static void remove_shadows(Dispatcher& dispatcher,
-                             ShadowSubscriptions& shadows,
-                             const Subscription& subscription);
 
   Clients& clients_;
   std::unique_ptr<const Cookies> cookies_;  // null: none
@@ -162,8 +151,7 @@ class ClientSession final : public Session, private Requester {
   Timer auth_timer_;
   Timer tls_timer_;
   Timer expiry_;  // expiry of the JWT
-  SubscriptionTable subscriptions_;
-  ShadowSubscriptions shadows_;                      // only subscriptions that have some
+  ClientSubscriptions subscriptions_{clients_.dispatcher()};
   std::shared_ptr<const SubjectMappings> mappings_;  // of the account; null: none
   using PermissionCache = std::unordered_map<std::string, bool, TextHash, std::equal_to<>>;
   std::unique_ptr<PermissionCache>

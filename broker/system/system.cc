@@ -232,7 +232,7 @@ void System::serve_subscribers() {
 void System::serve_latencies() {
   Account& system = server_.accounts().system();
   const std::string hash = latency_hash(server_.name());
-  server_.dispatcher().set_latency_identity(hash, system);
+  server_.dispatcher().requests().set_latency_identity(hash, system);
   server_.dispatcher().set_trace_publisher(
       [this](Account& account, const std::string& subject, Json events) {
         post_work([this, &account, subject, events = std::move(events)] {
@@ -248,7 +248,8 @@ void System::serve_latencies() {
         const auto half = Json::parse(message.payload);
         Account* account = half ? server_.accounts().find((*half)["account"].text()) : nullptr;
         if (account != nullptr)
-          server_.dispatcher().on_remote_latency(server_.internal().worker(), *account, *half);
+          server_.dispatcher().requests().on_remote_latency(
+              server_.internal().worker(), *account, *half);
       });
 }
 
