@@ -16,7 +16,7 @@ base::Result<ActionStatus> is_active(Context& context, const std::string& versio
   return facts.active_release == version ? ActionStatus::yes : ActionStatus::no;
 }
 
-// A server that somebody else has upgraded with a binary of their own needs none of natsctl.
+// A server that an operator has upgraded with another binary needs none of natsctl.
 base::Result<ActionStatus> probe_activation(Context& context) {
   const auto* node = TRY(node_of(context));
   if (TRY(is_active(context, context.plan.release.version)) == ActionStatus::yes)

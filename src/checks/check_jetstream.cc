@@ -53,18 +53,13 @@ const nats::MetaCluster* meta_of(const cluster::Sample& sample) {
   return jsz && jsz->meta_cluster ? &*jsz->meta_cluster : nullptr;
 }
 
-bool is_meta_leader(const cluster::Sample& sample) {
-  const auto* meta = meta_of(sample);
-  return meta && sample.varz && meta->leader == sample.varz->server_name;
-}
-
 // Returns the running servers of the meta group that are not in the plan.
 std::vector<std::string> not_in_plan(const plan::Plan& plan, const cluster::Snapshot& now) {
   std::set<std::string> names;
   for (const auto& [node, sample] : now.nodes) {
     const auto* meta = meta_of(sample);
     if (meta && !meta->leader.empty()) names.insert(meta->leader);
-    if (!is_meta_leader(sample)) continue;
+    if (!cluster::led_meta_group(sample)) continue;
     for (const auto& peer : meta->replicas) {
       if (peer.has_name() && !peer.offline && peer.active < gates::kMaxPeerSilence)
         names.insert(peer.name);
@@ -80,7 +75,7 @@ std::vector<std::string> not_in_plan(const plan::Plan& plan, const cluster::Snap
 
 bool is_pair(const cluster::Snapshot& now) {
   return std::any_of(now.nodes.begin(), now.nodes.end(), [](const auto& node) {
-    return is_meta_leader(node.second) && meta_of(node.second)->cluster_size == 2;
+    return cluster::led_meta_group(node.second) && meta_of(node.second)->cluster_size == 2;
   });
 }
 

@@ -2,7 +2,7 @@
 #include "base/text.h"
 #include "base/wait.h"
 #include "checks/cluster_checks.h"
-#include "checks/other_releases.h"
+#include "checks/outdated_servers.h"
 #include "cluster/unlisted_servers.h"
 
 #include <algorithm>
@@ -122,7 +122,7 @@ findings::Findings check_members(const Input& input) {
   return found;
 }
 
-std::string other_releases(const plan::Plan& plan, cluster::Poller& poller) {
+std::string describe_outdated_servers(const plan::Plan& plan, cluster::Poller& poller) {
   std::vector<cluster::UnlistedServer> servers;
   const auto are_gone = [&] {
     if (!servers.empty()) poller.poll_now();

@@ -7,7 +7,7 @@ namespace CLI {  // NOLINT(readability-identifier-naming): the library's own
 class App;
 }
 
-// What natsctl says to somebody who asks for help, or mistypes a command line.
+// The help, and the error messages for a mistyped command line.
 namespace cli {
 
 // Returns the text of `natsctl --help`, which fits a terminal of 80 x 24. The examples are the app's footer.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/damage.h"
 
+#include "base/excess.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "cluster/restart_risks.h"
@@ -20,10 +21,6 @@ struct ReplicaSamples {
 
   bool is_idle() const { return previous.stream->state.last_seq == now.stream->state.last_seq; }
 };
-
-std::uint64_t surplus(std::uint64_t value, std::uint64_t other) {
-  return value - std::min(value, other);
-}
 
 // Returns how many messages of a work queue or interest stream no consumer has received. Only the leader
 // of a consumer counts its pending messages. A work queue stores every message, so sequences tell, too.
@@ -48,7 +45,7 @@ std::optional<std::uint64_t> count_lacking(const nats::StreamDetail& one,
   if (may_have_expired) return 0;
   const auto at_most = one.state.messages + other.state.last_seq - one.state.last_seq;
   if (config.retention != "limits" && count_awaited(other) <= at_most) return 0;
-  return surplus(other.state.messages, at_most);
+  return base::excess(other.state.messages, at_most);
 }
 
 std::uint64_t count_lacking(const ReplicaSamples& one, const ReplicaSamples& other) {
@@ -57,14 +54,6 @@ std::uint64_t count_lacking(const ReplicaSamples& one, const ReplicaSamples& oth
   const auto now = count_lacking(*one.now.stream, *other.now.stream);
   if (before.value_or(across) == 0 || now.value_or(across) == 0) return 0;
   return std::max({across, before.value_or(0), now.value_or(0)});
-}
-
-// Replicas share the times of their messages. So `other` has stored a message that `one` has rejected.
-bool is_shifted(const GroupReplica& one, const GroupReplica& other) {
-  const auto& state = one.stream->state;
-  // A stream that has not stored a message since its server's start reports a zero time.
-  return state.last_ts >= "2000" && state.last_ts == other.stream->state.last_ts &&
-         state.last_seq < other.stream->state.last_seq;
 }
 
 // Returns whether the leader has nothing left to send to any replica.
@@ -100,6 +89,13 @@ bool has_lasted(const Damage& earlier, const Damage& later) {
 
 }  // namespace
 
+bool is_shifted(const GroupReplica& one, const GroupReplica& other) {
+  const auto& state = one.stream->state;
+  // A stream that has not stored a message since its server's start reports a zero time.
+  return state.last_ts >= "2000" && state.last_ts == other.stream->state.last_ts &&
+         state.last_seq < other.stream->state.last_seq;
+}
+
 std::string Damage::describe() const {
   std::vector<std::string> parts;
   for (const auto& [node, count] : lacking)
@@ -117,7 +113,8 @@ std::optional<Damage> find_damage(const Snapshot& now, const RaftGroupView& stre
     std::uint64_t most = 0;
     for (const auto& other : replicas) {
       most = std::max(most, count_lacking(one, other));
-      const auto behind = surplus(other.now.stream->state.last_seq, one.now.stream->state.last_seq);
+      const auto behind =
+          base::excess(other.now.stream->state.last_seq, one.now.stream->state.last_seq);
       if (is_shifted(one.now, other.now) && is_shifted(one.previous, other.previous)) {
         damage.is_shifted = true;
         most = std::max(most, behind);

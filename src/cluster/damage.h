@@ -39,6 +39,10 @@ struct Damage {
 
 using Damages = std::map<std::string, Damage>;  // by the key of the stream in RaftGroups
 
+// Returns whether `other` has the last message of `one` at a higher sequence. Replicas share the times of
+// their messages, so `other` has then stored a message that `one` has rejected.
+bool is_shifted(const GroupReplica& one, const GroupReplica& other);
+
 // Compares the replicas of a stream of `now`. The result may pass within moments, for example if a purge
 // has reached only one of them. Pure.
 std::optional<Damage> find_damage(const Snapshot& now, const RaftGroupView& stream);

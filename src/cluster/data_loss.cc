@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/data_loss.h"
 
+#include "base/excess.h"
 #include "cluster/snapshot_summary.h"
 
 #include <algorithm>
@@ -25,10 +26,6 @@ namespace {
 
 constexpr std::uint64_t kAnyNumber = std::numeric_limits<std::uint64_t>::max();
 
-std::uint64_t excess(std::uint64_t value, std::uint64_t over) {
-  return value - std::min(value, over);
-}
-
 std::uint64_t last_delivered_sequence(const RaftGroupView& stream) {
   std::uint64_t last = 0;
   for (const auto& replica : stream.replicas) {
@@ -47,10 +44,13 @@ std::uint64_t count_unacknowledged_removals(const StreamBaseline& before,
     // A message is removed with the last consumer that needs it.
     if (before.has_expiring_consumer || stream.consumer_detail.empty()) return 0;
   } else if (stream.config.retention == "limits" || delivered == 0) {
-    return excess(before.messages + excess(now.last_seq, before.last_seq), now.messages);
+    return base::excess(before.messages + base::excess(now.last_seq, before.last_seq),
+                        now.messages);
   }
-  const auto undelivered = excess(before.messages, excess(delivered + 1, before.first_seq));
-  return excess(undelivered, std::min(now.messages, excess(before.last_seq + 1, now.first_seq)));
+  const auto undelivered =
+      base::excess(before.messages, base::excess(delivered + 1, before.first_seq));
+  return base::excess(undelivered,
+                      std::min(now.messages, base::excess(before.last_seq + 1, now.first_seq)));
 }
 
 bool may_have_expired(const StreamBaseline& before, const GroupReplica& replica) {
@@ -83,7 +83,7 @@ std::uint64_t max_removed_by_limits(const StreamBaseline& before, const GroupRep
   if (config.allow_msg_ttl || may_have_expired(before, replica) ||
       may_have_been_full(before, *replica.stream))
     return kAnyNumber;
-  const auto received = excess(replica.stream->state.last_seq, before.last_seq);
+  const auto received = base::excess(replica.stream->state.last_seq, before.last_seq);
   if (received == 0) return 0;
   if (!config.mirror.is_null()) return kAnyNumber;  // it skips the sequences that its origin lacks
   if (!config.allow_rollup_hdrs) return config.max_msgs_per_subject > 0 ? received : 0;
@@ -102,9 +102,10 @@ std::uint64_t count_unexplained_removals(const StreamBaseline& before,
   const auto delivered = last_delivered_sequence(stream);
   auto fewest = kAnyNumber;
   for (const auto& replica : stream.replicas) {
-    fewest = std::min(fewest,
-                      excess(count_unacknowledged_removals(before, *replica.stream, delivered),
-                             max_removed_by_limits(before, replica)));
+    fewest =
+        std::min(fewest,
+                 base::excess(count_unacknowledged_removals(before, *replica.stream, delivered),
+                              max_removed_by_limits(before, replica)));
   }
   return fewest;
 }

@@ -9,12 +9,6 @@ namespace cluster {
 
 namespace {
 
-const nats::MetaCluster* led_meta_group(const Sample& sample) {
-  if (!sample.varz || !sample.jetstream) return nullptr;
-  const auto& meta = sample.jetstream->jsz.meta_cluster;
-  return meta && meta->leader == sample.varz->server_name ? &*meta : nullptr;
-}
-
 // Returns the names of the streams that the servers have, for each account with JetStream.
 std::map<std::string, std::set<std::string>> streams_by_account(const Snapshot& now,
                                                                 const std::string& domain) {

@@ -15,7 +15,7 @@
 
 namespace cluster {
 
-// Polls every node once per second, and whenever somebody waits for a sample. Servers of large
+// Polls every node once per second, and whenever a caller waits for a sample. Servers of large
 // clusters are polled less often. Uses HTTP for nodes with a monitoring port, else the system account.
 //
 // A node that does not respond has a Sample with the error and without data of earlier polls. A

@@ -314,10 +314,8 @@ JetStreamBaseline make_jetstream_baseline(const Snapshot& snapshot) {
     if (result.taken == base::WallTime() || now < result.taken) result.taken = now;
   }
   for (const auto& [node, sample] : snapshot.nodes) {
-    const auto* meta = sample.jetstream && sample.jetstream->jsz.meta_cluster
-                           ? &*sample.jetstream->jsz.meta_cluster
-                           : nullptr;
-    if (!meta || !sample.varz || meta->leader != sample.varz->server_name) continue;
+    const auto* meta = led_meta_group(sample);
+    if (!meta) continue;
     const auto add_peer = [&](const std::string& id, const std::string& name) {
       result.peers[id.empty() ? name : id] = name;
     };

@@ -79,6 +79,9 @@ struct Sample {
 // every state, also in lame duck mode and after a peer removal, when /jsz reports "disabled".
 bool has_jetstream(const Sample& sample);
 
+// Returns the meta group if this server says that it leads it, and otherwise nullptr.
+const nats::MetaCluster* led_meta_group(const Sample& sample);
+
 // Returns the JetStream domain of the server; empty: the default domain. The servers of one domain
 // share one meta group, across all clusters of a super-cluster; a leaf node usually has another
 // domain.

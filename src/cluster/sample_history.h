@@ -25,7 +25,7 @@ class SampleHistory {
 
   void expire_jetstream() { interval_ = {}; }  // the next request is due now
 
-  // A poll for which somebody waits includes JetStream so many times as often as the others.
+  // A poll for which a caller waits includes JetStream so many times as often as the others.
   static constexpr int kHurry = 4;
   void hurry_jetstream(base::Time now);
 

@@ -40,10 +40,7 @@ plan::NodeView make_node_view(const Sample* sample) {
   view.access_only = is_access_only(*sample);
   view.healthy = sample->healthz && sample->healthz->ok();
   view.jetstream = has_jetstream(*sample);
-  const auto* meta = sample->jetstream && sample->jetstream->jsz.meta_cluster
-                         ? &*sample->jetstream->jsz.meta_cluster
-                         : nullptr;
-  view.meta_leader = meta && !varz.server_name.empty() && meta->leader == varz.server_name;
+  view.meta_leader = led_meta_group(*sample) != nullptr;
   if (sample->jetstream) {
     const auto& jsz = sample->jetstream->jsz;
     view.groups = jsz.streams + jsz.consumers;
@@ -81,6 +78,13 @@ void add_stream_sizes(plan::ClusterView& view, const plan::Plan& plan, const Sna
 
 }  // namespace
 
+const nats::MetaCluster* led_meta_group(const Sample& sample) {
+  if (!sample.varz || !sample.jetstream) return nullptr;
+  const auto& meta = sample.jetstream->jsz.meta_cluster;
+  return meta && !meta->leader.empty() && meta->leader == sample.varz->server_name ? &*meta
+                                                                                   : nullptr;
+}
+
 bool has_jetstream(const Sample& sample) {
   return sample.varz && !sample.varz->jetstream.fields().empty();
 }
@@ -111,8 +115,9 @@ plan::ClusterView observe(const plan::Plan& plan, const Snapshot& snapshot) {
   view.replication = total_of(replication_candidates(plan, snapshot));
   add_stream_sizes(view, plan, snapshot);
   for (const auto& node : plan.nodes) {
-    view.nodes[node.name] = make_node_view(snapshot.find(node.name));
-    view.nodes[node.name].restart_time = restart_time(node);
+    auto& seen = view.nodes[node.name] = make_node_view(snapshot.find(node.name));
+    seen.restart_time = restart_time(node);
+    seen.has_template = platform::traits_of(node.executor).starts_from_template;
   }
   for (const auto& node : plan.excluded_nodes)
     view.excluded_bytes += make_node_view(snapshot.find(node.name)).stored;
@@ -120,8 +125,6 @@ plan::ClusterView observe(const plan::Plan& plan, const Snapshot& snapshot) {
     const auto* sample = snapshot.find(plan.temp_node->node.name);
     if (sample && sample->varz) view.nodes[plan.temp_node->node.name] = make_node_view(sample);
   }
-  for (const auto& node : plan.nodes)
-    view.nodes[node.name].has_template = platform::traits_of(node.executor).starts_from_template;
   return view;
 }
 

@@ -21,7 +21,7 @@ enum class Connections { one, several };
 //
 // jsz lists every stream and consumer, page by page, and is expensive for the server. A small
 // response is fetched with every poll. One with 2,000 consumers is fetched every eight seconds, or
-// every two seconds while somebody waits (SampleHistory::hurry_jetstream).
+// every two seconds while a caller waits (SampleHistory::hurry_jetstream).
 //
 // With several connections, a distant server gets its requests at the same time. A poll then takes
 // one round trip if the server was healthy at the previous one.

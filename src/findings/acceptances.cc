@@ -37,6 +37,14 @@ bool Acceptances::covers(std::string_view id, std::string_view subject) const {
   });
 }
 
+bool Acceptances::mentions(std::string_view id) const {
+  return std::ranges::any_of(entries, [&](const auto& entry) { return id_of(entry) == id; });
+}
+
+void Acceptances::revoke(std::string_view id) {
+  std::erase_if(entries, [&](const auto& entry) { return id_of(entry) == id; });
+}
+
 void Acceptances::add(const std::string& entry) {
   if (!base::contains(entries, entry)) entries.push_back(entry);
 }

@@ -23,6 +23,12 @@ struct Acceptances {
   // Returns whether the risk `id` is accepted for this subject.
   bool covers(std::string_view id, std::string_view subject = {}) const;
 
+  // Returns whether the risk is accepted for any subject.
+  bool mentions(std::string_view id) const;
+
+  // Removes all entries for the risk.
+  void revoke(std::string_view id);
+
   // Adds the entry unless it is already there.
   void add(const std::string& entry);
   void add_all(const std::vector<std::string>& more);

@@ -89,10 +89,10 @@ MetaView meta_view(const GateContext& context,
   for (const auto& node : members) {
     if (jetstream.is_unavailable(node) || jetstream.disabled.contains(node)) continue;
     const auto& sample = context.now.nodes.at(node);
-    const auto& meta = sample.jetstream->jsz.meta_cluster;
-    if (!meta || meta->leader != sample.varz->server_name) continue;
+    const auto* meta = cluster::led_meta_group(sample);
+    if (!meta) continue;
     if (view) return {};  // several servers claim to be the leader
-    view = {.leader = node, .view = &*meta};
+    view = {.leader = node, .view = meta};
     const auto* earlier = sample.jetstream_before.get();
     if (earlier && earlier->jsz.meta_cluster &&
         earlier->jsz.meta_cluster->leader == sample.varz->server_name) {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/excess.h"
 #include "base/shell.h"
 #include "cluster/damage.h"
 #include "cluster/data_loss.h"
@@ -173,14 +174,8 @@ bool starts_later(const GroupReplica& replica, const GroupReplica& other) {
   return !may_expire(other) || (first && other_first && *first - *other_first > kClockMargin);
 }
 
-// Returns whether one has a higher sequence than the other for the same last message. Replicas
-// share the times of their messages, so one has stored a message that the other has rejected.
 bool has_shifted_sequences(const GroupReplica& replica, const GroupReplica& leader) {
-  const auto& one = stream_state(replica);
-  const auto& other = stream_state(leader);
-  // A stream that has not stored a message since its server's start reports a zero time.
-  const bool has_time = one.last_ts >= "2000";
-  return has_time && one.last_ts == other.last_ts && one.last_seq != other.last_seq;
+  return cluster::is_shifted(replica, leader) || cluster::is_shifted(leader, replica);
 }
 
 // Returns whether the replica lacked, in an earlier sample, the oldest messages that the leader
@@ -227,7 +222,7 @@ bool keeps_removed_messages(const ReplicaHistory& replica,
   const auto removed = [](const nats::StreamState& state) {
     return state.last_seq - state.messages;
   };
-  const auto progress = removed(now) - std::min(removed(now), removed(previous));
+  const auto progress = base::excess(removed(now), removed(previous));
   return removed(now) + progress + dead < removed(stream_state(earlier));
 }
 

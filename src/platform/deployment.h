@@ -36,7 +36,7 @@ class Deployment {
   // it can do without this server. Read-only.
   virtual base::Result<std::string> find_unready_peers() { return std::string(); }
 
-  // Says what somebody else has changed about the server's next start since begin_change(), and what to
+  // Says what another writer has changed about the server's next start since begin_change(), and what to
   // do about it. Empty: nothing. Read-only.
   virtual std::string find_foreign_change() { return {}; }
 

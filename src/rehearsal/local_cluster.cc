@@ -89,9 +89,8 @@ const plan::Node* find_isolated_node(const LocalCluster& cluster) {
     const auto* sample = now.find(node.name);
     if (!sample || !sample->varz || !sample->jetstream || !cluster::is_clustered(*sample)) continue;
     members.emplace_back(&node, sample);
-    const auto& meta = sample->jetstream->jsz.meta_cluster;
-    if (meta && meta->leader == sample->varz->server_name)
-      leading[cluster::domain_of(*sample)] = &*meta;
+    if (const auto* meta = cluster::led_meta_group(*sample))
+      leading[cluster::domain_of(*sample)] = meta;
   }
   for (const auto& [node, sample] : members) {
     const auto leader = leading.find(cluster::domain_of(*sample));

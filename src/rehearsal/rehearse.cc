@@ -291,8 +291,7 @@ Input read_recorded_cluster(const upgrade::Settings& settings, const Options& op
   auto playbook = upgrade::load_playbook(*plan);
   if (!playbook) return input;
   input.plan = *std::move(plan);
-  for (const auto& entry : settings.accept.entries)
-    input.plan.policy.accept.add(entry);
+  input.plan.policy.accept.add_all(settings.accept.entries);
   input.playbook = *std::move(playbook);
   input.cluster = *std::move(cluster);
   auto path = path_of_snapshot(input.plan, input.cluster, input.playbook);

@@ -137,7 +137,7 @@ std::optional<Conflict> Leases::find_conflict(const Status& status) const {
   return Conflict{Reason::locked, describe_run(*found) + " has changed these servers meanwhile"};
 }
 
-// Returns false if somebody else has written a copy since it was read.
+// Returns false if another process has written a copy since it was read.
 bool Leases::write(Json lease, const std::optional<RunRecord>& record) {
   const bool releases = lease.is_null();
   const auto document = releases && !record ? Json()

@@ -93,7 +93,7 @@ struct RunState {
 
   std::optional<Question> question;  // the run waits for its approval
   std::optional<std::string> hold;   // why --hold-while holds the run
-  std::set<std::string> approved;    // the nodes whose upgrade somebody has approved
+  std::set<std::string> approved;    // the nodes whose upgrade is approved
   // The node whose approval was open when the run paused; empty: none. The last lines of the run have
   // said that `resume` approves it. After kill -9 nobody was told that, so the run asks again.
   std::string unanswered;

@@ -57,7 +57,7 @@ struct RunnerOptions {
   // Returns the pending control request from another terminal.
   std::function<std::optional<RequestReceived>()> pending_request;
   Oversight oversight = {};  // of a new or resumed run
-  // Returns the answer to the question with this Question::seq, if somebody has sent one.
+  // Returns the answer to the question with this Question::seq, if there is one.
   std::function<std::optional<ApprovalGiven>(std::uint64_t question)> pending_approval;
   // Runs the command of --hold-while.
   std::function<base::Result<base::CommandResult>(const base::Command&)> run_command =

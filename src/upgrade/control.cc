@@ -55,7 +55,7 @@ int send_and_confirm(const run::RunStore& store,
   return run::kSuccess;
 }
 
-// `natsctl resume` for a run that another process executes, and that waits for somebody.
+// `natsctl resume` for a run that another process executes, and that waits for an approval or a hold.
 int answer_waiting_run(const Settings& settings,
                        const run::RunState& state,
                        const RunOptions& options) {

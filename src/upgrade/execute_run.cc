@@ -12,7 +12,7 @@
 #include "base/user_name.h"
 #include "base/wait.h"
 #include "checks/failed_logins.h"
-#include "checks/other_releases.h"
+#include "checks/outdated_servers.h"
 #include "gates/gate_waiter.h"
 #include "output/console.h"
 #include "output/run_summary.h"
@@ -125,7 +125,7 @@ run::RunnerOptions runner_options(Session& session,
   result.loss = [&traffic](run::Count count) { return traffic.loss(count); };
   result.count_lost_messages = [&traffic] { return traffic.current_result().handover.lost; };
   result.find_outdated_servers = [&session] {
-    return checks::other_releases(session.plan, *session.poller);
+    return checks::describe_outdated_servers(session.plan, *session.poller);
   };
   if (traffic.flows()) result.traffic = [&traffic] { return traffic.finish(); };
   return result;

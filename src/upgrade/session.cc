@@ -44,14 +44,10 @@ Session::Session(const Settings& options, plan::Plan initial_plan)
     if (!plan.system_auth) plan.system_auth.emplace();
     override_auth(*plan.system_auth, settings.system);
   }
-  for (const auto& entry : settings.accept.entries)
-    plan.policy.accept.add(entry);
+  plan.policy.accept.add_all(settings.accept.entries);
   // A repair compares every stream, whatever was accepted for an upgrade.
-  if (plan.policy.playbook == playbook::kRepair) {
-    std::erase_if(plan.policy.accept.entries, [](const auto& entry) {
-      return findings::id_of(entry) == cluster::kStreamDamaged.id;
-    });
-  }
+  if (plan.policy.playbook == playbook::kRepair)
+    plan.policy.accept.revoke(cluster::kStreamDamaged.id);
   const auto& tls = plan.auth.empty() && plan.system_auth ? *plan.system_auth : plan.auth;
   poller = std::make_unique<cluster::Poller>(*clock, cluster::system_settings(plan), tls);
   for (const auto& node : plan.nodes) {

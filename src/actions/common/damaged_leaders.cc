@@ -43,10 +43,7 @@ std::optional<cluster::Damage> accepted_damage(const Context& context,
 }
 
 base::Result<void> avoid_damaged_leaders(Context& context) {
-  if (std::ranges::none_of(context.plan.policy.accept.entries, [](const auto& entry) {
-        return findings::id_of(entry) == cluster::kStreamDamaged.id;
-      }))
-    return {};
+  if (!context.plan.policy.accept.mentions(cluster::kStreamDamaged.id)) return {};
   context.poller.renew_jetstream();
   const auto now = context.poller.poll_now();
   const bool are_all_up = std::ranges::all_of(context.plan.nodes, [&](const plan::Node& node) {

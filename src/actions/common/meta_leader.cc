@@ -61,8 +61,7 @@ Result<bool> wait_for_new_leader(const Context& context, const std::string& node
 bool was_leader_in_last_sample(const Context& context, const std::string& node) {
   const auto snapshot = context.poller.latest();
   const auto* sample = snapshot.find(node);
-  return sample && sample->jetstream && sample->jetstream->jsz.meta_cluster &&
-         sample->jetstream->jsz.meta_cluster->leader == node;
+  return sample && cluster::led_meta_group(*sample);
 }
 
 }  // namespace

@@ -129,9 +129,7 @@ Result<void> check_no_member_is_down(Context& context) {
 // Returns the streams whose replicas differ, also if that is accepted. Any of them may be the good one.
 Result<Failures> find_damaged(Context& context) {
   auto plan = context.plan;
-  std::erase_if(plan.policy.accept.entries, [](const auto& entry) {
-    return findings::id_of(entry) == cluster::kStreamDamaged.id;
-  });
+  plan.policy.accept.revoke(cluster::kStreamDamaged.id);
   Failures failures;
   const auto are_equal = [&]() -> Result<bool> {
     const auto now = TRY(poll_all_streams(context));

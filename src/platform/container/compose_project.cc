@@ -183,7 +183,7 @@ Result<void> ComposeProject::set_image(const std::string& image, Direction direc
   const auto text = TRY(host_.read(source.file));
   if (text.size() < source.offset ||
       text.compare(source.offset, source.value.size(), source.value) != 0)
-    return Error(ErrorCode::refused, source.file.string() + " is being edited by somebody else");
+    return Error(ErrorCode::refused, source.file.string() + " is being edited by another writer");
   config_.reset();
   return host_.write(source.file, with_value(text, source, edit.value));
 }

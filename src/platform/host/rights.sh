@@ -94,7 +94,7 @@ controls() { # IDENTITY PATH [way]: true if it is one of the writers
   return 1
 }
 
-# Root runs scripts and programs from the node's directory. Until that exists, somebody else may create it, so it is checked again.
+# Root runs scripts and programs from the node's directory. Until that exists, another writer may create it, so it is checked again.
 check_directory() {
   [ -n "$unchecked_directory" ] && is_root || return 0
   set -- "$unchecked_directory"

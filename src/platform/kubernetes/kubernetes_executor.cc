@@ -439,7 +439,7 @@ Result<StatefulSet> KubernetesExecutor::wait_for_controller() {
   return stateful_set;
 }
 
-// The next Pod gets the template as it is, even if somebody else has changed it or has removed
+// The next Pod gets the template as it is, even if another writer has changed it or has removed
 // natsctl's annotations. The server must not stay down (I7).
 Result<base::ProcessId> KubernetesExecutor::start(const StartSpec&) {
   const auto stateful_set = TRY(wait_for_controller());

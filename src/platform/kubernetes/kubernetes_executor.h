@@ -30,7 +30,7 @@
 // another node's Pod is deleted outside the run, for example when a Kubernetes node is drained, it is
 // recreated with the new release. The previous update strategy is restored when every Pod matches the
 // template. Until then the strategy stays OnDelete, because any other would continue the rollout without
-// natsctl. While the run holds the lease, it notices if somebody else changes the template or the
+// natsctl. While the run holds the lease, it notices if another writer changes the template or the
 // strategy, and does not overwrite that.
 //
 // All state is in annotations of the StatefulSet (pod.h, rollout.h, stateful_set_client.h).

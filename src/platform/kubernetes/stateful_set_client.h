@@ -39,7 +39,7 @@ class StatefulSetClient final : public RecordStore {
   base::Result<void> remove_record();
 
   // Takes the template and the update strategy as they are now. Until end_run(), natsctl does not
-  // overwrite a change that somebody else makes to them. This also holds for other objects of
+  // overwrite a change that another writer makes to them. This also holds for other objects of
   // this class.
   base::Result<void> begin_run();
   // After the last step: restores the update strategy, and verifies that nobody has changed it or the
@@ -49,7 +49,7 @@ class StatefulSetClient final : public RecordStore {
   // After a change outside the run, OnDelete stays until the next run ends. The operator is told to
   // give the owner the new image, which would otherwise start a rolling update.
   base::Result<void> end_run();
-  // Returns ErrorCode::refused if somebody else has made such a change.
+  // Returns ErrorCode::refused if another writer has made such a change.
   base::Result<void> check_unchanged(const StatefulSet& set) const;
 
   // Sets the image of future Pods and the update strategy OnDelete, and records the former ones. Does

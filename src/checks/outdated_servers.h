@@ -10,6 +10,6 @@ namespace checks {
 
 // Returns a sentence about the servers that are neither listed nor excluded and run another release
 // than the plan's; empty if there are none. Sends requests to them.
-std::string other_releases(const plan::Plan& plan, cluster::Poller& poller);
+std::string describe_outdated_servers(const plan::Plan& plan, cluster::Poller& poller);
 
 }  // namespace checks
