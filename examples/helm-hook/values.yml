@@ -53,7 +53,6 @@ extraResources:
   - { apiGroups: [""], resources: [pods], verbs: [get, list, create, delete] }
   - { apiGroups: [""], resources: [pods/log], verbs: [get] }
   - { apiGroups: [""], resources: [events], verbs: [create] }
-  - { apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list] }
   - { apiGroups: [""], resources: [configmaps], resourceNames: [nats-config], verbs: [get] }
 
 - apiVersion: rbac.authorization.k8s.io/v1

@@ -15,7 +15,6 @@ rules:
 # Optional: the Events of a run, for `kubectl describe statefulset`.
 - { apiGroups: [""], resources: [events], verbs: [create] }
 # Read by `natsctl check`.
-- { apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list] }
 - { apiGroups: [""], resources: [configmaps], resourceNames: [nats-config], verbs: [get] }
 # Only if configuration files or variables of the servers come from Secrets: list them here.
 # - { apiGroups: [""], resources: [secrets], resourceNames: [nats-users], verbs: [get] }

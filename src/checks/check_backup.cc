@@ -28,14 +28,6 @@ const findings::Kind kBackupSpace(
                     "this host. It requires as much free space as the streams take before "
                     "compression."});
 
-const findings::Kind kBackupSize(
-    {.id = "backup-size",
-     .severity = findings::Severity::note,
-     .why = "The backup is made before the first restart, and takes time.",
-     .explanation = "natsctl writes a snapshot of every stream to policy.jetstream.backup on "
-                    "this host, in the format of `nats stream backup`. It does not delete the "
-                    "backup afterwards."});
-
 const findings::Kind kNotBackedUp(
     {.id = "not-backed-up",
      .severity = findings::Severity::note,
@@ -96,9 +88,7 @@ findings::Findings check_backup(const Input& input) {
       fmt::format("The backup takes about {} in {}", base::format_bytes(bytes), directory.string());
   const auto available = base::free_space(directory);
   // A recorded snapshot may be checked on another host than the upgrade runs on.
-  if (!input.poller || (available && *available > bytes)) {
-    found.push_back(kBackupSize.at("", size + "."));
-  } else {
+  if (input.poller && !(available && *available > bytes)) {
     found.push_back(kBackupSpace.at("",
                                     size + ", which is not available.",
                                     "Free disk space, or change policy.jetstream.backup."));

@@ -3,6 +3,7 @@
 #include "checks/config_checks.h"
 #include "checks/running_node.h"
 #include "config/config_files.h"
+#include "findings/not_checked.h"
 #include "net/certificate.h"
 #include "net/dialer.h"
 #include "platform/platform.h"
@@ -38,14 +39,6 @@ const findings::Kind kCertificateChange(
          "missing "
          "in its ca_file, and natsctl does not know which peers depend on it. This is expected "
          "when you remove an old authority in the last step of a rotation."});
-
-const findings::Kind kCertificateNotCompared(
-    {.id = "certificate-not-compared",
-     .severity = findings::Severity::note,
-     .why = "natsctl cannot test whether new connections will work with it.",
-     .explanation =
-         "The file may be newer than what the server has loaded, as after every renewal. "
-         "natsctl could not compare it with what the server uses now."});
 
 // Returns whether the server also connects to its peers with the listener's certificate.
 bool connects_to_peers(Listener listener) {
@@ -199,7 +192,7 @@ class CertificateCheck {
   }
 
   void report_not_compared(const std::string& file, const std::string& reason) {
-    found_.push_back(kCertificateNotCompared.at(
+    found_.push_back(findings::kNotChecked.at(
         running_.node.name, fmt::format("{} may have changed, and {}.", file, reason)));
   }
 

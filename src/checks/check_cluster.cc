@@ -15,6 +15,15 @@
 
 namespace checks {
 
+const findings::Kind kTunnelFailed(
+    {.id = "tunnel-failed",
+     .severity = findings::Severity::error,
+     .why = "natsctl cannot watch a server that it does not reach.",
+     .explanation = "If this host does not reach a server's ports, natsctl connects through ssh to "
+                    "its host, or through the Kubernetes API server. sshd must allow TCP "
+                    "forwarding, which is its default. Kubernetes must grant the permission "
+                    "`create pods/portforward`."});
+
 namespace {
 
 const findings::Kind kServerUnreachable(
@@ -80,15 +89,6 @@ const findings::Kind kTempNodeNotAdvertised(
      .why = "Its clients could not find the temporary node.",
      .explanation = "Clients learn the address of the temporary node from the server to which "
                     "they are connected. A server with cluster.no_advertise does not tell them."});
-
-const findings::Kind kTunnelFailed(
-    {.id = "tunnel-failed",
-     .severity = findings::Severity::error,
-     .why = "natsctl cannot watch a server that it does not reach.",
-     .explanation = "If this host does not reach a server's ports, natsctl connects through ssh to "
-                    "its host, or through the Kubernetes API server. sshd must allow TCP "
-                    "forwarding, which is its default. Kubernetes must grant the permission "
-                    "`create pods/portforward`."});
 
 const nats::Varz* varz_of(const cluster::Snapshot& now, const std::string& node) {
   const auto* sample = now.find(node);

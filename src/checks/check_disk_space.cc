@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/units.h"
 #include "checks/host_checks.h"
+#include "platform/audit.h"
 
 #include <cstdint>
 #include <system_error>
@@ -22,14 +23,6 @@ const findings::Kind kDiskFull(
          "natsctl keeps the old and the new binary in executor.dir, so that it can roll back. "
          "It also needs room for a copy in progress, and 64 MiB for the server's log."});
 
-const findings::Kind kDirectoryNotWritable(
-    {.id = "directory-not-writable",
-     .severity = findings::Severity::error,
-     .why = "natsctl stores the node's releases there.",
-     .explanation =
-         "With sudo, natsctl creates executor.dir for root. Otherwise the directory must belong to "
-         "the user that natsctl uses on the node's host, or that user must be able to create it."});
-
 // The old binary, the new one, and a copy in progress.
 std::uint64_t required_bytes(const plan::Release& release) {
   std::error_code failed;
@@ -40,7 +33,7 @@ std::uint64_t required_bytes(const plan::Release& release) {
 }  // namespace
 
 findings::Finding directory_not_writable(const plan::Node& node) {
-  return kDirectoryNotWritable.at(
+  return platform::kDirectoryUnusable.at(
       node.name,
       fmt::format("natsctl cannot write in {}.", node.executor.dir.parent_path().string()),
       node.executor.sudo ? "Set executor.dir to a directory on a writable file system."

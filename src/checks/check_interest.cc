@@ -1,20 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "checks/cluster_checks.h"
 #include "cluster/missing_subscriptions.h"
+#include "findings/not_checked.h"
 
 namespace checks {
-
-namespace {
-
-const findings::Kind kUncheckedSubscriptions(
-    {.id = "unchecked-subscriptions",
-     .severity = findings::Severity::note,
-     .why = "natsctl would not notice if this server lacked a subscription of another one.",
-     .explanation = "natsctl compares the subscriptions that the servers know of each other. It "
-                    "skips a server that does not answer or has too many of them. Releases "
-                    "before 2.10.26 do not list the subscriptions behind their gateways."});
-
-}  // namespace
 
 findings::Findings check_interest(const Input& input) {
   const auto servers = cluster::comparable_servers(input.plan);
@@ -29,7 +18,7 @@ findings::Findings check_interest(const Input& input) {
                 .findings;
   for (const auto& [node, reason] : subscriptions.unchecked)
     found.push_back(
-        kUncheckedSubscriptions.at(node, "The comparison is incomplete: " + reason + "."));
+        findings::kNotChecked.at(node, "Its subscriptions were not all compared: " + reason + "."));
   return found;
 }
 

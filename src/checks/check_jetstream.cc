@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text.h"
+#include "checks/cluster_checks.h"
 #include "checks/gate_preview.h"
 #include "checks/jetstream_checks.h"
 #include "checks/stream_plan.h"
@@ -24,14 +25,6 @@ const findings::Kind kJetStreamUnknown(
      .explanation = "The server has JetStream, but its /jsz did not answer. A server with very "
                     "many streams or consumers may need several seconds for it."});
 
-const findings::Kind kUnlistedJetStreamServers(
-    {.id = "unlisted-jetstream-servers",
-     .severity = findings::Severity::error,
-     .why = "natsctl cannot calculate the quorum of a stream without all its servers.",
-     .explanation = "Every server of the JetStream meta group must be under `nodes` in the plan, "
-                    "also those of other clusters. A server that is also in `excluded_servers` "
-                    "is monitored but not changed."});
-
 const findings::Kind kMetaGroupUnhealthy(
     {.id = "meta-group-unhealthy",
      .severity = findings::Severity::error,
@@ -39,14 +32,6 @@ const findings::Kind kMetaGroupUnhealthy(
      .explanation = "The meta group places streams and answers the JetStream API. Before a run, "
                     "JetStream must be enabled on all its servers, they must agree on a leader, "
                     "and the group must have no other peers."});
-
-const findings::Kind kReplicasBehind(
-    {.id = "replicas-behind",
-     .severity = findings::Severity::note,
-     .why = "The run waits for this before it stops a server.",
-     .explanation = "A replica, a peer of the meta group, a mirror or a source lags behind. On a "
-                    "busy cluster this passes by itself. If it does not, the first gate of the "
-                    "run times out without having changed a server."});
 
 const nats::MetaCluster* meta_of(const cluster::Sample& sample) {
   const auto* jsz = sample.jetstream ? &sample.jetstream->jsz : nullptr;
@@ -79,22 +64,15 @@ bool is_pair(const cluster::Snapshot& now) {
   });
 }
 
-// Returns whether two samples exist; progress is not visible in a single one.
-bool has_two_samples(const cluster::Snapshot& now) {
-  return std::all_of(now.nodes.begin(), now.nodes.end(), [](const auto& node) {
-    return !node.second.jetstream || node.second.jetstream_before;
-  });
-}
-
 // Ignores the conditions that are unknown, since other findings name the servers without data. Damage
 // is reported by check_damage().
 void add_unmet(findings::Findings& found,
-               const findings::Kind& kind,
+
                const std::vector<std::string>& conditions,
                const Input& input) {
   for (const auto& result : preview_gate(conditions, input.plan, input.now)) {
     if (result.status == gates::ConditionStatus::not_met && !result.is_damage && !result.is_lasting)
-      found.push_back(to_finding(kind, result));
+      found.push_back(to_finding(kMetaGroupUnhealthy, result));
   }
 }
 
@@ -145,20 +123,14 @@ findings::Findings check_jetstream(const Input& input) {
   if (!found.empty()) return found;
   if (const auto others = not_in_plan(input.plan, input.now); !others.empty()) {
     for (const auto& server : others)
-      found.push_back(kUnlistedJetStreamServers.at(
+      found.push_back(kUnlistedServers.at(
           server, "It is in the JetStream meta group, but not in the plan.", "Add it to `nodes`."));
     return found;
   }
-  add_unmet(found, kMetaGroupUnhealthy, {"jetstream-enabled", "meta-leader-agreed"}, input);
+  add_unmet(found, {"jetstream-enabled", "meta-leader-agreed"}, input);
   // A repair or a replacement may be about to remove a peer.
-  if (input.occasion == Occasion::before_run)
-    add_unmet(found, kMetaGroupUnhealthy, {"meta-peers-match"}, input);
+  if (input.occasion == Occasion::before_run) add_unmet(found, {"meta-peers-match"}, input);
   if (are_all_servers_seen(input)) add_unhealthy_groups(found, input);
-  if (found.empty() && has_two_samples(input.now))
-    add_unmet(found,
-              kReplicasBehind,
-              {"meta-peers-current", "replicas-current", "streams-caught-up", "sources-followed"},
-              input);
   const bool restarts_a_node = std::ranges::any_of(
       input.nodes, [&](const plan::Node* node) { return is_restarted(input, node->name); });
   if (restarts_a_node && are_all_servers_seen(input) && is_pair(input.now))

@@ -12,8 +12,6 @@
 
 namespace checks {
 
-namespace {
-
 const findings::Kind kUnlistedServers(
     {.id = "unlisted-servers",
      .severity = findings::Severity::error,
@@ -21,7 +19,10 @@ const findings::Kind kUnlistedServers(
      .explanation = "A successful upgrade means that every server runs the new release. The plan "
                     "must therefore list each server of the cluster, and each cluster behind a "
                     "gateway, under `nodes` or `excluded_servers`. A server that is in both is "
-                    "monitored but not changed."});
+                    "monitored but not changed. Every server of the JetStream meta group must be "
+                    "under `nodes`, since natsctl calculates quorums from them."});
+
+namespace {
 
 const findings::Kind kUnknownExclusion(
     {.id = "unknown-exclusion",

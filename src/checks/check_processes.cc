@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/contains.h"
 #include "base/yaml_writer.h"
+#include "checks/cluster_checks.h"
 #include "checks/for_each_host.h"
 #include "checks/host_checks.h"
 #include "config/read_config.h"
@@ -37,15 +38,6 @@ const findings::Kind kWrongProcess(
      .explanation =
          "natsctl finds a server's process by the node's `client` address, and observes it "
          "at its `monitor` address. Both must belong to the same server."});
-
-const findings::Kind kPortClosed(
-    {.id = "port-closed",
-     .severity = findings::Severity::error,
-     .why = "natsctl cannot watch a server that it does not reach.",
-     .explanation =
-         "A firewall or the listen address of the server "
-         "keeps this host from connecting. natsctl would go through ssh instead, but sshd has "
-         "`AllowTcpForwarding no`, or the key has a restriction."});
 
 const findings::Kind kCommandUnknown(
     {.id = "command-unknown",
@@ -217,7 +209,7 @@ findings::Findings check_process(const plan::Node& node,
 }  // namespace
 
 findings::Finding port_closed(const plan::Node& node, int port) {
-  return kPortClosed.at(
+  return kTunnelFailed.at(
       node.name,
       fmt::format("Port {} is closed to this host, and sshd forbids tunnels.", port),
       "Open that port, or set AllowTcpForwarding to `local` there.");

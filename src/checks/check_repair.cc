@@ -16,14 +16,6 @@
 // Finds damaged streams, and checks that a repair can do what the operator has asked for.
 namespace checks {
 
-const findings::Kind kToBeRepaired(
-    {.id = "to-be-repaired",
-     .severity = findings::Severity::note,
-     .why = "The repair rebuilds its other replicas from a good one.",
-     .explanation = "natsctl repair lets each replica lead for a moment, since only a leader tells "
-                    "which messages it has. It backs up a replica that has exactly the messages of "
-                    "the majority. It then scales the stream down to that replica, and up again."});
-
 const findings::Kind kPeerDataLost(
     {.id = "peer-data-lost",
      .severity = findings::Severity::risk,
@@ -183,7 +175,7 @@ findings::Findings check_streams_to_repair(const Input& input,
       continue;
     }
     const auto good = named.empty() ? cluster::likely_good(stream, damage->second) : named;
-    found.push_back(kToBeRepaired.at(
+    found.push_back(kStreamCopied.at(
         path,
         fmt::format("{}{} has {}.",
                     damage == damages.end() ? "" : damage->second.describe() + " ",

@@ -29,15 +29,6 @@
 
 namespace checks {
 
-const findings::Kind kToBeMoved(
-    {.id = "to-be-moved",
-     .severity = findings::Severity::note,
-     .why = "The stream stays online while it is copied.",
-     .explanation =
-         "natsctl asks JetStream to move each stream of the server that leaves, with its "
-         "consumers. The meta leader chooses among the servers that have no replica of "
-         "it yet, and that have its tags and the room."});
-
 const findings::Kind kStillReferenced(
     {.id = "still-referenced",
      .severity = findings::Severity::note,
@@ -293,7 +284,7 @@ class ReplacementCheck {
         refuse(stream->path(),
                damage->second.describe() + " A new replica could inherit that.",
                "Run natsctl repair first.");
-      found_.push_back(kToBeMoved.at(
+      found_.push_back(kStreamCopied.at(
           stream->path(),
           "It has " + base::format_bytes(stream->replicas.front().stream->state.bytes) + "."));
     }

@@ -9,14 +9,15 @@
 
 namespace checks {
 
-const findings::Kind kKeptOnline(
-    {.id = "kept-online",
+const findings::Kind kStreamCopied(
+    {.id = "stream-copied",
      .severity = findings::Severity::note,
-     .why = "It would otherwise be offline or lost while its server restarts.",
-     .explanation = "A stream or consumer needs three replicas to keep its quorum without one "
-                    "server. natsctl adds the missing replicas before the first restart, and "
-                    "removes them after the last one. policy.jetstream.keep_online selects the "
-                    "streams, and an empty list turns this off."});
+     .why = "The copy takes time, bandwidth and space on other servers.",
+     .explanation =
+         "An upgrade gives three replicas to streams and consumers that have fewer, so that they "
+         "stay online. It restores their number at its end. policy.jetstream.keep_online selects "
+         "them.\n\nA replacement moves the streams of the server that leaves. A repair rebuilds "
+         "the other replicas of a stream from a good one."});
 
 namespace {
 
@@ -71,7 +72,7 @@ findings::Findings check_streams(const Input& input) {
     if (obstacle && obstacle->empty()) {
       if (planned.obstacles.contains(key))
         found.push_back(
-            kKeptOnline.at(group.path(), playbook::describe_replication(planned.total) + "."));
+            kStreamCopied.at(group.path(), playbook::describe_replication(planned.total) + "."));
     } else if (risk && has_restarted_replica(input, group)) {
       found.push_back(risk->at(cluster::restart_risk_subject(group),
                                describe_replicas(group) +

@@ -105,8 +105,7 @@ findings::Findings run_checks(const Input& input) {
   }
   // What natsctl cannot read or reach looks broken, so only that cause is reported.
   const auto is_cause = [](const findings::Finding& finding) {
-    return finding.id == platform::kKubernetesPermissions.id || finding.id == "tunnel-failed" ||
-           finding.id == "port-closed";
+    return finding.id == platform::kKubernetesPermissions.id || finding.id == kTunnelFailed.id;
   };
   if (std::ranges::any_of(found, is_cause)) {
     std::erase_if(found, [&](const findings::Finding& finding) {

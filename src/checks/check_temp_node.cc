@@ -17,15 +17,6 @@ namespace checks {
 
 namespace {
 
-const findings::Kind kTempNodeConfig(
-    {.id = "temp-node-config",
-     .severity = findings::Severity::error,
-     .why = "The temporary node cannot be started.",
-     .explanation =
-         "The temporary node takes over clients during an upgrade. It copies the accounts, "
-         "users and TLS settings from the config of the member in temp_node.copy_from. A plan "
-         "with `temp_node: { use: never }` does without it."});
-
 findings::Findings check_temp_host(const plan::Node& node, platform::Executor& executor) {
   const auto facts = executor.facts();
   if (!facts) return {host_unreachable(node.name, facts.error())};
@@ -69,7 +60,7 @@ findings::Findings check_temp_node(const Input& input) {
                           ? config::write_access_config(input.plan, input.configs)
                           : config::write_temp_config(input.plan, input.configs);
   if (!config && has_configs)
-    found.push_back(kTempNodeConfig.at(
+    found.push_back(platform::kTempNodeRefused.at(
         node.name, fmt::format("Its config cannot be created: {}.", config.error().what)));
   if (const auto release = release::release_of_temp(input.plan); !release) {
     found.push_back(platform::kWrongRelease.at(

@@ -3,6 +3,7 @@
 #include "checks/version_checks.h"
 #include "checks/version_facts.h"
 #include "config/read_config.h"
+#include "findings/not_checked.h"
 #include "nats/version.h"
 #include "platform/for_each_node_parallel.h"
 #include "rules/release_path.h"
@@ -16,14 +17,6 @@
 namespace checks {
 
 namespace {
-
-const findings::Kind kRollbackUntested(
-    {.id = "rollback-untested",
-     .severity = findings::Severity::note,
-     .why = "If the new release fails to start, the old one may fail too.",
-     .explanation = "When a server does not start with the new release, natsctl starts the old "
-                    "one again with the same config file. It therefore tests that file with the "
-                    "running binary (nats-server -t), which was not possible here."});
 
 // Returns why the binary that the node runs rejects its config; empty if it accepts it.
 base::Result<std::string> test_with_running_binary(const Input& input, const plan::Node& node) {
@@ -48,7 +41,7 @@ findings::Findings test_running_binaries(const Input& input, rules::Facts& facts
     const auto error = test_with_running_binary(input, node);
     const std::lock_guard guard(mutex);
     if (!error) {
-      untested.push_back(kRollbackUntested.at(
+      untested.push_back(findings::kNotChecked.at(
           node.name,
           fmt::format("Its config cannot be tested with the running release {}: {}.",
                       server.version,

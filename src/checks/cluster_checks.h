@@ -6,6 +6,9 @@
 // The checks of the servers as a cluster, and of their clients.
 namespace checks {
 
+extern const findings::Kind kUnlistedServers;
+extern const findings::Kind kTunnelFailed;
+
 // Checks that each node is the server that the plan describes, and that the servers are healthy and
 // form a full mesh with room for each other's clients.
 findings::Findings check_cluster(const Input& input);

@@ -7,16 +7,13 @@
 // account if the input has no poller.
 namespace checks {
 
-// The note of check_streams() about each stream or consumer that the run adds replicas to.
-extern const findings::Kind kKeptOnline;
+// The note for each stream or consumer that the run keeps online, moves or repairs.
+extern const findings::Kind kStreamCopied;
 
-// The note of check_repair() about each stream that the run repairs.
-extern const findings::Kind kToBeRepaired;
 // Its risk about each peer that the run removes.
 extern const findings::Kind kPeerDataLost;
 
-// The notes of check_replacement(): what it moves, and what will still refer to the server that leaves.
-extern const findings::Kind kToBeMoved;
+// The note for what still names a server that has left.
 extern const findings::Kind kStillReferenced;
 
 // Checks that the other servers can take over from the one that leaves.

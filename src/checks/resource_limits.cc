@@ -3,6 +3,7 @@
 
 #include "base/first_few.h"
 #include "cluster/snapshot_summary.h"
+#include "findings/not_checked.h"
 #include "rules/changes.h"
 
 #include <algorithm>
@@ -46,14 +47,6 @@ const findings::Kind kStoreDiskFull(
      .explanation =
          "A server writes indexes and Raft logs when it starts. natsctl requires 16 MiB "
          "and a hundredth of the stored data to be free, after it has staged the release."});
-
-const findings::Kind kStoreDiskUnknown(
-    {.id = "store-disk-unknown",
-     .severity = findings::Severity::note,
-     .why = "natsctl cannot tell whether the next start has enough of it.",
-     .explanation =
-         "natsctl could not run `df` for the store. This is usual in an image without a "
-         "shell. The checks `store-disk-full` and `storage-limit` are incomplete then."});
 
 const findings::Kind kMemoryLimit(
     {.id = "memory-limit",
@@ -168,8 +161,8 @@ std::optional<StorageLimit> file_limit(const NextStart& next,
 
 void check_store_disk(findings::Findings& found, const NextStart& next, const nats::Jsz& jsz) {
   if (!next.resources.free_bytes) {
-    found.push_back(kStoreDiskUnknown.at(next.node.name,
-                                         "The free disk space of its JetStream store is unknown."));
+    found.push_back(findings::kNotChecked.at(
+        next.node.name, "The free disk space of its JetStream store is unknown."));
     return;
   }
   const auto required = kMinFreeAtStart + jsz.storage / kMinDataPerIndexByte;

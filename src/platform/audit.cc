@@ -5,6 +5,25 @@
 
 namespace platform {
 
+const findings::Kind kDirectoryUnusable(
+    {.id = "directory-unusable",
+     .severity = findings::Severity::error,
+     .why = "natsctl stores the node's releases there, and runs them from there.",
+     .explanation =
+         "natsctl must be able to write in executor.dir. With sudo, it creates that directory for "
+         "root. The server's user must be able to run programs from it. Home directories are often "
+         "closed to that user, and hardened hosts often mount /var or /home with `noexec`. `--save "
+         "plan.yaml` writes a plan in which you can change executor.dir."});
+
+const findings::Kind kTempNodeRefused(
+    {.id = "temp-node-refused",
+     .severity = findings::Severity::error,
+     .why = "The temporary node cannot be started.",
+     .explanation = "natsctl derives the config of the temporary node from that of a member, and "
+                    "its Pod from the template of the StatefulSet. This fails if the config cannot "
+                    "be copied, or if a quota or a policy of Kubernetes rejects the Pod. With "
+                    "`temp_node: { use: auto }`, the run then goes on without the node."});
+
 const findings::Kind kAbruptStop(
     {.id = "abrupt-stop",
      .severity = findings::Severity::note,
@@ -25,15 +44,6 @@ const findings::Kind kExecutorMismatch(
          "found no server there, or a server that is started in another way. `natsctl discover` "
          "writes a plan with the right settings."});
 
-const findings::Kind kImageUntested(
-    {.id = "image-untested",
-     .severity = findings::Severity::note,
-     .why = "natsctl tests it at the start of the run, before it changes a server.",
-     .explanation =
-         "A check changes nothing, so it pulls no image and creates no Pod. The first step of an "
-         "upgrade fetches the image for every node and verifies its version. If that fails, the "
-         "run ends and all servers keep running."});
-
 const findings::Kind kInterruptedRun(
     {.id = "interrupted-run",
      .severity = findings::Severity::note,
@@ -51,13 +61,6 @@ const findings::Kind kKubernetesPermissions(
                     "examples/statefulset/rbac.yml has a role with all that an upgrade needs. A "
                     "temporary node in a Pod also needs the role in rbac-temp-node.yml. Other "
                     "errors may be a consequence, so they are shown when this one is resolved."});
-
-const findings::Kind kNoAutostart(
-    {.id = "no-autostart",
-     .severity = findings::Severity::note,
-     .why = "The server stays down after a reboot.",
-     .explanation = "Nothing starts this server when its host boots. The upgrade neither depends "
-                    "on this setting nor changes it."});
 
 const findings::Kind kUnstableAddress(
     {.id = "unstable-address",

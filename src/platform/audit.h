@@ -10,11 +10,11 @@
 namespace platform {
 
 extern const findings::Kind kAbruptStop;
+extern const findings::Kind kDirectoryUnusable;
 extern const findings::Kind kExecutorMismatch;
-extern const findings::Kind kImageUntested;
 extern const findings::Kind kInterruptedRun;
 extern const findings::Kind kKubernetesPermissions;
-extern const findings::Kind kNoAutostart;
+extern const findings::Kind kTempNodeRefused;
 extern const findings::Kind kUnstableAddress;
 extern const findings::Kind kWrongRelease;
 

@@ -37,14 +37,6 @@ const findings::Kind kSandboxDataDamaged(
                     "the upgrade. Afterwards a confirmed message was missing or changed, an "
                     "acknowledged one was delivered again, or the data could not be read."});
 
-const findings::Kind kSandboxDataIntact(
-    {.id = "sandbox-data-intact",
-     .severity = findings::Severity::note,
-     .why = "The upgrade of the sandbox has preserved its JetStream data.",
-     .explanation = "Clients publish to the streams of the sandbox and consume from them during "
-                    "the upgrade. Afterwards every confirmed message was there, and no "
-                    "acknowledged one was delivered again."});
-
 const findings::Kind kPartNotRehearsed(
     {.id = "part-not-rehearsed",
      .severity = findings::Severity::note,
@@ -85,6 +77,7 @@ struct Model {
 struct Verdict {
   upgrade::RunSummary run;
   findings::Findings findings = {};  // in addition to those of the run
+  std::string verified = {};         // the result of comparing the streams, if they are intact
 };
 
 // Writes the reports that a CI system shows, and returns the exit code.
@@ -122,13 +115,18 @@ void compare_data(upgrade::Session& session, JetStreamLoad& load, Verdict& verdi
   if (reason == run::Reason::succeeded && !passed)
     reason = session.settings.graceful().stop_requested() ? run::Reason::interrupted
                                                           : run::Reason::messages_lost;
-  const auto& kind = passed ? kSandboxDataIntact : kSandboxDataDamaged;
-  verdict.findings.push_back(kind.at("JetStream", data ? data->sentence() : data.error().what));
+  if (passed) {
+    verdict.verified = data->sentence();
+  } else {
+    verdict.findings.push_back(
+        kSandboxDataDamaged.at("JetStream", data ? data->sentence() : data.error().what));
+  }
 }
 
 void print_verdict(const Verdict& verdict, const std::vector<std::string>& omitted) {
   for (const auto& finding : verdict.findings)
     output::print_line(to_line(finding));
+  if (!verdict.verified.empty()) output::print_line("JetStream: " + verdict.verified);
   auto result = output::make_run_result(verdict.run.events);
   result.state.reason = verdict.run.reason;
   if (result.traffic)

@@ -4,6 +4,7 @@
 #include "checks/check_table.h"
 #include "checks/version_facts.h"
 #include "cluster/snapshot_summary.h"
+#include "findings/not_checked.h"
 #include "playbook/preview.h"
 
 #include <fmt/format.h>
@@ -18,15 +19,6 @@ const findings::Kind kNotInSnapshot(
      .why = "A rehearsal needs the release and the config of every node.",
      .explanation = "The plan has a node that the snapshot lacks. The snapshot was probably taken "
                     "with another plan, or before the node was added."});
-
-const findings::Kind kSnapshotOnly(
-    {.id = "snapshot-only",
-     .severity = findings::Severity::note,
-     .why = "Some checks need the running cluster.",
-     .explanation =
-         "A snapshot has monitoring data and configs. It does not show processes, "
-         "services, current disk space, free ports, edited configs, unlisted servers, clients "
-         "or logins, so the checks of these did not run."});
 
 }  // namespace
 
@@ -64,7 +56,7 @@ findings::Findings check_snapshot(const plan::Plan& plan,
                               .hosts = hosts,
                               .executors = none,
                               .poller = nullptr});
-  found.push_back(kSnapshotOnly.at(
+  found.push_back(findings::kNotChecked.at(
       "",
       fmt::format("The checks saw only the snapshot of {}.", base::format_time(snapshot.taken)),
       "Run natsctl check before the upgrade."));

@@ -494,25 +494,19 @@ incompatibilities:
         when: { suffix: prerelease }
         what: "{to} is a prerelease."
 
-  - id: healthz-cancels-catchup
+  - id: healthz-side-effects
     severity: note
-    why: A replica may need longer to catch up than /healthz suggests.
-    remedy: Use 2.10.24 or later, or increase policy.gates.stable_for.
-    explanation: Before 2.10.24, /healthz also returns ok too early. natsctl compares the replicas itself.
-    source: nats-server PR 6247
+    why: A health check can delay a replica, or bring back what was just deleted.
+    remedy: Use 2.10.25 or later.
+    explanation: >-
+      From 2.9.17 to 2.10.24, a request to /healthz also tries to repair what it finds. Before 2.10.24, it
+      returns ok too early. natsctl compares the replicas itself.
+    source: nats-server PRs 4116, 6247 and 6362
     rules:
       - kind: bad-release
         to: "<2.10.24"
         when: { jetstream: clustered }
         what: A request to /healthz of {to} may cancel the catch-up of a stream.
-
-  - id: healthz-recreates-assets
-    severity: note
-    why: A health check can bring back what was just deleted.
-    remedy: Use 2.10.25 or later.
-    explanation: From 2.9.17 to 2.10.24, a request to /healthz also tries to repair what it finds.
-    source: nats-server PR 4116, removed by PR 6362
-    rules:
       - kind: bad-release
         to: ">=2.9.17 <2.10.25"
         when: { jetstream: clustered }
@@ -601,17 +595,6 @@ incompatibilities:
         to: ">=2.9.22"
         when: { jetstream: on, store_index: newer }
         what: "{to} does not read the store index of {from}."
-
-  - id: vendor-policy
-    severity: note
-    why: The makers of nats-server do not support such a downgrade.
-    remedy: Rehearse it with a copy of your configs and data.
-    explanation: Downgrades are supported only from the current to the previous patch version.
-    source: NATS documentation, upgrading a cluster
-    rules:
-      - kind: downgrade
-        when: { series: differs }
-        what: "{to} replaces {from}, which is a later minor version."
 
   # ---- Config keys. Each `what` must also read well after "In a rollback, ".
 

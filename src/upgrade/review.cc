@@ -143,7 +143,7 @@ std::vector<std::string> subjects_of(const findings::Findings& found, std::strin
 std::string repair_overview(const Session& session, const Review& review) {
   const auto& backup = session.plan.policy.jetstream.backup;
   const output::RepairOutlook outlook{
-      .streams = findings::with_id(review.findings, checks::kToBeRepaired.id),
+      .streams = findings::with_id(review.findings, checks::kStreamCopied.id),
       .peers = playbook::repair_options_of(review.preview.steps).peers,
       .backup = "of the good replica, below " +
                 (backup.empty() ? session.settings.state_dir / "runs" : backup).string(),
@@ -310,11 +310,11 @@ std::string overview_text(const Session& session, const Review& review) {
         session.plan,
         review.preview,
         review.now,
-        {subjects_of(review.findings, checks::kToBeMoved.id), review.predecessor},
+        {subjects_of(review.findings, checks::kStreamCopied.id), review.predecessor},
         settings.terminal());
   }
   // Unlike the preview, the checks know to which accounts the run will have access.
-  const auto kept_online = subjects_of(review.findings, checks::kKeptOnline.id);
+  const auto kept_online = subjects_of(review.findings, checks::kStreamCopied.id);
   auto on_hosts = host_changes(session, review.preview.steps);
   for (const auto& note : findings::with_id(review.findings, kNoTempNode.id))
     on_hosts.push_back("no temporary server: " + note.what.substr(0, note.what.size() - 1));

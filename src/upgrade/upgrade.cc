@@ -84,7 +84,7 @@ std::string action_of(const playbook::Playbook& playbook,
 std::string result_of_repair(const Review& review) {
   constexpr std::size_t kMaxNames = 3;
   std::vector<std::string> parts;
-  for (const auto& [kind, done] : {std::pair(&checks::kToBeRepaired, "repaired "),
+  for (const auto& [kind, done] : {std::pair(&checks::kStreamCopied, "repaired "),
                                    std::pair(&checks::kPeerDataLost, "removed ")}) {
     std::vector<std::string> names;
     for (const auto& finding : findings::with_id(review.findings, kind->id))

@@ -116,10 +116,28 @@ TEST_SUITE("checks: JetStream") {
     }
   }
 
-  TEST_CASE_FIXTURE(JetStreamPair, "a replica that is behind is noted") {
-    CHECK_FALSE(finds(found_by(checks::check_jetstream), "replicas-behind"));
-    jetstream.streams[0].ends_at["B"] = 40;
-    CHECK(finds(found_by(checks::check_jetstream), "replicas-behind", "B"));
+  TEST_CASE_FIXTURE(JetStreamPair, "a meta group without a leader is an error") {
+    CHECK_FALSE(finds(found_by(checks::check_jetstream), "meta-group-unhealthy"));
+    jetstream.meta_leader.clear();
+    CHECK(finds(found_by(checks::check_jetstream), "meta-group-unhealthy"));
+  }
+
+  TEST_CASE_FIXTURE(JetStreamPair, "a playbook that adds replicas must remove them") {
+    steps.list.push_back(make_step("add-replicas", ""));
+    CHECK(finds(found_by(checks::check_streams), "replicas-not-restored"));
+    steps.list.push_back(make_step("restore-replicas", ""));
+    CHECK_FALSE(finds(found_by(checks::check_streams), "replicas-not-restored"));
+  }
+
+  TEST_CASE_FIXTURE(JetStreamPair, "a backup that exceeds the free space is an error") {
+    plan.policy.jetstream.backup = dir / "backups";
+    steps.list.push_back(make_step("backup-streams", ""));
+    steps.recovery["A"] = {make_step("restart-node", "A")};
+    CHECK_FALSE(finds(found_by(checks::check_backup), "backup-space"));
+    jetstream.show(cluster, [](const std::string&, nats::Jsz& jsz) {
+      jsz.account_details.at(0).stream_detail.at(0).state.bytes = std::uint64_t{1} << 60;
+    });
+    CHECK(finds(findings(checks::check_backup), "backup-space"));
   }
 
   TEST_CASE_FIXTURE(JetStreamPair, "replicas that differ before the run are a risk") {
@@ -160,8 +178,8 @@ TEST_SUITE("checks: JetStream") {
       jetstream.meta_leader = "E";
     }
     const auto found = found_by(checks::check_jetstream);
-    CHECK(problem_ids(found) == Ids{"unlisted-jetstream-servers"});
-    CHECK(finds(found, "unlisted-jetstream-servers", "E"));
+    CHECK(problem_ids(found) == Ids{"unlisted-servers"});
+    CHECK(finds(found, "unlisted-servers", "E"));
   }
 }
 

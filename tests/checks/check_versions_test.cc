@@ -74,7 +74,7 @@ TEST_SUITE("checks: versions") {
     host("B").outcome = {1, "b.conf:1:1: unknown field \"new\"\n"};
     CHECK(problem_ids(findings(checks::check_versions)) == Ids{"config-blocks-rollback"});
     host("B").fail["run"] = "no such program";
-    CHECK(finds(findings(checks::check_versions), "rollback-untested", "B"));
+    CHECK(finds(findings(checks::check_versions), "not-checked", "B"));
   }
 
   TEST_CASE_FIXTURE(CheckFixture,

@@ -110,7 +110,7 @@ TEST_SUITE("checks: hosts") {
     before.host("B").state.free_bytes = 1024;
     const auto found = before.findings(checks::check_disk_space);
     CHECK(found.size() == 2);
-    CHECK(support::finds(found, "directory-not-writable", "A"));
+    CHECK(support::finds(found, "directory-unusable", "A"));
     CHECK(support::finds(found, "disk-full", "B"));
   }
 
@@ -155,6 +155,13 @@ TEST_SUITE("checks: hosts") {
     const support::WireListener busy;
     CHECK(problems(busy.port()) == Ids{"port-in-use"});
     CHECK(problems(support::free_port()).empty());
+  }
+
+  TEST_CASE("a temporary node whose config cannot be created is an error") {
+    CheckFixture before;
+    CHECK(before.findings(checks::check_temp_node).empty());
+    before.plan.temp_node->copy_from = "gone";
+    CHECK(support::finds(before.findings(checks::check_temp_node), "temp-node-refused", "C"));
   }
 
   TEST_CASE("a busy port of the temporary node is reported only if the node is used") {

@@ -140,6 +140,7 @@ TEST_SUITE("e2e: machines") {
     const auto refused = check();
     CAPTURE(refused.text);
     CHECK(refused.exit_code == run::kRefused);
+    CHECK(support::finds(refused.text, "cannot-replace"));
     CHECK(refused.has("E lacks its placement tags"));
     CHECK(refused.has("E has no room for it"));
 
@@ -154,6 +155,24 @@ TEST_SUITE("e2e: machines") {
     const auto unknown = site.testbed.natsctl({"replace", "X", "--yes", site.testbed.before()});
     CHECK_MESSAGE((unknown.exit_code == run::kUsageError && unknown.has("no server X")),
                   unknown.text);
+  }
+
+  TEST_CASE("the repair of a stream in memory or with sources is a risk, and of others none") {
+    FourServers site("2.10");
+    site.testbed.up();
+    e2e::JetStreamClient client(site.urls());
+    client.make_stream("ORDERS", 4);
+    client.make_stream("CACHE", 4, R"({"storage":"memory"})");
+    client.make_stream("COPY", 4, R"({"sources":[{"name":"ORDERS"}]})");
+    const auto problems_of = [&](const std::string& stream) {
+      return support::problem_ids(
+          site.testbed
+              .natsctl({"repair", "--dry-run", "--good", stream + "=A", site.testbed.before()})
+              .text);
+    };
+    CHECK(problems_of("ORDERS").empty());
+    CHECK(problems_of("CACHE") == support::Ids{"repair-without-backup"});
+    CHECK(problems_of("COPY") == support::Ids{"source-may-skip"});
   }
 
   TEST_CASE("no stream is moved from 2.9 to 2.10") {

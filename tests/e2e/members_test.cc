@@ -5,6 +5,7 @@
 #include "tests/e2e/testbed.h"
 #include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 
 #include <regex>
 
@@ -68,6 +69,7 @@ TEST_CASE("servers that the plan lacks are found, excluded by name, and noticed 
   const auto checked = testbed.natsctl({"check", testbed.plan()});
   CAPTURE(checked.text);
   CHECK(checked.exit_code == 3);
+  CHECK(support::finds(checked.text, "unlisted-servers"));
   CHECK(checked.has("excluded_servers: [D]"));
   CHECK(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 3);
   CHECK(testbed.version("A") == options.from.version);
@@ -100,6 +102,24 @@ TEST_CASE("servers that the plan lacks are found, excluded by name, and noticed 
   for (const auto* node : {"A", "B"})
     CHECK(testbed.version(node) == options.to.version);
   CHECK(testbed.version("D") == options.from.version);
+}
+
+TEST_CASE("a member that is down is an error, although the other servers are found") {
+  auto options = e2e::quick();
+  options.members = {"A", "B", "D"};
+  options.from = options.to = Release::real("2.10");
+  options.jetstream = true;
+  Testbed testbed(options);
+  testbed.up();
+  const auto check = [&] {
+    return testbed.natsctl({"check", url_of(testbed.monitor_port("A"))}).text;
+  };
+  CHECK_FALSE(support::finds(check(), "member-down"));
+  e2e::kill_server(testbed, "D");
+  support::eventually(
+      "D is named as down",
+      [&] { return support::finds(check(), "member-down"); },
+      std::chrono::minutes(1));
 }
 
 TEST_CASE("a cluster behind gateways must be in the plan, or excluded as a whole") {

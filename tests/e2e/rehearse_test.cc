@@ -6,8 +6,12 @@
 #include "tests/e2e/testbed.h"
 #include "tests/project_paths.h"
 #include "tests/support/environment.h"
+#include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 #include "tests/support/ports.h"
 #include "tests/support/scripted_server.h"
+
+#include <regex>
 
 #include <doctest/doctest.h>
 #include <elf.h>
@@ -52,6 +56,21 @@ void fill(const Testbed& testbed) {
   client.publish_many("WORK.1", 100, 200);
 }
 
+// Returns the client URLs in the plan of a run below the directory; none if no run has begun.
+std::vector<std::string> urls_of_run_in(const std::filesystem::path& directory) {
+  static const std::regex client(R"(client: "?([\d.:]+))");
+  std::vector<std::string> urls;
+  std::error_code changed;
+  for (std::filesystem::recursive_directory_iterator file(directory, changed); file != end(file);
+       file.increment(changed)) {
+    if (file->path().filename() != "journal.jsonl") continue;
+    const auto plan = base::read_or_empty(file->path().parent_path() / "plan.yaml");
+    for (std::sregex_iterator at(plan.begin(), plan.end(), client), last; at != last; ++at)
+      urls.push_back("nats://" + at->str(1));
+  }
+  return urls;
+}
+
 // Checks that a rehearsal refuses with the words, and leaves nothing behind.
 void check_rehearsal_refused(const Testbed& testbed,
                              std::vector<std::string> options,
@@ -91,9 +110,33 @@ TEST_SUITE("e2e: rehearse") {
     client.publish_many("ORDERS.1", 10, 20);
     client.api("STREAM.MSG.DELETE.ORDERS", base::Json::object({{"seq", 5}}));
     client.make_stream("COPY", 3, R"({"subjects":[],"mirror":{"name":"ORDERS"}})");
-    check_detected(testbed, {"kept-online  APP/SINGLE"});
+    check_detected(testbed, {"stream-copied  APP/SINGLE"});
     testbed.change_plan("policy: {", "policy: { jetstream: { keep_online: [] },");
     check_detected(testbed, {"raft-delete-range", "APP/COPY", "stream-offline  APP/SINGLE"});
+  }
+
+  TEST_CASE("a rehearsal fails if its sandbox loses messages") {
+    const Testbed testbed(three_servers_with_jetstream());
+    testbed.up();
+    JetStreamClient client(base::split(testbed.urls(), ','));
+    client.make_stream("ORDERS", 3);
+    client.publish_many("ORDERS.1", 100, 20);
+    std::filesystem::create_directories(testbed.path("tmp"));
+    const support::ScopedVariable temporary("TMPDIR", testbed.path("tmp"));
+    const auto running = testbed.start_natsctl({"rehearse", testbed.plan()});
+    std::vector<std::string> urls;
+    support::eventually(
+        "the upgrade of the sandbox begins",
+        [&] {
+          urls = urls_of_run_in(testbed.path("tmp"));
+          return !urls.empty();
+        },
+        std::chrono::minutes(2));
+    JetStreamClient(urls).api("STREAM.PURGE.ORDERS", base::Json::object());
+    const auto result = running->wait();
+    CAPTURE(result.text);
+    CHECK(result.exit_code != 0);
+    CHECK(support::finds(result.text, "sandbox-data-damaged"));
   }
 
   TEST_CASE("a config key that the plan's release rejects is found") {
@@ -228,7 +271,7 @@ TEST_SUITE("e2e: rehearse") {
     REQUIRE_MESSAGE(result, (result ? "" : result.error().what));
     CAPTURE(result->output);
     CHECK(result->status == 0);
-    CHECK(result->output.find("snapshot-only") != std::string::npos);
+    CHECK(result->output.find("not-checked") != std::string::npos);
     CHECK(result->output.find("4 streams and 3 consumers") != std::string::npos);
     CHECK(result->output.find("nothing was lost, changed or repeated") != std::string::npos);
     CHECK(std::filesystem::is_empty(*dir / "tmp"));

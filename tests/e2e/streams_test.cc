@@ -294,7 +294,7 @@ TEST_SUITE("e2e: streams") {
     const auto server = shop.client->leader("FILE");
     const auto checked = shop.expect(0, {"check", shop.testbed.plan()});
     for (const auto* subject : {"SHOP/FILE", "SHOP/FILE/READER", "SHOP/MEMORY"})
-      CHECK(support::finds(checked.text, "kept-online", subject));
+      CHECK(support::finds(checked.text, "stream-copied", subject));
     CHECK(shop.expect(0, {"plan", shop.testbed.plan()})
               .has("keep online: 2 streams and 2 consumers"));
     shop.check_online({"FILE", "MEMORY"}, [&] {
@@ -416,7 +416,7 @@ TEST_SUITE("e2e: streams") {
     const std::vector<std::string> check = {"check", shop.testbed.plan()};
     const auto result = shop.expect(run::kRefused, check);
     CHECK(support::finds(result.text, "stream-offline", "SHOP/LARGE"));
-    CHECK(support::finds(result.text, "kept-online", "SHOP/SMALL"));
+    CHECK(support::finds(result.text, "stream-copied", "SHOP/SMALL"));
     CHECK(support::finds(result.text, "unused-stream-policy"));
     shop.testbed.accept({"stream-offline:LARGE"});
     shop.expect(0, check);

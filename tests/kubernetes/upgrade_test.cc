@@ -217,7 +217,6 @@ TEST_SUITE("kubernetes: upgrades") {
     CHECK(denied.exit_code == run::kRefused);
     CHECK_MESSAGE(support::printed_findings(denied.text).size() == 1, denied.text);
     CHECK(denied.has("pods/portforward"));
-    CHECK(denied.has("poddisruptionbudgets"));
 
     cluster.allow("rbac.yml");
     net::ConnectSettings settings;

@@ -202,6 +202,7 @@ TEST_SUITE("lab: machines") {
     const auto stopped = site.natsctl(command);
     CAPTURE(stopped.text);
     CHECK(stopped.exit_code != 0);
+    CHECK(support::finds(stopped.text, "release-changed"));
     CHECK(stopped.has("The command has installed nats-server " + next.version));
     CHECK(stopped.has("--to " + next.version));
     int upgraded = 0;

@@ -177,9 +177,9 @@ TEST_SUITE("rehearsal: production hosts") {
 
     cluster.on(1, "mount --bind /var/lib /var/lib && mount -o remount,bind,noexec /var/lib");
     const auto noexec = cluster.natsctl(check);
-    CHECK_MESSAGE(support::problem_ids(noexec.text) == support::Ids{"directory-noexec"},
+    CHECK_MESSAGE(support::problem_ids(noexec.text) == support::Ids{"directory-unusable"},
                   noexec.text);
-    CHECK(support::finds(noexec.text, "directory-noexec", "B"));
+    CHECK(support::finds(noexec.text, "directory-unusable", "B"));
     CHECK(noexec.has("/var/lib is mounted"));
 
     cluster.on(2, "rm /etc/sudoers.d/deploy");

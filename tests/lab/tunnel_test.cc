@@ -173,7 +173,7 @@ TEST_SUITE("rehearsal: hosts that admit only ssh") {
     const auto done = end_of(pid);
     CAPTURE(done.text);
     CHECK(done.exit_code == 0);
-    CHECK(support::finds(done.text, "kept-online"));  // needs the temporary node
+    CHECK(support::finds(done.text, "stream-copied"));  // needs the temporary node
     CHECK_FALSE(support::finds(done.text, "temp-node-unreachable"));
     check_upgraded();
   }
@@ -223,7 +223,7 @@ TEST_SUITE("rehearsal: hosts that admit only ssh") {
     hosts.block("h2", "8222");
     const auto checked = natsctl({"check", plan});
     CAPTURE(checked.text);
-    CHECK(support::problem_ids(checked.text) == support::Ids{"port-closed"});
-    CHECK(support::finds(checked.text, "port-closed", "h2"));
+    CHECK(support::problem_ids(checked.text) == support::Ids{"tunnel-failed"});
+    CHECK(support::finds(checked.text, "tunnel-failed", "h2"));
   }
 }

@@ -370,11 +370,7 @@ TEST_SUITE("platform: container audit") {
     CHECK(reports(platform::audit_container(hurried, node("docker"), {}), "abrupt-stop", "10s"));
   }
 
-  TEST_CASE("a missing restart policy, a custom command and a shared network are reported") {
-    const auto none = Json::object({{"Name", ""}, {"MaximumRetryCount", 0}});
-    CHECK(reports(platform::audit_container(
-                      changed("docker", {"HostConfig", "RestartPolicy"}, none), node("docker"), {}),
-                  "no-autostart"));
+  TEST_CASE("a custom command and a shared network are reported") {
     auto other = node("docker");
     other.config = "/etc/other.conf";
     CHECK(reports(platform::audit_container(container("docker"), other, {}),

@@ -183,10 +183,8 @@ TEST_SUITE("platform: hosts") {
       const auto found = audit_of(property, property + "=" + value);
       return reports(found, id) && problem_ids(found).empty();
     };
-    CHECK(notes("UnitFileState", "disabled", "no-autostart"));
     CHECK(notes("NeedDaemonReload", "yes", "unit-settings"));
     CHECK_FALSE(notes("Restart", "always", "unit-settings"));
-    CHECK(notes("LimitNOFILE", "1024", "unit-file-limit"));
   }
 
   TEST_CASE("a limit that the next process cannot get is an error unless a command starts it") {

@@ -75,7 +75,6 @@ platform::PodAuditContext healthy_context() {
   platform::PodAuditContext around;
   around.pods = {pod_of()};
   around.pods.front().revision = set_of().revision;
-  around.budgets = Json(Json::Array{recorded("budget")});
   around.config.lame_duck_duration = std::chrono::seconds(30);
   around.config.has_jetstream = true;
   return around;
@@ -154,7 +153,7 @@ TEST_SUITE("platform: pods") {
   TEST_CASE(
       "a finding about the StatefulSet has no subject, and those about its Pods can be merged") {
     auto around = healthy_context();
-    around.budgets = Json::array();
+    around.pods.front().revision = "nats-of-before";
     around.config.lame_duck_duration = std::chrono::minutes(2);
     auto other = node();
     other.name = other.executor.pod = "nats-1";
@@ -162,7 +161,7 @@ TEST_SUITE("platform: pods") {
     other_pod.name = "nats-1";
     auto found = audit_pod(set_of(), other_pod, other, around);
     REQUIRE(found.size() == 2);
-    CHECK(found.front().id == "disruption-budget");
+    CHECK(found.front().id == "rollout-in-progress");
     CHECK(found.front().subject.empty());
     CHECK(found.back().subject == "nats-1");
     found.back().subject = node().name;
@@ -207,32 +206,7 @@ TEST_SUITE("platform: pods") {
     }
   }
 
-  TEST_CASE("a disruption budget must allow exactly one unavailable Pod") {
-    const auto budget = [](const char* key, const Json& value) {
-      return Json::object({{"spec", Json::object({{key, value}})}});
-    };
-    CHECK(platform::allowed_by(budget("maxUnavailable", 1), 3) == 1);
-    CHECK(platform::allowed_by(budget("maxUnavailable", "50%"), 3) == 2);
-    CHECK(platform::allowed_by(budget("minAvailable", 3), 3) == 0);
-    CHECK(platform::allowed_by(budget("minAvailable", "51%"), 3) == 1);
-    CHECK_FALSE(platform::allowed_by(budget("selector", Json::object()), 3));
-    auto around = healthy_context();
-    const auto evaluated = [&](const Json& value) {
-      around.budgets =
-          Json(Json::Array{changed(recorded("budget"), {"spec", "maxUnavailable"}, value)});
-      return audit_pod(set_of(), pod_of(), node(), around);
-    };
-    CHECK(reports(evaluated(0), "disruption-budget"));
-    CHECK(evaluated(1).empty());
-    CHECK(reports(evaluated(2), "disruption-budget", "2 of 3"));
-    around.budgets = Json::array();
-    CHECK(reports(audit_pod(set_of(), pod_of(), node(), around), "disruption-budget"));
-  }
-
-  TEST_CASE("ordered Pod management, a rollout in progress and an operator are reported") {
-    const auto ordered =
-        set_of(changed(recorded("statefulset"), {"spec", "podManagementPolicy"}, "OrderedReady"));
-    CHECK(reports(audit_pod(ordered, pod_of(), node(), healthy_context()), "ordered-pods"));
+  TEST_CASE("a rollout in progress and an operator are reported") {
     auto around = healthy_context();
     around.pods.front().revision = "nats-of-before";
     CHECK(problem_ids(audit_pod(set_of(), pod_of(), node(), around)) == Ids{"rollout-in-progress"});

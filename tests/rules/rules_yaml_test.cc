@@ -82,12 +82,10 @@ TEST_CASE("2.9 drops settings that 2.10 introduced") {
 TEST_CASE("a downgrade reports the store index, the minor version and unfinished moves") {
   const auto down = cluster("2.15.1", "2.10.27");
   CHECK(verdict(down, "store-index") == "note");
-  CHECK(verdict(down, "vendor-policy") == "note");
   CHECK(verdict(down, "desired-state") == "note");
   CHECK(verdict(cluster("2.12.5", "2.12.1"), "store-index") == "");
   CHECK(verdict(cluster("2.15.1", "2.14.8"), "store-index") == "");
   CHECK(verdict(cluster("2.15.1", "2.14.8"), "desired-state") == "");
-  CHECK(verdict(cluster("2.12.5", "2.12.4"), "vendor-policy") == "");
   CHECK(verdict(cluster("2.10.27", "2.15.1"), "store-index") == "");  // only a rollback would
 }
 
@@ -167,10 +165,10 @@ TEST_CASE("names with blanks are refused from 2.11 on") {
 }
 
 TEST_CASE("/healthz of some releases has side effects") {
-  CHECK(verdict(cluster("2.10.18", "2.10.23"), "healthz-cancels-catchup") == "note");
-  CHECK(verdict(cluster("2.10.18", "2.10.24"), "healthz-cancels-catchup") == "");
-  CHECK(verdict(cluster("2.9.10", "2.9.17"), "healthz-recreates-assets") == "note");
-  CHECK(verdict(cluster("2.10.18", "2.10.25"), "healthz-recreates-assets") == "");
+  CHECK(verdict(cluster("2.10.18", "2.10.23"), "healthz-side-effects") == "note");
+  CHECK(verdict(cluster("2.10.18", "2.10.24"), "healthz-side-effects") == "note");
+  CHECK(verdict(cluster("2.9.10", "2.9.17"), "healthz-side-effects") == "note");
+  CHECK(verdict(cluster("2.10.18", "2.10.25"), "healthz-side-effects") == "");
 }
 
 TEST_CASE("an ordinary cluster gets only notes that may need action") {

@@ -158,20 +158,6 @@ void check_stop(AuditReport& report, const Container& container, const plan::Nod
              remedy);
 }
 
-void check_restart(AuditReport& report,
-                   const Container& container,
-                   const plan::ExecutorSpec& executor) {
-  if (!has_restart_policy(container) && executor.service.empty()) {
-    report.add(kNoAutostart,
-               "The container has no restart policy.",
-               compose_of(container)
-                   ? "Set restart: unless-stopped in the Compose file, and run `natsctl restart`."
-               : executor.type == "podman"
-                   ? "Recreate it with --restart always, or use a systemd unit."
-                   : "Run `docker update --restart unless-stopped CONTAINER`.");
-  }
-}
-
 void check_command(AuditReport& report, const Container& container, const plan::Node& node) {
   const auto words = plan::without_secrets(container.command);
   std::vector<std::string> missing;
@@ -209,7 +195,6 @@ findings::Findings audit_container(const Container& container,
   check_address(report, container, node);
   check_dependent_containers(report, container, context.containers);
   check_stop(report, container, node);
-  check_restart(report, container, node.executor);
   check_command(report, container, node);
   return report.found;
 }

@@ -5,6 +5,7 @@
 #include "base/files.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "findings/not_checked.h"
 #include "nats/version.h"
 #include "net/dialer.h"
 #include "plan/temp_node.h"
@@ -425,7 +426,7 @@ Result<findings::Findings> ContainerExecutor::audit_release(const plan::Release&
   if (!response && response.error().code != ErrorCode::not_found) return response.error();
   const auto current = TRY(container());
   auto found = response ? TRY(images_.audit(*response, release, current))
-                        : findings::Findings{kImageUntested.at(
+                        : findings::Findings{findings::kNotChecked.at(
                               node_.name, release.image + " has not been pulled yet.")};
   if (auto project = TRY(compose_project()))
     findings::append(found, project->audit_image(release.image));

@@ -36,23 +36,6 @@ const findings::Kind kSupervised(
 
 namespace {
 
-const findings::Kind kDirectoryInaccessible(
-    {.id = "directory-inaccessible",
-     .severity = findings::Severity::error,
-     .why = "The server's user could not run the new binary.",
-     .explanation = "natsctl stores the releases of a node in executor.dir. It tests the config "
-                    "from there as the server's user, and starts a plain process from there. Home "
-                    "directories are often closed to that user."});
-
-const findings::Kind kDirectoryNoexec(
-    {.id = "directory-noexec",
-     .severity = findings::Severity::error,
-     .why = "No binary that natsctl stores there can run.",
-     .explanation = "natsctl stores the releases of a node in executor.dir. It tests the config "
-                    "from there, and starts plain processes and the temporary node from there. "
-                    "Hardened hosts often mount /var or /home with `noexec`. `--save plan.yaml` "
-                    "writes a plan in which you can change executor.dir."});
-
 const findings::Kind kRestartLoop(
     {.id = "restart-loop",
      .severity = findings::Severity::risk,
@@ -131,7 +114,7 @@ void add_lost_attribute(AuditReport& report,
 }  // namespace
 
 findings::Finding directory_not_executable(const plan::Node& node, const std::string& mount) {
-  return kDirectoryNoexec.at(
+  return kDirectoryUnusable.at(
       node.name,
       fmt::format("natsctl keeps its binaries in {}, but {} is mounted with noexec.",
                   node.executor.dir.parent_path().string(),
@@ -142,7 +125,7 @@ findings::Finding directory_not_executable(const plan::Node& node, const std::st
 findings::Finding directory_inaccessible(const plan::Node& node,
                                          const ServerContext& running,
                                          const std::string& directory) {
-  return kDirectoryInaccessible.at(
+  return kDirectoryUnusable.at(
       node.name,
       fmt::format("The server runs as user {}, which has no access to {}.",
                   running.attribute("user"),

@@ -17,10 +17,6 @@ namespace platform {
 
 namespace {
 
-// Default of nats-server's max_connections.
-// Source: docs.nats.io/running-a-nats-service/configuration#connectivity
-constexpr std::int64_t kDefaultMaxConnections = 65'536;
-
 const findings::Kind kUnitUnusable(
     {.id = "unit-unusable",
      .severity = findings::Severity::error,
@@ -32,9 +28,9 @@ const findings::Kind kUnitSettings(
     {.id = "unit-settings",
      .severity = findings::Severity::note,
      .why = "This affects how systemd starts the server.",
-     .explanation =
-         "natsctl does not edit the unit. It runs daemon-reload, however, when it installs "
-         "a package. That activates every pending change of the unit."});
+     .explanation = "An edit of a unit takes effect at the next daemon-reload, which the upgrade "
+                    "of a package runs. The units of a user end with that user's last session, "
+                    "unless lingering is enabled."});
 
 const findings::Kind kUnitCommandChanges(
     {.id = "unit-command-changes",
@@ -44,14 +40,6 @@ const findings::Kind kUnitCommandChanges(
          "ExecStart of the unit was edited after the server started, so the restart gives it "
          "other arguments, and possibly another config file. natsctl does not show the arguments, "
          "because they may contain passwords."});
-
-const findings::Kind kUnitFileLimit(
-    {.id = "unit-file-limit",
-     .severity = findings::Severity::note,
-     .why = "The server may run out of file descriptors when it takes over more clients.",
-     .explanation = "Each connection needs a file descriptor. A server accepts 65,536 connections "
-                    "by default, and nats-server's own unit has LimitNOFILE=800000.",
-     .source = "nats-server util/nats-server.service"});
 
 const findings::Kind kEnvironmentChanges(
     {.id = "environment-changes",
@@ -85,16 +73,13 @@ void check_state(AuditReport& report, const SystemdUnit& unit) {
                fmt::format("systemd could not load the unit ({}).", state),
                fmt::format("See `{}`.", unit.command("status")));
   }
-  if (unit["UnitFileState"] == "disabled")
-    report.add(
-        kNoAutostart, "The unit is disabled.", fmt::format("Run `{}`.", unit.command("enable")));
   if (unit["NeedDaemonReload"] == "yes") {
     report.add(kUnitSettings,
                "The unit has changed since systemd loaded it.",
                fmt::format("Review it with `{}`.", unit.command("cat")));
   }
   if (unit.ends_with_session) {
-    report.add(kNoAutostart,
+    report.add(kUnitSettings,
                "The unit stops when its user logs out.",
                "Run `sudo loginctl enable-linger USER`.");
   }
@@ -139,17 +124,6 @@ void check_unit_stop(AuditReport& report, const SystemdUnit& unit) {
                            base::format_duration(*stop_timeout)),
                unit.change({"TimeoutStopSec=150"}));
   }
-}
-
-void check_limits(AuditReport& report, const SystemdUnit& unit) {
-  const auto files = base::parse_int(unit["LimitNOFILE"]);
-  if (!files || *files >= kDefaultMaxConnections) return;
-  // A user's unit cannot exceed the limit of its service manager.
-  report.add(kUnitFileLimit,
-             fmt::format("The unit has LimitNOFILE={}.", *files),
-             unit.is_user_unit ? "Run `sudo systemctl edit user@.service`, add LimitNOFILE=800000 "
-                                 "to [Service], and reboot."
-                               : unit.change({"LimitNOFILE=800000"}));
 }
 
 // Returns the words of a command line, with the values of $NAME and ${NAME}. `systemctl show` has no
@@ -364,7 +338,6 @@ findings::Findings audit_unit(const SystemdUnit& unit, const plan::Node& node) {
   check_state(report, unit);
   if (unit["LoadState"] != "loaded") return report.found;
   check_unit_stop(report, unit);
-  check_limits(report, unit);
   check_arguments(report, unit);
   check_running_context(report, unit);
   check_variables(report, unit);

@@ -41,10 +41,7 @@ enum HttpStatus {
 
 // Returns the API group of a resource that natsctl uses; empty for the core group.
 std::string group_of(const std::string& resource) {
-  static const std::map<std::string, std::string> groups = {{"statefulsets", "apps"},
-                                                            {"poddisruptionbudgets", "policy"}};
-  const auto group = groups.find(resource);
-  return group == groups.end() ? "" : group->second;
+  return resource == "statefulsets" ? "apps" : "";
 }
 
 bool is_success(const net::HttpResponse& response) {

@@ -7,6 +7,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "findings/not_checked.h"
 #include "net/dialer.h"
 #include "net/reachability.h"
 #include "plan/image_reference.h"
@@ -488,7 +489,7 @@ Result<findings::Findings> KubernetesExecutor::audit_release(const plan::Release
   const auto staged = record.releases.find(release.version);
   if (staged != record.releases.end() && staged->second == with_known_pin(stateful_set, release))
     return findings::Findings();
-  return findings::Findings{kImageUntested.at(
+  return findings::Findings{findings::kNotChecked.at(
       node_.name,
       fmt::format("{} has not been run on the Pod's Kubernetes node yet.", release.image))};
 }
@@ -613,7 +614,6 @@ Result<findings::Findings> KubernetesExecutor::audit(const ConfigSummary& config
   if (!denied.empty()) return denied;
   PodAuditContext audit_context;
   audit_context.pods = TRY(client_.find_pods(stateful_set));
-  audit_context.budgets = TRY(kubectl_.list("poddisruptionbudget"));
   audit_context.is_reachable =
       server_pod && base::contains(open_ports(*server_pod), node_.client.port);
   audit_context.config = config;

@@ -57,7 +57,6 @@ std::vector<Permission> member_permissions(const StatefulSet& set, const plan::N
   // The names of trial Pods vary.
   add_permissions(all, "pods", "", {"get", "list", "create", "delete"});
   add_permissions(all, "pods/log", "", {"get"});
-  add_permissions(all, "poddisruptionbudgets", "", {"list"});
   if (set.object.is_null()) return all;
   if (!has_lame_duck_prestop(container_in(set.object["spec"]["template"]["spec"], spec.container)))
     add_permissions(all, "pods/exec", spec.pod, {"create"});

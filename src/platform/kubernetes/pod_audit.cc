@@ -30,23 +30,6 @@ const findings::Kind kPodProbes(
                     "official chart allows 90 attempts, ten seconds apart.",
      .source = "nats-server server/monitor.go"});
 
-const findings::Kind kDisruptionBudget(
-    {.id = "disruption-budget",
-     .severity = findings::Severity::note,
-     .why = "Draining a Kubernetes node should evict exactly one server at a time.",
-     .explanation =
-         "natsctl stops one server at a time, but it cannot keep Kubernetes from "
-         "evicting another one meanwhile. A PodDisruptionBudget with maxUnavailable: 1 "
-         "does that. A budget that allows no eviction blocks the maintenance of nodes."});
-
-const findings::Kind kOrderedPods(
-    {.id = "ordered-pods",
-     .severity = findings::Severity::note,
-     .why = "A Pod that does not become ready blocks the following ones.",
-     .explanation = "A JetStream server becomes ready only if a quorum of its cluster runs. The "
-                    "official chart therefore has podManagementPolicy: Parallel. This setting "
-                    "cannot be changed in an existing StatefulSet."});
-
 const findings::Kind kRolloutInProgress(
     {.id = "rollout-in-progress",
      .severity = findings::Severity::error,
@@ -148,45 +131,6 @@ void check_probes(AuditReport& report, const Json& container, const PodAuditCont
   }
 }
 
-bool selects_pods(const Json& budget, const Json& labels) {
-  const auto& required = budget["spec"]["selector"]["matchLabels"].fields();
-  return !required.empty() && std::all_of(required.begin(), required.end(), [&](const auto& label) {
-    return labels[label.first].text() == label.second.text();
-  });
-}
-
-void check_budget(AuditReport& report, const StatefulSet& set, const Json& budgets) {
-  const auto& labels = set.object["spec"]["template"]["metadata"]["labels"];
-  bool is_covered = false;
-  for (const auto& budget : budgets.items()) {
-    if (!selects_pods(budget, labels)) continue;
-    is_covered = true;
-    const auto allowed = allowed_by(budget, set.replicas);
-    if (!allowed || *allowed == 1) continue;
-    const auto name = budget["metadata"]["name"].text();
-    report.add(
-        kDisruptionBudget,
-        *allowed <= 0
-            ? fmt::format("PodDisruptionBudget {} allows no evictions.", name)
-            : fmt::format("PodDisruptionBudget {} allows {} of {} servers to be evicted at once.",
-                          name,
-                          *allowed,
-                          set.replicas),
-        "Set maxUnavailable: 1.");
-  }
-  if (is_covered || set.replicas < 2) return;
-  report.add(kDisruptionBudget,
-             fmt::format("No PodDisruptionBudget covers StatefulSet {}.", set.name),
-             "Create one with maxUnavailable: 1.");
-}
-
-void check_policy(AuditReport& report, const StatefulSet& set) {
-  if (set.object["spec"]["podManagementPolicy"].text("OrderedReady") == "Parallel") return;
-  report.add(kOrderedPods,
-             fmt::format("StatefulSet {} creates its Pods one at a time (OrderedReady).", set.name),
-             "Prefer podManagementPolicy: Parallel when you recreate it.");
-}
-
 // Reports a change made outside natsctl that has not reached every Pod.
 void check_rollout(AuditReport& report, const StatefulSet& set, const std::vector<Pod>& pods) {
   if (const auto rollout = read_rollout(set);
@@ -253,20 +197,6 @@ void check_address(AuditReport& report,
 
 }  // namespace
 
-std::optional<int> allowed_by(const Json& budget, int replicas) {
-  const auto& spec = budget["spec"];
-  const auto count = [&](const Json& value) -> std::optional<int> {
-    if (value.is_number()) return static_cast<int>(value.integer());
-    const auto text = value.text();
-    const auto percent = base::parse_int(text.substr(0, text.find('%')));
-    if (!percent) return std::nullopt;
-    return static_cast<int>((*percent * replicas + 99) / 100);  // Kubernetes rounds both up
-  };
-  if (const auto max_unavailable = count(spec["maxUnavailable"])) return max_unavailable;
-  if (const auto min_available = count(spec["minAvailable"])) return replicas - *min_available;
-  return std::nullopt;
-}
-
 findings::Findings audit_pod(const StatefulSet& set,
                              const std::optional<Pod>& pod,
                              const plan::Node& node,
@@ -274,8 +204,6 @@ findings::Findings audit_pod(const StatefulSet& set,
   AuditReport of_set{""};
   check_owner(of_set, set);
   check_probes(of_set, container_in(template_of(set), node.executor.container), context);
-  check_budget(of_set, set, context.budgets);
-  check_policy(of_set, set);
   check_rollout(of_set, set, context.pods);
   AuditReport report{node.name, std::move(of_set.found)};
   // The existing Pod will be stopped, and its spec may differ from the current template.

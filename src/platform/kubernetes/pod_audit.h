@@ -13,8 +13,7 @@ namespace platform {
 
 // Input of the checks in addition to the StatefulSet and the Pod.
 struct PodAuditContext {
-  std::vector<Pod> pods;    // all Pods of the StatefulSet
-  base::Json budgets = {};  // list of the PodDisruptionBudgets in the namespace
+  std::vector<Pod> pods;  // all Pods of the StatefulSet
   ConfigSummary config = {};
   bool is_reachable = true;  // the node's client port is reachable from here
 };
@@ -24,9 +23,5 @@ findings::Findings audit_pod(const StatefulSet& set,
                              const std::optional<Pod>& pod,
                              const plan::Node& node,
                              const PodAuditContext& context);
-
-// Returns how many of `replicas` a PodDisruptionBudget allows to be unavailable; absent if it does
-// not specify this.
-std::optional<int> allowed_by(const base::Json& budget, int replicas);
 
 }  // namespace platform

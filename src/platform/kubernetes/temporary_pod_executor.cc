@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/wait.h"
 #include "net/reachability.h"
+#include "platform/audit.h"
 #include "platform/kubernetes/permissions.h"
 #include "platform/kubernetes/pod_start_timeout.h"
 #include "platform/kubernetes/trial_pod.h"
@@ -27,13 +28,6 @@ constexpr std::chrono::seconds kMinTemporaryPodGracePeriod(1);
 constexpr base::nanoseconds kMinTemporaryPodLifetime = std::chrono::hours(12);
 constexpr int kMaxSecretUpdateAttempts = 10;  // conflicts with other changes of the Secret
 constexpr int kMaxTemporaryPodErrorLines = 15;
-
-const findings::Kind kTemporaryPodRefused(
-    {.id = "temporary-pod-refused",
-     .severity = findings::Severity::error,
-     .why = "The temporary node cannot be started.",
-     .explanation = "natsctl asks Kubernetes in a dry run whether it would admit the Pod of the "
-                    "temporary node. A ResourceQuota or an admission policy may refuse it."});
 
 // Returns the Pod with the smallest requests that Kubernetes admits.
 Result<Json> admitted_pod(Kubectl& kubectl, const StatefulSet& set, TemporaryPod temporary) {
@@ -144,7 +138,7 @@ Result<findings::Findings> TemporaryPodExecutor::audit(const ConfigSummary& /*co
   const auto pod = admitted_pod(kubectl_, stateful_set, model);
   if (pod) return findings::Findings();
   if (pod.error().code != ErrorCode::refused) return pod.error();
-  return findings::Findings{kTemporaryPodRefused.at(
+  return findings::Findings{kTempNodeRefused.at(
       node_.name, pod.error().what + ".", "Allow one further Pod like those of the StatefulSet.")};
 }
 
