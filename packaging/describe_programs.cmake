@@ -10,7 +10,7 @@ function(write_completion program shell text)
   file(WRITE ${SHARE}/${program}/${file} "${text}")
 endfunction()
 
-execute_process(COMMAND ${EMULATOR} ${NATSCTL} man-pages ${SHARE}/natsctl/man/man1 COMMAND_ERROR_IS_FATAL ANY)
+execute_process(COMMAND ${EMULATOR} ${NATSCTL} __man-pages ${SHARE}/natsctl/man/man1 COMMAND_ERROR_IS_FATAL ANY)
 foreach(shell bash zsh fish)
   execute_process(COMMAND ${EMULATOR} ${NATSCTL} completion ${shell} OUTPUT_VARIABLE script COMMAND_ERROR_IS_FATAL ANY)
   write_completion(natsctl ${shell} "${script}")

@@ -26,7 +26,7 @@ namespace checks {
 
 // When checks run.
 enum class Occasion {
-  before_run,          // `check`, `plan`, `upgrade` and `rehearse`
+  before_run,          // `check`, `upgrade` and `rehearse`
   before_path,         // for each further release on the path of an upgrade
   before_node,         // directly before a node is changed, which may be days later
   before_rollback,     // `rollback`

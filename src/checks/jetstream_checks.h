@@ -10,7 +10,7 @@ namespace checks {
 // The note for each stream or consumer that the run keeps online, moves or repairs.
 extern const findings::Kind kStreamCopied;
 
-// Its risk about each peer that the run removes.
+// The risk of check_repair() about each peer that the run removes.
 extern const findings::Kind kPeerDataLost;
 
 // The note for what still names a server that has left.

@@ -45,7 +45,6 @@ const std::vector<Command>& command_table();
 // One function per command, grouped by source file.
 Command check_command();
 Command explain_command();
-Command plan_command();
 Command runbook_command();
 Command upgrade_command();
 Command restart_command();
@@ -73,7 +72,6 @@ Command pub_command();
 Command request_command();
 Command schema_command();
 Command completion_command();
-Command man_pages_command();
 Command version_command();
 
 // Returns a check for CLI11 that accepts only these values.

@@ -8,6 +8,7 @@
 #include "base/wait.h"
 #include "cli/completion.h"
 #include "cli/help.h"
+#include "cli/man_pages.h"
 #include "cli/sudo_password.h"
 #include "upgrade/acceptance.h"
 #include "web/access.h"
@@ -237,6 +238,17 @@ void add_help(CLI::App& app) {
       "--help-all", [] { throw CLI::CallForAllHelp(); }, "Print all commands and global options");
 }
 
+// Runs what the completion scripts and the build call. Returns nothing for any other command.
+std::optional<int> run_internal_command(CLI::App& app, int argc, char** argv) {
+  if (argc > 1 && argv[1] == kCompleteCommand) {
+    print_completions(app, {argv + 2, argv + argc});
+    return run::kSuccess;
+  }
+  if (argc != 3 || argv[1] != kManPagesCommand) return std::nullopt;
+  const auto written = write_man_pages(app, argv[2]);
+  return written ? run::kSuccess : fail(written.error(), run::kInternalError);
+}
+
 }  // namespace
 
 int run_command_line(int argc, char** argv) {
@@ -266,10 +278,7 @@ int run_command_line(int argc, char** argv) {
     // A script need not know which commands ask.
     if (sub->get_option_no_throw("--yes") == nullptr) sub->add_flag("-y,--yes")->group("");
   }
-  if (argc > 1 && argv[1] == kCompleteCommand) {
-    print_completions(app, {argv + 2, argv + argc});
-    return run::kSuccess;
-  }
+  if (const auto exit_code = run_internal_command(app, argc, argv)) return *exit_code;
   std::vector<const char*> words(argv, argv + argc);
   try {
     if (argc > 1 && std::string_view(words[1]) == "help") {

@@ -38,8 +38,7 @@ const std::vector<Command>& command_table() {
         with_accept(resume_command()),
         with_accept(rollback_command())}},
       {"Prepare",
-       {with_accept(plan_command()),
-        with_accept(rehearse_command()),
+       {with_accept(rehearse_command()),
         with_accept(drill_command()),
         explain_command(),
         discover_command(),
@@ -60,7 +59,7 @@ const std::vector<Command>& command_table() {
         with_accept(drain_command()),
         with_accept(rebalance_command())}},
       {"Try", {up_command(), down_command(), sub_command(), pub_command(), request_command()}},
-      {"Set up", {completion_command(), man_pages_command(), schema_command(), version_command()}},
+      {"Set up", {completion_command(), schema_command(), version_command()}},
   });
   return kTable;
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "cli/man_pages.h"
 
-// The man-pages command: writes a man page for natsctl and one for each row of the command table.
 // Source: groff_man(7).
 #include "base/build_info.h"
 #include "base/files.h"
@@ -90,7 +90,9 @@ std::string main_man_page(const CLI::App& app) {
   return text;
 }
 
-base::Result<void> write_man_pages(const CLI::App& app, const run::fs::path& directory) {
+}  // namespace
+
+base::Result<void> write_man_pages(const CLI::App& app, const base::fs::path& directory) {
   TRY(base::create_directory(directory));
   TRY(base::write_file(directory / "natsctl.1", main_man_page(app)));
   for (const auto* command : app.get_subcommands({})) {
@@ -98,21 +100,6 @@ base::Result<void> write_man_pages(const CLI::App& app, const run::fs::path& dir
     TRY(base::write_file(file, command_man_page(*command)));
   }
   return {};
-}
-
-}  // namespace
-
-Command man_pages_command() {
-  return {"man-pages", "Write the man pages into a directory", [](CLI::App& app) -> Run {
-            auto directory = std::make_shared<std::string>();
-            app.add_option("DIR", *directory, "Directory, such as ~/.local/share/man/man1")
-                ->required()
-                ->type_name("");
-            return [&app, directory](const Globals&) {
-              const auto written = write_man_pages(*app.get_parent(), *directory);
-              return written ? run::kSuccess : fail(written.error(), run::kInternalError);
-            };
-          }};
 }
 
 }  // namespace cli

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The check, explain, plan and runbook commands. Read-only.
+// The check, explain and runbook commands. Read-only.
 #include "cli/command.h"
 #include "upgrade/acceptance.h"
 #include "upgrade/runbook.h"
@@ -29,11 +29,6 @@ Command check_command() {
   return command_for_plan("check",
                           "Say whether the cluster can be upgraded, and to what; change nothing",
                           upgrade::check_plan);
-}
-
-Command plan_command() {
-  return command_for_plan(
-      "plan", "Show what an upgrade would do; with -v, every step", upgrade::show_plan);
 }
 
 Command runbook_command() {

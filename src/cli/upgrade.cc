@@ -54,7 +54,7 @@ Run define_upgrade(CLI::App& app, const std::string& playbook_name) {
   if (playbook_name == "restart") add_restart_options(app, options->source);
   app.add_flag("-y,--yes", options->yes, "Skip the confirmation; this accepts no risk");
   auto dry_run = std::make_shared<bool>(false);
-  app.add_flag("--dry-run", *dry_run, "Only show what would happen, like natsctl plan");
+  app.add_flag("--dry-run", *dry_run, "Only show what would happen; with -v, every step");
   add_run_options(app, options->run_options);
   return [options, dry_run](const Globals& globals) {
     const auto& source = options->source;

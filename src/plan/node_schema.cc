@@ -67,11 +67,6 @@ const MapSchema<ExecutorSpec>& executor_map() {
           &Spec::install,
           text_value(),
           "Command that puts $NATSCTL_PROGRAM where a supervisor expects it, before the restart"),
-      key<Spec>(
-          "keep_releases",
-          &Spec::keep_releases,
-          number_value(0, 1000),
-          "Number of old releases kept in addition to the active and the previous one; default 3"),
       key<Spec>("container",
                 &Spec::container,
                 argument_value(),

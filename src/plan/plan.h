@@ -71,7 +71,6 @@ struct ExecutorSpec {
   std::string stop = {};     // the operator's stop command, instead of a signal
   // The operator's command that puts a binary where the supervisor expects it.
   std::string install = {};
-  int keep_releases = 3;       // releases kept in addition to the active and the previous one
   std::string container = {};  // container name; in a Pod, the server's container
   fs::path socket = {};        // socket of the container engine; empty: the default one
   std::string pod = {};        // Pod of a StatefulSet: NAME-ORDINAL

@@ -11,7 +11,7 @@
 
 namespace playbook {
 
-// The output of `natsctl plan`: the steps, their forecast and, if the use of a temporary node is
+// The output of `natsctl upgrade --dry-run`: the steps, their forecast and, if the use of a temporary node is
 // optional, the forecast of the alternative. Pure.
 struct Preview {
   Steps steps;

@@ -8,7 +8,7 @@
 
 #include <string>
 
-// Output formats of the preview: `natsctl plan -o …`. Pure.
+// Output formats of the preview: `natsctl upgrade --dry-run`. Pure.
 namespace playbook {
 
 // For a terminal: the steps with gates, durations and expected clients.

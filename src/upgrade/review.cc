@@ -257,10 +257,12 @@ int with_review(const Settings& settings,
 
 std::string repair_hint(const Settings& settings) {
   auto arguments = settings.arguments;
-  std::erase_if(arguments, [](const auto& word) { return word == "--yes" || word == "-y"; });
+  std::erase_if(arguments, [](const auto& word) {
+    return word == "--yes" || word == "-y" || word == "--dry-run";
+  });
   if (const auto option = std::ranges::find(arguments, "--playbook"); arguments.end() - option >= 2)
     arguments.erase(option, option + 2);
-  constexpr std::array kCommands = {"check", "plan", "restart", "status", "upgrade"};
+  constexpr std::array kCommands = {"check", "restart", "status", "upgrade"};
   const auto command = std::ranges::find_first_of(arguments, kCommands);
   if (command == arguments.end()) return {};
   *command = playbook::kRepair;

@@ -11,7 +11,7 @@
 #include <optional>
 #include <string>
 
-// What natsctl knows before a run: the steps, and the findings of all checks. `check`, `plan`,
+// What natsctl knows before a run: the steps, and the findings of all checks. `check`,
 // `upgrade` and `rehearse` show the same review, so they cannot disagree.
 namespace upgrade {
 
@@ -57,7 +57,7 @@ int confirm(Session& session, const Confirmation& confirmation);
 // `natsctl check`. Without a target, it also says whether to upgrade. Returns the exit code.
 int check_plan(const Settings& settings, const PlanSource& source);
 
-// `natsctl plan`: as `check`, and with the steps in JSON output. Returns the exit code, which only an
+// `natsctl upgrade --dry-run`: as `check`, and with the steps in JSON output. Returns the exit code, which only an
 // error changes, and no risk.
 int show_plan(const Settings& settings, const PlanSource& source);
 

@@ -144,7 +144,8 @@ TEST_SUITE("e2e: accepting risks") {
       if (!keeps_online)
         testbed.change_plan("policy: {", "policy: { jetstream: { keep_online: [] },");
       const auto checked = testbed.natsctl({"check", testbed.plan(), "--playbook", playbook});
-      const auto planned = testbed.natsctl({"plan", testbed.plan(), "--playbook", playbook});
+      const auto planned =
+          testbed.natsctl({"upgrade", "--dry-run", testbed.plan(), "--playbook", playbook});
       CAPTURE(checked.text);
       CAPTURE(planned.text);
       CHECK(checked.exit_code == (keeps_online ? 0 : 3));

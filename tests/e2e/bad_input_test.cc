@@ -50,7 +50,7 @@ TEST_CASE("all plan errors are reported at once with location and hint, before a
   testbed.change_plan("config: A.conf", "confg: A.conf");
   testbed.change_plan(yaml_port(testbed, "B"), yaml_port(testbed, "A"));
   testbed.change_plan("2.10.29/nats-broker", "2.10.29/no-such-program");
-  for (const auto* command : {"check", "plan", "upgrade", "rehearse"}) {
+  for (const auto* command : {"check", "upgrade", "rehearse"}) {
     CAPTURE(command);
     const auto result = testbed.natsctl({command, testbed.plan()});
     CAPTURE(result.text);

@@ -178,7 +178,7 @@ TEST_CASE("clients that know only one server are reported and not kicked endless
   CAPTURE(drained.text);
   CHECK(support::ended_with(drained, run::Reason::step_failed));
   CHECK(drained.has("6 × APP/loyal"));
-  const auto planned = cluster.testbed.natsctl({"plan", cluster.testbed.plan()});
+  const auto planned = cluster.testbed.natsctl({"upgrade", "--dry-run", cluster.testbed.plan()});
   CHECK(planned.has("the servers do not advertise others"));
 }
 

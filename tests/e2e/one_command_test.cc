@@ -75,7 +75,7 @@ TEST_CASE_FIXTURE(MirroredCluster, "one command finds the cluster, gets the rele
   publish_broker("2.10.30");
   publish_broker("2.11.17");
   const auto ids = testbed.server_ids();
-  for (const auto* command : {"check", "plan", "runbook"})
+  for (const auto* command : {"check", "runbook"})
     CHECK(run(with_url({command, "--to", "latest"})).has("2.11.17"));
   CHECK(run(with_url({"status"})).has("2.10.27"));
   CHECK(testbed.server_ids() == ids);

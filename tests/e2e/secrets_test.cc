@@ -84,7 +84,7 @@ TEST_CASE("passwords in the arguments of servers stay there: no output and no ru
   testbed.change_plan("use: always", "use: never");
   for (const auto& node : options.members)
     testbed.change_plan("config: " + node + ".conf", "config: " + node + ".conf, " + args);
-  for (const auto* command : {"check", "plan", "status"})
+  for (const auto* command : {"check", "status"})
     output({command, testbed.plan()});
   CHECK(output({"runbook", testbed.plan()}).has("--pass \"${SECRET_1:?"));
   output({"upgrade", "--yes", testbed.plan()});

@@ -295,7 +295,7 @@ TEST_SUITE("e2e: streams") {
     const auto checked = shop.expect(0, {"check", shop.testbed.plan()});
     for (const auto* subject : {"SHOP/FILE", "SHOP/FILE/READER", "SHOP/MEMORY"})
       CHECK(support::finds(checked.text, "stream-copied", subject));
-    CHECK(shop.expect(0, {"plan", shop.testbed.plan()})
+    CHECK(shop.expect(0, {"upgrade", "--dry-run", shop.testbed.plan()})
               .has("keep online: 2 streams and 2 consumers"));
     shop.check_online({"FILE", "MEMORY"}, [&] {
       shop.kill("before step_finished cluster/add-replicas", shop.upgrade());

@@ -261,7 +261,7 @@ TEST_SUITE("e2e: super-cluster") {
     CHECK(support::finds(refused.text, "single-server", "L"));
     testbed.accept({"single-server:L", "stream-offline", "duplicate-messages"});
 
-    const auto planned = testbed.natsctl({"plan", testbed.plan()});
+    const auto planned = testbed.natsctl({"upgrade", "--dry-run", testbed.plan()});
     CAPTURE(planned.text);
     REQUIRE(planned.exit_code == 0);
     const auto node_order = node_order_in(planned.text, options.members);

@@ -102,7 +102,7 @@ TEST_SUITE("installed program") {
   }
 
   TEST_CASE_FIXTURE(BareHost, "each command has a man page with all its options") {
-    REQUIRE(natsctl({"man-pages", dir / "man"}).ok());
+    REQUIRE(natsctl({"__man-pages", dir / "man"}).ok());
     const auto page = [&](const std::string& name) {
       auto text = base::read_or_empty(dir / "man" / (name + ".1"));
       std::erase(text, '\\');

@@ -690,8 +690,8 @@ Result<void> HostExecutor::stage(const plan::Release& release) {
     TRY(execute_script({"select", dir_.string(), unit, running}));
   TRY(release.package.empty() ? stage_binary(release, before) : stage_package(release, running));
   staged_digest_ = release.sha256;
-  const auto count = std::to_string(node_.executor.keep_releases);
-  return execute_script({"sweep", dir_.string(), count, release.version, running});
+  constexpr const char* kOlderReleases = "3";  // kept besides the active and the previous one
+  return execute_script({"sweep", dir_.string(), kOlderReleases, release.version, running});
 }
 
 Result<void> HostExecutor::stage_package(const plan::Release& release, const std::string& running) {

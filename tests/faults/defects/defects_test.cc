@@ -79,8 +79,8 @@ bool reveals(const faults::Fault& fault, const Defect& defect) {
 std::uint64_t revealing_seed(const e2e::Testbed& testbed, const Defect& defect) {
   base::Problems problems;
   const auto plan = plan::read_plan(testbed.plan(), problems);
-  const auto preview =
-      base::Json::parse(testbed.natsctl({"--output", "json", "plan", testbed.plan()}).text);
+  const auto preview = base::Json::parse(
+      testbed.natsctl({"--output", "json", "upgrade", "--dry-run", testbed.plan()}).text);
   REQUIRE((plan && preview));
   const auto steps = playbook::steps_from_json(*preview);
   REQUIRE(steps);
