@@ -8,6 +8,7 @@
 #include "base/wait.h"
 #include "cluster/poller.h"
 #include "findings/finding.h"
+#include "gates/condition.h"
 #include "plan/plan.h"
 #include "platform/executor.h"
 #include "playbook/step.h"
@@ -42,6 +43,9 @@ struct Context {
   bool has_node_failed = false;     // the step recovers its node, whose server is not worth a drain
   // Adds a note to the result of the step, in the journal and in the report.
   std::function<void(const std::string& sentence)> add_note = [](const std::string&) {};
+  // Reports the conditions for which the action waits, as a gate does.
+  std::function<void(const std::vector<gates::ConditionResult>&)> report_conditions =
+      [](const auto&) {};
   // Journals what the operator should know and what does not stop the run, such as a leaf node that
   // stayed away. The report shows these notes, and the last lines of the run count them.
   std::function<void(const findings::Findings&)> record_findings = [](const findings::Findings&) {};

@@ -108,17 +108,19 @@ std::vector<gates::ConditionResult> evaluate_final_conditions(Context& context) 
 // A sample may be late or inconsistent on a busy host, so conditions have the time of a gate to be
 // met.
 Result<void> wait_until_verified(Context& context) {
-  base::Wait wait{.timeout = context.plan.policy.gates.timeout, .interval = kVerifyPollInterval};
+  const base::Wait wait{.timeout = context.plan.policy.gates.timeout,
+                        .interval = kVerifyPollInterval};
   std::vector<gates::ConditionResult> results;
   const auto is_over = [&] {
     results = evaluate_final_conditions(context);
-    wait.progress = "verify: " + gates::describe_unmet(results);
+    if (!gates::all_met(results)) context.report_conditions(results);
     return gates::all_met(results) ||
            std::ranges::any_of(results, &gates::ConditionResult::is_damage);
   };
   TRY(context.wait_until(wait, is_over));
   if (!gates::all_met(results))
-    return gates::with_risks(Error(ErrorCode::protocol, gates::describe_unmet(results)), results);
+    return gates::with_risks(Error(ErrorCode::protocol, gates::main_cause(results).with_hint()),
+                             results);
   return wait_for_reconnects(context);
 }
 

@@ -30,6 +30,7 @@ Leadership leadership_of(const std::string& server, const nats::Jsz& jsz) {
 
 std::string state_of(const Sample* sample) {
   if (sample == nullptr) return "unknown";
+  if (sample->refused) return "down";
   if (!sample->varz) return "unreachable";
   if (!sample->healthz) return "unknown";
   if (sample->healthz->ok()) return "healthy";

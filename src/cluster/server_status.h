@@ -38,7 +38,7 @@ using ServerStatuses = std::map<std::string, ServerStatus>;  // by node
 
 ServerStatuses server_statuses(const Snapshot& snapshot);
 
-// Returns "healthy", "not ready" (starting, or in lame duck mode), "unhealthy", "unreachable" or
+// Returns "healthy", "not ready" (starting, or in lame duck mode), "unhealthy", "down" (its port is closed), "unreachable" or
 // "unknown".
 std::string state_of(const Sample* sample);
 

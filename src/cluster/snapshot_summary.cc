@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/snapshot_summary.h"
 
+#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "cluster/client_library.h"
@@ -217,12 +218,11 @@ std::string describe_clients(const Sample& sample) {
   if (!sample.clients || total == 0) return text;
   std::vector<std::string> names;
   for (const auto& client : sample.clients->first) {
-    const auto name = client.name.empty() ? fmt::format("cid:{}", client.cid) : client.name;
-    names.push_back(fmt::format(
-        "{} ({} {}, {}:{})", name, client.lang, client.version, client.ip, client.port));
+    const auto name = client.name.empty() ? client.ip : client.name;
+    if (!base::contains(names, name)) names.push_back(name);
   }
-  if (names.empty()) return text;
-  return text + ": " + base::first_few(names, names.size(), total);
+  constexpr std::size_t kMaxNames = 3;
+  return names.empty() ? text : text + " of " + base::first_few(names, kMaxNames);
 }
 
 std::set<std::string> route_peers(const Sample& sample) {

@@ -33,8 +33,7 @@ Clients summarize_clients(nats::Connz connz);
 // the server has more clients than a sample lists, some of the probe's may be included.
 int client_count(const Sample& sample);
 
-// Lists the first five clients: "2 clients: sub-1 (c 3.4.1, 127.0.0.1:41234), cid:7 (go 1.31.0,
-// 127.0.0.1:41236)".
+// Returns "12 clients of billing, 10.0.0.7". A client without a name is known by its host.
 std::string describe_clients(const Sample& sample);
 
 // Returns the applications whose login the process has accepted, as far as the sample lists them.

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gates/conditions.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "gates/evaluation.h"
 
-namespace gates {
+#include <map>
 
-constexpr std::size_t kMaxUnmet = 8;
+namespace gates {
 
 const std::vector<Condition>& conditions() {
   static const auto table = [] {
@@ -68,34 +67,26 @@ bool all_met(const std::vector<ConditionResult>& results) {
   });
 }
 
-std::string describe_unmet(const std::vector<ConditionResult>& results) {
-  std::vector<std::pair<const ConditionResult*, std::string>>
-      entries;  // the first result, and the conditions with the same actual state
+Cause main_cause(const std::vector<ConditionResult>& results) {
+  std::map<std::pair<std::string, std::string>, int> reports;  // by node and actual state
+  const ConditionResult* main = nullptr;
+  const auto rank = [&](const ConditionResult& one) {
+    return std::pair(one.is_damage, reports[{one.node, one.actual}]);
+  };
   for (const auto& result : results) {
     if (result.status == ConditionStatus::met) continue;
-    const auto merged = std::find_if(entries.begin(), entries.end(), [&](const auto& entry) {
-      return entry.first->node == result.node && entry.first->actual == result.actual &&
-             entry.first->condition != result.condition;
-    });
-    if (merged == entries.end()) {
-      entries.emplace_back(&result, "");
-    } else {
-      merged->second += ", " + result.condition;
-    }
+    ++reports[{result.node, result.actual}];
+    if (main == nullptr || rank(result) > rank(*main)) main = &result;
   }
-  std::vector<std::string> sentences;
-  for (const auto& [first, other_conditions] : entries) {
-    const auto prefix = first->node.empty() ? "" : first->node + ": ";
-    sentences.push_back(other_conditions.empty() ? first->sentence()
-                                                 : prefix + first->actual + " (" +
-                                                       first->condition + other_conditions + ")");
+  if (main == nullptr) return {};
+  Cause cause{.text = main->node.empty() ? main->actual : main->node + ": " + main->actual};
+  if (main->status == ConditionStatus::not_met) {
+    if (!main->expected.empty()) cause.text += ", expected " + main->expected;
+    cause.hint = hint_for(*main);
   }
-  if (sentences.size() > kMaxUnmet) {
-    const auto more = sentences.size() - kMaxUnmet;
-    sentences.resize(kMaxUnmet);
-    sentences.push_back("and " + std::to_string(more) + " more");
-  }
-  return base::join(sentences, "; ");
+  if (reports.size() > 1)
+    cause.text += " (and " + base::count_of(reports.size() - 1, "more problem") + ")";
+  return cause;
 }
 
 base::Error with_risks(base::Error error, const std::vector<ConditionResult>& results) {
@@ -115,16 +106,6 @@ base::Error with_risks(base::Error error, const std::vector<ConditionResult>& re
 std::string hint_for(const ConditionResult& result) {
   const auto* condition = find_condition(result.condition);
   return result.hint.empty() && condition ? condition->hint : result.hint;
-}
-
-std::string collect_hints(const std::vector<ConditionResult>& results) {
-  std::vector<std::string> hints;
-  for (const auto& result : results) {
-    const auto hint = hint_for(result);
-    if (result.status != ConditionStatus::not_met || hint.empty()) continue;
-    if (!base::contains(hints, hint)) hints.push_back(hint);
-  }
-  return base::join(hints, "; ");
 }
 
 }  // namespace gates

@@ -31,17 +31,22 @@ std::vector<ConditionResult> evaluate(const std::vector<std::string>& names,
 
 bool all_met(const std::vector<ConditionResult>& results);
 
-// Describes the first conditions that are not met; empty if all are. Conditions with the same actual
-// state of a node are merged: "B: no response: connection refused (full-mesh, healthz-ok)".
-std::string describe_unmet(const std::vector<ConditionResult>& results);
+// Why a gate does not pass, for the operator. It names no condition.
+struct Cause {
+  std::string text = {};  // "B: no response: connection refused (and 2 more problems)"
+  std::string hint = {};  // the remedy, if one is known
+
+  std::string with_hint() const { return hint.empty() ? text : text + "\n" + hint; }
+};
+
+// Chooses among the conditions that are not met: damage, or else the state that most of them report, or
+// else the first. The text is empty if all are met.
+Cause main_cause(const std::vector<ConditionResult>& results);
 
 // Adds the risks of the results to the error, unless accepting them would leave a condition unmet.
 base::Error with_risks(base::Error error, const std::vector<ConditionResult>& results);
 
 // Returns the hint for a condition that is not met; empty if there is none.
 std::string hint_for(const ConditionResult& result);
-
-// Returns the hints for all conditions that are not met; empty if there are none.
-std::string collect_hints(const std::vector<ConditionResult>& results);
 
 }  // namespace gates

@@ -16,25 +16,17 @@ constexpr base::nanoseconds kPollInterval = std::chrono::milliseconds(250);
 // While all conditions are met, an earlier sample cannot end the wait any sooner.
 constexpr base::nanoseconds kStablePollInterval = std::chrono::milliseconds(500);
 
-std::string with_hints(const std::string& text, const std::vector<ConditionResult>& results) {
-  const auto hints = collect_hints(results);
-  return hints.empty() ? text : text + "\n" + hints;
-}
-
 }  // namespace
 
 std::string GateResult::sentence(const playbook::Gate& gate) const {
-  if (end == End::passed)
-    return fmt::format("gate {} passed after {}", gate.name, base::format_duration(took));
-  if (end == End::failed) return fmt::format("gate {} failed: {}", gate.name, failure);
-  auto unmet = describe_unmet(results);
-  if (unmet.empty())
-    unmet = "its conditions were not stable for " + base::format_duration(gate.stable_for);
-  if (end == End::canceled) return fmt::format("gate {} canceled: {}", gate.name, unmet);
-  return fmt::format("gate {} timed out after {}: {}",
-                     gate.name,
-                     base::format_duration(gate.timeout),
-                     with_hints(unmet, results));
+  if (end == End::passed) return "passed after " + base::format_duration(took);
+  if (end == End::failed) return failure;
+  auto cause = main_cause(results);
+  if (cause.text.empty())
+    cause.text = "the cluster was not stable for " + base::format_duration(gate.stable_for);
+  if (end == End::canceled) return "canceled: " + cause.text;
+  return fmt::format(
+      "timed out after {}: {}", base::format_duration(gate.timeout), cause.with_hint());
 }
 
 base::Result<void> GateResult::status(const playbook::Gate& gate) const {
@@ -96,7 +88,7 @@ GateResult GateWaiter::wait(const GateRequest& request) {
     std::erase_if(damage, [&](const ConditionResult& one) {
       return !one.is_damage && !(one.is_lasting && time - lasting_since >= kPatience);
     });
-    result.failure = with_hints(describe_unmet(damage), damage);
+    result.failure = main_cause(damage).with_hint();
     if (!damage.empty()) return true;
 
     result.end = is_met ? End::passed : End::timed_out;

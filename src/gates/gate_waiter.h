@@ -39,7 +39,7 @@ struct GateResult {
   base::nanoseconds took{};
   std::string failure = {};  // why the gate can no longer pass, if `failed`
 
-  // "gate node-healthy timed out after 2m: full-mesh: B: routes to A, expected routes to A, C"
+  // "timed out after 2m: B: routes to A, expected routes to A, C"
   std::string sentence(const playbook::Gate& gate) const;
 
   // Errors: timeout; io if the gate can no longer pass; canceled.

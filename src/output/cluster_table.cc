@@ -41,10 +41,6 @@ std::string count(const std::optional<std::int64_t>& number) {
   return number ? fmt::format("{}", *number) : "-";
 }
 
-std::string shown_state(const cluster::Sample* sample) {
-  return sample != nullptr && sample->refused ? "down" : cluster::state_of(sample);
-}
-
 std::string color_state(const std::string& state, const Terminal& terminal) {
   const auto color = state == "healthy"     ? Color::green
                      : state == "not ready" ? Color::yellow
@@ -71,7 +67,7 @@ Table cluster_table(const std::vector<std::string>& nodes,
   if (!notes.empty()) table.heads.insert(table.heads.begin() + kNoteColumn, "ROLLOUT");
   for (const auto& node : nodes) {
     const auto* sample = snapshot.find(node);
-    const auto state = shown_state(sample);
+    const auto state = cluster::state_of(sample);
     std::vector<std::string> row = {
         node, "-", color_state(state, terminal), "-", "-", "-", "-", "-"};
     if (sample != nullptr && sample->varz) {
@@ -122,7 +118,7 @@ base::Json cluster_json(const std::vector<std::string>& nodes,
   auto list = base::Json::array();
   for (const auto& node : nodes) {
     const auto* sample = snapshot.find(node);
-    auto json = base::Json::object({{"name", node}, {"state", shown_state(sample)}});
+    auto json = base::Json::object({{"name", node}, {"state", cluster::state_of(sample)}});
     if (sample != nullptr && sample->varz) {
       const auto& varz = *sample->varz;
       const auto names = remotes(*sample, snapshot);

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "output/console.h"
 #include "run/exit_code.h"
+#include "run/status.h"
 
 #include <fmt/format.h>
 
@@ -62,7 +63,7 @@ struct EventText {
   }
 
   std::string operator()(const run::ApprovalRequested&) const {
-    return terminal.paint(Color::yellow, "waiting for an approval: " + event.text);
+    return terminal.paint(Color::yellow, word_for(run::Status::waiting) + ": " + event.text);
   }
 
   std::string operator()(const run::ApprovalGiven&) const { return event.text; }
@@ -80,8 +81,17 @@ struct EventText {
 
   std::string operator()(const run::StepSkipped&) const { return of_step(event.text); }
 
-  std::string operator()(const run::StepWaiting&) const {
-    return terminal.paint(Color::dim, of_step("waiting: " + event.text));
+  std::string operator()(const run::StepWaiting& waiting) const {
+    auto text = terminal.paint(Color::dim, of_step("waiting: " + event.text));
+    for (const auto& one : waiting.conditions) {
+      if (one.met || !terminal.verbose) continue;
+      text += fmt::format("\n  {}: {}{}, expected {}",
+                          one.condition,
+                          one.node.empty() ? "" : one.node + ": ",
+                          one.actual,
+                          one.expected);
+    }
+    return text;
   }
 
   std::string operator()(const run::StepFinished&) const {
@@ -106,15 +116,15 @@ struct EventText {
   }
 
   std::string operator()(const run::RunPaused& paused) const {
-    return of_ending("paused", paused.ending.reason);
+    return of_ending(paused.ending.reason);
   }
 
   std::string operator()(const run::RunFinished& finished) const {
-    return of_ending("finished", finished.ending.reason);
+    return of_ending(finished.ending.reason);
   }
 
-  std::string of_ending(const std::string& word, run::Reason reason) const {
-    const auto text = word + ": " + event.text;
+  std::string of_ending(run::Reason reason) const {
+    const auto text = word_for(status_of(reason)) + ": " + event.text;
     return terminal.paint(color_of(reason),
                           reason == run::Reason::succeeded ? text : with_reason(text, reason));
   }

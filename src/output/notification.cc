@@ -3,6 +3,7 @@
 
 #include "base/printable.h"
 #include "run/next_steps.h"
+#include "run/status.h"
 #include "run/ways_out.h"
 
 #include <cctype>
@@ -42,23 +43,13 @@ bool is_active_markup(unsigned char before, char c, unsigned char after) {
   return (c == ']' && after == '(') || (c == ':' && (after == '/' || std::isalpha(after) != 0));
 }
 
-std::string subject_of(const run::RunState& state) {
-  if (state.command != "upgrade")
-    return fmt::format("natsctl {} on {}", state.command, state.cluster);
-  if (run::keeps_release(state.steps))
-    return fmt::format("The playbook {} on {}", state.playbook, state.cluster);
-  return fmt::format("The upgrade of {} to {}", state.cluster, state.release);
-}
-
 std::string with_command(const std::string& purpose, const std::string& command) {
   return fmt::format("\n{}: `{}`", purpose, escape_markup(command));
 }
 
 std::string describe_ending(const run::RunState& state) {
-  auto text = state.succeeded() ? std::string("has succeeded")
-              : state.phase == run::Phase::paused
-                  ? fmt::format("is paused ({})", id_of(*state.reason))
-                  : fmt::format("has ended ({})", id_of(*state.reason));
+  auto text = predicate_for(status_of(*state.reason));
+  if (!state.succeeded()) text += fmt::format(" ({})", id_of(*state.reason));
   text += ": " + for_chat(state.message);
   if (!state.succeeded()) text += "\n" + for_chat(run::describe_servers(state));
   for (const auto& left : state.left)
@@ -75,12 +66,13 @@ std::string predicate_of(const run::Event& event, const run::RunState& state) {
   if (const auto* resumed = event.as<run::RunResumed>())
     return "was resumed by " + for_chat(resumed->by) + ".";
   if (event.is<run::ApprovalRequested>()) {
-    return "waits for an approval. " + for_chat(event.text) +
+    return predicate_for(run::Status::waiting) + ". " + for_chat(event.text) +
            with_command("To approve", run::command_line(state.state_dir, {"resume", state.run}));
   }
   if (const auto* given = event.as<run::ApprovalGiven>())
     return "continues, approved by " + for_chat(given->by) + ".";
-  if (event.is<run::HoldStarted>()) return "is on hold, because " + for_chat(event.text);
+  if (event.is<run::HoldStarted>())
+    return predicate_for(run::Status::held) + ", because " + for_chat(event.text);
   return event.ending() != nullptr ? describe_ending(state) : std::string();
 }
 

@@ -264,7 +264,8 @@ std::string overview_of_replacement(const plan::Plan& plan,
 std::string overview_of_rollback(const run::RunState& state,
                                  const cluster::Snapshot& now,
                                  const Terminal& terminal) {
-  const auto nodes = run::nodes_to_roll_back(state, now);
+  auto nodes = run::nodes_to_roll_back(state, now);
+  run::sort_for_rollback(nodes, state, now);
   Texts previous;
   for (const auto& node : nodes)
     add_once(previous, state.version_before(node));

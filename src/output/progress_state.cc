@@ -14,6 +14,7 @@ namespace output {
 
 namespace {
 
+constexpr int kWaitIndent = 4;
 constexpr std::size_t kMaxResults = 6;  // of a gate; more would push the table off a small terminal
 
 base::nanoseconds whole_seconds(base::nanoseconds duration) {
@@ -55,7 +56,6 @@ std::string time_line(const ProgressState& progress, base::WallTime now, const T
 // Unmet conditions come first, and in full, since their end may say how to go on.
 std::vector<std::string> condition_lines(std::vector<run::GateCondition> conditions,
                                          const Terminal& terminal) {
-  constexpr int kIndent = 4;
   std::stable_partition(
       conditions.begin(), conditions.end(), [](const auto& result) { return !result.met; });
   std::vector<std::string> lines;
@@ -68,7 +68,7 @@ std::vector<std::string> condition_lines(std::vector<run::GateCondition> conditi
     }
     const auto unmet =
         fmt::format("{} {}, expected {}", terminal.paint(Color::red, "✗"), text, result.expected);
-    for (auto& line : base::split(wrap(unmet, terminal.width - 1, kIndent), '\n')) {
+    for (auto& line : base::split(wrap(unmet, terminal.width - 1, kWaitIndent), '\n')) {
       if (!line.empty() && lines.size() < kMaxResults) lines.push_back(std::move(line));
     }
   }
@@ -93,10 +93,14 @@ void add_step_lines(std::vector<std::string>& lines,
   const auto spent = base::format_duration(whole_seconds(now - progress.step_started));
   lines.push_back(fmt::format(
       "{} {}  {}", terminal.paint(Color::blue, "▶"), *current, terminal.paint(Color::dim, spent)));
-  const auto conditions = condition_lines(progress.conditions, terminal);
-  lines.insert(lines.end(), conditions.begin(), conditions.end());
-  if (progress.conditions.empty() && !progress.wait_text.empty())
-    lines.push_back("    " + progress.wait_text);
+  if (terminal.verbose && !progress.conditions.empty()) {
+    std::ranges::move(condition_lines(progress.conditions, terminal), std::back_inserter(lines));
+  } else if (!progress.wait_text.empty()) {
+    for (auto& line :
+         base::split(wrap(progress.wait_text, terminal.width - 1, kWaitIndent), '\n')) {
+      if (!line.empty()) lines.push_back(std::move(line));
+    }
+  }
 }
 
 Notes notes_of(const ProgressState& progress) {
@@ -114,9 +118,9 @@ Notes notes_of(const ProgressState& progress) {
     } else if (is_returning(state.phase_of(server))) {
       notes[server] = "recovering";
     } else if (skipped || !state.has_steps_left(server)) {
-      notes[server] = "upgraded";
+      notes[server] = "done";
     } else {
-      notes[server] = state.phase_of(server) != run::NodePhase::pending ? "upgrading" : "pending";
+      notes[server] = state.phase_of(server) != run::NodePhase::pending ? "in progress" : "pending";
     }
   }
   return notes;
@@ -152,6 +156,16 @@ void correct_forecast(ProgressState& progress, const run::Event& finished) {
   }
 }
 
+// /healthz fails in every start, until JetStream has caught up.
+void excuse_starting_server(ProgressState& progress) {
+  const auto* step =
+      progress.state.current ? progress.state.find(*progress.state.current) : nullptr;
+  if (step == nullptr || !step->type().starts_server()) return;
+  const auto at = progress.statuses.find(step->node);
+  if (at != progress.statuses.end() && at->second.state == "unhealthy")
+    at->second.state = "not ready";
+}
+
 }  // namespace
 
 void ProgressState::apply(const run::Event& event) {
@@ -163,6 +177,7 @@ void ProgressState::apply(const run::Event& event) {
     forecast = {started->forecast.begin(), started->forecast.end()};
   } else if (const auto* sampled = event.as<run::ClusterSampled>()) {
     statuses = sampled->servers;
+    excuse_starting_server(*this);
   } else if (const auto* waiting = event.as<run::StepWaiting>()) {
     wait_text = event.text;
     conditions = waiting->conditions;

@@ -37,7 +37,7 @@ base::nanoseconds remaining_time(const ProgressState& progress, base::WallTime n
 // question or no sample.
 std::string describe_server_to_approve(const ProgressState& progress);
 
-// Renders about ten lines: progress of the run, the current step and its gate with actual values,
+// Renders about ten lines: progress of the run, the current step and what it waits for,
 // elapsed and forecast time, and a table of the servers. Pure.
 std::vector<std::string> render(const ProgressState& progress,
                                 base::WallTime now,

@@ -6,6 +6,7 @@
 #include "output/data_verdict.h"
 #include "output/event_format.h"
 #include "playbook/playbook.h"
+#include "run/status.h"
 #include "run/ways_out.h"
 
 #include <algorithm>
@@ -80,7 +81,7 @@ std::string returned_applications(const run::ApplicationCount& count) {
 std::string cause_of_stop(const run::RunState& state,
                           run::Reason reason,
                           const Terminal& terminal) {
-  const auto* word = state.phase == run::Phase::finished ? "finished:" : "paused:";
+  const auto word = word_for(status_of(reason)) + ":";
   const auto text =
       with_reason(terminal.paint(color_of(reason), word) + " " + state.message, reason);
   auto lines = base::split(base::trim(wrap(text, terminal.width)), '\n');

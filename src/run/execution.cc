@@ -264,7 +264,7 @@ Result<void> Execution::check_complete(const cluster::Snapshot& snapshot) const 
       {context.plan, playbook::Step(), snapshot, state().before, context.clock.now()});
   if (gates::all_met(results)) return {};
   return base::Error(base::ErrorCode::timeout,
-                     "cannot record the state of JetStream: " + gates::describe_unmet(results));
+                     "cannot record the state of JetStream: " + gates::main_cause(results).text);
 }
 
 Result<cluster::Snapshot> Execution::wait_for_complete_snapshot(const playbook::Step& step,

@@ -228,21 +228,6 @@ Result<EarlyOutcome> IncidentHandler::redo_effects(const std::string& cause) {
   return EarlyOutcome();
 }
 
-// A node that is partly changed or down comes first, and the JetStream meta leader last (I9).
-std::string IncidentHandler::next_to_roll_back(const std::vector<std::string>& nodes) const {
-  auto view = cluster::observe(run_.context.plan, run_.context.poller.poll_now());
-  const auto rank = [&](const std::string& node) {
-    const auto& seen = view.nodes[node];
-    return std::tuple(
-        node != run_.state().node_in_progress() || is_changed(run_.state().phase_of(node)),
-        seen.reachable,
-        seen.meta_leader);
-  };
-  return *std::min_element(nodes.begin(), nodes.end(), [&](const auto& one, const auto& other) {
-    return rank(one) < rank(other);
-  });
-}
-
 // Rolls back all changed nodes. As during the upgrade, the temporary node takes over clients, and a
 // serving node is stopped only while the others are healthy. A requested rollback can pause between
 // two nodes; one started by policy.on_failure cannot.
@@ -250,7 +235,8 @@ Result<EarlyOutcome> IncidentHandler::roll_back_nodes(const std::string& cause) 
   const auto& state = run_.state();
   auto nodes = nodes_to_roll_back(state, run_.context.poller.poll_now());
   for (bool has_help = false; !nodes.empty();) {
-    const auto node = next_to_roll_back(nodes);
+    sort_for_rollback(nodes, state, run_.context.poller.poll_now());
+    const auto node = nodes.front();
     std::erase(nodes, node);
     if (state.request) {
       if (auto early = TRY(pause_if_requested())) return early;

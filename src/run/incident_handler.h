@@ -41,7 +41,6 @@ class IncidentHandler {
   base::Result<void> record(const RequestReceived& received);
   EarlyOutcome take_lease();
   Outcome reject(Reason reason, std::string cause);
-  std::string next_to_roll_back(const std::vector<std::string>& nodes) const;
   std::optional<std::string> find_foreign_change() const;
 
   Execution& run_;

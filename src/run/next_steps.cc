@@ -123,6 +123,18 @@ std::vector<std::string> nodes_to_roll_back(const RunState& state, const cluster
   return nodes;
 }
 
+void sort_for_rollback(std::vector<std::string>& nodes,
+                       const RunState& state,
+                       const cluster::Snapshot& now) {
+  std::ranges::stable_sort(nodes, {}, [&](const std::string& node) {
+    const auto* sample = now.find(node);
+    const bool is_up = sample != nullptr && sample->varz;
+    return std::tuple(node != state.node_in_progress() || is_changed(state.phase_of(node)),
+                      is_up,
+                      is_up && cluster::led_meta_group(*sample) != nullptr);
+  });
+}
+
 bool changed_the_cluster(const RunState& state) {
   return state.predecessor || !state.undo.empty() ||
          std::ranges::any_of(state.steps.list, [&](const Step& step) {

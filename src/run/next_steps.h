@@ -59,6 +59,11 @@ bool is_ahead(const RunState& state, const std::string& node, const cluster::Sna
 std::vector<std::string> nodes_to_roll_back(const RunState& state,
                                             const cluster::Snapshot& now = {});
 
+// Puts a node that is partly changed or down first, and the JetStream meta leader last (I9).
+void sort_for_rollback(std::vector<std::string>& nodes,
+                       const RunState& state,
+                       const cluster::Snapshot& now);
+
 // Returns whether any change of the run, or of its predecessor, remains in the cluster or on a node.
 bool changed_the_cluster(const RunState& state);
 

@@ -62,11 +62,6 @@ std::string without_numbers(const std::string& text) {
   return std::regex_replace(text, number, "0");
 }
 
-std::string describe(const std::string& gate, const std::vector<gates::ConditionResult>& results) {
-  const auto unmet = gates::describe_unmet(results);
-  return fmt::format("{}: {}", gate, unmet.empty() ? "conditions met" : unmet);
-}
-
 }  // namespace
 
 Result<const actions::Action*> StepRunner::find_action(const playbook::Step& step) const {
@@ -90,6 +85,7 @@ actions::Context StepRunner::action_context(const playbook::Step& step,
       .temp_node_expected = recorder_.state().has_temp_node(),
       .has_node_failed = recorder_.state().phase_of(step.node) == NodePhase::recovering,
       .add_note = [this](const std::string& note) { attempt_.notes.push_back(note); },
+      .report_conditions = [this, &step](const auto& results) { report_conditions(step, results); },
       .record_findings =
           [this, &step](const findings::Findings& found) {
             if (found.empty()) return;
@@ -125,6 +121,16 @@ void StepRunner::report_progress(const playbook::Step& step,
   const auto recorded = recorder_.record(
       {.step = step.id, .node = step.node, .text = std::move(text), .data = std::move(waiting)});
   if (!recorded) base::log::warn("{}", recorded.error().what);
+}
+
+void StepRunner::report_conditions(const playbook::Step& step,
+                                   const std::vector<gates::ConditionResult>& results) {
+  const auto cause = gates::main_cause(results).text;
+  attempt_.last_wait = {
+      .step = step.id, .node = step.node, .text = cause, .data = waiting_for(results)};
+  report_progress(step,
+                  cause.empty() ? "the cluster is healthy, and must stay so" : cause,
+                  *attempt_.last_wait.as<StepWaiting>());
 }
 
 Result<void> StepRunner::apply(const playbook::Step& step, const std::stop_token& stop) {
@@ -186,10 +192,7 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
        .temp_node_expected = state.has_temp_node() && !step.type().removes_temp_node() &&
                              !playbook::is_maintenance(step.action),
        .stop = stop,
-       .on_results =
-           [&](const std::vector<gates::ConditionResult>& results) {
-             report_progress(step, describe(step.gate->name, results), waiting_for(results));
-           },
+       .on_results = [&](const auto& results) { report_conditions(step, results); },
        .find_failure = find_any_failure,
        .next = following_gates(step)});
 }
@@ -321,7 +324,13 @@ Result<void> StepRunner::execute(const playbook::Step& step, const std::stop_tok
   }
   // A step whose commands were canceled has neither succeeded nor failed, whatever it says.
   if (const auto running = base::check_canceled(); !running) done = running;
-  if (!done) return with_notes(done.error());
+  if (!done) {
+    // The error has only the main cause, and report_progress() may have left out the last poll.
+    const auto& wait = attempt_.last_wait;
+    if (!wait.text.empty() && done.error().what.find(wait.text) != std::string::npos)
+      static_cast<void>(recorder_.record(wait));
+    return with_notes(done.error());
+  }
   return recorder_.record({.step = step.id,
                            .node = step.node,
                            .text = base::join(attempt_.notes, "; "),

@@ -51,11 +51,15 @@ class StepRunner {
   void report_progress(const playbook::Step& step, std::string text, StepWaiting waiting = {});
 
  private:
+  void report_conditions(const playbook::Step& step,
+                         const std::vector<gates::ConditionResult>& results);
+
   // What became known during one attempt at the current step.
   struct Attempt {
     std::vector<std::string> notes;
     std::optional<actions::ReconnectVerdict> verdict;
     bool start_failed = false;  // the server could not be run, or has exited
+    Event last_wait = {};       // for conditions; it has no text if all were met
   };
 
   base::Result<const actions::Action*> find_action(const playbook::Step& step) const;

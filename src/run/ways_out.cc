@@ -9,6 +9,7 @@
 #include "playbook/maintenance.h"
 #include "playbook/replacement.h"
 #include "run/next_steps.h"
+#include "run/status.h"
 
 #include <algorithm>
 #include <map>
@@ -58,10 +59,8 @@ bool is_worth_repeating(const RunState& state) {
 }
 
 std::string purpose_of_going_on(const RunState& state) {
-  const int exit_code = state.reason ? exit_code_of(*state.reason) : kPaused;
   const bool needs_repair =
-      exit_code != kPaused && exit_code != kSuccess && state.reason != Reason::aborted_elsewhere &&
-      state.reason != Reason::rolled_back_elsewhere && state.reason != Reason::findings;
+      status_of(state, false) == Status::failed && state.reason != Reason::findings;
   if (state.phase == Phase::finished)
     return needs_repair ? "To try again after a repair" : "To start again";
   if (needs_repair) return "To continue after a repair";

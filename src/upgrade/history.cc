@@ -9,6 +9,7 @@
 #include "run/journal.h"
 #include "run/next_steps.h"
 #include "run/run_state.h"
+#include "run/status.h"
 #include "run/ways_out.h"
 #include "upgrade/settings.h"
 #include "upgrade/web_page.h"
@@ -41,9 +42,7 @@ std::vector<std::string> make_row(const run::RunStore& store, const std::string&
   const auto state = run::fold(*events);
   const auto holder = state.reason ? std::nullopt : store.holder();
   const bool is_running = holder && holder->run == run;
-  const auto* activity = state.question ? "waiting for an approval: "
-                         : state.hold   ? "on hold: "
-                                        : "running: ";
+  const auto status = word_for(status_of(state, is_running)) + ": ";
   const auto done = fmt::format(
       "{}/{}", state.steps.list.size() - state.remaining_steps().size(), state.steps.list.size());
   const bool only_restarts = state.command == "upgrade" && run::keeps_release(state.steps);
@@ -52,8 +51,8 @@ std::vector<std::string> make_row(const run::RunStore& store, const std::string&
           done,
           state.reason ? std::to_string(exit_code_of(*state.reason)) : "-",
           state.reason ? std::string(id_of(*state.reason))
-          : is_running ? activity + holder->description
-                       : "natsctl was killed; resume the run with: " +
+          : is_running ? status + holder->description
+                       : status + "natsctl was killed; resume the run with: " +
                              run::command_line(state.state_dir, {"resume", run})};
 }
 

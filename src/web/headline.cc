@@ -21,47 +21,15 @@ std::string sentence(const std::string& text) {
   return text.empty() || text.ends_with('.') || text.ends_with('?') ? text : text + ".";
 }
 
-std::string subject_of(const run::RunState& state) {
-  if (state.command == "rehearse") return fmt::format("The rehearsal of {}", state.cluster);
-  if (playbook::members_of(state.steps).empty() && state.command != "upgrade")
-    return fmt::format("The command {} on {}", state.command, state.cluster);
-  switch (playbook::release_change_of(state.steps)) {
-    case playbook::ReleaseChange::any:
-      return fmt::format("The upgrade of {} to {}", state.cluster, state.release);
-    case playbook::ReleaseChange::downgrade:
-      return fmt::format("The downgrade of {} to {}", state.cluster, state.release);
-    case playbook::ReleaseChange::none:
-      break;
-  }
-  const bool is_command = state.playbook == "restart" || state.playbook == "repair";
-  return fmt::format("The {} of {}", is_command ? state.playbook : "change", state.cluster);
-}
-
 std::string predicate_of(const PageState& page, Status status) {
   const auto& state = page.state();
   const auto* failed = page.failed_step();
-  switch (status) {
-    case Status::running:
-      if (state.request == run::ControlRequest::rollback) return "is being rolled back";
-      if (state.request) return "is being aborted";
-      return failed == nullptr ? "is running" : "is recovering from a failure";
-    case Status::waiting:
-      return "is waiting for approval";
-    case Status::held:
-      return "is on hold";
-    case Status::paused:
-      return "is paused";
-    case Status::killed:
-      return "is unfinished";
-    case Status::succeeded:
-      return "succeeded";
-    case Status::aborted:
-      return "was aborted";
-    case Status::rolled_back:
-      return "was rolled back";
-    case Status::failed:
-      break;
+  if (status == Status::running) {
+    if (state.request == run::ControlRequest::rollback) return "is being rolled back";
+    if (state.request) return "is being aborted";
+    if (failed != nullptr) return "is recovering from a failure";
   }
+  if (status != Status::failed) return predicate_for(status);
   if (state.reason == Reason::failed_and_rolled_back) return "failed and was rolled back";
   return failed == nullptr || failed->node.empty() ? "failed" : "failed at " + failed->node;
 }
@@ -75,7 +43,7 @@ std::string describe_progress(const run::RunState& state) {
 
 std::string describe_current_step(const PageState& page) {
   if (const auto node = page.state().node_in_progress(); is_returning(page.state().phase_of(node)))
-    return node + " is being returned to its previous version.";
+    return node + " is being returned to its previous release.";
   const auto* step = page.current_step();
   if (step == nullptr) return {};
   if (!step->node.empty()) return fmt::format("{} is {}.", step->node, activity_of(*step));
@@ -89,8 +57,8 @@ std::string describe_failure(const PageState& page) {
   if (step->node.empty()) return fmt::format("The step {} failed.", step->action);
   const bool is_start = playbook::action_type(step->action).starts_server();
   const auto* consequence =
-      reason == Reason::recovery_failed    ? ", and could not be returned to its previous version"
-      : page.returned.contains(step->node) ? ", and was returned to its previous version"
+      reason == Reason::recovery_failed    ? ", and could not be returned to its previous release"
+      : page.returned.contains(step->node) ? ", and was returned to its previous release"
                                            : "";
   return fmt::format("{} did not {}{}.",
                      step->node,
@@ -129,24 +97,7 @@ std::vector<std::string> details_of(const PageState& page, Status status) {
 }  // namespace
 
 Status status_of(const PageState& page) {
-  const auto& state = page.state();
-  if (!state.reason) {
-    if (!page.is_active) return Status::killed;
-    return state.question ? Status::waiting : state.hold ? Status::held : Status::running;
-  }
-  switch (*state.reason) {
-    case Reason::succeeded:
-      return Status::succeeded;
-    case Reason::aborted:
-    case Reason::aborted_elsewhere:
-    case Reason::superseded:
-      return Status::aborted;
-    case Reason::rolled_back:
-    case Reason::rolled_back_elsewhere:
-      return Status::rolled_back;
-    default:
-      return exit_code_of(*state.reason) == run::kPaused ? Status::paused : Status::failed;
-  }
+  return run::status_of(page.state(), page.is_active);
 }
 
 Headline headline_of(const PageState& page) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "run/status.h"
 #include "web/page_state.h"
 
 #include <array>
@@ -12,18 +13,7 @@
 // The state of a run in words, for readers who do not know natsctl. Pure.
 namespace web {
 
-// `waiting` is for an approval. `killed`: the run has no ending, and no process executes it.
-enum class Status {
-  running,
-  waiting,
-  held,
-  paused,
-  killed,
-  succeeded,
-  aborted,
-  rolled_back,
-  failed
-};
+using run::Status;
 
 // Indexed by Status. Prometheus rules depend on these names.
 inline constexpr std::array<std::string_view, 9> kStatusNames = {"running",

@@ -48,7 +48,7 @@ std::string state_of_step(const PageState& page, const StepResult& step) {
 bool has_other_cause(const StepResult& step) {
   return step.end == StepStatus::failed &&
          std::ranges::none_of(step.conditions, [&](const auto& result) {
-           return !result.met && step.reason.find(result.condition) != std::string::npos;
+           return !result.met && step.reason.find(result.actual) != std::string::npos;
          });
 }
 
@@ -98,7 +98,7 @@ std::vector<StepGroup> group_steps(const std::vector<const StepResult*>& steps) 
 }
 
 std::string title_of(const StepGroup& group, const std::vector<StepGroup>& groups) {
-  if (!group.node.empty()) return group.node + (group.is_recovery ? ": the way back" : "");
+  if (!group.node.empty()) return group.node + (group.is_recovery ? ": recovery" : "");
   if (group.is_recovery) return "Cleanup";
   if (groups.size() > 1 && &group == &groups.front()) return "Preparation";
   return groups.size() > 1 && &group == &groups.back() ? "Completion" : "Cluster";
@@ -164,10 +164,10 @@ std::pair<std::string, std::string> state_of_node(const PageState& page, const s
   const auto* current = page.current_step();
   const auto* failed = page.failed_step();
   const bool is_returned = page.returned.contains(node);
-  if (current != nullptr && is_returning(state.phase_of(node))) return {"active", "being restored"};
+  if (current != nullptr && is_returning(state.phase_of(node))) return {"active", "recovering"};
   if (current != nullptr && current->node == node) return {"active", activity_of(*current)};
   if (failed != nullptr && failed->node == node)
-    return {"failed", is_returned ? "failed, restored" : "failed"};
+    return {"failed", is_returned ? "failed, recovered" : "failed"};
   if (node == page.progress.temp_node) {
     if (state.has_temp_node()) return {"done", "running"};
     return {"pending", page.first_versions.contains(node) ? "removed" : "not started"};
@@ -178,8 +178,9 @@ std::pair<std::string, std::string> state_of_node(const PageState& page, const s
   if (!state.has_steps_left(node))
     return {"done", state.phase_of(node) != run::NodePhase::pending ? "done" : "not changed"};
   if (state.phase_of(node) != run::NodePhase::pending)
-    return {is_executing(page) ? "active" : "undone", "partly done"};
-  return {"pending", is_executing(page) ? "waiting for its turn" : "not changed"};
+    return is_executing(page) ? std::pair("active", "in progress")
+                              : std::pair("undone", "partly changed");
+  return {"pending", is_executing(page) ? "pending" : "not changed"};
 }
 
 Json node_json(const PageState& page, const std::string& node) {

@@ -79,21 +79,20 @@ TEST_SUITE("gates: conditions") {
     }
   }
 
-  TEST_CASE("identical results of several conditions are reported once") {
+  TEST_CASE("the main cause is damage, or else what most conditions report") {
     using gates::ConditionStatus;
-    const std::vector<gates::ConditionResult> results = {
+    std::vector<gates::ConditionResult> results = {
         {"full-mesh", "A", ConditionStatus::met, "routes to B", ""},
+        {"full-mesh", "D", ConditionStatus::not_met, "routes to A", "routes to A, B"},
         {"full-mesh", "B", ConditionStatus::unknown, "no response", "routes to A"},
         {"healthz-ok", "B", ConditionStatus::unknown, "no response", "200"},
         {"temp-node-removed", "", ConditionStatus::not_met, "C answers", "none"}};
-    CHECK(gates::describe_unmet(results) ==
-          "B: no response (full-mesh, healthz-ok); temp-node-removed: C answers, expected none");
-    CHECK(gates::describe_unmet({results.front()}) == "");
-    CHECK(gates::collect_hints(results) == "");
-    CHECK(gates::collect_hints({{"raft-groups-have-leader", "", ConditionStatus::not_met, "", ""},
-                                {"raft-groups-have-leader", "A", ConditionStatus::not_met, "", ""},
-                                {"raft-groups-have-leader", "A", ConditionStatus::met, "", ""}}) ==
-          "start the servers that have its other replicas");
+    CHECK(gates::main_cause(results).with_hint() == "B: no response (and 2 more problems)");
+    results.back().is_damage = true;
+    CHECK(gates::main_cause(results).text == "C answers, expected none (and 2 more problems)");
+    CHECK(gates::main_cause({results.front()}).text.empty());
+    CHECK(gates::main_cause({{"raft-groups-have-leader", "", ConditionStatus::not_met, "", ""}})
+              .hint == "start the servers that have its other replicas");
   }
 
   TEST_CASE("an unknown condition is never met") {

@@ -93,8 +93,7 @@ TEST_SUITE("gates: waiter") {
     CHECK(waited.end == End::timed_out);
     CHECK(waited.took == 30s);
     const auto sentence = waited.sentence(*gate.step.gate);
-    CHECK(sentence.find("node-healthy timed out after 30s: healthz-ok: A: healthz unavailable") !=
-          std::string::npos);
+    CHECK(sentence.find("timed out after 30s: A: healthz unavailable") != std::string::npos);
   }
 
   TEST_CASE("a gate that is met shortly before its timeout can complete its stable period") {
@@ -154,7 +153,7 @@ TEST_SUITE("gates: waiter") {
     const auto waited = gate.wait();
     CHECK(waited.end == End::failed);
     CHECK(waited.took == 3s);
-    CHECK(waited.sentence(*gate.step.gate) == "gate node-healthy failed: A has ended");
+    CHECK(waited.sentence(*gate.step.gate) == "A has ended");
   }
 
   TEST_CASE("a gate without stable_for passes at the first good sample") {

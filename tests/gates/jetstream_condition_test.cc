@@ -226,12 +226,12 @@ TEST_SUITE("gates: jetstream") {
              .peer = "C7B8kAbl"});
       }
     });
-    const auto ways = gates::collect_hints(fixture.evaluate({"meta-peers-match"}));
+    const auto ways = gates::main_cause(fixture.evaluate({"meta-peers-match"})).hint;
     CHECK(has(ways, "natsctl repair --remove-peer C7B8kAbl"));
     CHECK(has(ways, "would recreate a stream"));
     fixture.jetstream.peers = {"A", "B"};  // a missing peer is no reason to remove a server
     fixture.show_twice();
-    const auto missing = gates::collect_hints(fixture.evaluate({"meta-peers-match"}));
+    const auto missing = gates::main_cause(fixture.evaluate({"meta-peers-match"})).hint;
     CHECK(has(missing, "start D"));
     CHECK_FALSE(has(missing, "remove-peer"));
   }

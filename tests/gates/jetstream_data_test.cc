@@ -511,7 +511,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
       if (node == "D") jsz.account_details[0].stream_detail.clear();
     });
     CHECK(has(fixture.unmet("streams-caught-up"), "does not report stream APP > ORDERS"));
-    CHECK(gates::collect_hints(fixture.evaluate({"streams-caught-up"})) == "");
+    CHECK(gates::main_cause(fixture.evaluate({"streams-caught-up"})).hint == "");
   }
 
   TEST_CASE("a node is compared with the baseline before its change, or else that of the run") {

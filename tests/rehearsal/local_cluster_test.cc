@@ -50,7 +50,7 @@ TEST_SUITE("rehearsal: up") {
   TEST_CASE("a server that is unhealthy for another reason is not restarted") {
     LocalServers site;
     site.cluster.change("D", [](auto& d) { d.healthy = false; });
-    CHECK(site.up().find("gate cluster-up timed out after 1m") != std::string::npos);
+    CHECK(site.up().find("timed out after 1m") != std::string::npos);
     CHECK(site.calls->empty());
   }
 }

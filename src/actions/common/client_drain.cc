@@ -305,8 +305,8 @@ class ClientDrain {
   DrainResult result_;
 };
 
-void add_notes(const Context& context, const DrainResult& drained) {
-  if (drained.clients > 0) context.add_note(drained.text());
+void add_notes(const Context& context, const DrainResult& drained, const std::string& prefix = {}) {
+  if (drained.clients > 0) context.add_note(prefix + drained.text());
   if (!drained.incomplete_reason.empty())
     context.add_note("remaining clients are disconnected by lame duck mode: " +
                      drained.incomplete_reason);
@@ -448,7 +448,9 @@ Result<bool> drain_before_lame_duck(const Context& context, const plan::Node& no
 }
 
 void drain_in_lame_duck_mode(const Context& context, const plan::Node& node) {
-  add_notes(context, ClientDrain(context, node, IfNotMoved::stop, ServerMode::lame_duck).run());
+  add_notes(context,
+            ClientDrain(context, node, IfNotMoved::stop, ServerMode::lame_duck).run(),
+            "in lame duck mode, ");
 }
 
 }  // namespace actions

@@ -287,7 +287,7 @@ Result<void> wait_for_reconnects(const Context& context) {
     if (update.is_complete && sees_all_servers(context)) expected.note_lost_instances();
     // A reason to pause says more.
     if (findings::blocking(expected.reasons_to_pause(), policy.accept).empty()) {
-      context.add_note(fmt::format("clients not reconnected within {}: {}",
+      context.add_note(fmt::format("still away after {}, and checked again at the end: {}",
                                    base::format_duration(kReconnectTimeout),
                                    names));
     }

@@ -90,7 +90,7 @@ const scenarios = {
     await page.goto(url.href);
     await endTheHold();
     await headline(/The upgrade of demo to 2\.10\.29 failed at [AB]/);
-    await shows(page.locator("header"), /returned to its previous version/);
+    await shows(page.locator("header"), /returned to its previous release/);
     await shows(section("What went wrong").getByRole("table"), /Expected\s+Actual[^]*full-mesh/);
     await shows(section("What is left to do"), /natsctl resume \d+-/);
     await shows(section("Servers"), /failed, restored\s+2\.10\.27\s+healthy/);
