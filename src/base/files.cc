@@ -144,19 +144,6 @@ Result<void> create_directory(const fs::path& directory) {
   return {};
 }
 
-Result<void> replace_link(const fs::path& link, const fs::path& target) {
-  const auto temp_file = temp_path(link);
-  ::unlink(temp_file.c_str());
-  if (::symlink(target.c_str(), temp_file.c_str()) != 0)
-    return file_error(temp_file, "create link");
-  if (::rename(temp_file.c_str(), link.c_str()) != 0) {
-    auto error = file_error(link, "replace link");
-    ::unlink(temp_file.c_str());
-    return error;
-  }
-  return sync_directory(link.parent_path());
-}
-
 Result<std::uint64_t> free_space(const fs::path& path) {
   auto existing = fs::absolute(path);
   std::error_code failure;

@@ -36,13 +36,10 @@ Result<void> write_file(const fs::path& file,
 // Copies a binary to `to` with the same guarantees as write_file().
 Result<void> copy_file(const fs::path& from, const fs::path& to, FileMode mode);
 
-// Removes temporary files of write_file() and replace_link() whose process no longer exists.
+// Removes temporary files of write_file() whose process no longer exists.
 void remove_stale_files(const fs::path& directory);
 
 Result<void> create_directory(const fs::path& directory);
-
-// Atomically points the symbolic link `link` at `target`.
-Result<void> replace_link(const fs::path& link, const fs::path& target);
 
 // Returns the free bytes of the file system that holds `path` or its nearest existing parent.
 Result<std::uint64_t> free_space(const fs::path& path);

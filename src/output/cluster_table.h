@@ -12,7 +12,7 @@
 // Table of a cluster's servers, one row each, for `natsctl status` and the live view. Pure.
 namespace output {
 
-// Additional notes by node: "upgraded", "upgrading", "temporary".
+// Additional notes by node: "done", "in progress", "temporary".
 using Notes = std::map<std::string, std::string>;
 
 // Forecast drain duration and method by node: "12s in batches". Empty: not shown.

@@ -2,6 +2,7 @@
 #include "output/event_format.h"
 
 #include "base/text.h"
+#include "gates/condition.h"
 #include "output/console.h"
 #include "run/exit_code.h"
 #include "run/status.h"
@@ -85,11 +86,11 @@ struct EventText {
     auto text = terminal.paint(Color::dim, of_step("waiting: " + event.text));
     for (const auto& one : waiting.conditions) {
       if (one.met || !terminal.verbose) continue;
-      text += fmt::format("\n  {}: {}{}, expected {}",
-                          one.condition,
-                          one.node.empty() ? "" : one.node + ": ",
-                          one.actual,
-                          one.expected);
+      const gates::ConditionResult result{.condition = one.condition,
+                                          .node = one.node,
+                                          .actual = one.actual,
+                                          .expected = one.expected};
+      text += "\n  " + result.sentence();
     }
     return text;
   }

@@ -82,7 +82,8 @@ struct Verdict {
 
 // Writes the reports that a CI system shows, and returns the exit code.
 int write_reports(const Options& options, const std::string& cluster, const Verdict& verdict) {
-  const auto& [run, found] = verdict;
+  const auto& run = verdict.run;
+  const auto& found = verdict.findings;
   const auto title = "Rehearsal of " + (cluster.empty() ? "the cluster" : cluster);
   const auto write = [&](const std::string& file, const std::string& text) {
     if (file.empty()) return true;

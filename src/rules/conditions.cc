@@ -205,7 +205,6 @@ Matches series(const ConditionInput& input) {
   const auto from = series_number(input.from);
   const auto to = series_number(input.to);
   const auto& which = input.arguments.front();
-  if (which == "differs") return {from != to ? Status::yes : Status::no, {}};
   std::vector<std::string> matches;
   if (which == "unknown") {
     if (!input.rules.series_of(input.to)) matches.push_back(series_name(input.to));
@@ -261,7 +260,7 @@ const std::vector<Condition>& conditions() {
       {"consumers_over", "a stream has more consumers than this", consumers_over},
       {"store_index", "newer: the store's index has a later version", index_is_newer},
       {"series",
-       "differs: the releases are of two series; skipped: another one lies between them; unknown: "
+       "skipped: another series lies between the releases; unknown: "
        "the catalog lacks that of the target",
        series},
       {"releases", "three: the running releases and the target are more than two", three_releases},

@@ -136,14 +136,6 @@ TEST_SUITE("base: files") {
     CHECK(*base::read_file(dir / "b") == bytes);
   }
 
-  TEST_CASE("a link is replaced atomically") {
-    const Directory dir;
-    REQUIRE(base::replace_link(dir / "active", "one"));
-    REQUIRE(base::replace_link(dir / "active", "two"));
-    CHECK(fs::read_symlink(dir / "active") == "two");
-    CHECK(dir.entries() == 1);
-  }
-
   TEST_CASE("a directory is created with its parents, and a file in its path is an error") {
     const Directory dir;
     CHECK(base::create_directory(dir / "a/b/c"));
