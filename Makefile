@@ -1,5 +1,5 @@
 # Entry points for developers. CMake (CMakePresets.json) does the work.
-.PHONY: all with-tests dist image demo test test-dist test-streams test-matrix test-scale test-faults test-seeds test-lab test-containers test-kubernetes sweep bench bench-disruption bench-distance bench-machines bench-helm bench-distance-helm bench-rehearsal sanitize docs lint format clean
+.PHONY: all with-tests dist image demo test test-fresh test-dist test-streams test-matrix test-scale test-faults test-seeds test-lab test-containers test-kubernetes sweep bench bench-disruption bench-distance bench-machines bench-helm bench-distance-helm bench-rehearsal sanitize docs lint format clean
 
 # Both programs, in build/: natsctl, and releases/VERSION/nats-broker.
 all: build/build.ninja
@@ -34,6 +34,12 @@ test: with-tests
 	@tests/support/get-promtool
 	@ctest --preset release -j $$((4 * $$(nproc))) -LE 'lab|containers|kubernetes'
 
+# `make demo` and `make test` of the last commit on a fresh Debian 12 and 13, as an ordinary user. Needs root.
+test-fresh:
+	@.ci/install-packages lab
+	@tests/fresh/run bookworm
+	@tests/fresh/run trixie
+
 # Installs and uses the files in dist/ on fresh systems, and builds them again. Needs root. CHECKS='rpm image' selects checks.
 test-dist: image
 	@.ci/install-packages test-dist lab containers
@@ -58,11 +64,12 @@ test-containers: with-tests
 	@ctest --preset release -L containers $(if $(ONLY),-R '$(ONLY)') --no-tests=error
 
 # Upgrades and failures of a Helm release in a private Kubernetes. Needs root and micromamba. NATS_CHART names the official chart.
+# With NATSCTL_TEST_CONTEXT=kind-kind, the tests use that cluster instead, one at a time, and need neither.
 test-kubernetes: with-tests
-	@.ci/install-packages test kubernetes
+	@.ci/install-packages test $(if $(NATSCTL_TEST_CONTEXT),,kubernetes)
 	@tests/support/get-nats-servers
-	@tests/kubernetes/cluster sweep
-	@ctest --preset release -L kubernetes -j $$(nproc) $(if $(ONLY),-R '$(ONLY)') --no-tests=error
+	@$(if $(NATSCTL_TEST_CONTEXT),,tests/kubernetes/cluster sweep)
+	@ctest --preset release -L kubernetes -j $(if $(NATSCTL_TEST_CONTEXT),1,$$(nproc)) $(if $(ONLY),-R '$(ONLY)') --no-tests=error
 
 # Upgrades with faults: natsctl keeps its invariants, and planted defects are detected. It takes eight minutes.
 test-faults: with-tests
@@ -108,7 +115,7 @@ sweep: with-tests
 	@.ci/install-packages test
 	@tests/support/get-nats-servers
 	@cmake --build --preset release --target kill_sweep
-	@build/tests/e2e/kill_sweep
+	@seq 4 | xargs -P 4 -I N build/tests/e2e/kill_sweep --first=N --last=N
 
 # Compares nats-broker with nats-server, measures natsctl, and writes the tables of tests/bench/README.md.
 bench: build/build.ninja

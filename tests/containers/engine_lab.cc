@@ -4,7 +4,7 @@
 #include "base/process.h"
 #include "platform/container/container_names.h"
 #include "tests/project_paths.h"
-#include "tests/support/real_servers.h"
+#include "tests/support/setup.h"
 
 #include <cstdlib>
 #include <stdexcept>
@@ -35,7 +35,7 @@ EngineLab::EngineLab(std::string type, EngineAccess access, const std::string& n
       id_(fmt::format("natsctl-engine-{}", ::getpid())),
       network_(network.empty() ? id_ : network),
       own_network_(::open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC)) {
-  support::announce_real_servers();
+  const support::Setup setup;
   try {
     script({"up", type_});
   } catch (...) {

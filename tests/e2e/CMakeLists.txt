@@ -10,7 +10,7 @@ if(TARGET e2e_tests)
   add_dependencies(e2e_tests natsctl brokers kill_at)
 endif()
 
-# Not registered with ctest, since it takes more than an hour: `make sweep` (tests/README.md).
+# Not registered with ctest, since it takes long: `make sweep` (tests/README.md).
 add_executable(kill_sweep EXCLUDE_FROM_ALL sweep/kill_sweep.cc kills.cc testbed.cc)
 target_link_libraries(kill_sweep PRIVATE run actions cluster probe test_support test_main doctest::doctest)
 target_precompile_headers(kill_sweep REUSE_FROM standard_library)

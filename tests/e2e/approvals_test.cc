@@ -70,7 +70,7 @@ TEST_SUITE("e2e: approvals, holds and notifications") {
     wait_until_journaled<run::ApprovalRequested>(testbed, 1, *first);
     support::eventually("the question is posted",
                         [&] { return webhook.accepted("event").size() == 2; });
-    CHECK(testbed.natsctl({"runs"}).has("waiting for an approval"));
+    CHECK(testbed.natsctl({"runs"}).has("waiting for approval"));
     CHECK(testbed.natsctl({"status", testbed.plan()}).has("natsctl resume"));
     CHECK(support::ended_with(testbed.natsctl({"resume", "--approve", "never"}),
                               run::Reason::locked));

@@ -62,7 +62,7 @@ void check_live_view(const std::string& screen, const e2e::TestbedOptions& optio
   for (const auto& part : {"to " + options.to.version,
                            std::string("steps,"),
                            std::string("ROLLOUT"),
-                           std::string("upgrading"),
+                           std::string("in progress"),
                            "B     " + options.from.version,
                            "(was " + options.from.version + ")"})
     CHECK_MESSAGE(screen.find(part) != std::string::npos, part);

@@ -7,6 +7,7 @@
 #include "tests/project_paths.h"
 #include "tests/support/eventually.h"
 #include "tests/support/ports.h"
+#include "tests/support/setup.h"
 #include "tests/support/wire.h"
 
 #include <algorithm>
@@ -261,6 +262,8 @@ support::TerminalProcess Testbed::natsctl_on_terminal(std::vector<std::string> w
 }
 
 void Testbed::up() const {
+  std::optional<support::Setup> setup;
+  if (!options_.from.bundled) setup.emplace();
   const auto output = natsctl({"up", before()});
   if (output.exit_code != 0) throw std::runtime_error("natsctl up: " + output.text);
 }

@@ -104,6 +104,7 @@ void load_server_images(const kubernetes::KubeLab& lab) {
 
 TEST_SUITE("kubernetes: executor") {
   TEST_CASE("a Pod of a real StatefulSet meets the executor contract") {
+    kubernetes::require_private_cluster();
     kubernetes::KubeLab lab;
     load_server_images(lab);
     int number = 0;
@@ -116,6 +117,7 @@ TEST_SUITE("kubernetes: executor") {
 
   // The kubelet restarts an exited container within a second, unless its Pod was deleted.
   TEST_CASE("a Pod without a preStop does not serve again between its drain and the next release") {
+    kubernetes::require_private_cluster();
     kubernetes::KubeLab lab;
     load_server_images(lab);
     PodHost host(lab, false, 1);
@@ -137,6 +139,7 @@ TEST_SUITE("kubernetes: executor") {
   }
 
   TEST_CASE("a temporary Pod ends through lame duck mode when its lifetime is over") {
+    kubernetes::require_private_cluster();
     kubernetes::KubeLab lab;
     load_server_images(lab);
     PodHost host(lab, true, 1);

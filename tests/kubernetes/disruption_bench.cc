@@ -81,12 +81,13 @@ void measure(Measurements& results,
              const std::function<void(const kubernetes::HelmRelease&)>& upgrade) {
   using Clock = std::chrono::steady_clock;
   const auto to = support::Release::real("newest");
+  kubernetes::require_private_cluster();
   const kubernetes::HelmRelease release(
       {.from = support::new_server(), .to = to, .is_quick = false});
   complete_meta_group(release);
   release.allow("rbac.yml");
   net::ConnectSettings settings;
-  settings.servers = {release.service_url()};
+  settings.servers = {release.lab.service_url()};
   settings.name = "shop";
   settings.reconnect = net::ConnectSettings::Reconnect::forever;
   std::vector<std::unique_ptr<net::NatsConnection>> clients;

@@ -4,6 +4,7 @@
 #include "base/environment.h"
 #include "tests/project_paths.h"
 #include "tests/support/eventually.h"
+#include "tests/support/setup.h"
 #include "tests/support/temp_dir.h"
 
 #include <stdexcept>
@@ -14,6 +15,7 @@
 namespace kubernetes {
 
 HelmRelease::HelmRelease(Options options) : options_(std::move(options)) {
+  const support::Setup setup;
   for (const auto& release : {options_.from, options_.to})
     lab.image(image_of(release), {"nats-server=" + release.binary.string(), "logs"});
   Words words = {"install", "--set", "container.image.tag=" + options_.from.version};
@@ -70,10 +72,6 @@ void HelmRelease::wait_until_ready() const {
     return lab.exec(words).exit_code == 0;
   };
   support::eventually("the Pods are ready", ready, std::chrono::minutes(4));
-}
-
-std::string HelmRelease::service_url() const {
-  return fmt::format("nats://{}:4222", lab.get("service", "nats")["spec"]["clusterIP"].text());
 }
 
 std::vector<std::string> HelmRelease::images() const {

@@ -37,7 +37,6 @@ class HelmRelease {
   Words upgrade_command() const;
 
   void wait_until_ready() const;
-  std::string service_url() const;  // for clients in the test's process
 
   base::Json stateful_set() const { return lab.get("statefulset", "nats"); }
 

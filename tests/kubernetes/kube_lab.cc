@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/kubernetes/kube_lab.h"
 
+#include "base/environment.h"
 #include "base/files.h"
 #include "base/process.h"
 #include "base/text.h"
 #include "tests/project_paths.h"
 #include "tests/skip.h"
-#include "tests/support/real_servers.h"
+#include "tests/support/setup.h"
 
 #include <cstdio>
 #include <cstdlib>
@@ -22,8 +23,16 @@ namespace kubernetes {
 
 namespace {
 
-const std::string kScript = support::in_project("tests/kubernetes/cluster");
 constexpr auto kWaitTimeout = std::chrono::minutes(8);
+
+bool is_private() {
+  return base::environment_variable("NATSCTL_TEST_CONTEXT").empty();
+}
+
+[[noreturn]] void end_as_skipped(const std::string& reason) {
+  support::skip(reason);
+  std::_Exit(support::kSkipped);
+}
 
 // Moves this thread. `file` is in /proc/PID of the cluster's first process.
 void enter_network(const std::filesystem::path& cluster, const std::string& file) {
@@ -36,17 +45,26 @@ void enter_network(const std::filesystem::path& cluster, const std::string& file
 
 }  // namespace
 
+void require_private_cluster() {
+  if (!is_private()) end_as_skipped("it needs the node or the control plane of a private cluster");
+}
+
 KubeLab::KubeLab()
     : id_(fmt::format("natsctl-kube-{}", ::getpid())),
       directory_("/tmp/" + id_),
       own_network_(::open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC)) {
-  support::announce_real_servers();
+  const support::Setup setup;
+  if (is_private()) {
+    if (const auto can = script({"can"}); can.exit_code != 0) {
+      std::filesystem::remove(dir_.path());
+      end_as_skipped(can.text);
+    }
+  }
   if (const auto up = script({"up"}); up.exit_code != 0) {
     script({"down"});
-    support::skip(up.text);
-    std::_Exit(support::kSkipped);
+    throw std::runtime_error(up.text);
   }
-  enter_network(directory_, "ns/net");
+  if (is_private()) enter_network(directory_, "ns/net");
   install(support::in_build("natsctl"));
 }
 
@@ -58,7 +76,8 @@ KubeLab::~KubeLab() {
 }
 
 CommandOutput KubeLab::script(const std::vector<std::string>& words) const {
-  base::Command command{{kScript}, kWaitTimeout};
+  const std::string name = is_private() ? "cluster" : "existing-cluster";
+  base::Command command{{support::in_project("tests/kubernetes/" + name)}, kWaitTimeout};
   command.argv.insert(command.argv.end(), words.begin(), words.end());
   command.environment = {{"CLUSTER_ID", id_}, {"CLUSTER_DIR", directory_}};
   const auto outcome = base::run_command(command);
@@ -101,6 +120,12 @@ void KubeLab::apply(const std::string& yaml) const {
 void KubeLab::api(const std::string& what) const {
   const auto done = script({"api", what});
   if (done.exit_code != 0) throw std::runtime_error(done.text);
+}
+
+std::string KubeLab::service_url() const {
+  const auto address = script({"address"});
+  if (address.exit_code != 0) throw std::runtime_error(address.text);
+  return fmt::format("nats://{}", base::trim(address.text));
 }
 
 CommandOutput KubeLab::on_laptop(const std::vector<std::string>& words) const {

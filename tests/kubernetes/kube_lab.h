@@ -21,9 +21,15 @@ struct CommandOutput {
   bool has(const std::string& part) const { return text.find(part) != std::string::npos; }
 };
 
-// A private Kubernetes (the script tests/kubernetes/cluster); the destructor removes it. The
-// constructor moves the test into the network of the node. If the host cannot run a Kubernetes, it ends
-// the test's process as skipped.
+// Ends the test's process as skipped if $NATSCTL_TEST_CONTEXT names an existing cluster. A test that
+// needs the node or the control plane calls it first.
+void require_private_cluster();
+
+// A Kubernetes with the empty namespace `shop`. The destructor removes all that the test has made.
+//
+// By default it is a private one (the script `cluster`), and the constructor moves the test into the
+// network of its node. If the host cannot run one, the test's process ends as skipped. With
+// $NATSCTL_TEST_CONTEXT it is that cluster (the script `existing-cluster`).
 class KubeLab {
  public:
   KubeLab();
@@ -39,7 +45,10 @@ class KubeLab {
   void apply(const std::string& yaml) const;
   void api(const std::string& what) const;  // "stop", "start"
 
-  // Runs a command without root, in home(), where only the API server is reachable. It finds natsctl
+  // Returns the URL at which this process reaches the Pods behind the Service `nats`.
+  std::string service_url() const;
+
+  // Runs a command in home(). In a private cluster, it has no root and reaches only the API server. It finds natsctl
   // and kubectl, whose user has no permissions at first.
   CommandOutput on_laptop(const std::vector<std::string>& words) const;
 

@@ -69,8 +69,7 @@ class Installation {
 
   std::unique_ptr<net::NatsConnection> connect(const plan::Auth& auth) const {
     net::ConnectSettings settings;
-    settings.servers = {
-        fmt::format("nats://{}:4222", lab.get("service", "nats")["spec"]["clusterIP"].text())};
+    settings.servers = {lab.service_url()};
     settings.auth = auth;
     settings.reconnect = net::ConnectSettings::Reconnect::forever;
     std::unique_ptr<net::NatsConnection> client;
@@ -146,6 +145,7 @@ base::Json ask_jetstream(net::NatsConnection& client,
 TEST_SUITE("kubernetes: setups") {
   TEST_CASE(
       "the official chart is upgraded with TLS, accounts, restricted Pods and a pinned image") {
+    kubernetes::require_private_cluster();
     const auto chart = base::environment_variable("NATS_CHART");
     if (chart.empty()) return support::skip("NATS_CHART does not name the official chart");
     const Installation shop;

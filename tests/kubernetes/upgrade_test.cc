@@ -188,7 +188,7 @@ TEST_SUITE("kubernetes: runbook") {
         "seccompProfile: { type: RuntimeDefault } } } }");
     cluster.lab.kubectl(
         {"label", "namespace", "shop", "pod-security.kubernetes.io/enforce=restricted"});
-    e2e::RunbookOperator person({cluster.service_url()}, [&](const std::string& script) {
+    e2e::RunbookOperator person({cluster.lab.service_url()}, [&](const std::string& script) {
       REQUIRE(base::write_file(cluster.lab.home() / "runbook.sh", script));
       const auto result = cluster.lab.on_laptop({"bash", "-e", "runbook.sh"});
       REQUIRE_MESSAGE(result.exit_code == 0, result.text);
@@ -220,7 +220,7 @@ TEST_SUITE("kubernetes: upgrades") {
 
     cluster.allow("rbac.yml");
     net::ConnectSettings settings;
-    settings.servers = {cluster.service_url()};
+    settings.servers = {cluster.lab.service_url()};
     settings.reconnect = net::ConnectSettings::Reconnect::forever;
     std::unique_ptr<net::NatsConnection> client;
     support::eventually("the Service accepts a client", [&] {
@@ -251,6 +251,7 @@ TEST_SUITE("kubernetes: upgrades") {
   TEST_CASE(
       "the hook of the example rolls out a new image with a changed config, although it is "
       "killed") {
+    kubernetes::require_private_cluster();
     const auto hook = *base::read_file(support::in_project("examples/helm-hook/values.yml"));
     const Cluster cluster(
         replaced(replaced(hook, "REGISTRY", "localhost"), "config-edited", "no-rollback"), {});
@@ -401,6 +402,7 @@ TEST_SUITE("kubernetes: upgrades") {
   }
 
   TEST_CASE("the run waits for an API server that is unavailable for a minute") {
+    kubernetes::require_private_cluster();
     const Cluster cluster;
     cluster.write_plan();
     auto running = cluster.start_upgrade();
@@ -455,13 +457,14 @@ TEST_SUITE("kubernetes: upgrades") {
     CHECK_MESSAGE(replaced.has("only processes and systemd units"), replaced.text);
     CHECK(cluster.replaced_pods() == 0);
 
+    const auto machine = cluster.lab.get("pod", "nats-1")["spec"]["nodeName"].text();
     const auto done = run({"restart",
                            "--only",
                            "nats-1",
                            "--run-local",
                            "echo {host} >host; kubectl delete pod --wait=false {node}"});
     REQUIRE_MESSAGE(done.exit_code == 0, done.text);
-    CHECK(base::read_or_empty(cluster.lab.home() / "host").starts_with("machine-"));
+    CHECK(base::read_or_empty(cluster.lab.home() / "host") == machine + "\n");
     CHECK(cluster.replaced_pods() == 1);
     cluster.check_nothing_left();
   }
@@ -480,6 +483,7 @@ TEST_SUITE("kubernetes: upgrades") {
   // The old release must not open a store that the new one may have written.
   TEST_CASE(
       "an unschedulable Pod is reported with the scheduler's message, and the run can be resumed") {
+    kubernetes::require_private_cluster();
     const Cluster cluster;
     cluster.write_plan();
     cluster.lab.kubectl({"cordon", "machine-1"});

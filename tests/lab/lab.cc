@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "tests/project_paths.h"
 #include "tests/support/eventually.h"
-#include "tests/support/real_servers.h"
+#include "tests/support/setup.h"
 
 #include <cstdlib>
 #include <stdexcept>
@@ -26,7 +26,7 @@ constexpr int kClientPort = 4222;
 Lab::Lab(int hosts)
     : id_(fmt::format("natsctl-lab-{}", ::getpid())),
       own_network_(::open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC)) {
-  support::announce_real_servers();
+  const support::Setup setup;
   try {
     script({"up", std::to_string(hosts)});
   } catch (...) {

@@ -165,7 +165,7 @@ TEST_CASE("the progress view shows the current step, its gate values and each no
   CHECK(has(seen, "B/move-clients"));
   CHECK(has(seen, "clients-drained"));
   CHECK(has(seen, "A     2.0      healthy  upgraded"));
-  CHECK(has(seen, "upgrading"));
+  CHECK(has(seen, "in progress"));
   CHECK(has(seen, "temporary"));
 }
 

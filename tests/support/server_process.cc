@@ -5,7 +5,6 @@
 #include "tests/project_paths.h"
 #include "tests/support/eventually.h"
 #include "tests/support/ports.h"
-#include "tests/support/real_servers.h"
 #include "tests/support/wire.h"
 
 #include <csignal>
@@ -81,11 +80,10 @@ std::vector<Release> Release::installed() {
 }
 
 Release Release::real(const std::string& line) {
-  announce_real_servers();
+  const auto series = (line == "newest" ? "2.15" : line) + ".";  // as in get-nats-servers
   auto releases = installed();
-  std::erase_if(releases, [&](const Release& release) {
-    return line != "newest" && !release.version.starts_with(line + ".");
-  });
+  std::erase_if(releases,
+                [&](const Release& release) { return !release.version.starts_with(series); });
   if (releases.empty()) {
     throw std::runtime_error("no nats-server " + line + " in " + servers_directory().string() +
                              ": run tests/support/get-nats-servers");

@@ -23,7 +23,7 @@ struct Release {
   static Release broker();
   static Release broker_next();
 
-  // The last real nats-server of a series such as "2.10", or the "newest" one available. Searched
+  // The last real nats-server of a series such as "2.10", or of the "newest" one that the tests know. Searched
   // in $NATS_SERVERS/VERSION, by default where tests/support/get-nats-servers installs them. Throws
   // an error with instructions if there is none: a missing server must not let tests pass.
   static Release real(const std::string& line);

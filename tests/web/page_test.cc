@@ -94,7 +94,7 @@ TEST_CASE("the page of a failed upgrade names the node, its recovery and the way
   CHECK(has_part(data["cause"].text(), "node-healthy stayed shut"));
   CHECK(each(data["nodes"], "state") == Texts{"failed", "pending", "done"});
   CHECK(each(data["groups"], "title") ==
-        Texts{"Preparation", "A", "A: the way back", "B", "Completion"});
+        Texts{"Preparation", "A", "A: recovery", "B", "Completion"});
   CHECK(has_part(each(data["commands"], "command").at(0), "natsctl resume"));
   CHECK(data["charts"]["restarts"].items().at(0)["failed"].boolean());
 

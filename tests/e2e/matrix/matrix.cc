@@ -52,6 +52,8 @@ std::optional<Release> find_release(Version limit) {
 }
 
 std::vector<SeriesReleases> find_releases() {
+  const support::ScopedVariable official("NATSCTL_RELEASE_MIRROR",
+                                         "");  // other tests download nothing
   std::vector<SeriesReleases> all;
   for (const auto& series : rules::built_in_rules().series) {
     SeriesReleases releases{.wanted = series.last, .last = find_release(series.last)};

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The scripts that prepare a machine for the tests, and that decide which failures count.
+#include "base/process.h"
+#include "tests/project_paths.h"
+#include "tests/support/temp_dir.h"
+
+#include <doctest/doctest.h>
+
+namespace {
+
+// Runs a script in a directory of its own, whose `bin` comes first in the PATH.
+struct ScriptFixture {
+  support::TempDir dir;
+  std::string output;
+
+  bool succeeds(const std::string& script) {
+    base::Command command{
+        {"bash", "-ec", R"(cd "$0"; mkdir -p bin; PATH=$PWD/bin:$PATH; )" + script, dir.path()},
+        std::chrono::minutes(1)};
+    command.environment = {{"PROJECT", support::in_project("")}};
+    const auto outcome = base::run_command(command);
+    REQUIRE(outcome);
+    output = outcome->output;
+    return outcome->ok();
+  }
+
+  bool has(const std::string& part) const { return output.find(part) != std::string::npos; }
+};
+
+}  // namespace
+
+TEST_SUITE("install: scripts") {
+  TEST_CASE_FIXTURE(ScriptFixture, "a failed setup is repeated, and no other failure") {
+    const auto is_forgiven = [&](const std::string& log) {
+      dir.file("log", log);
+      return succeeds(
+          R"(ln -sf /bin/true bin/ctest; "$PROJECT/.ci/repeat" sh -c "cat $PWD/log; exit 8")");
+    };
+    const std::string failed = "1/2 Test #7: upgrade ...***Failed  1.00 sec\n";
+    const std::string setup = "[setup failed]\na.cc:1: ERROR: test case THREW exception\n";
+    const std::string loss = "a.cc:2: ERROR: CHECK( lost == 0 ) is NOT correct!\n";
+    CHECK(is_forgiven(failed + setup));
+    CHECK_FALSE(is_forgiven(failed + loss));
+    CHECK_FALSE(is_forgiven(failed + loss + setup));
+    CHECK_FALSE(is_forgiven(failed + setup + "2/2 Test #8: other ...***Timeout 120.00 sec\n"));
+  }
+
+  TEST_CASE_FIXTURE(ScriptFixture, "a system without apt is told all that it lacks") {
+    CHECK_FALSE(succeeds(R"(ln -s $(type -P bash dirname id sed cmake) bin
+        PATH=$PWD/bin "$PROJECT/.ci/install-packages" build)"));
+    CAPTURE(output);
+    CHECK(has("ninja"));
+    CHECK(has("yaml-cpp/yaml.h"));
+    CHECK_FALSE(has("cmake"));
+    CHECK_FALSE(has("ccache"));
+  }
+
+  TEST_CASE_FIXTURE(
+      ScriptFixture,
+      "without Debian, a test server is the official release, if its checksum is right") {
+    REQUIRE(succeeds(R"(mkdir -p v2.15.1 servers/{2.9.10,2.10.27,2.16.0}
+        touch servers/{2.9.10,2.10.27,2.16.0}/nats-server
+        cd v2.15.1
+        for name in nats-server-v2.15.1-linux-{amd64,arm64}; do
+          printf '#!/bin/sh\necho nats-server: v2.15.1' | install -D /dev/stdin $name/nats-server
+          tar -czf $name.tar.gz $name
+        done
+        sha256sum *.gz | tee right | tr 0-4 5-9 | cut -c -66 | paste -d '' - <(ls *.gz) >SHA256SUMS)"));
+    const std::string get = R"(export DEBIAN_MIRROR= NATS_SERVERS=servers
+        NATSCTL_RELEASE_MIRROR=file://$PWD "$PROJECT/tests/support/get-nats-servers")";
+    CHECK_FALSE(succeeds(get));
+    CHECK_MESSAGE(has("copy it to"), output);
+    CHECK_MESSAGE(succeeds("mv v2.15.1/{right,SHA256SUMS}; " + get), output);
+    CHECK(std::filesystem::exists(dir / "servers/2.15.1/nats-server"));
+  }
+}
