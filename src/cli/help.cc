@@ -66,7 +66,7 @@ std::string overview(const CLI::App& app) {
     group = command.group;
   }
   return text +
-         "\n\nnatsctl COMMAND --help describes a command, and natsctl --help-all the logins.\n";
+         "\n\nnatsctl COMMAND --help describes a command. --help-all lists -v and the logins.\n";
 }
 
 std::string describe_mistake(const CLI::App& app, const std::string& error) {

@@ -38,7 +38,9 @@ Command runbook_command() {
 }
 
 Command explain_command() {
-  return {"explain", "Explain a finding", [](CLI::App& app) -> Run {
+  return {"explain",
+          "Explain a finding, or the reason for which a command ended",
+          [](CLI::App& app) -> Run {
             auto id = std::make_shared<std::string>();
             app.add_option("ID", *id, "ID of the finding; without it, all IDs are listed")
                 ->type_name("");

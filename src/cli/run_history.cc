@@ -43,7 +43,9 @@ Command report_command() {
 }
 
 Command journal_command() {
-  return {"journal", "Show the events of a run, or follow it", [](CLI::App& app) -> Run {
+  return {"journal",
+          "Show the lines of a run again, or follow it; with -v, all its steps",
+          [](CLI::App& app) -> Run {
             auto options = run_option<upgrade::JournalOptions>(app);
             app.add_flag("-f,--follow",
                          options->follow,

@@ -56,7 +56,8 @@ Error make_error(const net::HttpResponse& response, const net::HttpRequest& requ
       return {ErrorCode::timeout, response.body};
     case Failure::lost:
       return {ErrorCode::timeout,
-              "connected, but no response within " + base::format_duration(request.timeout)};
+              "no response within " + base::format_duration(request.timeout) +
+                  " on an open connection"};
     case Failure::too_large:
       return {ErrorCode::protocol,
               fmt::format("response larger than {} MiB", request.max_response_bytes >> 20U)};

@@ -33,7 +33,7 @@ bool all_met(const std::vector<ConditionResult>& results);
 
 // Why a gate does not pass, for the operator. It names no condition.
 struct Cause {
-  std::string text = {};  // "B: no response: connection refused (and 2 more problems)"
+  std::string text = {};  // "B: connection refused (and 2 more problems)"
   std::string hint = {};  // the remedy, if one is known
 
   std::string with_hint() const { return hint.empty() ? text : text + "\n" + hint; }

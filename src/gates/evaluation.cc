@@ -26,7 +26,7 @@ FreshSample fresh_sample(const GateContext& context, const std::string& node) {
             fmt::format("last seen {}s ago", std::chrono::ceil<std::chrono::seconds>(age).count())};
   }
   if (!sample->varz) {
-    return {nullptr, "no response: " + (sample->error.empty() ? "no /varz" : sample->error)};
+    return {nullptr, sample->error.empty() ? "no response" : sample->error};
   }
   return {sample, {}};
 }

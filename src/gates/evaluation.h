@@ -10,7 +10,7 @@
 namespace gates {
 
 // A sample that is fresh enough to evaluate, or the reason why there is none: "no sample yet",
-// "no response: connection refused", "last seen 4s ago". If `sample` is set, it has a varz.
+// "connection refused", "last seen 4s ago". If `sample` is set, it has a varz.
 struct FreshSample {
   const cluster::Sample* sample = nullptr;
   std::string missing;

@@ -20,14 +20,14 @@ std::vector<ConditionResult> new_server_id(const GateContext& context) {
       continue;
     }
     const auto& previous_id = before->second.server_id;
-    const auto expected =
-        previous_id.empty() ? "a server ID" : "a server ID other than " + previous_id;
+    const std::string expected = "a new server ID";
     const auto now = fresh_sample(context, node->name);
     if (!now) {
       results.unknown(node->name, now.missing, expected);
     } else {
       const auto& id = now.sample->varz->server_id;
-      results.add(node->name, !id.empty() && id != previous_id, id, expected);
+      const bool is_new = !id.empty() && id != previous_id;
+      results.add(node->name, is_new, is_new ? "restarted" : "not restarted", expected);
     }
   }
   return results.take();
@@ -41,8 +41,10 @@ void check_version(ConditionResults& results,
   if (!now) {
     results.unknown(node.name, now.missing, expected);
   } else {
-    results.add(
-        node.name, now.sample->varz->version == expected, now.sample->varz->version, expected);
+    results.add(node.name,
+                now.sample->varz->version == expected,
+                "runs " + now.sample->varz->version,
+                expected);
   }
 }
 
@@ -91,7 +93,7 @@ std::vector<ConditionResult> identity_matches_plan(const GateContext& context) {
     results.add(node->name,
                 difference.empty(),
                 difference.empty() ? varz.server_name : difference,
-                expected);
+                "");  // the difference names both values
   }
   return results.take();
 }

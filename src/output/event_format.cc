@@ -83,7 +83,8 @@ struct EventText {
   std::string operator()(const run::StepSkipped&) const { return of_step(event.text); }
 
   std::string operator()(const run::StepWaiting& waiting) const {
-    auto text = terminal.paint(Color::dim, of_step("waiting: " + event.text));
+    const auto* label = event.text.find("waiting") == std::string::npos ? "waiting: " : "";
+    auto text = terminal.paint(Color::dim, of_step(label + event.text));
     for (const auto& one : waiting.conditions) {
       if (one.met || !terminal.verbose) continue;
       const gates::ConditionResult result{.condition = one.condition,

@@ -66,8 +66,8 @@ std::vector<std::string> condition_lines(std::vector<run::GateCondition> conditi
       lines.push_back(fmt::format("    {} {}", terminal.paint(Color::green, "✓"), text));
       continue;
     }
-    const auto unmet =
-        fmt::format("{} {}, expected {}", terminal.paint(Color::red, "✗"), text, result.expected);
+    const auto unmet = terminal.paint(Color::red, "✗") + " " + text +
+                       (result.expected.empty() ? "" : ", expected " + result.expected);
     for (auto& line : base::split(wrap(unmet, terminal.width - 1, kWaitIndent), '\n')) {
       if (!line.empty() && lines.size() < kMaxResults) lines.push_back(std::move(line));
     }

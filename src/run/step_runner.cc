@@ -128,9 +128,10 @@ void StepRunner::report_conditions(const playbook::Step& step,
   const auto cause = gates::main_cause(results).text;
   attempt_.last_wait = {
       .step = step.id, .node = step.node, .text = cause, .data = waiting_for(results)};
-  report_progress(step,
-                  cause.empty() ? "the cluster is healthy, and must stay so" : cause,
-                  *attempt_.last_wait.as<StepWaiting>());
+  report_progress(
+      step,
+      cause.empty() ? "the checks of this step pass, and must keep passing for a moment" : cause,
+      *attempt_.last_wait.as<StepWaiting>());
 }
 
 Result<void> StepRunner::apply(const playbook::Step& step, const std::stop_token& stop) {

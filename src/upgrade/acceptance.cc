@@ -55,6 +55,19 @@ base::Json description_json(const findings::Description& kind) {
                              {"source", kind.source}});
 }
 
+void explain_reason(const Settings& settings, const run::ReasonDescription& reason) {
+  if (settings.output == output::Output::text) {
+    output::print(
+        output::wrap(fmt::format("{} The exit code is {}.", reason.meaning, reason.exit_code),
+                     settings.terminal().width));
+    return;
+  }
+  output::print_line(
+      base::Json::object(
+          {{"id", reason.id}, {"exit_code", reason.exit_code}, {"explanation", reason.meaning}})
+          .dump_pretty());
+}
+
 void list_findings(const Settings& settings) {
   auto list = base::Json::array();
   std::string text;
@@ -112,6 +125,10 @@ int explain_finding(const Settings& settings, const std::string& id) {
   }
   const auto catalog = finding_catalog();
   const auto kind = std::ranges::find(catalog, findings::id_of(id), &findings::Description::id);
+  if (const auto reason = run::parse_reason(id); reason && kind == catalog.end()) {
+    explain_reason(settings, description_of(*reason));
+    return run::kSuccess;
+  }
   if (kind == catalog.end()) {
     output::print_error(unknown_id_error(id));
     return run::kUsageError;

@@ -193,7 +193,8 @@ std::string describe_unfinished_run(const run::Leases::Status& status) {
   } else if (!record.node_in_progress.empty()) {
     text += " It has stopped at " + record.node_in_progress + ".";
   }
-  text += " The same command finishes it, from any machine.";
+  text += record.failed_step.empty() ? " Repeat its command to finish it, from any machine."
+                                     : " " + record.user + " can continue it with natsctl resume.";
   const auto undo = output::describe_undo(record);
   return undo.empty() ? text : text + " Then " + undo + ".";
 }

@@ -39,7 +39,7 @@ struct Upgraded {
                              .clock = *clock,
                              .stop = {},
                              .run_id = "run-1"};
-    const base::ProgressScope scope([&](const std::string&) { while_waiting(); });
+    context.report_conditions = [&](const auto&) { while_waiting(); };
     return actions::find_action("verify")->apply(context);
   }
 

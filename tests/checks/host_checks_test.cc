@@ -160,7 +160,9 @@ TEST_SUITE("checks: hosts") {
   TEST_CASE("a temporary node whose config cannot be created is an error") {
     CheckFixture before;
     CHECK(before.findings(checks::check_temp_node).empty());
-    before.plan.temp_node->copy_from = "gone";
+    before.dir.file("B.conf",
+                    CheckFixture::config_of(before.plan.nodes.at(1)) +
+                        "authorization { user: only-here, password: x }\n");
     CHECK(support::finds(before.findings(checks::check_temp_node), "temp-node-refused", "C"));
   }
 

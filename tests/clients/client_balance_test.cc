@@ -19,7 +19,7 @@ TEST_SUITE("clients: client balance") {
   }
 
   TEST_CASE("a step can set another limit") {
-    const playbook::Step step{.args = {{"max_over_mean", "1"}}};
+    const playbook::Step step{.id = {}, .action = {}, .node = {}, .args = {{"max_over_mean", "1"}}};
     CHECK(excess({{"A", 34}, {"B", 35}, {"C", 21}}, step) == Load{{"A", 4}, {"B", 5}});
   }
 

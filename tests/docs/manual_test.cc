@@ -212,17 +212,22 @@ TEST_SUITE("manual") {
     CHECK(ids.contains("stream-offline"));
   }
 
+  TEST_CASE("the reason that ends a run can be explained") {
+    CHECK(natsctl({"explain", "step-failed"}).find("exit code") != std::string::npos);
+  }
+
   TEST_CASE("a test names every error and every risk, other than to say that it is absent") {
     std::string tests;
     for (const auto& file : fs::recursive_directory_iterator(support::in_project("tests"))) {
       if (file.path().extension() != ".cc") continue;
       for (const auto& line : base::split(base::read_or_empty(file.path()), '\n')) {
-        if (line.find("CHECK_FALSE") == std::string::npos) tests += line;
+        if (line.find("CHECK_FALSE") == std::string::npos)
+          tests += line.substr(0, line.find("// "));
       }
     }
     for (const auto& kind : finding_kinds()) {
       const auto id = kind["id"].text();
-      const bool is_named = tests.find('"' + id + '"') != std::string::npos;
+      const bool is_named = tests.find(id) != std::string::npos;
       CHECK_MESSAGE((is_named || kind["severity"].text() == "note"), id);
     }
   }

@@ -117,7 +117,7 @@ TEST_CASE("another node dies: the node in progress serves, and the run can be re
       testbed, "A/wait-for-reconnects", [&] { ::kill(testbed.pid_of("D"), SIGKILL); });
   CAPTURE(result.text);
   CHECK(support::ended_with(result, run::Reason::step_failed));
-  CHECK(testbed.is_reported(result, "D: no response: connection refused"));
+  CHECK(testbed.is_reported(result, "D: connection refused"));
   CHECK(testbed.is_reported(result, "D does not respond"));
   // A is not restarted for a failure of another node.
   CHECK(testbed.version("A") == options.to.version);
@@ -151,7 +151,7 @@ TEST_CASE("another node dies during a drain: the draining server keeps running: 
       upgrade_with_fault(testbed, "A/move-clients", [&] { ::kill(testbed.pid_of("D"), SIGKILL); });
   CAPTURE(result.text);
   CHECK(support::ended_with(result, run::Reason::step_failed));
-  CHECK(testbed.is_reported(result, "A was not stopped: gate safe-to-stop"));
+  CHECK(testbed.is_reported(result, "A was not stopped: timed out"));
   CHECK(testbed.server_ids().at("A") == ids.at("A"));
   clients.clear();  // they do not reconnect
   testbed.up();     // D runs again
@@ -186,7 +186,8 @@ TEST_CASE("a release that runs as another version than it reports is reverted: e
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CAPTURE(result.text);
   CHECK(support::ended_with(result, run::Reason::step_failed));
-  CHECK(testbed.is_reported(result, "on-target-version"));
+  CHECK(testbed.is_reported(result,
+                            "runs " + options.from.version + ", expected " + options.to.version));
   CHECK(testbed.version("A") == options.from.version);
   CHECK(testbed.starts("B", options.from.version) == 1);
 }
@@ -205,7 +206,7 @@ TEST_CASE("a release that starts healthy but without routes is reverted: exit 5"
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CAPTURE(result.text);
   CHECK(support::ended_with(result, run::Reason::step_failed));
-  CHECK(testbed.is_reported(result, "full-mesh"));
+  CHECK(testbed.is_reported(result, "cluster name is 'alone'"));
   check_first_recovered(testbed, options, "A");
 }
 
@@ -241,8 +242,7 @@ TEST_CASE("a release that rejects existing clients is reverted: exit 5") {
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CAPTURE(result.text);
   CHECK(support::ended_with(result, run::Reason::step_failed));
-  CHECK(testbed.is_reported(result,
-                            "no-new-auth-failures: A: new authentication failures of 3 clients"));
+  CHECK(testbed.is_reported(result, "A: new authentication failures of 3 clients"));
   // The other members may be first: that depends on how many clients A has at the start.
   CHECK(testbed.version("A") == options.from.version);
   CHECK(testbed.starts("A", options.from.version) == 2);

@@ -128,7 +128,7 @@ void upgrade_and_rebalance(const Release& from, const Release& to, const std::st
   const auto report = cluster.testbed.natsctl({"report"});
   CAPTURE(report.text);
   CHECK(report.has("drained in"));
-  CHECK_FALSE(report.has("still away after"));
+  CHECK_FALSE(report.has("not back after"));
   CHECK_FALSE(report.has("remaining clients are disconnected by lame duck mode"));
   cluster.settle();
   MESSAGE("after, evened out by the last step: " << cluster.text());
@@ -206,8 +206,7 @@ TEST_CASE("a client that does not reconnect is reported, and a drained server ke
   CAPTURE(journal.text);
   // The wait starts after the member runs again: a client that knows no other server reconnects to
   // it.
-  const auto named =
-      journal.text.find("still away after 30s, and checked again at the end: APP/gone-for-good");
+  const auto named = journal.text.find("going on without APP/gone-for-good");
   REQUIRE(named != std::string::npos);
   CHECK(journal.text.find("n1/wait-for-reconnects") < named);
 }

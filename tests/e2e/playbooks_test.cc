@@ -160,7 +160,7 @@ TEST_CASE("canary: the other nodes are upgraded only after a successful soak") {
   const auto bad = play(testbed, playbook, testbed.plan());
   CAPTURE(bad.text);
   CHECK(support::ended_with(bad, run::Reason::step_failed));
-  CHECK(bad.has("canary-healthy"));
+  CHECK(bad.has("D: connection refused"));
   CHECK(testbed.version("A") == options.to.version);
   CHECK(testbed.version("B") == options.from.version);
   testbed.manual_start("D", options.from.binary);

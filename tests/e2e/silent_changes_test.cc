@@ -132,7 +132,8 @@ TEST_CASE("a changed route password is named before the temporary node needs it"
     pair.edit("4096", "8192");
     pair.notes_edit();
     pair.edit("password: first", "password: second");
-    CHECK_FALSE(pair.refuses("route-login-rejected").has("second"));
+    const auto refused = pair.refuses("route-login-rejected");
+    CHECK_FALSE(refused.has("second"));
   }
 }
 

@@ -380,8 +380,9 @@ TEST_SUITE("e2e: streams") {
     shop.add_stream("KEYS", 3, R"({"max_msgs_per_subject":1})");
     shop.expect(0, shop.upgrade());
     CHECK(shop.expect(run::kRefused, {"rollback", "--yes"}).has("--accept removed-messages"));
-    CHECK(shop.expect(0, {"rollback", "--yes", "--accept", "removed-messages"})
-              .has("jetstream-healthy"));
+    shop.expect(0, {"rollback", "--yes", "--accept", "removed-messages"});
+    const auto journal = base::read_or_empty(shop.testbed.newest_run() / "journal.jsonl");
+    CHECK(journal.find("streams-caught-up", journal.find("recovery_started")) != std::string::npos);
     CHECK(shop.testbed.version("A") == Release::real("2.10").version);
   }
 

@@ -112,7 +112,7 @@ TEST_SUITE("gates: conditions") {
   TEST_CASE("the version must be the target release, or the previous one in a recovery") {
     ConditionFixture fixture;
     CHECK(fixture.unmet("on-target-version").sentence() ==
-          "on-target-version: A: 2.10.27, expected 2.10.29");
+          "on-target-version: A: runs 2.10.27, expected 2.10.29");
     CHECK(fixture.is_met("on-previous-version"));
     fixture.change("A", [](auto& a) { a.restart("2.10.29"); });
     CHECK(fixture.is_met("on-target-version"));
@@ -269,7 +269,7 @@ TEST_SUITE("gates: conditions") {
   TEST_CASE("clients have moved when the node has none, or has ended") {
     ConditionFixture fixture;
     fixture.change("A", [](auto& a) { a.clients = {"one", "two"}; });
-    CHECK(mentions(fixture.unmet("clients-drained"), "2 clients: one (c 3.4.1"));
+    CHECK(mentions(fixture.unmet("clients-drained"), "2 clients of one"));
     fixture.change("A", [](auto& a) { a.clients.clear(); });
     CHECK(fixture.is_met("clients-drained"));
     fixture.change("A", [](auto& a) { a.up = false; });

@@ -293,7 +293,9 @@ std::pair<base::nanoseconds, base::nanoseconds> time_replacement(
 
 // Tags n1, moves its streams, waits until it has none, stops it and removes it.
 void replace_by_hand(const Machines& site) {
-  const auto system = net::NatsConnection::open({.servers = {"nats://sys:sesame@10.78.0.3:4222"}});
+  net::ConnectSettings settings;
+  settings.servers = {"nats://sys:sesame@10.78.0.3:4222"};
+  const auto system = net::NatsConnection::open(settings);
   REQUIRE(system);
   const auto request = [&](const std::string& subject, const std::string& data) {
     const auto response = (*system)->request(subject, data, 2s);

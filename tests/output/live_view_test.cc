@@ -5,7 +5,7 @@
 #include <doctest/doctest.h>
 
 TEST_SUITE("output: live view") {
-  TEST_CASE("the condition that blocks a gate is shown in full, however many others are met") {
+  TEST_CASE("a wait shows its whole cause, and the conditions only with -v") {
     run::StepWaiting waiting;
     waiting.conditions.assign(20, {.condition = "healthz-ok", .node = "A", .met = true});
     waiting.conditions.push_back(
@@ -16,7 +16,14 @@ TEST_SUITE("output: live view") {
     output::ProgressState progress;
     progress.state.current = "B/wait";
     progress.conditions = waiting.conditions;
-    const auto screen = base::join(output::render(progress, {}, {.smart = true}), "\n");
+    progress.wait_text =
+        waiting.conditions.back().actual + ", expected " + waiting.conditions.back().expected;
+    output::Terminal terminal{.smart = true};
+    const auto quiet = base::join(output::render(progress, {}, terminal), "\n");
+    CHECK(quiet.find("stream-lost:APP/CACHE") != std::string::npos);
+    CHECK(quiet.find("loss-accepted") == std::string::npos);
+    terminal.verbose = true;
+    const auto screen = base::join(output::render(progress, {}, terminal), "\n");
     CAPTURE(screen);
     CHECK(screen.find("✗ loss-accepted") < screen.find("✓"));
     CHECK(screen.find("stream-lost:APP/CACHE") != std::string::npos);

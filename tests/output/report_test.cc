@@ -159,12 +159,12 @@ TEST_CASE("the progress view shows the current step, its gate values and each no
       progress.apply(event);
     const cluster::ServerStatus status{.state = "healthy", .version = "2.0", .clients = 3};
     progress.apply({.data = run::ClusterSampled{{{"A", status}}}});
-    seen = joined(output::render(progress, fixture.clock.wall(), {}));
+    seen = joined(output::render(progress, fixture.clock.wall(), {.verbose = true}));
   };
   fixture.upgrade();
   CHECK(has(seen, "B/move-clients"));
   CHECK(has(seen, "clients-drained"));
-  CHECK(has(seen, "A     2.0      healthy  upgraded"));
+  CHECK(has(seen, "A     2.0      healthy  done"));
   CHECK(has(seen, "in progress"));
   CHECK(has(seen, "temporary"));
 }

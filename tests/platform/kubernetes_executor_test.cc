@@ -530,12 +530,12 @@ TEST_SUITE("platform: kubernetes executor") {
     Pods host;
     host.start_foreign();
     CHECK_FALSE(support::finds(*host.executor->audit({}), "kubernetes-permissions"));
-    host.configure("denied", "delete pods\npatch statefulsets\ncreate pods/exec");
+    host.configure("denied", "delete pods\npatch statefulsets\nget pods/log");
     const auto found = *host.executor->audit({});
     REQUIRE(found.size() == 1);
     CHECK(found.front().id == "kubernetes-permissions");
     CHECK(found.front().subject.empty());
-    for (const auto* missing : {"delete pods", "patch statefulsets", "create pods/exec"})
+    for (const auto* missing : {"delete pods", "patch statefulsets", "get pods/log"})
       CHECK(found.front().what.find(missing) != std::string::npos);
     host.configure("denied", "get statefulsets nats\nget statefulsets\ndelete pods");
     host.again();

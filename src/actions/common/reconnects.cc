@@ -287,9 +287,9 @@ Result<void> wait_for_reconnects(const Context& context) {
     if (update.is_complete && sees_all_servers(context)) expected.note_lost_instances();
     // A reason to pause says more.
     if (findings::blocking(expected.reasons_to_pause(), policy.accept).empty()) {
-      context.add_note(fmt::format("still away after {}, and checked again at the end: {}",
-                                   base::format_duration(kReconnectTimeout),
-                                   names));
+      context.add_note(fmt::format("going on without {}, not back after {}",
+                                   names,
+                                   base::format_duration(kReconnectTimeout)));
     }
   }
   std::erase_if(update.closed,
