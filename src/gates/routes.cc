@@ -76,7 +76,7 @@ std::vector<ConditionResult> route_pools_complete(const GateContext& context) {
 
 std::vector<ConditionResult> routes_stable(const GateContext& context) {
   ConditionResults results("routes-stable");
-  const std::string expected = "no new route since the previous sample";
+  const std::string expected = "stable routes";
   for (const auto* node : responsive_nodes(context)) {
     if (!evaluates_route(context, node->name, node->name)) continue;
     const auto now = fresh_sample(context, node->name);
@@ -89,9 +89,7 @@ std::vector<ConditionResult> routes_stable(const GateContext& context) {
       const auto previous = now.sample->previous_poll->newest_route;
       results.add(node->name,
                   newest <= previous,
-                  newest <= previous
-                      ? fmt::format("newest route: rid {}", newest)
-                      : fmt::format("new route: rid {}, previously {}", newest, previous),
+                  newest <= previous ? "no new route" : "a route has just reconnected",
                   expected);
     }
   }

@@ -139,7 +139,7 @@ TEST_SUITE("e2e: failures") {
     ::kill(frozen, SIGCONT);
     CAPTURE(result.text);
     CHECK(support::ended_with(result, run::Reason::step_failed));
-    CHECK(result.has("meta-peers-current: " + other));
+    CHECK(result.has(std::string("meta-peers-current: ") + other));
     CHECK(testbed.is_reported(result, other));
     CHECK(testbed.version(first) == options.to.version);
     CHECK(testbed.starts(first, options.to.version) == 1);

@@ -178,8 +178,7 @@ TEST_SUITE("gates: conditions") {
     CHECK(fixture.is_met("routes-stable"));  // the start of A does not answer for it
     fixture.step.node = "B";
     CHECK(fixture.unmet("routes-stable").sentence() ==
-          "routes-stable: B: new route: rid 7594, previously 9, expected no new route since the "
-          "previous sample");
+          "routes-stable: B: a route has just reconnected, expected stable routes");
   }
 
   TEST_CASE("a server is not drained if the others lack capacity for its clients") {
