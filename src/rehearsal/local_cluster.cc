@@ -3,6 +3,7 @@
 
 #include "actions/common/server.h"
 #include "base/text.h"
+#include "base/without_repeats.h"
 #include "cluster/snapshot_summary.h"
 #include "config/temp_node_config.h"
 #include "gates/gate_waiter.h"
@@ -46,7 +47,7 @@ struct LocalContext {
                 .stop = cluster.stop,
                 .run_id = {},
                 .temp_node_expected = false},
-        progress(cluster.report_progress) {}
+        progress(base::without_repeats(cluster.report_progress)) {}
 };
 
 Result<void> start_member(LocalCluster& cluster, const plan::Node& node) {

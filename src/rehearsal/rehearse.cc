@@ -92,6 +92,9 @@ int write_reports(const Options& options, const std::string& cluster, const Verd
     return static_cast<bool>(written);
   };
   auto listed = found;
+  if (!verdict.verified.empty())
+    listed.push_back(
+        {.id = "JetStream", .severity = findings::Severity::note, .what = verdict.verified});
   findings::append(listed, findings::with_id(run::fold(run.events).findings, kPartNotRehearsed.id));
   const auto summary = output::markdown_summary(run.events, title, run.exit_code(), listed);
   const bool done = write(options.junit, output::junit_report(run.events, title, found)) &&

@@ -6,6 +6,7 @@
 #include "base/printable.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "base/without_repeats.h"
 #include "discover/discover_cluster.h"
 #include "nats/url.h"
 #include "plan/image_reference.h"
@@ -277,10 +278,7 @@ LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, con
     return {.exit_code = output::fail(found.error(), run::kUsageError)};
   const auto release = release_named_by(source, {});
   if (!release) return refuse(settings, release::kReleaseUnavailable, release.error());
-  std::string last;
-  const base::ProgressScope progress([&last](const std::string& sentence) {
-    if (std::exchange(last, sentence) != sentence) output::print_error(sentence);
-  });
+  const base::ProgressScope progress(base::without_repeats(output::print_error));
   auto discovered = discover::discover_cluster({.urls = source.locations,
                                                 .search = source.search,
                                                 .auth = settings.auth,

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "base/user_name.h"
 #include "base/wait.h"
+#include "base/without_repeats.h"
 #include "gates/conditions.h"
 #include "output/console.h"
 #include "output/overview.h"
@@ -103,9 +104,7 @@ run::Leases::Status read_unfinished_run(Session& session, bool take_over) {
 bool wait_for_last_restart(Session& session, const run::RunRecord& record) {
   const auto& node = record.node_in_progress;
   if (!session.plan.is_member(node)) return true;
-  const base::ProgressScope scope([last = std::string()](const std::string& text) mutable {
-    if (std::exchange(last, text) != text) output::print_error(text);
-  });
+  const base::ProgressScope scope(base::without_repeats(output::print_error));
   bool is_down = false;
   const auto is_over = [&]() -> base::Result<bool> {
     const auto facts = TRY(session.executors.at(node)->facts());

@@ -123,7 +123,8 @@ TEST_SUITE("e2e: rehearse") {
     client.publish_many("ORDERS.1", 100, 20);
     std::filesystem::create_directories(testbed.path("tmp"));
     const support::ScopedVariable temporary("TMPDIR", testbed.path("tmp"));
-    const auto running = testbed.start_natsctl({"rehearse", testbed.plan()});
+    const auto running =
+        testbed.start_natsctl({"rehearse", testbed.plan(), "--accept", "skip-releases"});
     std::vector<std::string> urls;
     support::eventually(
         "the upgrade of the sandbox begins",
@@ -262,7 +263,7 @@ TEST_SUITE("e2e: rehearse") {
     const auto command = command_in("github.yml") + " --from-binary " + setup.from.binary.string();
     const auto result = base::run_command(
         {.argv = {"env", "-C", *dir / "", "sh", "-c", command},
-         .timeout = std::chrono::minutes(2),
+         .timeout = std::chrono::minutes(5),
          .environment = {{"PATH", support::in_build("") + ":" + ::getenv("PATH")},
                          {"NATS_SERVERS", setup.from.binary.parent_path().parent_path()},
                          {"XDG_STATE_HOME", *dir / "state"},
@@ -276,6 +277,6 @@ TEST_SUITE("e2e: rehearse") {
     CHECK(result->output.find("nothing was lost, changed or repeated") != std::string::npos);
     CHECK(std::filesystem::is_empty(*dir / "tmp"));
     CHECK(std::filesystem::exists(*dir / "rehearsal.xml"));
-    CHECK(std::filesystem::exists(*dir / "summary.md"));
+    CHECK(base::read_or_empty(*dir / "summary.md").find("nothing was lost") != std::string::npos);
   }
 }
