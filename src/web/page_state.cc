@@ -31,7 +31,8 @@ void PageState::apply(const run::Event& event) {
   progress.apply(event);
   result.apply(event);
   const bool is_of_step = !result.steps.empty() && result.steps.back().id == event.step;
-  const auto& action = playbook::action_type(is_of_step ? result.steps.back().action : "");
+  const std::string name = is_of_step ? result.steps.back().action : "";
+  const auto& action = playbook::action_type(name);
   timeline.apply(event, action);
   if (auto intervention = intervention_of(event)) interventions.push_back(*std::move(intervention));
 

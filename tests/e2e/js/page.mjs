@@ -67,7 +67,7 @@ const scenarios = {
     await page.goto(url.href);
     await endTheHold();
     await headline("is waiting for approval");
-    await shows(section("Servers"), /waiting for its turn\s+2\.10\.27/);
+    await shows(section("Servers"), /pending\s+2\.10\.27/);
     await isAccessible();
     // Only the keyboard: a look at the question of Abort, and then the approval.
     for (const key of ["Tab", "Tab", "Tab", "Enter"]) await page.keyboard.press(key);
@@ -93,8 +93,8 @@ const scenarios = {
     await shows(page.locator("header"), /returned to its previous release/);
     await shows(section("What went wrong").getByRole("table"), /Expected\s+Actual[^]*full-mesh/);
     await shows(section("What is left to do"), /natsctl resume \d+-/);
-    await shows(section("Servers"), /failed, restored\s+2\.10\.27\s+healthy/);
-    await shows(section("Steps"), /restart-node[^]*failed[^]*the way back/);
+    await shows(section("Servers"), /failed, recovered\s+2\.10\.27\s+healthy/);
+    await shows(section("Steps"), /restart-node[^]*failed[^]*: recovery/);
     await isAccessible();
   },
 
