@@ -346,7 +346,13 @@ int Testbed::starts(const std::string& node, const std::string& version) const {
         ++count;
     }
   }
-  return count;
+  // A start of 2.10 can hit a defect of the server, for which natsctl restarts it and says so (I13).
+  const auto journal = base::read_or_empty(newest_run() / "journal.jsonl");
+  const bool was_mended =
+      version.starts_with("2.10.") &&
+      journal.find(node + ": restarted once, because the JetStream meta leader") !=
+          std::string::npos;
+  return was_mended ? count - 1 : count;
 }
 
 void Testbed::manual_start(const std::string& node, const fs::path& program) const {
