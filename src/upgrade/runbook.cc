@@ -27,8 +27,10 @@ constexpr const char* kSavedPlan = "natsctl-plan.yaml";
 
 std::string command_that_saves_plan(const Settings& settings) {
   auto arguments = settings.arguments;
-  if (const auto command = std::ranges::find(arguments, "runbook"); command != arguments.end())
-    *command = "plan";
+  if (const auto command = std::ranges::find(arguments, "runbook"); command != arguments.end()) {
+    *command = "upgrade";
+    arguments.insert(command + 1, "--dry-run");
+  }
   arguments.insert(arguments.end(), {"--save", kSavedPlan});
   return run::command_line(settings.state_dir_option(), arguments);
 }
