@@ -117,7 +117,7 @@ TEST_CASE("another node dies: the node in progress serves, and the run can be re
       testbed, "A/wait-for-reconnects", [&] { ::kill(testbed.pid_of("D"), SIGKILL); });
   CAPTURE(result.text);
   CHECK(support::ended_with(result, run::Reason::step_failed));
-  CHECK(testbed.is_reported(result, "D: connection refused"));
+  CHECK(testbed.is_reported(result, "D: no response: connection refused"));
   CHECK(testbed.is_reported(result, "D does not respond"));
   // A is not restarted for a failure of another node.
   CHECK(testbed.version("A") == options.to.version);

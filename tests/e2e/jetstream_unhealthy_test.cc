@@ -263,7 +263,7 @@ TEST_SUITE("e2e: unhealthy although /healthz is ok") {
                         [&] { return servers.is_met("route-pools-complete"); });
     servers.start("twin", "demo", "A");
     support::eventually("routes are re-established, and the others report ok", [&] {
-      return servers.message("routes-stable", "new route: rid") &&
+      return servers.message("routes-stable", "a route has just reconnected") &&
              servers.is_met("healthz-ok", "B") && servers.is_met("healthz-ok", "D");
     });
   }

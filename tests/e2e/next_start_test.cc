@@ -202,7 +202,7 @@ TEST_SUITE("e2e: next start") {
   TEST_CASE("a store on a nearly full disk is refused") {
     const Testbed testbed(three_with_jetstream());
     const auto disk = faults::SmallDisk::mount(testbed.path("jetstream/D"), 160UL * 1024 * 1024);
-    if (!disk) support::skip(disk.error().what);
+    if (!disk) return support::skip(disk.error().what);
     start_with_stream(testbed);
     // On a completely full disk, the server would disable JetStream at its next write.
     const auto filled =
