@@ -41,7 +41,7 @@ void Worker::run_in_slices(std::function<bool()> next) {
   for (int i = 0; i < kMaxCallsPerIteration; ++i) {
     if (!next()) return;
   }
-  post([next = std::move(next)](Worker& worker) { worker.run_in_slices(next); });
+  post([next = std::move(next)](Worker& worker) mutable { worker.run_in_slices(std::move(next)); });
 }
 
 void Worker::deliver(std::vector<Delivery> batch) {

@@ -88,7 +88,9 @@ void ClientSubscriptions::remove_all(Worker& worker, Account& account) {
                         subscriptions = std::move(subscriptions),
                         remains = std::move(remains),
                         removed = std::size_t{0}]() mutable {
-    remains.remove(worker, account, std::exchange(subscriptions[removed++], nullptr));
+    Subscription& subscription = *subscriptions[removed++];
+    remains.withdraw(account, subscription);
+    remains.dispatcher_.requests().cancel_pending_requests(worker, account, subscription.subject);
     return removed < subscriptions.size();
   });
 }
