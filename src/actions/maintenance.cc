@@ -87,7 +87,7 @@ Result<void> check_release(Context& context, const plan::Node& node) {
         version,
         fmt::format("The command has installed nats-server {} for {}.", version, node.name));
     context.record_findings({finding});
-    return Error(ErrorCode::refused, finding.what);
+    return Error(ErrorCode::refused, findings::to_line(finding));
   }
   return {};
 }
