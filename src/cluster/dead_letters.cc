@@ -11,7 +11,7 @@ const findings::Kind kDeadLetters(
      .why = "A restart can delete them, also one by hand.",
      .explanation =
          "A work queue or interest stream keeps a message that has reached the max_deliver of a "
-         "consumer, so that a caller can look at it. A server that starts takes such messages for "
+         "consumer, so that somebody can look at it. A server that starts takes such messages for "
          "acknowledged ones, and deletes them.\n\n"
          "If you need them, copy them first, for example with `nats stream backup`. natsctl raises "
          "this risk only if the stream has such messages, and looks again before each server.",
