@@ -11,8 +11,8 @@ using e2e::TrialResult;
 
 namespace {
 
-// Runs all procedures concurrently on separate servers, so that load on the host affects them
-// equally. The probe has the only traffic; `make bench-disruption` measures under real load.
+// Runs all procedures concurrently on separate servers, while no other test runs (timed_tests.cmake).
+// The probe has the only traffic; `make bench-disruption` measures under real load.
 std::map<Procedure, TrialResult> run_all_procedures() {
   using enum Procedure;
   std::map<Procedure, TrialCluster> clusters;
