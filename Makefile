@@ -98,7 +98,7 @@ bench-rehearsal: build/build.ninja
 test-scale: with-tests
 	@build/tests/checks/checks_tests -ts='checks: scale' --no-skip
 
-# Streams stay online through upgrades from 2.9 to the newest release, rollbacks and aborts. It takes six minutes.
+# Streams stay online through upgrades from 2.9 to the newest release, rollbacks and aborts. It takes a quarter of an hour.
 test-streams: with-tests
 	@.ci/install-packages test
 	@tests/support/get-nats-servers

@@ -67,7 +67,6 @@ bool is_pair(const cluster::Snapshot& now) {
 // Ignores the conditions that are unknown, since other findings name the servers without data. Damage
 // is reported by check_damage().
 void add_unmet(findings::Findings& found,
-
                const std::vector<std::string>& conditions,
                const Input& input) {
   for (const auto& result : preview_gate(conditions, input.plan, input.now)) {

@@ -81,8 +81,21 @@ bool is_to_be_removed(const playbook::RepairOptions& options, const cluster::Met
   return std::ranges::any_of(options.peers, [&](const auto& name) { return peer.is_named(name); });
 }
 
+bool is_followed_as_meta_leader(const cluster::Snapshot& now, const std::string& name) {
+  return std::ranges::any_of(now.nodes, [&](const auto& node) {
+    const auto& jetstream = node.second.jetstream;
+    return jetstream && jetstream->jsz.meta_cluster && jetstream->jsz.meta_cluster->leader == name;
+  });
+}
+
 findings::Findings check_peers(const Input& input, const playbook::RepairOptions& options) {
   findings::Findings found;
+  // Only the meta leader lists the peers, and a server that is to be removed is not polled.
+  for (const auto& name : options.peers) {
+    if (is_followed_as_meta_leader(input.now, name))
+      found.push_back(
+          kCannotRepair.at(name, "It is still the meta leader.", "Stop it, and check again."));
+  }
   for (const auto& gone : cluster::peers_outside_of(input.now)) {
     const auto& name = gone.label();
     if (!is_to_be_removed(options, gone)) {

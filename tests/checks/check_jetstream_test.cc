@@ -181,6 +181,18 @@ TEST_SUITE("checks: JetStream") {
     CHECK(problem_ids(found) == Ids{"unlisted-servers"});
     CHECK(finds(found, "unlisted-servers", "E"));
   }
+
+  TEST_CASE_FIXTURE(JetStreamPair, "a repair refuses to remove a peer that runs") {
+    steps.list = {make_step("remove-peers", "")};
+    steps.list.front().args["peers"] = "E";
+    CHECK(found_by(checks::check_repair).empty());
+    jetstream.peers = {"A", "B", "E"};
+    SUBCASE("a follower") {}
+    SUBCASE("the meta leader") {
+      jetstream.meta_leader = "E";
+    }
+    CHECK(finds(found_by(checks::check_repair), "cannot-repair", "E"));
+  }
 }
 
 TEST_SUITE("checks: streams") {
