@@ -244,7 +244,8 @@ TEST_SUITE("broker: cluster") {
       second.clustered = false;
       second.config = with_password("one");
       ServerProcess b(second);
-      support::wait_for_remotes(a, 1);
+      // A reload of nats-server misses a route that has authenticated but is not yet registered.
+      support::wait_for_all_routes(a, b);
       a.dir().file("A.conf", asking("two"));
       a.signal(SIGHUP);
       support::wait_for_remotes(a, 0);
