@@ -90,6 +90,20 @@ bool lacks_other_servers(const GateContext& context, const nats::Healthz& health
          responsive_nodes(context).size() < expected_nodes(context).size();
 }
 
+// A monitoring address can lead to another server, for example through a load balancer. If that is
+// the server that is about to stop, its health and its routes would pass for those of the node.
+void check_distinct_server(ConditionResults& results,
+                           const GateContext& context,
+                           const plan::Node& node) {
+  const auto now = fresh_sample(context, node.name);
+  if (!now) return;
+  for (const auto& [name, other] : context.now.nodes) {
+    if (name != node.name && other.varz && other.varz->server_id == now.sample->varz->server_id)
+      return results.unknown(
+          node.name, "its monitoring shows the same server as that of " + name, "");
+  }
+}
+
 enum class CatchUpPolicy { reject, accept };
 
 void check_health(ConditionResults& results,
@@ -184,6 +198,7 @@ std::vector<ConditionResult> other_nodes_healthy(const GateContext& context) {
     }
   }
   for (const auto* node : others) {
+    check_distinct_server(results, context, *node);
     check_health(results, context, *node);
     auto mesh = cluster_nodes(context, node->name);
     std::erase_if(mesh, [&](const auto* other) { return other->name == context.step.node; });

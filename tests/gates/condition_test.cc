@@ -221,6 +221,17 @@ TEST_SUITE("gates: conditions") {
     CHECK(fixture.unmet("other-nodes-healthy").node == "B");  // checked before a node is stopped
   }
 
+  TEST_CASE("the server that is about to stop does not pass for another one") {
+    ConditionFixture fixture;
+    CHECK(fixture.is_met("other-nodes-healthy"));
+    auto now = fixture.cluster.snapshot(fixture.clock.now());
+    now.nodes["B"] = now.nodes["A"];
+    now.nodes["B"].node = "B";
+    CHECK_FALSE(gates::all_met(
+        gates::evaluate({"other-nodes-healthy"},
+                        {fixture.plan, fixture.step, now, fixture.before, fixture.clock.now()})));
+  }
+
   TEST_CASE("healthz detects lame duck mode and reports the server's error") {
     ConditionFixture fixture;
     fixture.change("A", [](auto& a) { a.healthy = false; });
