@@ -97,7 +97,7 @@ Result<void> Execution::hold_lease() {
   return held;
 }
 
-Result<void> Execution::release_lease(bool is_over) {
+Result<std::vector<std::string>> Execution::release_lease(bool is_over) {
   const base::CleanupScope cleanup;
   std::optional record = record_of(state());
   if (is_over) {
@@ -113,8 +113,7 @@ Result<void> Execution::release_lease(bool is_over) {
     }));
     if (!record && state().is_recorded) TRY(recorder.record({.data = RecordChanged{false}}));
   }
-  leases.release(record);
-  return {};
+  return leases.release(record);
 }
 
 // A host whose copy cannot be written, for example because its disk is full, keeps the run from

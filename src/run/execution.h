@@ -66,8 +66,8 @@ struct Execution {
   base::Result<void> hold_lease();
 
   // Tells the platforms that the run stops, and gives up the lease. A run that `is_over` leaves a
-  // record only if it has something to undo.
-  base::Result<void> release_lease(bool is_over);
+  // record only if it has something to undo. Returns the nodes that keep an outdated copy.
+  base::Result<std::vector<std::string>> release_lease(bool is_over);
 
   base::Result<void> record_failure(const playbook::Step& step, const base::Error& failure);
 

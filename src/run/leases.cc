@@ -214,16 +214,21 @@ void Leases::keep() {
   static_cast<void>(executors_.at(temp->node.name)->keep_alive());  // else it is started again
 }
 
-void Leases::release(const std::optional<RunRecord>& record) {
+std::vector<std::string> Leases::release(const std::optional<RunRecord>& record) {
   const base::CleanupScope cleanup;
   const std::lock_guard lock(mutex_);
   // After a lost race for the lease, some copies may be those of this process.
   if (!renewed_) write(Json(), found_);
-  // A lease that cannot be released expires.
-  if (renewed_ && !conflict_ && read_unknown_copies())
-    write(Json(), claim_.record ? record : found_);
+  std::vector<std::string> unreleased;
+  if (renewed_ && !conflict_) {
+    if (read_unknown_copies()) write(Json(), claim_.record ? record : found_);
+    for (const auto& copy : copies_) {
+      if (copy.failure) unreleased.push_back(copy.node->name);
+    }
+  }
   renewed_.reset();
   are_copies_current_ = false;
+  return unreleased;
 }
 
 bool Leases::is_held() const {

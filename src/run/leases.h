@@ -81,8 +81,9 @@ class Leases {
   // Renews the lease when that is due, and keeps the temporary node alive. Called during waits.
   void keep();
 
-  // Gives up the lease, and leaves this record. Also works after a cancellation.
-  void release(const std::optional<RunRecord>& record);
+  // Gives up the lease, and leaves this record. Also works after a cancellation. Returns the nodes
+  // whose copy could not be written. Their lease expires, but their record stays as it was.
+  std::vector<std::string> release(const std::optional<RunRecord>& record);
 
   bool is_held() const;
   std::optional<Conflict> conflict() const;

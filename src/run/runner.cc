@@ -403,7 +403,15 @@ Result<Outcome> Runner::end(Outcome outcome) {
         cluster::make_later_baseline(run_.context.poller.latest(), *before->second.jetstream);
   }
   // Release the leases first: after the final event no process would release them.
-  TRY(run_.release_lease(outcome.is_final || !outcome.is_recorded));
+  const bool had_record = state().is_recorded;
+  const auto unreleased = TRY(run_.release_lease(outcome.is_final || !outcome.is_recorded));
+  if (outcome.is_final && had_record && !unreleased.empty()) {
+    ending.left.push_back(
+        fmt::format("The lease could not be removed from {}. It expires within {}, but this run "
+                    "appears as unfinished until the next one.",
+                    base::join(unreleased, ", "),
+                    base::format_duration(Leases::kDuration)));
+  }
   const auto data = outcome.is_final ? EventData(RunFinished{ending}) : RunPaused{ending};
   if (outcome.is_recorded) TRY(run_.recorder.record({.text = outcome.text, .data = data}));
   return outcome;

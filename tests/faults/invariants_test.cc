@@ -220,8 +220,13 @@ TEST_CASE("the temporary node still runs after the end, or a lease is left: I16"
   scenario.finish(140);
   CHECK(scenario.violated() == Numbers{16});
   leased.finish(140);
-  leased.evidence.left_behind = {"A: the lease of first"};
+  leased.evidence.leased_nodes = {"A"};
   CHECK(leased.violated() == Numbers{16});
+  auto& left = std::get<run::RunFinished>(leased.evidence.runs.back().back().data).ending.left;
+  left = {"The lease could not be removed from B."};
+  CHECK(leased.violated() == Numbers{16});
+  left = {"The lease could not be removed from A."};
+  CHECK(leased.violated().empty());
 }
 
 TEST_CASE("a node is stopped while the monitoring data of another one is unusable: I17") {

@@ -106,6 +106,26 @@ TEST_CASE("nothing begins unless every member has the record") {
   CHECK(fixture.executor("A").store.text == "");
 }
 
+TEST_CASE("the end of a run names the nodes from which the lease could not be removed") {
+  RunnerFixture healthy;
+  REQUIRE(healthy.upgrade().reason == Reason::succeeded);
+  CHECK(run::fold(healthy.events()).left.empty());
+
+  RunnerFixture fixture;
+  fixture.executor("B").store.is_offline = [&] {
+    return fixture.events().size() + 1 >= healthy.events().size();
+  };
+  CHECK(fixture.upgrade().reason == Reason::succeeded);
+  const auto left = run::fold(fixture.events()).left;
+  REQUIRE(left.size() == 1);
+  CHECK(left.front().starts_with("The lease could not be removed from B."));
+
+  fixture.executor("B").store.is_offline = [] { return false; };
+  fixture.clock.advance(run::Leases::kDuration);
+  CHECK(fixture.finish_elsewhere(false).reason == Reason::succeeded);
+  check_finished(fixture);
+}
+
 TEST_CASE("killed after any event, a colleague finishes the run two minutes later") {
   for (int record = 1, all = count_records(); record < all; ++record) {
     CAPTURE(record);

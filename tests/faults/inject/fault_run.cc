@@ -333,8 +333,8 @@ class FaultRun {
     for (auto& journal : journals_in(sandbox_.second_state_directory()))
       evidence.runs.push_back(std::move(journal));
     for (const auto& node : sandbox_.plan.nodes) {
-      for (const auto& file : platform::local_record_directories(node.client.port))
-        evidence.left_behind.push_back(fmt::format("{}: the lease {}", node.name, file.string()));
+      if (!platform::local_record_directories(node.client.port).empty())
+        evidence.leased_nodes.push_back(node.name);
     }
     const auto& password = sandbox_.plan.auth.password.file;
     if (!password.empty()) evidence.secrets.emplace_back(base::trim(base::read_or_empty(password)));

@@ -48,8 +48,8 @@ struct Evidence {
   // line for each attribute.
   std::map<int, std::string> contexts = {};
   std::vector<std::string> unsynced = {};  // journal records that were not on disk when announced
-  std::vector<std::string> left_behind = {};      // leases and other leftovers after the last run
-  std::vector<std::string> secrets = {};          // must not occur in journals and in
+  std::vector<std::string> leased_nodes = {};  // those that still have a lease after the last run
+  std::vector<std::string> secrets = {};       // must not occur in journals and in
   std::map<std::string, std::string> texts = {};  // what natsctl wrote: logs and reports, by name
 };
 

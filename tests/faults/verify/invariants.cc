@@ -500,6 +500,15 @@ findings::Findings at_most_two_releases(const Timeline& timeline) {
   return result;
 }
 
+bool is_lease_reported(const Timeline& timeline, const std::string& node) {
+  return std::ranges::any_of(timeline.evidence().runs, [&](const std::vector<run::Event>& events) {
+    const auto* end = events.empty() ? nullptr : events.back().as<run::RunFinished>();
+    return end && std::ranges::any_of(end->ending.left, [&](const std::string& sentence) {
+             return sentence.starts_with("The lease") && sentence.find(node) != std::string::npos;
+           });
+  });
+}
+
 findings::Findings nothing_is_left(const Timeline& timeline) {
   findings::Findings result;
   const auto& temp = timeline.plan().temp_node;
@@ -518,8 +527,10 @@ findings::Findings nothing_is_left(const Timeline& timeline) {
       result.push_back(found("the temporary node still ran after the end",
                              clock_time(end.time) + " " + end.text));
   }
-  for (const auto& what : timeline.evidence().left_behind)
-    result.push_back(found("something was left behind", what));
+  for (const auto& node : timeline.evidence().leased_nodes) {
+    if (!is_lease_reported(timeline, node))
+      result.push_back(found("a lease was left behind, and no report says so", node));
+  }
   return result;
 }
 
