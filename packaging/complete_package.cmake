@@ -28,4 +28,7 @@ foreach(program natsctl nats-broker)
   endif()
 
   execute_process(COMMAND gzip -9n ${compressed} COMMAND_ERROR_IS_FATAL ANY)
+  # rpmbuild gives the time of the commit only to files that are newer than it.
+  file(GLOB_RECURSE files ${root}/*)
+  file(TOUCH_NOCREATE ${files})
 endforeach()
