@@ -10,6 +10,18 @@
 
 #include <doctest/doctest.h>
 
+namespace {
+
+// The hosts are gone after a test, and their logs with them.
+std::string server_logs_of(const lab::Cluster& cluster) {
+  std::string logs;
+  for (std::size_t i = 0; i < cluster.size(); ++i)
+    logs += cluster.on(i, "journalctl -u nats-server -n 40 --no-pager");
+  return logs;
+}
+
+}  // namespace
+
 TEST_SUITE("runbook: hosts behind ssh") {
   TEST_CASE("the commands of the runbook upgrade three hosts, and take one of them back") {
     lab::Cluster cluster;
@@ -54,7 +66,7 @@ TEST_SUITE("runbook: hosts behind ssh") {
       REQUIRE(base::write_file(file, script));
       const auto result =
           cluster.end_of(cluster.start_program_as_operator("deploy", {"bash", "-e", file}));
-      REQUIRE_MESSAGE(result.exit_code == 0, result.text);
+      REQUIRE_MESSAGE(result.exit_code == 0, result.text, server_logs_of(cluster));
     });
     const auto old_version = cluster.version(1);
     auto words = cluster.over_ssh("deploy");
