@@ -43,7 +43,7 @@ leave_session() {
 
 prepare_job() { # DIR: writes job.sh, which `outside` then runs
   # shellcheck disable=SC2016
-  text=$(xargs -0 sh -c 'printf %s "$2"' <"/proc/$$/cmdline") || exit 1
+  text=$(xargs -0 -s 131072 sh -c 'printf %s "$2"' <"/proc/$$/cmdline") || exit 1 # the default of BusyBox is too small
   update "$1/job.sh" 644 '' "$text"
   leave_session
 }
