@@ -197,6 +197,17 @@ struct Transition {
     }
     state.phase = Phase::running;
     state.reason.reset();
+    reopen_restoration();
+  }
+
+  // The step that restores the replica counts succeeds even if it leaves some, for example while a
+  // server is down. The cause may have been repaired since.
+  void reopen_restoration() const {
+    const auto& list = state.steps.list;
+    const auto last = std::find_if(list.rbegin(), list.rend(), [](const Step& step) {
+      return step.type().effect == playbook::Effect::restores_replicas;
+    });
+    if (last != list.rend() && !state.scaled.empty()) state.done.erase(last->id);
   }
 
   void operator()(const RunFinished& finished) const {

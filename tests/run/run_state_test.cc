@@ -87,6 +87,21 @@ cluster::NodeBaseline before(const std::string& server_id, int clients) {
 
 TEST_SUITE_BEGIN("run: state");
 
+TEST_CASE("a resumed run restores the replica counts again if some were left") {
+  for (const bool is_left : {false, true}) {
+    playbook::Steps steps;
+    steps.list = {EventBuilder::step("cluster/restore", "restore-replicas", "")};
+    run::ReplicasRecorded replicas;
+    if (is_left) replicas.scaled["APP > LOGS"] = {};
+    EventBuilder events;
+    events.add_event({.data = run::RunStarted{.steps = steps}});
+    events.add_event({.data = replicas}).done("cluster/restore");
+    CHECK(events.state().remaining_steps().empty());
+    events.add_event({.data = run::RunResumed{}});
+    CHECK(events.state().remaining_steps().size() == (is_left ? 1 : 0));
+  }
+}
+
 TEST_CASE("all steps of a new run remain") {
   EventBuilder builder;
   CHECK(builder.state().cluster == "demo");
