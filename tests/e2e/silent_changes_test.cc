@@ -110,9 +110,9 @@ TEST_SUITE_BEGIN("e2e: silent changes");
 TEST_CASE("a lowered limit is refused, also by a playbook that keeps the release") {
   const RunningPair pair("max_payload: 4096\n");
   pair.testbed.up();
-  pair.edit("4096", "1024");
+  pair.edit("max_payload: 4096", "max_payload: 1024");
   pair.refuses("config-change", {"max_payload"});
-  pair.edit("1024", "4096\nwrite_deadline: '1ms'\nmax_pending: 4096");
+  pair.edit("max_payload: 1024", "max_payload: 4096\nwrite_deadline: '1ms'\nmax_pending: 4096");
   pair.refuses("config-change", {"max_pending", "write_deadline"});
 }
 
@@ -129,7 +129,7 @@ TEST_CASE("a changed route password is named before the temporary node needs it"
               pair.testbed.config_of(node), std::regex("(nats[a-z-]*://)"), "$1route:first@"));
     }
     pair.testbed.up();
-    pair.edit("4096", "8192");
+    pair.edit("max_payload: 4096", "max_payload: 8192");
     pair.notes_edit();
     pair.edit("password: first", "password: second");
     const auto refused = pair.refuses("route-login-rejected");
