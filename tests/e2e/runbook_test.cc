@@ -18,7 +18,7 @@ e2e::RunbookOperator::Shell operators_shell(const e2e::Testbed& testbed) {
     const auto result =
         base::run_command({.argv = {"bash", "-e", testbed.file("runbook.sh", path + script)},
                            .timeout = std::chrono::minutes(6)});
-    if (!result) FAIL(result.error().what);
+    REQUIRE_MESSAGE(result, (result ? "" : result.error().what));
     REQUIRE_MESSAGE(result->ok(), result->output);
   };
 }
