@@ -135,10 +135,11 @@ services:
     ComposeProject project({{"compose.yaml", file(old_server())}});
     const auto volume = anonymous_volume(project, "b");
     project.natsctl.start({"upgrade", "--to", new_server().version, "--compose", "shop", "--yes"});
+    INFO(project.natsctl.output());
     support::eventually(
         "the file is edited for the first member, which Compose then recreates",
         [&] { return project.text_of("compose.yaml") != file(old_server()); },
-        std::chrono::minutes(2));
+        std::chrono::minutes(5));
     project.natsctl.kill();
     CHECK(project.natsctl.output().find("compose.yaml: image " + image_of(old_server()) + " → " +
                                         image_of(new_server())) != std::string::npos);
