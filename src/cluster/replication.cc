@@ -44,6 +44,12 @@ ReleaseSet running_releases(const Snapshot& now) {
   return releases;
 }
 
+bool recovers_earlier_replica_count(const ReleaseSet& releases) {
+  return releases.lacks(rules::kSnapshotAfterUpdate) ||
+         releases.has_between(rules::kNoSnapshotAfterUpdate211, rules::kRecoversFinalCount211) ||
+         releases.has_between(rules::kNoSnapshotAfterUpdate212, rules::kRecoversFinalCount212);
+}
+
 // Returns the bytes that the servers count for a stream when they place it.
 std::uint64_t reserved_by(const nats::StreamSettings& stream) {
   return static_cast<std::uint64_t>(std::max<std::int64_t>(stream.max_bytes, 0));
@@ -154,6 +160,10 @@ class ObstacleFinder {
     for (const auto& consumer : stream.consumer_detail) {
       if (auto obstacle = of_consumer(stream, consumer); !obstacle.empty()) return obstacle;
     }
+    // A single replica leads without an election. A stream in memory is still scaled, since it would be lost.
+    if (stream.config.num_replicas == 1 && stream.config.storage != "memory" &&
+        recovers_earlier_replica_count(running_))
+      return "on the running release, a crash after scaling up gives it two leaders";
     return {};
   }
 

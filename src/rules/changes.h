@@ -75,6 +75,15 @@ inline constexpr Change kLeaderOrdersRemovals{2, 11, 0};
 // Source: server/jetstream_cluster.go, processClusteredInboundMsg; server/stream.go, canConsistencyCheck.
 inline constexpr Change kLeaderDecidesCompareAndSet{2, 11, 0};
 inline constexpr Change kLeaderDecidesEveryWrite{2, 12, 0};
+// A server writes a snapshot of the meta group when a stream is updated. Without it, a crash in the next
+// two minutes makes the server apply the earlier replica count first. Two series dropped that snapshot one
+// release before they began to apply only the final count.
+// Source: server/jetstream_cluster.go, applyMetaEntries and applyMetaSnapshot; seen with 2.9.10 and 2.10.27.
+inline constexpr Change kSnapshotAfterUpdate{2, 10, 8};
+inline constexpr Change kNoSnapshotAfterUpdate211{2, 11, 10};
+inline constexpr Change kRecoversFinalCount211{2, 11, 11};
+inline constexpr Change kNoSnapshotAfterUpdate212{2, 12, 1};
+inline constexpr Change kRecoversFinalCount212{2, 12, 2};
 // Snapshots of the meta group are written in the background, and omit the consumers of a stream that
 // was updated. The second change corrects that. Source: PR 7939.
 inline constexpr Change kAsyncMetaSnapshots{2, 12, 5};

@@ -132,11 +132,26 @@ TEST_SUITE("streams") {
                     "a consumer is not scaled up by releases that would lose its acknowledgments") {
     versions["D"] = "2.9.10";
     CHECK(has(decision(), "acknowledged messages again"));
-    CHECK(decision([](auto&, auto& stream) { stream.consumer_detail.clear(); }) == "kept online");
     fixture.plan.policy.jetstream.keep_online.emplace().emplace_back("*");
     CHECK(has(decision(), "acknowledged messages again"));
     versions["D"] = "2.9.16";
-    CHECK(decision() == "kept online");
+    CHECK_FALSE(has(decision(), "acknowledged messages again"));
+  }
+
+  TEST_CASE_FIXTURE(SingleReplica, "a stream is not scaled up if a crash would then damage it") {
+    fixture.stream().consumers.clear();
+    for (const std::string release : {"2.10.8", "2.11.9", "2.11.11", "2.12.0", "2.12.2"}) {
+      CAPTURE(release);
+      versions["D"] = release;
+      CHECK(decision() == "kept online");
+    }
+    for (const std::string release : {"2.9.10", "2.10.7", "2.11.10", "2.12.1"}) {
+      CAPTURE(release);
+      versions["D"] = release;
+      CHECK(has(decision(), "a crash"));
+      CHECK(decision([](auto&, auto& one) { one.config.storage = "memory"; }) == "kept online");
+      CHECK(decision([](auto&, auto& one) { one.config.num_replicas = 2; }) == "kept online");
+    }
   }
 
   TEST_CASE("between two readings a message may be removed, but neither change nor appear") {

@@ -14,15 +14,16 @@
 
 namespace e2e {
 
-// An operator who follows a runbook on any platform, and the stream ORDERS, which has one replica.
+// An operator who follows a runbook on any platform, and the stream ORDERS, which has too few replicas.
 class RunbookOperator {
  public:
   // Runs a script with `bash -e`, and requires that it succeeds.
   using Shell = std::function<void(const std::string& script)>;
 
-  RunbookOperator(std::vector<std::string> urls, Shell shell)
-      : client(urls), urls_(std::move(urls)), shell_(std::move(shell)) {
-    client.make_stream("ORDERS", 1);
+  // On 2.9, a stream needs two replicas to be kept online.
+  RunbookOperator(std::vector<std::string> urls, Shell shell, int replicas = 2)
+      : client(urls), urls_(std::move(urls)), shell_(std::move(shell)), replicas_(replicas) {
+    client.make_stream("ORDERS", replicas_);
     client.publish_many("ORDERS.new", kFirstMessages, 10);
   }
 
@@ -38,7 +39,7 @@ class RunbookOperator {
     shell_(support::script_of_setup(runbook) + support::script_of_upgrade(runbook.substr(end)));
     const int confirmed = traffic.finish();
     const auto after = info();
-    CHECK(after["config"]["num_replicas"].integer() == 1);
+    CHECK(after["config"]["num_replicas"].integer() == replicas_);
     CHECK(after["cluster"]["leader"].text() == leader);
     CHECK(after["state"]["messages"].integer() >= kFirstMessages + confirmed);
   }
@@ -67,6 +68,7 @@ class RunbookOperator {
 
   std::vector<std::string> urls_;
   Shell shell_;
+  int replicas_;
 };
 
 }  // namespace e2e

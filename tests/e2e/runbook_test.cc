@@ -68,7 +68,7 @@ TEST_SUITE("e2e: runbook") {
     std::vector<std::string> urls;
     for (const auto& node : options.members)
       urls.push_back(fmt::format("nats://shop:shop@127.0.0.1:{}", testbed.client_port(node)));
-    e2e::RunbookOperator person(urls, operators_shell(testbed));
+    e2e::RunbookOperator person(urls, operators_shell(testbed), 1);
     person.client.make_consumer("ORDERS", "BILLING", R"({"num_replicas":1})");
     person.client.work("ORDERS", "BILLING", 5, 5);
     person.client.make_stream("JOBS", 3, R"({"retention":"workqueue"})");

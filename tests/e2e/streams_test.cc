@@ -447,7 +447,7 @@ TEST_SUITE("e2e: streams") {
 
 // Run by `make test-streams`.
 TEST_SUITE("e2e: streams, slow" * doctest::skip()) {
-  TEST_CASE("every stream accepts messages from 2.9 to 2.10 to the newest, with natsctl killed") {
+  TEST_CASE("streams accept messages from 2.9 to 2.10 to the newest, with natsctl killed") {
     Shop shop("2.9", "2.10");
     shop.add_stream("FILE1", 1);
     shop.add_stream("FILE2", 2);
@@ -463,16 +463,23 @@ TEST_SUITE("e2e: streams, slow" * doctest::skip()) {
       const auto release = Release::real(line);
       return fmt::format("version: {}, binary: {}", release.version, release.binary.string());
     };
+    // 2.9.10 cannot safely scale up a single replica on disk.
+    const auto checked = shop.expect(run::kRefused, {"check", shop.testbed.plan()});
+    CHECK_MESSAGE(support::finds(checked.text, "stream-offline", "SHOP/FILE1"), checked.text);
+    auto with_risk = shop.upgrade();
+    with_risk.insert(with_risk.end(), {"--accept", "stream-offline"});
+    shop.check_online({"FILE2", "FILE3", "MEMORY1", "MEMORY3"}, [&] {
+      shop.kill("before step_finished cluster/add-replicas", with_risk);
+      CHECK(shop.replicas("FILE1") == 1);
+      shop.kill("after step_waiting B/restart-node", {"resume"});
+      shop.expect(0, {"resume"});
+    });
+    shop.add_consumer("FILE1");
+    shop.add_consumer("FILE3", kOneReplica);
+    shop.add_consumer("WORK", kOneReplica);
+    shop.testbed.change_plan(release_line("2.10"), release_line("newest"));
     shop.check_online({"FILE1", "FILE2", "FILE3", "MEMORY1", "MEMORY3", "KV_CONF", "OBJ_FILES"},
                       [&] {
-                        shop.kill("before step_finished cluster/add-replicas", shop.upgrade());
-                        shop.kill("after step_waiting B/restart-node", {"resume"});
-                        shop.expect(0, {"resume"});
-                        // 2.9.10 cannot scale up consumers with one replica.
-                        shop.add_consumer("FILE1");
-                        shop.add_consumer("FILE3", kOneReplica);
-                        shop.add_consumer("WORK", kOneReplica);
-                        shop.testbed.change_plan(release_line("2.10"), release_line("newest"));
                         shop.kill("after step_started A/move-clients", shop.upgrade());
                         shop.kill("before replicas_recorded", {"resume"});
                         shop.expect(0, {"resume"});

@@ -172,11 +172,13 @@ TEST_SUITE("kubernetes: setups") {
       auth.ca = authority.file();
       auth.tls_name = "nats";
       auto& client = *clients.emplace_back(shop.connect(auth));
-      ask_jetstream(client, "$JS.API.STREAM.CREATE.JOBS", R"({"name":"JOBS","subjects":["jobs"]})");
+      ask_jetstream(client,
+                    "$JS.API.STREAM.CREATE.JOBS",
+                    R"({"name":"JOBS","subjects":["jobs"],"num_replicas":2})");
       ask_jetstream(client, "jobs", "one");
     }
 
-    // Without a login and a CA. The streams have one replica, and the run accepts no risk for them.
+    // Without a login and a CA. The streams have two replicas, and the run accepts no risk for them.
     const auto done = shop.upgrade();
     INFO(done.text);
     REQUIRE(done.exit_code == 0);

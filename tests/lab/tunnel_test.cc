@@ -23,7 +23,7 @@ namespace {
 
 constexpr const char* kAllButSsh = "23-32767";
 
-// Three hosts with JetStream and logins. Their stream has one replica.
+// Three hosts with JetStream and logins. Their stream has two replicas.
 struct FirewalledHosts {
   FirewalledHosts() {
     for (const auto& host : names) {
@@ -57,8 +57,9 @@ install -d -o nats -g nats /var/lib/nats; systemctl enable --now nats-server)",
     settings.auth = {.user = "app", .password = {.file = dir / "password"}};
     const auto client = net::NatsConnection::open(settings);
     if (!client) return false;
-    const auto response = (*client)->request(
-        "$JS.API.STREAM.CREATE.ORDERS", R"({"name":"ORDERS"})", std::chrono::seconds(2));
+    const auto response = (*client)->request("$JS.API.STREAM.CREATE.ORDERS",
+                                             R"({"name":"ORDERS","num_replicas":2})",
+                                             std::chrono::seconds(2));
     return response && response->data.find("\"error\"") == std::string::npos;
   }
 
