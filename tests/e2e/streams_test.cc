@@ -142,11 +142,14 @@ struct Shop {
 
   // Restarts the server without the second block of the stream's messages.
   void lose_block(const std::string& stream, const std::string& node) {
+    const auto blocks =
+        testbed.path("jetstream/" + node + "/jetstream/SHOP/streams/" + stream) / "msgs";
+    // A publish is confirmed before every follower has stored it.
+    support::eventually(node + " has begun the third block",
+                        [&] { return std::filesystem::exists(blocks / "3.blk"); });
     const auto pid = testbed.pid_of(node);
     ::kill(pid, SIGINT);
     support::eventually("it exits", [&] { return !base::identify(pid); });
-    const auto blocks =
-        testbed.path("jetstream/" + node + "/jetstream/SHOP/streams/" + stream) / "msgs";
     REQUIRE(std::filesystem::remove(blocks / "2.blk"));
     std::filesystem::remove(blocks / "index.db");
     testbed.manual_start(node, binary);
