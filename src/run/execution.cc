@@ -286,6 +286,10 @@ Result<cluster::Snapshot> Execution::wait_for_complete_snapshot(const playbook::
 Result<void> Execution::record_baseline(const cluster::Snapshot& snapshot,
                                         const std::vector<std::string>& nodes,
                                         const std::string& version) {
+  // The JetStream state is recorded per node before its change, and once for the cluster, from the
+  // first complete snapshot. It is judged now, because it may be stale when slow hosts have responded.
+  const bool is_first =
+      !state().before.contains(cluster::kWholeCluster) && check_complete(snapshot);
   const auto pids = find_server_pids(context, nodes);
   TRY(base::check_canceled());  // the snapshot may be old, and PIDs may be missing
   cluster::Baseline baseline;
@@ -297,10 +301,6 @@ Result<void> Execution::record_baseline(const cluster::Snapshot& snapshot,
     if (!version.empty()) before.version = version;
     if (const auto pid = pids.find(node); pid != pids.end()) before.server_pid = pid->second;
   }
-  // The JetStream state is recorded per node before its change, and once for the cluster, from the
-  // first complete snapshot.
-  const bool is_first =
-      !state().before.contains(cluster::kWholeCluster) && check_complete(snapshot);
   for (const auto& node : nodes) {
     if (!baseline.contains(node) || !baseline[node].jetstream) continue;
     if (is_first) baseline[cluster::kWholeCluster].jetstream = baseline[node].jetstream;

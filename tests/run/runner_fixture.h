@@ -72,6 +72,7 @@ class FakeExecutor final : public platform::Executor {
   FakeExecutor(const std::string& node, const Server& server) : store(node), server_(server) {}
 
   base::Result<platform::Facts> facts() override {
+    on_facts();
     platform::Facts facts;
     if (server_.running) facts.running = platform::RunningServer{};
     return facts;
@@ -127,6 +128,7 @@ class FakeExecutor final : public platform::Executor {
     return base::Error(base::ErrorCode::refused, foreign_change);
   }
 
+  std::function<void()> on_facts = [] {};
   std::string unready_peers;
   std::string foreign_change;
   FakeRecordStore store;
@@ -151,6 +153,10 @@ class RunnerFixture {
 
   // The same command by a colleague on another host, who has no journal.
   run::Outcome finish_elsewhere(bool take_over);
+
+  // For tests of a part of the runner.
+  run::RunnerContext view();
+  run::RunStarted first_event() const;
 
   std::vector<std::string> started_steps() const;  // step IDs in journal order
 
@@ -210,8 +216,6 @@ class RunnerFixture {
   void add_actions();
   void add_steps();
   base::Result<void> wait(const gates::GateRequest& request);
-  run::RunnerContext view();
-  run::RunStarted first_event() const;
   void kill_if_due();  // called before each record, effect and wait
 
   support::TempDir dir_;
