@@ -173,8 +173,11 @@ nats::ConnInfo to_info(const SessionState& state, const ConnzQuery& query, base:
     for (const CertificateSummary& certificate : state.certificates)
       info.tls_peer_certs.push_back(
           {certificate.subject, certificate.key_sha256, certificate.sha256});
-    info.authorized_user = state.user;
-    info.account = account_display_name(state);
+    // nats-server applies no_auth_user with the first operation. Source: server/parser.go
+    if (state.last_activity != state.start) {
+      info.authorized_user = state.user;
+      info.account = account_display_name(state);
+    }
     info.jwt = state.jwt;
     info.issuer_key = state.issuer_key;
     info.name_tag = state.name_tag;

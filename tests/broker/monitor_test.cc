@@ -3,6 +3,7 @@
 #include "tests/broker/json_shape.h"
 #include "tests/broker/leaf_pair.h"
 #include "tests/broker/mesh.h"
+#include "tests/support/eventually.h"
 #include "tests/support/ports.h"
 
 #include <csignal>
@@ -302,9 +303,38 @@ TEST_SUITE("broker: monitor") {
       client.send_raw("PUB answers 2\r\nhi\r\nPUB $SYS.REQ.USER.INFO answers 0\r\n\r\n");
       client.line_with("MSG answers 1 2");
       client.line_with("MSG answers 1");
-      const Json varz = http_get(server.monitor_port(), "/varz").json();
+      Json varz;
+      support::eventually("the delivered messages are counted", [&] {
+        varz = http_get(server.monitor_port(), "/varz").json();
+        return varz["in_msgs"].integer() >= 2 && varz["out_msgs"].integer() >= 2;
+      });
       CHECK(varz["in_msgs"].integer() == 2);
       CHECK(varz["out_msgs"].integer() == 2);
+    }
+  }
+
+  TEST_CASE("a connection is listed as no_auth_user only after it has sent something") {
+    for (const Release& release : {Release::broker(), Release::real("2.10")}) {
+      CAPTURE(release.binary.string());
+      support::ServerSettings settings{.release = release, .monitored = true};
+      settings.config =
+          "accounts { APP { users: [ { user: app } ] } }\n"
+          "no_auth_user: app\nauthorization { timeout: 60 }";
+      const ServerProcess server(settings);
+      Wire client(server.port());
+      client.line_with("INFO");
+      const auto listed_user = [&] {
+        Json listed;
+        support::eventually("the connection is listed", [&] {
+          listed = http_get(server.monitor_port(), "/connz?auth=1").json()["connections"];
+          return listed.items().size() == 1;
+        });
+        return std::string(listed.items()[0]["authorized_user"].text());
+      };
+      CHECK(listed_user() == "");
+      client.send_raw("CONNECT {}\r\nPING\r\n");
+      client.line_with("PONG");
+      CHECK(listed_user() == "app");
     }
   }
 
