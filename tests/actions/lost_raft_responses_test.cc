@@ -67,8 +67,21 @@ TEST_SUITE("actions: lost Raft responses") {
     site.leader_contacted_d(40s);
     CHECK(site.restart_if_raft_responses_lost() == "");
     CHECK(*site.calls == std::vector<std::string>{"D signal interrupt", "D start"});
-    CHECK(site.notes.find("D: restarted once, because the JetStream meta leader A had received no "
+    CHECK(site.notes.find("D: restarted again, because the JetStream meta leader A had received no "
                           "responses from it for 40s") == 0);
+  }
+
+  TEST_CASE("a server whose Raft responses are lost again is restarted up to three times") {
+    for (const int good_start : {2, 3, 100}) {
+      Started site;
+      site.leader_contacted_d(40s);
+      int starts = 0;
+      site.host("D").on_start = [&] {
+        if (++starts == good_start) site.leader_contacted_d(0s);
+      };
+      CHECK(site.restart_if_raft_responses_lost() == "");
+      CHECK(starts == std::min(good_start, 3));
+    }
   }
 
   TEST_CASE("an unresponsive meta leader is polled again") {

@@ -2,8 +2,10 @@
 #include "tests/e2e/testbed.h"
 
 #include "base/files.h"
+#include "base/proc.h"
 #include "base/text.h"
 #include "base/yaml_writer.h"
+#include "net/listeners.h"
 #include "tests/project_paths.h"
 #include "tests/support/eventually.h"
 #include "tests/support/ports.h"
@@ -91,6 +93,12 @@ Testbed::~Testbed() {
   // directories.
   if (natsctl({"down", before()}).exit_code == 0) return;
   std::fprintf(stderr, "%s\n", natsctl({"down", plan()}).text.c_str());
+  // natsctl refuses to stop a server that it cannot identify. The config shows that it is ours.
+  for (const auto& node : options_.members) {
+    const auto pid = net::listener_on({"127.0.0.1", client_port(node)});
+    if (pid && std::ranges::count(base::read_command_line(*pid), path(node + ".conf").string()) > 0)
+      ::kill(*pid, SIGKILL);
+  }
 }
 
 std::string two_accounts(const std::string& more) {
@@ -347,12 +355,12 @@ int Testbed::starts(const std::string& node, const std::string& version) const {
     }
   }
   // A start of 2.10 can hit a defect of the server, for which natsctl restarts it and says so (I13).
+  if (!version.starts_with("2.10.")) return count;
   const auto journal = base::read_or_empty(newest_run() / "journal.jsonl");
-  const bool was_mended =
-      version.starts_with("2.10.") &&
-      journal.find(node + ": restarted once, because the JetStream meta leader") !=
-          std::string::npos;
-  return was_mended ? count - 1 : count;
+  const auto note = node + ": restarted again, because the JetStream meta leader";
+  for (auto at = journal.find(note); at != std::string::npos; at = journal.find(note, at + 1))
+    --count;
+  return count;
 }
 
 void Testbed::manual_start(const std::string& node, const fs::path& program) const {

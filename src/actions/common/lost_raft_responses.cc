@@ -4,6 +4,7 @@
 #include "actions/common/server.h"
 
 #include <algorithm>
+#include <optional>
 
 #include <fmt/core.h>
 
@@ -15,6 +16,8 @@ namespace {
 // second.
 constexpr base::nanoseconds kContactTimeout = std::chrono::seconds(8);
 constexpr base::nanoseconds kContactPollInterval = std::chrono::milliseconds(250);
+// Each start can hit the defect anew.
+constexpr int kMaxRestarts = 3;
 
 struct RaftContact {
   std::string leader = {};            // empty: no leader has the server among its peers
@@ -47,12 +50,9 @@ RaftContact find_raft_contact(const cluster::Snapshot& now, const std::string& n
   return contact;
 }
 
-}  // namespace
-
-base::Result<void> restart_if_raft_responses_lost(Context& context, const plan::Node& node) {
-  const auto first = context.poller.latest();
-  if (const auto* own = first.find(node.name); own && own->varz && !cluster::has_jetstream(*own))
-    return {};
+// Returns the last contact if the server's responses are lost, and nothing otherwise.
+base::Result<std::optional<RaftContact>> find_lost_contact(Context& context,
+                                                           const plan::Node& node) {
   const auto started = context.clock.now();
   RaftContact contact;
   const auto has_contact = [&] {
@@ -62,23 +62,37 @@ base::Result<void> restart_if_raft_responses_lost(Context& context, const plan::
   };
   const base::Wait wait{
       node.name + ": waiting for contact with its peers", kContactTimeout, kContactPollInterval};
-  if (TRY(context.wait_until(wait, has_contact)) || !contact.knows_leader) return {};
-  if (const auto dispensable = context.wait_until_dispensable(); !dispensable) {
-    context.add_note(
-        fmt::format("{}: restart required, because the JetStream meta leader {} receives no "
-                    "responses from it: {}",
-                    node.name,
-                    contact.leader,
-                    dispensable.error().what));
+  const bool is_lost = !TRY(context.wait_until(wait, has_contact)) && contact.knows_leader;
+  return is_lost ? std::optional(contact) : std::nullopt;
+}
+
+}  // namespace
+
+base::Result<void> restart_if_raft_responses_lost(Context& context, const plan::Node& node) {
+  const auto first = context.poller.latest();
+  if (const auto* own = first.find(node.name); own && own->varz && !cluster::has_jetstream(*own))
     return {};
+  for (int restarts = 0; restarts < kMaxRestarts; ++restarts) {
+    const auto lost = TRY(find_lost_contact(context, node));
+    if (!lost) return {};
+    if (const auto dispensable = context.wait_until_dispensable(); !dispensable) {
+      context.add_note(
+          fmt::format("{}: restart required, because the JetStream meta leader {} receives no "
+                      "responses from it: {}",
+                      node.name,
+                      lost->leader,
+                      dispensable.error().what));
+      return {};
+    }
+    context.add_note(
+        fmt::format("{}: restarted again, because the JetStream meta leader {} had received no "
+                    "responses from it for {} (a startup bug of nats-server 2.10.23 to 2.10.29)",
+                    node.name,
+                    lost->leader,
+                    base::format_duration(lost->since_contact)));
+    TRY(restart_at_once(context, node));
   }
-  context.add_note(
-      fmt::format("{}: restarted once, because the JetStream meta leader {} had received no "
-                  "responses from it for {} (a startup bug of nats-server 2.10.23 to 2.10.29)",
-                  node.name,
-                  contact.leader,
-                  base::format_duration(contact.since_contact)));
-  return restart_at_once(context, node);
+  return {};
 }
 
 }  // namespace actions

@@ -12,9 +12,9 @@
 namespace actions {
 
 // Waits until the leader of JetStream's meta group has had contact with the server since its start.
-// Restarts the server, once, if it knows the leader but the leader has had no contact with it for
-// several seconds. Returns immediately if no leader has it among its peers; the gate reports other
-// reasons for a missing peer.
+// Restarts the server, up to three times, if it knows the leader but the leader has had no contact
+// with it for several seconds. Returns immediately if no leader has it among its peers; the gate
+// reports other reasons for a missing peer.
 base::Result<void> restart_if_raft_responses_lost(Context& context, const plan::Node& node);
 
 }  // namespace actions
