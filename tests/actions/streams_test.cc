@@ -135,7 +135,7 @@ TEST_SUITE("streams") {
     fixture.plan.policy.jetstream.keep_online.emplace().emplace_back("*");
     CHECK(has(decision(), "acknowledged messages again"));
     versions["D"] = "2.9.16";
-    CHECK_FALSE(has(decision(), "acknowledged messages again"));
+    CHECK(decision([](auto&, auto& one) { one.config.storage = "memory"; }) == "kept online");
   }
 
   TEST_CASE_FIXTURE(SingleReplica, "a stream is not scaled up if a crash would then damage it") {

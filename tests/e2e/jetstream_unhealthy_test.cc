@@ -26,7 +26,8 @@ class Servers {
  public:
   // Retries once: if several 2.10 servers start at the same time on a busy host, one of them
   // occasionally never joins the meta group.
-  explicit Servers(const std::vector<std::string>& names) {
+  explicit Servers(const std::vector<std::string>& names, const std::string& release = "2.10")
+      : release_(Release::real(release)) {
     try {
       begin(names);
     } catch (const std::exception&) {
@@ -45,7 +46,7 @@ class Servers {
              const std::string& cluster = "demo",
              const std::string& called = "") {
     support::ServerSettings settings;
-    settings.release = Release::real("2.10");
+    settings.release = release_;
     settings.name = called.empty() ? name : called;
     settings.clustered = true;
     settings.cluster_name = cluster;
@@ -156,6 +157,7 @@ class Servers {
     }
   }
 
+  Release release_;
   std::unique_ptr<support::TempDir> stores_ = std::make_unique<support::TempDir>();
   std::map<std::string, int> cluster_ports_;
   std::map<std::string, std::unique_ptr<ServerProcess>> servers_;
@@ -219,7 +221,8 @@ TEST_SUITE("e2e: unhealthy although /healthz is ok") {
   }
 
   TEST_CASE("a restarted server is not healthy until it has every message") {
-    Servers servers({"A", "B", "D"});
+    // On a busy host, a restarted 2.10.27 never caught up in 3 of 48 runs.
+    Servers servers({"A", "B", "D"}, "newest");
     JetStreamClient client(servers.urls());
     client.make_stream("ORDERS", 3);
     const auto leader = client.leader("ORDERS");
