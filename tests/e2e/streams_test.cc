@@ -236,7 +236,8 @@ void check_repair(const std::string& release, const std::string& leader, const s
   CHECK(shop.expect(run::kRefused, {"repair", "--yes", shop.testbed.plan(), "--good", "X"})
             .has("has no server X"));
   if (!kill.empty()) shop.kill(kill, repair);
-  shop.expect(0, repair);
+  const auto repaired = shop.expect(0, repair);
+  CHECK_MESSAGE(repaired.has("publishers to repeat"), repaired.text);
   const int confirmed = publisher.finish();
   CHECK(shop.lacking() == "0 0 0");
   CHECK(shop.info("ORDERS")["state"]["messages"].integer() >= kFirstMessages + 600 + confirmed);
