@@ -76,7 +76,10 @@ TEST_SUITE("actions: lost Raft responses") {
       Started site;
       site.leader_contacted_d(40s);
       int starts = 0;
-      site.host("D").on_start = [&] {
+      auto& host = site.host("D");
+      host.on_start = [&, ports = host.state.running->listens] {
+        host.state.running->listens = ports;
+        host.state.running->release = "2.10.27";
         if (++starts == good_start) site.leader_contacted_d(0s);
       };
       CHECK(site.restart_if_raft_responses_lost() == "");

@@ -135,7 +135,10 @@ TEST_SUITE("streams") {
     fixture.plan.policy.jetstream.keep_online.emplace().emplace_back("*");
     CHECK(has(decision(), "acknowledged messages again"));
     versions["D"] = "2.9.16";
-    CHECK(decision([](auto&, auto& one) { one.config.storage = "memory"; }) == "kept online");
+    CHECK(decision([](auto&, auto& one) {
+            one.config.num_replicas = 2;
+            one.consumer_detail.front().config.num_replicas = 1;
+          }) == "kept online");
   }
 
   TEST_CASE_FIXTURE(SingleReplica, "a stream is not scaled up if a crash would then damage it") {
