@@ -166,11 +166,11 @@ support::JwtIssuer operator_and_accounts() {
        std::string("key| sys account"),
        std::string("key| acme account"),
        std::string("key| ann user"),
+       // All servers must get the same JWTs, whenever their files are written.
        std::string(
-           R"(jwt| op_jwt by op {"sub":"@op@","name":"O","nats":{"type":"operator","version":2,"system_account":"@sys@"}})"),
-       // The configs of all servers must contain the same JWT, whenever each is written.
+           R"(jwt| op_jwt by op {"sub":"@op@","iat":1,"name":"O","nats":{"type":"operator","version":2,"system_account":"@sys@"}})"),
        R"(jwt| sys_jwt by op {"sub":"@sys@","iat":1,"name":"SYS","nats":{)" + account,
-       R"(jwt| acme_jwt by op {"sub":"@acme@","name":"ACME","nats":{)" + account,
+       R"(jwt| acme_jwt by op {"sub":"@acme@","iat":1,"name":"ACME","nats":{)" + account,
        std::string(
            R"(jwt| ann_jwt by acme {"sub":"@ann@","name":"ann","nats":{"type":"user","version":2,"subs":-1,"data":-1,"payload":-1}})")}) {
     if (!jwt_issuer.define(line)) throw std::runtime_error("no definition: " + line);
