@@ -257,10 +257,12 @@ TEST_CASE("a restart passes check, and the temporary node admits the same client
   std::vector<std::unique_ptr<Cluster>> clusters;
   for (const auto& deployment : all)
     clusters.push_back(std::make_unique<Cluster>(deployment, release));
+  constexpr std::size_t kAtOnce = 3;  // more would starve each other, and other tests
   std::vector<std::future<std::string>> errors;
-  for (const auto& cluster : clusters)
-    errors.push_back(std::async(std::launch::async, [&] { return cluster->error(); }));
   for (std::size_t i = 0; i < all.size(); ++i) {
+    while (errors.size() < std::min(i + kAtOnce, all.size()))
+      errors.push_back(
+          std::async(std::launch::async, &Cluster::error, clusters[errors.size()].get()));
     CAPTURE(all[i].title);
     CHECK(errors[i].get() == "");
   }
