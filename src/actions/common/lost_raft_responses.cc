@@ -16,7 +16,7 @@ namespace {
 // second.
 constexpr base::nanoseconds kContactTimeout = std::chrono::seconds(8);
 constexpr base::nanoseconds kContactPollInterval = std::chrono::milliseconds(250);
-// Each start can hit the defect anew.
+// Each start can hit the defect again.
 constexpr int kMaxRestarts = 3;
 
 struct RaftContact {
