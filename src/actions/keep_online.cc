@@ -101,14 +101,21 @@ Result<Failures> record_candidates(Context& context,
   return failures;
 }
 
-// A new replica can begin with the latest message, and still count as current (seen with 2.10.29).
-Failures find_incomplete_copies(Context& context, const GroupKeys& streams) {
+// A new replica can begin with the latest message, and still count as current (seen with 2.10.29 and
+// 2.11.17). It must be found before it can lead.
+Result<Failures> find_incomplete_copies(Context& context, const GroupKeys& streams) {
   Failures failures;
   if (streams.empty()) return failures;
   for (const auto& [key, damage] : cluster::find_lasting_damages(context.poller)) {
     if (streams.contains(key) && !damage.lacking.contains(context.scaled.at(key).leader))
       failures[key] = kIncompleteCopy;
   }
+  // If there was only one replica, any difference is the fault of the copies.
+  auto single = without_failed(context, streams, failures);
+  std::erase_if(single, [&](const auto& key) { return context.scaled.at(key).replicas > 1; });
+  const auto differing = TRY(find_damaged(context, single));
+  for (const auto& [key, reason] : differing)
+    failures[key] = kIncompleteCopy;
   return failures;
 }
 
@@ -128,7 +135,7 @@ Result<Failures> scale_up(Context& context) {
   failures.merge(TRY(scale_groups(context, streams, timeout)));
   failures.merge(TRY(ensure_flow(context, without_failed(context, streams, failures))));
   failures.merge(TRY(scale_groups(context, without_failed(context, consumers, failures), timeout)));
-  failures.merge(find_incomplete_copies(context, streams));
+  failures.merge(TRY(find_incomplete_copies(context, without_failed(context, streams, failures))));
   const auto kept = without_failed(context, keys_of(context.scaled), failures);
   note_failures(
       context, "may deliver a message again", TRY(replicate_acknowledgments(context, kept)));
@@ -165,6 +172,7 @@ Result<Failures> add_complete_replicas(Context& context) {
   if (!incomplete.empty()) {
     note_failures(context, "copied again", incomplete);
     TRY(undo_scale_up(context, keys_of(incomplete)));
+    TRY(wait_for_publishers(context));
     failures = TRY(scale_up(context));
   }
   if (const auto kept = without_failed(context, keys_of(context.scaled), failures); !kept.empty())

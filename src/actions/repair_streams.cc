@@ -240,18 +240,6 @@ class ReplicaReader {
 
 // ---- rebuilding
 
-// Scaling down drops the messages in flight, but the leader keeps counting them until it has stored
-// as many others. If it is scaled up before that, it resets its Raft state in the middle of the copy,
-// and no replica can lead. Most publishers retry after a timeout of five seconds.
-// Source: nats-server server/jetstream_cluster.go, `clseq` in processClusteredInboundMsg. With a busy
-// publisher, 2.10.27 reset 11 of 20 streams that were scaled up after 0.3 s, and none of 20 after 10 s.
-Result<void> scale_up_again(Context& context) {
-  const base::Wait wait{"waiting for publishers to repeat unconfirmed messages",
-                        std::chrono::seconds(10)};
-  TRY(context.wait_until(wait, [] { return false; }));
-  return require_success(restore_groups(context));
-}
-
 // Repairs one stream from the replica on `good`.
 class StreamRebuilder {
  public:
@@ -264,7 +252,7 @@ class StreamRebuilder {
     TRY(back_up());
     TRY(bring_consumers());
     TRY(scale_to_one());
-    TRY(scale_up_again(context_));
+    TRY(require_success(restore_groups(context_)));
     const auto now = TRY(poll_all_streams(context_));
     const auto groups = cluster::raft_groups(now);
     if (!groups.contains(stream_.key())) return {};
@@ -387,7 +375,7 @@ Result<std::string> establish_good_replica(Context& context,
 
 Result<void> repair_damaged_streams(Context& context) {
   // A stream that an earlier attempt has left with one replica is good, and only needs the others back.
-  if (has_shrunk(context.scaled)) TRY(scale_up_again(context));
+  if (has_shrunk(context.scaled)) TRY(require_success(restore_groups(context)));
   const auto options = playbook::repair_options_of({.list = {context.step}});
   const auto damages = cluster::find_lasting_damages(context.poller);
   const auto now = TRY(poll_all_streams(context));

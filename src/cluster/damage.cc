@@ -48,7 +48,17 @@ std::optional<std::uint64_t> count_lacking(const nats::StreamDetail& one,
   return base::excess(other.state.messages, at_most);
 }
 
+// An empty replica that receives a message before the leader's snapshot begins at the count of all
+// earlier writes, including the rejected ones. That can be far beyond the leader's last sequence.
+// Source: nats-server server/stream.go, `clfs` in processJetStreamMsg; seen with 2.11.17.
+bool begins_after_leader(const GroupReplica& one, const GroupReplica& other) {
+  return one.reported_leader() == other.node && one.sample->taken <= other.sample->requested &&
+         one.stream->state.first_seq > other.stream->state.last_seq + 1;
+}
+
 std::uint64_t count_lacking(const ReplicaSamples& one, const ReplicaSamples& other) {
+  if (begins_after_leader(one.previous, other.now))
+    return base::excess(other.now.stream->state.messages, one.now.stream->state.messages);
   const auto across = count_lacking(*one.previous.stream, *other.now.stream).value_or(0);
   const auto before = count_lacking(*one.previous.stream, *other.previous.stream);
   const auto now = count_lacking(*one.now.stream, *other.now.stream);

@@ -17,6 +17,7 @@
 // a replica lacks messages if it has removed more of them than another one that is at least as far in
 // the log. The last two samples of each server must agree on that. What servers remove by their own
 // clock, or after an acknowledgment, is no evidence: each does that at a time of its own.
+// A replica that begins after its leader's last sequence is compared by its number of messages.
 //
 // Equal counts do not prove equal content. actions/repair_streams.h and verify-content read it.
 // Source: nats-server issue 7549; observed on 2.10.27, 2.12.15 and 2.15.1.

@@ -60,6 +60,23 @@ TEST_SUITE("cluster: damage") {
     CHECK_FALSE(damage());
   }
 
+  TEST_CASE_FIXTURE(Replicas, "replicas that begin after the end of their leader are damaged") {
+    for (const std::string retention : {"limits", "workqueue"}) {
+      CAPTURE(retention);
+      configure = [&](auto& stream) { stream.config.retention = retention; };
+      poll({state(390, 390), state(2, 475, 474), state(2, 475, 474)});
+      poll({state(400, 400), state(2, 475, 474), state(2, 475, 474)});
+      CHECK(lacking() == Lacking{{"B", 398}, {"D", 398}});
+    }
+  }
+
+  TEST_CASE_FIXTURE(Replicas,
+                    "replicas that begin after the end of a lagging one are not damaged") {
+    poll({state(2, 475, 474), state(2, 475, 474), state(390, 390)});
+    poll({state(2, 475, 474), state(2, 475, 474), state(400, 400)});
+    CHECK_FALSE(damage());
+  }
+
   TEST_CASE_FIXTURE(Replicas, "limits that remove messages under load are no damage") {
     poll({state(100, 600, 501), state(100, 590, 491), state(100, 605, 506)});
     poll({state(100, 700, 601), state(100, 704, 605), state(100, 690, 591)});

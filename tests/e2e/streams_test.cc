@@ -140,8 +140,8 @@ struct Shop {
     }
   }
 
-  // Restarts the server without the second block of the stream's messages.
-  void lose_block(const std::string& stream, const std::string& node) {
+  // Restarts the server without the first or second block of the stream's messages.
+  void lose_block(const std::string& stream, const std::string& node, int block = 2) {
     const auto blocks =
         testbed.path("jetstream/" + node + "/jetstream/SHOP/streams/" + stream) / "msgs";
     // A publish is confirmed before every follower has stored it.
@@ -150,7 +150,7 @@ struct Shop {
     const auto pid = testbed.pid_of(node);
     ::kill(pid, SIGINT);
     support::eventually("it exits", [&] { return !base::identify(pid); });
-    REQUIRE(std::filesystem::remove(blocks / "2.blk"));
+    REQUIRE(std::filesystem::remove(blocks / fmt::format("{}.blk", block)));
     std::filesystem::remove(blocks / "index.db");
     testbed.manual_start(node, binary);
     testbed.wait_for_stable_meta_group();
@@ -577,12 +577,19 @@ TEST_SUITE("e2e: streams, slow" * doctest::skip()) {
   }
 
   TEST_CASE("a new replica that lacks messages is built again before the first restart") {
+    int block = 0;
+    SUBCASE("the oldest ones, which cannot have expired yet") {
+      block = 1;
+    }
+    SUBCASE("some in the middle") {
+      block = 2;
+    }
     Shop shop("2.10", "2.10");
-    shop.add_stream("ORDERS", 1);
+    shop.add_stream("ORDERS", 1, R"({"max_age":3600000000000})");
     REQUIRE(shop.client->publish_many("ORDERS.large", 600, 32'000) == 600);
     const auto original = shop.client->leader("ORDERS");
     shop.kill("before step_finished cluster/add-replicas", shop.restart());
-    shop.lose_block("ORDERS", original == "D" ? "B" : "D");
+    shop.lose_block("ORDERS", original == "D" ? "B" : "D", block);
     REQUIRE(shop.lacking() != "0 0 0");
     shop.kill("after step_finished cluster/add-replicas", {"resume"});
     CHECK(shop.lacking() == "0 0 0");

@@ -24,6 +24,13 @@ base::Result<Failures> scale_groups(Context& context,
                                     const GroupKeys& keys,
                                     base::nanoseconds timeout);
 
+// Returns those of the streams that were scaled up and whose replicas differ for gates::kPatience, also
+// if that is accepted. It does not tell which replica is good.
+base::Result<Failures> find_damaged(Context& context, const GroupKeys& keys);
+
+// Waits until a stream that was just scaled down can safely be scaled up again.
+base::Result<void> wait_for_publishers(Context& context);
+
 // Makes the recorded servers the leaders, whose replicas remain if a group is scaled down.
 base::Result<Failures> return_leaders(Context& context,
                                       const GroupKeys& keys,
@@ -35,7 +42,8 @@ base::Result<Failures> return_counts(Context& context,
                                      const cluster::Snapshot& now,
                                      Failures failures);
 
-// Does both for all entries. Replicas are removed only while a complete one leads.
+// Does both for all entries. Replicas are removed only while a complete one leads. They are added only
+// after wait_for_publishers().
 base::Result<Failures> restore_groups(Context& context);
 
 }  // namespace actions
