@@ -158,7 +158,7 @@ Result<Failures> find_damaged(Context& context, const GroupKeys& keys) {
 
 // Scaling down drops the messages in flight, but the leader keeps counting them until it has stored
 // as many others. If it is scaled up before that, it resets its Raft state in the middle of the copy,
-// and no replica can lead. Most publishers go on after a timeout of five seconds.
+// and no replica can lead. Most publishers retry after a timeout of five seconds.
 // Source: nats-server server/jetstream_cluster.go, `clseq` in processClusteredInboundMsg. With a busy
 // publisher, 2.10.27 reset 11 of 20 streams that were scaled up after 0.3 s, and none of 20 after 10 s.
 Result<void> wait_for_publishers(Context& context) {

@@ -28,7 +28,7 @@ base::Result<Failures> scale_groups(Context& context,
 // if that is accepted. It does not tell which replica is good.
 base::Result<Failures> find_damaged(Context& context, const GroupKeys& keys);
 
-// Waits until a stream that was just scaled down can safely be scaled up again.
+// Call it between scaling a stream down and up. Waits ten seconds, in which most publishers retry.
 base::Result<void> wait_for_publishers(Context& context);
 
 // Makes the recorded servers the leaders, whose replicas remain if a group is scaled down.
