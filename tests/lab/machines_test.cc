@@ -171,7 +171,7 @@ TEST_SUITE("lab: machines") {
     CHECK_MESSAGE(refused.has("does not survive a reboot"), refused.text);
     CHECK_FALSE(support::finds(refused.text, "cannot-reboot", "n1"));
     site.on(2, "systemctl enable nats-server");
-    site.on(3, "umount /var/lib/streams");
+    site.on(3, "umount --lazy /var/lib/streams");  // the server may have opened a file there
 
     // The temporary node is on h1.
     require_success(site.natsctl({"check", "--reboot", "--save", "plan.yaml"}));
