@@ -9,6 +9,7 @@ namespace {
 Codec<std::string> command_value() {
   auto codec = text_value();
   codec.read = [](std::string& value, const base::Yaml& yaml, Source&) { value = yaml.text(); };
+  codec.write = [](const std::string& value, const fs::path&) { return base::Json(value); };
   return codec;
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plan/codec.h"
 
+#include "base/contains.h"
 #include "base/text.h"
 #include "nats/config_parser.h"
 
@@ -12,6 +13,11 @@ namespace {
 
 base::Json schema_of(const char* type) {
   return base::Json::object({{"type", type}});
+}
+
+// The inverse of Source::text(). The YAML reader drops a final line end, so that gets a second one.
+base::Json literal(const std::string& text) {
+  return escape_variables(text.ends_with('\n') ? text + '\n' : text);
 }
 
 // Returns the path relative to `directory` if it is inside, otherwise unchanged.
@@ -41,7 +47,7 @@ Codec<std::string> text_value() {
   return {
       schema_of("string"),
       [](std::string& value, const base::Yaml& yaml, Source& source) { value = source.text(yaml); },
-      [](const std::string& value, const fs::path&) { return base::Json(value); }};
+      [](const std::string& value, const fs::path&) { return literal(value); }};
 }
 
 Codec<std::string> argument_value() {
@@ -72,24 +78,29 @@ Codec<std::string> url_value() {
   return codec;
 }
 
+bool is_node_name(std::string_view text) {
+  constexpr std::string_view kPunctuation = "_.:-";
+  return !text.empty() && text.front() != '.' && text.front() != '-' &&
+         std::ranges::all_of(text, [&](unsigned char c) {
+           return std::isalnum(c) != 0 || base::contains(kPunctuation, static_cast<char>(c));
+         });
+}
+
 Codec<std::string> name_value() {
   auto codec = text_value();
-  codec.schema.set("pattern", "^[A-Za-z0-9_.:][A-Za-z0-9_.:-]*$");
+  codec.schema.set("pattern", "^[A-Za-z0-9_:][A-Za-z0-9_.:-]*$");
   codec.read = [](std::string& value, const base::Yaml& yaml, Source&) {
     value = yaml.text();
-    const bool is_valid = !value.empty() && std::all_of(value.begin(), value.end(), [](char c) {
-      return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-             c == '_' || c == '.' || c == ':' || c == '-';
-    });
     if (yaml.kind() != base::Yaml::Kind::scalar) return;
-    if (!is_valid) {
+    if (value.starts_with('-')) {
+      reject_leading_dash(yaml, value);
+    } else if (!is_node_name(value)) {
       yaml.add_problem(fmt::format("invalid node name '{}'", value),
-                       "allowed are letters, digits, '_', '.', ':' and '-'");
+                       "allowed are letters, digits, '_' and ':', and after those '.' and '-'");
     } else if (value == "cluster") {
       yaml.add_problem("the node name 'cluster' is reserved",
                        "it identifies steps of the whole cluster");
     }
-    reject_leading_dash(yaml, value);
   };
   return codec;
 }
@@ -106,7 +117,12 @@ Codec<std::vector<std::string>> texts_value() {
             for (const auto& item : yaml.items())
               value.push_back(source.text(item));
           },
-          [](const Texts& value, const fs::path&) { return base::Json(value); }};
+          [](const Texts& value, const fs::path&) {
+            auto list = base::Json::array();
+            for (const auto& text : value)
+              list.push(literal(text));
+            return list;
+          }};
 }
 
 Codec<fs::path> path_value() {
@@ -126,7 +142,7 @@ Codec<fs::path> path_value() {
             value = (source.directory / text).lexically_normal();
           },
           [](const fs::path& value, const fs::path& directory) {
-            return base::Json(written_path(value, directory));
+            return literal(written_path(value, directory));
           }};
 }
 
@@ -146,7 +162,7 @@ Codec<Address> address_value() {
             if (!address->host.empty()) value.host = address->host;
             value.port = address->port;
           },
-          [](const Address& value, const fs::path&) { return base::Json(value.text()); }};
+          [](const Address& value, const fs::path&) { return literal(value.text()); }};
 }
 
 Codec<base::nanoseconds> duration_value() {

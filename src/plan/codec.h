@@ -11,7 +11,8 @@
 
 namespace plan {
 
-// Reads and writes one type of value in a plan, and describes it in the JSON Schema.
+// Reads and writes one type of value in a plan, and describes it in the JSON Schema. `read` expands
+// variables, so `write` escapes them: a value that a server has chosen stays data (I30).
 template <class V>
 struct Codec {
   base::Json schema;  // JSON Schema of the value
@@ -34,6 +35,7 @@ Codec<bool> flag_value();
 
 // A node name; valid in step IDs, file names and logs.
 Codec<std::string> name_value();
+bool is_node_name(std::string_view text);
 
 void add_choice_problem(const base::Yaml& yaml,
                         const std::string& text,

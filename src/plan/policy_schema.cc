@@ -139,6 +139,9 @@ Codec<std::vector<std::string>> commands_value() {
     for (const auto& item : yaml.items())
       add(item);
   };
+  codec.write = [](const std::vector<std::string>& value, const fs::path&) {
+    return base::Json(value);
+  };
   return codec;
 }
 

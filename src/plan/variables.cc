@@ -81,4 +81,22 @@ base::Result<std::string> expand(std::string_view text, const Variables& variabl
   return result;
 }
 
+std::string escape_variables(std::string_view text) {
+  std::string result;
+  while (!text.empty()) {
+    std::size_t taken = 1;
+    if (text.starts_with("${")) {
+      taken = std::min(text.find('}'), text.size() - 1) + 1;
+      result += fmt::format("${}", text.substr(0, taken));
+    } else if (const auto word = braced_word(text); !word.empty()) {
+      taken = word.size() + 2;
+      result += fmt::format("{{{}}}", text.substr(0, taken));
+    } else {
+      result += text.front();
+    }
+    text.remove_prefix(taken);
+  }
+  return result;
+}
+
 }  // namespace plan

@@ -135,7 +135,8 @@ TEST_SUITE("manual") {
     std::set<std::string> done;
     check_reference("plan.md",
                     "# Plan keys\n\nPaths are relative to the plan file. A value may contain "
-                    "`${VARIABLE}` of the environment, and the values of a node `{node}`.\n" +
+                    "`${VARIABLE}` of the environment, and the values of a node `{node}`.\n"
+                    "`$${VARIABLE}` and `{{node}}` stand for these texts themselves.\n" +
                         plan_sections("", plan::plan_schema(), done));
   }
 

@@ -275,9 +275,8 @@ TEST_SUITE("plan: plan errors") {
          "whole cluster"},
         {"name: B",
          "name: B/2",
-         "9:7: nodes[1].name: invalid node name 'B/2'; allowed are letters, digits, '_', '.', ':' "
-         "and "
-         "'-'"},
+         "9:7: nodes[1].name: invalid node name 'B/2'; allowed are letters, digits, '_' and ':', "
+         "and after those '.' and '-'"},
         {"127.0.0.1:4333",
          "localhost:6222",
          "9:16: nodes[1].client: localhost:6222 is already used by A's route port; use a different "

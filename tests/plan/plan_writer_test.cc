@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plan/plan_writer.h"
 
+#include "plan/plan_schema.h"
 #include "tests/support/plan_fixture.h"
 
 #include <doctest/doctest.h>
@@ -15,6 +16,27 @@ plan::Plan without_lines(plan::Plan plan) {
     node.line = 0;
   if (plan.temp_node) plan.temp_node->node.line = 0;
   return plan;
+}
+
+// Calls `visit` with a copy of `value` for each text that the schema allows, in which that text is set.
+void set_each_text(const base::Json& schema,
+                   const base::Json& value,
+                   const std::string& text,
+                   const std::function<void(const base::Json&)>& visit) {
+  if (schema["type"].text() == "string") visit(text);
+  for (const auto& property : schema["properties"].fields()) {
+    set_each_text(property.second, value[property.first], text, [&](const base::Json& field) {
+      auto copy = value;
+      copy.set(property.first, field);
+      visit(copy);
+    });
+  }
+  if (!schema.find("items")) return;
+  auto items = value.items().empty() ? base::Json::Array(1) : value.items();
+  set_each_text(schema["items"], base::Json(items.front()), text, [&](const base::Json& item) {
+    items.front() = item;
+    visit(items);
+  });
 }
 
 }  // namespace
@@ -38,6 +60,30 @@ hooks: { after_node: ["say: 'done' # {node}", "- x"] }
       REQUIRE_MESSAGE(again, errors);
       CHECK(without_lines(*again) == without_lines(*plan));
     }
+  }
+
+  TEST_CASE("escaped variables stay text in every key, also when the plan is written again") {
+    const auto original = plan::write_map(plan::plan_map(), *read(kRight).plan, {});
+    int accepted = 0;
+    for (const auto* text : {"$${HOME}", "a{{node}}", "$$${HOME}{{{node}}}"}) {
+      set_each_text(plan::plan_schema(), original, text, [&](const base::Json& changed) {
+        const auto [plan, problems] = read(changed.dump());
+        if (!plan) return;
+        ++accepted;
+        const auto written = plan::write_plan(*plan);
+        INFO(written);
+        const auto [again, errors] = read(written);
+        REQUIRE_MESSAGE(again, errors);
+        CHECK(without_lines(*again) == without_lines(*plan));
+      });
+    }
+    CHECK(accepted > 50);
+  }
+
+  TEST_CASE("the name of a node cannot lead out of natsctl's directory") {
+    for (const auto* name : {"name: ..", "name: .", "name: a/b"})
+      CHECK_FALSE(read(with("name: B", name)).plan);
+    CHECK(read(with("name: B", "name: b.example.net")).plan);
   }
 
   TEST_CASE("default values are omitted, and comments precede their keys") {
