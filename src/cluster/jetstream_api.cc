@@ -8,7 +8,6 @@
 #include <condition_variable>
 #include <deque>
 #include <mutex>
-#include <random>
 
 #include <fmt/core.h>
 
@@ -199,8 +198,7 @@ Result<Json> JetStreamApi::snapshot(const RaftGroupView& stream,
                                     const std::function<Result<void>(std::string_view)>& write,
                                     base::nanoseconds timeout) {
   auto* connection = TRY(connection_to(stream.account));
-  std::random_device random;
-  const auto inbox = fmt::format("_INBOX.natsctl{:x}{:x}", random(), random());
+  const auto inbox = net::new_inbox();
   const auto chunks = std::make_shared<ChunkQueue>();
   TRY(connection->subscribe(
       inbox, "", [chunks](const net::Message& chunk) { chunks->push(chunk); }));

@@ -52,7 +52,7 @@ class JetStreamApi {
                                    const std::string& verb,
                                    const base::Json& payload = {});
 
-  // Changes the replica count. `config`: the current one, whose other settings are kept.
+  // Changes the replica count. `config`: from StreamAccess::verified_info(). Its other settings are kept.
   base::Result<void> set_replicas(const RaftGroupView& group, base::Json config, int replicas);
 
   // Acknowledges the messages from `first` up to the consumer's ack `floor` once more.

@@ -8,6 +8,20 @@
 
 namespace cluster {
 
+namespace {
+
+// A response has the release of its server among the metadata. Source: ADR-44.
+base::Json settings_in(const base::Json& info) {
+  auto metadata = info["config"]["metadata"].fields();
+  std::erase_if(metadata, [](const auto& field) { return field.first.starts_with("_nats."); });
+  auto config = info["config"].fields();
+  std::erase_if(config, [](const auto& field) { return field.first == "metadata"; });
+  config.emplace_back("metadata", base::Json(std::move(metadata)));
+  return base::Json(std::move(config));
+}
+
+}  // namespace
+
 base::Result<JetStreamApi*> StreamAccess::api(const RaftGroupView& group) {
   const std::lock_guard lock(mutex_);
   if (!apis_.contains(group.domain))
@@ -19,6 +33,53 @@ base::Result<JetStreamApi*> StreamAccess::api(const RaftGroupView& group) {
 
 base::Result<base::Json> StreamAccess::info(const RaftGroupView& group) {
   return TRY(api(group))->request(group, "INFO");
+}
+
+base::Result<StreamAccess::Details> StreamAccess::request_details(const GroupReplica& replica,
+                                                                  const std::string& account) {
+  constexpr auto kTimeout = std::chrono::seconds(20);  // for 100,000 consumers
+  const auto& accounts = replica.sample->jsz.account_details;
+  const auto known = std::ranges::find(accounts, account, &nats::AccountDetail::name);
+  const auto id = known == accounts.end() || known->id.empty() ? account : known->id;
+  const auto options = base::Json::object({{"account", id},
+                                           {"accounts", true},
+                                           {"streams", true},
+                                           {"consumer", true},
+                                           {"config", true}});
+  const auto jsz = TRY(poller_.request(replica.node, MonitoringEndpoint::jsz, options, kTimeout));
+  Details details;
+  const auto add = [&](const std::string& stream, const std::string& consumer, const auto& detail) {
+    details[{stream, consumer}] =
+        base::Json::object({{"config", detail["config"]}, {"cluster", detail["cluster"]}});
+  };
+  for (const auto& reported : jsz["account_details"].items()) {
+    if (reported["id"].text(reported["name"].text()) != id) continue;
+    for (const auto& stream : reported["stream_detail"].items()) {
+      add(stream["name"].text(), "", stream);
+      for (const auto& consumer : stream["consumer_detail"].items())
+        add(stream["name"].text(), consumer["name"].text(), consumer);
+    }
+  }
+  return details;
+}
+
+base::Result<base::Json> StreamAccess::verified_info(const RaftGroupView& group) {
+  const auto& replica = group.leader() ? *group.leader() : group.replicas.front();
+  const std::pair source(replica.node, group.account);
+  std::unique_lock lock(mutex_);
+  if (!details_.contains(source)) details_.emplace(source, request_details(replica, group.account));
+  const auto& details = details_.at(source);
+  lock.unlock();
+  if (!details) return details.error();
+  const auto response = TRY(info(group));
+  const auto shown = details->find({group.stream, group.consumer});
+  if (shown != details->end() && settings_in(shown->second) == settings_in(response) &&
+      (!replica.sample->jsz.meta_cluster ||
+       shown->second["cluster"]["leader"] == response["cluster"]["leader"]))
+    return shown->second;
+  return base::Error(
+      base::ErrorCode::timeout,
+      "the JetStream API reports another config or leader than the monitoring of " + replica.node);
 }
 
 base::Result<void> StreamAccess::check(const RaftGroupView& group) {

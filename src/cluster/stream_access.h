@@ -25,12 +25,23 @@ class StreamAccess {
   // Returns the response to an INFO request.
   base::Result<base::Json> info(const RaftGroupView& group);
 
+  // Returns the config and the Raft group of a snapshot's stream or consumer, for a change with natsctl's
+  // rights. Any client of the account may answer an INFO request, so the result is what the monitoring of
+  // the leader shows. That is requested once for each server and account. ErrorCode::timeout if the
+  // response to INFO differs, which is forged or newer. Try again with another object then.
+  base::Result<base::Json> verified_info(const RaftGroupView& group);
+
   // Returns an error unless natsctl has a user in the account of the group, which is one of a
   // snapshot. Remembers the answer for each stream. For an account, it remembers that it has a user,
   // or that the request has failed.
   base::Result<void> check(const RaftGroupView& group);
 
  private:
+  using Details =
+      std::map<std::pair<std::string, std::string>, base::Json>;  // by stream and consumer
+
+  base::Result<Details> request_details(const GroupReplica& replica, const std::string& account);
+
   const plan::Plan& plan_;
   const Poller& poller_;
   std::recursive_mutex mutex_;  // held during check(), so that its request is sent only once
@@ -38,6 +49,8 @@ class StreamAccess {
   std::map<std::pair<std::string, std::string>, base::Result<void>>
       checked_;                            // by domain and account
   std::set<std::string> foreign_streams_;  // by key
+  std::map<std::pair<std::string, std::string>, base::Result<Details>>
+      details_;  // by node and account
 };
 
 // Returns whether the servers can take a snapshot of the stream. Before 2.15 they cannot if it is in

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/nats_connection.h"
 
+#include "base/base64.h"
+#include "base/box.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "base/wait.h"
@@ -68,6 +70,11 @@ std::vector<plan::Address> addresses_in(const std::vector<std::string>& urls) {
       addresses.push_back({url->host, url->port == 0 ? nats::kDefaultClientPort : url->port});
   }
   return addresses;
+}
+
+std::string random_token() {
+  constexpr std::size_t kRandomBytes = 15;
+  return base::to_base64url(base::random_bytes(kRandomBytes));
 }
 
 // Why the dialer has failed last in this thread, unless the port was closed. libnats keeps no cause.
@@ -186,7 +193,6 @@ struct NatsConnection::State {
   std::mutex inbox_mutex;
   std::string inbox;  // "_INBOX.x" once subscribed; protected by inbox_mutex
   std::map<std::string, PendingRequest> pending_requests;  // by reply subject; protected by mutex
-  std::uint64_t request_count = 0;                         // protected by mutex
 
   ~State() {
     if (!connection) return;
@@ -228,7 +234,7 @@ struct NatsConnection::State {
   // Registers a request and returns its reply subject.
   std::string add_pending_request() {
     const std::lock_guard lock(mutex);
-    auto reply = fmt::format("{}.{}", inbox, ++request_count);
+    auto reply = fmt::format("{}.{}", inbox, random_token());
     pending_requests[reply];
     return reply;
   }
@@ -402,13 +408,11 @@ Result<Message> NatsConnection::request(const std::string& subject,
 Result<void> NatsConnection::open_inbox() {
   const std::lock_guard lock(state_->inbox_mutex);
   if (!state_->inbox.empty()) return {};
-  natsInbox* created = nullptr;
-  TRY(check(natsInbox_Create(&created), "response inbox"));
-  const std::unique_ptr<natsInbox, decltype(&natsInbox_Destroy)> inbox(created, natsInbox_Destroy);
-  TRY(subscribe(fmt::format("{}.*", inbox.get()),
-                {},
-                [state = state_.get()](const Message& message) { state->on_response(message); }));
-  state_->inbox = inbox.get();
+  const auto inbox = new_inbox();
+  TRY(subscribe(inbox + ".*", {}, [state = state_.get()](const Message& message) {
+    state->on_response(message);
+  }));
+  state_->inbox = inbox;
   return {};
 }
 
@@ -470,6 +474,10 @@ void NatsConnection::drain(base::nanoseconds timeout) {
 
 void NatsConnection::close() {
   natsConnection_Close(state_->connection);
+}
+
+std::string new_inbox() {
+  return "_INBOX." + random_token();
 }
 
 std::string client_url(const plan::Address& address) {

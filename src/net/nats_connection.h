@@ -109,6 +109,9 @@ class NatsConnection {
   std::unique_ptr<State> state_;
 };
 
+// Returns a subject for responses that other clients cannot guess. Each request has such a subject, too.
+std::string new_inbox();
+
 // "nats://127.0.0.1:4222"
 std::string client_url(const plan::Address& address);
 

@@ -12,7 +12,8 @@ namespace actions {
 namespace {
 
 // Servers before 2.11 reject a preferred leader, and elect any replica. A new replica can begin with the
-// latest message and still count as current, which `copied` notices.
+// latest message and still count as current, which `copied` notices. Any client of the account may answer
+// an INFO request, so `scale` compares the response with the monitoring.
 constexpr std::string_view kStreamFunctions =
     R"sh(# The first two arguments of these are an account, and a STREAM or a STREAM.CONSUMER.
 api() {{
@@ -21,9 +22,16 @@ api() {{
 }}
 has() {{ [ "$(api "$1" "$2" INFO | jq "${{@:3}}")" = true ]; }}
 current() {{ has "$1" "$2" ".cluster | .leader and all(.replicas[]?; .current) and (.replicas | length) + 1 == $3"; }}
+shown() {{
+  field 'jsz?consumers=true&config=true' '.account_details[]? | select(.name == $a or .id == $a) | .stream_detail[]? |
+    select(.name == $s[0]) | if $s[1] then .consumer_detail[]? | select(.name == $s[1]) else . end' \
+    --arg a "$1" --argjson s "$(jq -n --arg s "$2" '$s / "."')" || true
+}}
 scale() {{
   local info verb=UPDATE; [[ $2 != *.* ]] || verb=DURABLE.CREATE
-  info=$(api "$1" "$2" INFO) && api "$1" "$2" $verb "$(jq ".config.num_replicas = $3 |
+  info=$(api "$1" "$2" INFO) && each shown "$1" "$2" | jq -es --argjson info "$info" '
+    def settings: .config | .metadata |= (. // {{}} | with_entries(select(.key | startswith("_nats.") | not)));
+    length == 0 or any(settings == ($info | settings))' >/dev/null && api "$1" "$2" $verb "$(jq ".config.num_replicas = $3 |
     if .stream_name then {{stream_name, config}} else .config end" <<<"$info")" >/dev/null
 }}
 copied() {{

@@ -53,7 +53,7 @@ Result<Failures> set_counts(Context& context,
     if (!is_original(original, group, *round.jetstream.groups)) return {};
     // Without access, a stream of the same name in another account might respond.
     TRY(round.access.check(group));
-    const auto info = TRY(round.access.info(group));
+    const auto info = TRY(round.access.verified_info(group));
     if (!TRY(may_scale(original, count, info))) return {};
     return TRY(round.access.api(group))->set_replicas(group, info["config"], original.*count);
   };
