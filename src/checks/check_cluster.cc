@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text.h"
 #include "checks/cluster_checks.h"
+#include "checks/for_each_host.h"
 #include "checks/gate_preview.h"
 #include "checks/stream_plan.h"
 #include "cluster/restart_risks.h"
@@ -39,7 +40,8 @@ const findings::Kind kWrongServer(
      .severity = findings::Severity::error,
      .why = "natsctl could stop another server than the plan means.",
      .explanation = "The name, the cluster and the client port that a server reports must be "
-                    "those of its node in the plan, and no two nodes may be the same server. "
+                    "those of its node in the plan, and no two nodes may be the same server. The "
+                    "node's `executor` must lead to the same server as its addresses. "
                     "Correct the plan instead of renaming the server, because JetStream treats a "
                     "renamed server as a new peer."});
 
@@ -271,7 +273,55 @@ void check_single_servers(findings::Findings& found, const Input& input) {
   }
 }
 
+// Returns the node whose server has this value, or an empty text.
+std::string node_with(const cluster::Snapshot& now,
+                      std::string nats::Varz::*field,
+                      const std::string& value) {
+  for (const auto& [node, sample] : now.nodes) {
+    if (sample.varz && *sample.varz.*field == value) return node;
+  }
+  return {};
+}
+
+findings::Findings check_executor(const Input& input, const plan::Node& node) {
+  const auto* watched = varz_of(input.now, node.name);
+  if (!watched) return {};
+  if (const auto id = input.executors.at(node.name)->ask_server_id(); id && !id->empty()) {
+    // The server may have restarted since its sample.
+    if (*id == watched->server_id ||
+        node_with(input.poller->poll_now(node.name), &nats::Varz::server_id, *id) == node.name)
+      return {};
+    const auto other = node_with(input.now, &nats::Varz::server_id, *id);
+    return {kWrongServer.at(
+        node.name,
+        fmt::format("Its host {} runs {}, and not the server at its addresses.",
+                    node.executor.host_name(),
+                    other.empty() ? "another server" : "the server of node " + other),
+        "Correct executor.host or the addresses in the plan.")};
+  }
+  // Without an answer, the config tells. It cannot be meant to take the name of a running server.
+  const auto config = input.configs.find(node.name);
+  const auto name = config != input.configs.end() && config->second ? config->second->name() : "";
+  const auto other = node_with(input.now, &nats::Varz::server_name, name);
+  if (name.empty() || name == watched->server_name || other.empty()) return {};
+  return {kWrongServer.at(node.name,
+                          fmt::format("Its config has the server_name of node {}.", other),
+                          "Correct that config, or `executor` and `config` in the plan.")};
+}
+
 }  // namespace
+
+findings::Findings check_executors(const Input& input) {
+  auto found = for_each_host(input, [&](const plan::Node& node, const platform::Facts&) {
+    return check_executor(input, node);
+  });
+  // A replacement stops the server that leaves.
+  for (const auto& leaving : input.plan.excluded_nodes) {
+    if (input.executors.contains(leaving.name))
+      findings::append(found, check_executor(input, leaving));
+  }
+  return found;
+}
 
 findings::Findings check_cluster(const Input& input) {
   findings::Findings found;

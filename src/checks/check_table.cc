@@ -67,6 +67,7 @@ const std::vector<Check>& check_table() {
       {check_host_access,
        live_cluster,
        {before_run, before_repair, before_replacement, before_node, before_rollback}},
+      {check_executors, live_cluster, {before_run, before_replacement}},
       {check_processes, live_cluster, {before_run}},
       {check_maintenance, live_cluster, {before_run}},
       {check_commands, live_cluster, {before_run}},

@@ -13,6 +13,9 @@ extern const findings::Kind kTunnelFailed;
 // form a full mesh with room for each other's clients.
 findings::Findings check_cluster(const Input& input);
 
+// Checks that the host, container or Pod that natsctl would restart has the server that it watches (I2).
+findings::Findings check_executors(const Input& input);
+
 // Checks that the plan lists or excludes every server of its clusters. Sends requests to unlisted
 // servers.
 findings::Findings check_members(const Input& input);

@@ -41,7 +41,6 @@ constexpr auto kJoinInterval = std::chrono::milliseconds(10);
 constexpr std::size_t kMaxNodesWithSeveralConnections = 48;
 
 constexpr int kClientsPerPage = 1024;  // nats-server's default page size
-constexpr base::nanoseconds kPageTimeout = std::chrono::seconds(2);
 
 // State of one node. Protected by State::mutex, except that `server` is constant, and `history`
 // belongs to the polling thread while `is_polling`.
@@ -280,8 +279,9 @@ void Poller::renew_jetstream() {
 
 base::Result<base::Json> Poller::request(const std::string& node,
                                          MonitoringEndpoint endpoint,
-                                         const base::Json& options) const {
-  return TRY(state_->client_of(node))->request(endpoint, options, kPageTimeout);
+                                         const base::Json& options,
+                                         base::nanoseconds timeout) const {
+  return TRY(state_->client_of(node))->request(endpoint, options, timeout);
 }
 
 base::Result<std::vector<std::string>> Poller::accounts(const std::string& node) const {

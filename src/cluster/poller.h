@@ -26,6 +26,8 @@ class Poller {
  public:
   enum class Subjects { omit, list };  // in ConnInfo::subscriptions_list
 
+  static constexpr base::nanoseconds kPageTimeout = std::chrono::seconds(2);
+
   // The clock must outlive the poller. `system`: access to the system account, if any.
   // `auth` verifies monitoring ports with TLS.
   explicit Poller(base::Clock& clock,
@@ -59,7 +61,8 @@ class Poller {
   // Queries a monitoring endpoint of a polled node; see MonitoringClient::request().
   base::Result<base::Json> request(const std::string& node,
                                    MonitoringEndpoint endpoint,
-                                   const base::Json& options) const;
+                                   const base::Json& options,
+                                   base::nanoseconds timeout = kPageTimeout) const;
 
   // Queries the account names of a polled node.
   base::Result<std::vector<std::string>> accounts(const std::string& node) const;

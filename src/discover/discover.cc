@@ -8,6 +8,7 @@
 #include "config/server_args.h"
 #include "discover/membership.h"
 #include "nats/version.h"
+#include "plan/codec.h"
 #include "plan/secret_arguments.h"
 #include "plan/temp_node.h"
 #include "platform/platform.h"
@@ -49,6 +50,11 @@ std::tuple<std::string, std::string, int> place_in_plan(const DiscoveredServer* 
   const auto& varz = server->varz;
   const auto address = client_address(*server);
   return {varz.server_name == varz.server_id ? "" : varz.server_name, address.host, address.port};
+}
+
+std::string name_by_position(std::size_t index) {
+  return index < 26 ? std::string(1, static_cast<char>('A' + index))
+                    : fmt::format("N{}", index + 1);
 }
 
 nats::Version version_of(const DiscoveredServer* server) {
@@ -99,8 +105,7 @@ class Discovery {
     const auto path = fmt::format("nodes[{}]", index);
     plan::Node node{.name = varz.server_name};
     if (varz.server_name.empty() || varz.server_name == varz.server_id) {
-      node.name = index < 26 ? std::string(1, static_cast<char>('A' + index))
-                             : fmt::format("N{}", index + 1);
+      node.name = name_by_position(index);
       if (const auto& spec = server.installation.executor;
           platform::traits_of(spec).uses_images && spec.host.empty())
         node.name = platform::service_name({.executor = spec});
@@ -133,7 +138,8 @@ class Discovery {
       result_.down.push_back(node.name);
     } else if (server.is_reported_only) {
       unmonitored_nodes_.push_back(node.name);
-      can_watch_all_ = can_watch_all_ && !server.installation.command.empty() && node.route;
+      can_watch_all_ = can_watch_all_ && !server.installation.command.empty() && node.route &&
+                       !(server.server_config && server.server_config->is_operator_mode());
     } else if (server.installation.command.empty()) {
       nodes_without_process_.push_back(node.name);
     }
@@ -159,16 +165,19 @@ class Discovery {
   }
 
   void note_foreign_temp_node(const std::string& name, const std::string& host) {
-    result_.notes.push_back(fmt::format(
-        "{} at {} is the temporary node of another run, whose process natsctl does not find",
-        name,
-        host));
+    result_.notes.push_back(
+        fmt::format("{} at {} calls itself a temporary node, but natsctl has no record of it and "
+                    "leaves it alone",
+                    name,
+                    host));
   }
 
-  // Returns natsctl's directory for the node.
+  // Returns natsctl's directory for the node that is being added. A server chooses its name, which must
+  // not lead elsewhere. The plan's reader rejects such a name, but the operator may correct a draft.
   fs::path state_directory_for(const plan::Node& node) const {
     return platform::default_state_directory(node.executor, options_.file.parent_path()) /
-           node.name;
+           (plan::is_node_name(node.name) ? node.name
+                                          : name_by_position(result_.plan.nodes.size()));
   }
 
   static bool is_clustered(const DiscoveredServer& server) {
@@ -377,7 +386,8 @@ plan::Address reachable(const std::string& host, int port, const DiscoveredServe
 
 bool is_temp_node(const DiscoveredServer& server) {
   const auto& tags = server.varz.tags;
-  return base::contains(tags, cluster::kAccessOnlyTag) ||
+  return !server.installation.temp_node_config.empty() ||
+         base::contains(tags, cluster::kAccessOnlyTag) ||
          base::contains(tags, cluster::kTakesClientsTag) ||
          (server.is_reported_only && server.varz.server_name == plan::kTempNodeName);
 }
@@ -391,12 +401,11 @@ plan::Address client_address(const DiscoveredServer& server) {
 }
 
 std::optional<plan::TempNode> temp_node_of(const platform::Installation& installation) {
-  const auto file =
-      config::read_command_line(installation.command, installation.working_directory).config;
+  const auto& file = installation.temp_node_config;
+  if (file.empty()) return std::nullopt;
   plan::TempNode temp;
   temp.node = {.name = file.stem(), .executor = plan::process_on_host_of(installation.executor)};
   temp.node.executor.dir = file.parent_path();
-  if (file != temp.config_file()) return std::nullopt;
   return temp;
 }
 

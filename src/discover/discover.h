@@ -13,8 +13,10 @@
 #include <string>
 #include <vector>
 
-// Generates an initial plan for a running cluster, with comments for the operator to complete.
-// Pure.
+// Generates an initial plan for a running cluster, with comments for the operator to complete. Pure.
+//
+// What a server or its process says is data (I30). It fills only the fields that docs/security.md lists.
+// The executors come from the operator's options and from the hosts' administrators.
 namespace discover {
 
 namespace fs = std::filesystem;
@@ -48,11 +50,12 @@ plan::Address client_address(const DiscoveredServer& server);
 // where it was queried; one in a container at the published port or at the container's own address.
 plan::Address reachable(const std::string& host, int port, const DiscoveredServer& server);
 
-// Recognize the temporary node of any run by its tag, or by its default name if no more is known.
+// Recognize the temporary node of any run by its tag, or by its default name if no more is known. Any
+// server can claim these, so they only keep it out of the members.
 bool is_temp_node(const DiscoveredServer& server);
 bool is_temp_node(const nats::RoutePeer& peer);
 
-// Returns the name and the executor of a temporary node, as the path of its config shows them.
+// Returns the name and the executor of a temporary node that natsctl can prove to be its own.
 std::optional<plan::TempNode> temp_node_of(const platform::Installation& installation);
 
 // Options given by the operator.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "discover/membership.h"
 
+#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "platform/platform.h"
@@ -49,6 +50,24 @@ bool has_route_url_with_port(const DiscoveredServer& server, int port) {
   return std::ranges::any_of(server.varz.cluster.urls, [&](const std::string& url) {
     return url.ends_with(fmt::format(":{}", port));
   });
+}
+
+using UsersByPlace = std::map<std::string, std::set<std::string>>;
+
+// Returns at how many places each user is the only one.
+std::map<std::string, int> count_sole_users(const UsersByPlace& places) {
+  std::map<std::string, int> counts;
+  for (const auto& [place, users] : places) {
+    if (users.size() == 1) ++counts[*users.begin()];
+  }
+  return counts;
+}
+
+// An address may name the host as ssh does.
+bool listens_at(const platform::Candidate& candidate, plan::Address address) {
+  const auto& place = candidate.installation;
+  if (address.host == place.executor.host_name()) address.host = place.host;
+  return base::contains(candidate.listens, address);
 }
 
 using ServerGroup = std::vector<const DiscoveredServer*>;
@@ -100,21 +119,29 @@ std::vector<nats::RoutePeer> missing_peers(const std::vector<DiscoveredServer>& 
 }
 
 std::set<std::string> server_users(const std::vector<platform::Candidate>& candidates,
-                                   const std::vector<DiscoveredServer>& members) {
+                                   const std::vector<DiscoveredServer>& members,
+                                   const std::vector<plan::Address>& named) {
+  UsersByPlace all_by_host;
+  UsersByPlace evident;  // by host or address
+  for (const auto& candidate : candidates) {
+    const auto& place = candidate.installation;
+    all_by_host[place.executor.host].insert(place.user);
+    if (place.is_service || place.user.empty()) evident[place.executor.host].insert(place.user);
+    for (const auto& address : named) {
+      if (listens_at(candidate, address)) evident[address.text()].insert(place.user);
+    }
+  }
   std::set<std::string> users;
   for (const auto& member : members) {
-    if (!member.installation.command.empty()) users.insert(member.installation.ordinary_user);
+    if (!member.installation.command.empty()) users.insert(member.installation.user);
   }
-  std::map<std::string, std::set<std::string>> hosts_by_user;
-  std::size_t most = 0;
-  for (const auto& candidate : candidates) {
-    auto& hosts = hosts_by_user[candidate.installation.ordinary_user];
-    hosts.insert(candidate.installation.executor.host);
-    most = std::max(most, hosts.size());
-  }
-  const bool is_decided = !users.empty() || hosts_by_user.contains("");
-  for (const auto& [user, hosts] : hosts_by_user) {
-    if (!is_decided && hosts.size() == most) users.insert(user);
+  const bool has_evidence = !users.empty() || !evident.empty();
+  const auto counts = count_sole_users(has_evidence ? evident : all_by_host);
+  int most = 0;
+  for (const auto& [user, count] : counts)
+    most = std::max(most, count);
+  for (const auto& [user, count] : counts) {
+    if (has_evidence || count == most) users.insert(user);
   }
   users.emplace();
   return users;
@@ -133,7 +160,7 @@ bool is_bystander(const DiscoveredServer& server, const std::vector<DiscoveredSe
   for (const auto& other : servers) {
     if (other.varz.server_id == server.varz.server_id) continue;
     const bool is_expected = has_route_url_with_port(other, server.varz.cluster.cluster_port) ||
-                             (place.ordinary_user == other.installation.ordinary_user &&
+                             (place.user == other.installation.user &&
                               has_route_url_with_port(server, other.varz.cluster.cluster_port));
     if (has_lost_routes_to(server, other) && is_expected) return false;
     has_neighbor = has_neighbor ||

@@ -17,11 +17,18 @@ void set_peer_addresses(std::vector<DiscoveredServer>& servers);
 // Returns the servers that have routes to `servers` but are not among them.
 std::vector<nats::RoutePeer> missing_peers(const std::vector<DiscoveredServer>& servers);
 
-// Returns the users whose processes may be members, as values of Installation::ordinary_user. These are
-// the administrators and the users of `members`. If neither runs anything, they are the users who run
-// a candidate on the most hosts. This relies on the kernel alone, since a process can report anything.
+// Returns the users who run the cluster, as values of Installation::user. Only their processes may get a
+// login. A process can report anything, so this relies on the kernel and on the operator. These count:
+//
+// - root, natsctl's own user, and the users of `members`,
+// - the user who listens at an address in `named`,
+// - for each host, the user of its services (Installation::is_service) and of root's servers.
+//
+// If none of this applies, they are the users who run the only servers of the most hosts. An address or
+// a host that points to several users counts for none of them.
 std::set<std::string> server_users(const std::vector<platform::Candidate>& candidates,
-                                   const std::vector<DiscoveredServer>& members);
+                                   const std::vector<DiscoveredServer>& members,
+                                   const std::vector<plan::Address>& named = {});
 
 // Returns whether a process only shares a host with a cluster: other servers know a server of its
 // host, but none knows this one or is configured to connect to it. Its own claims do not count.

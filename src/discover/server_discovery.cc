@@ -13,8 +13,6 @@
 #include "discover/server_lookup.h"
 #include "discover/ssh_names.h"
 #include "discover/url_discovery.h"
-#include "nats/protocol.h"
-#include "nats/url.h"
 #include "net/dialer.h"
 #include "net/listeners.h"
 #include "net/nats_connection.h"
@@ -26,6 +24,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
@@ -99,6 +98,9 @@ class ClusterSearch {
       : search_(search), system_(system), ssh_names_(search) {}
 
   Result<FoundServers> find(const std::vector<std::string>& urls) {
+    for (const auto& url : urls) {
+      if (const auto address = address_in(url)) named_.push_back(*address);
+    }
     TRY(add_named_servers(urls));
     remove_bystanders();
     // A StatefulSet and the containers of this host are named completely.
@@ -131,20 +133,26 @@ class ClusterSearch {
  private:
   std::vector<DiscoveredServer>& servers() { return found_.servers; }
 
+  std::vector<DiscoveredServer>::iterator first_member() {
+    return std::ranges::find_if(servers(), [](const auto& one) { return !is_temp_node(one); });
+  }
+
   DiscoveredServer* find_id(const std::string& id) {
     const auto at = std::ranges::find_if(
         servers(), [&](const DiscoveredServer& server) { return server.varz.server_id == id; });
     return at == servers().end() ? nullptr : &*at;
   }
 
-  // Of two descriptions of a server, keeps the one that knows its process.
+  // Of two descriptions of a server, keeps the one with its monitoring, and what is known of its process.
   void add(DiscoveredServer server) {
     auto* known = find_id(server.varz.server_id);
     if (known == nullptr) return servers().push_back(std::move(server));
-    const bool finds_process = !server.installation.command.empty();
-    if ((known->is_reported_only && !server.is_reported_only) ||
-        (finds_process && known->installation.command.empty()))
-      *known = std::move(server);
+    const auto finds_process = [&] {
+      return known->installation.command.empty() && !server.installation.command.empty();
+    };
+    const bool is_alike = known->is_reported_only == server.is_reported_only;
+    if (is_alike ? finds_process() : known->is_reported_only) std::swap(*known, server);
+    if (finds_process()) known->installation = server.installation;
   }
 
   void add(std::vector<DiscoveredServer> more) {
@@ -152,8 +160,8 @@ class ClusterSearch {
       add(std::move(server));
   }
 
-  void ignore(const std::string& name) {
-    const auto note = name + " is ignored: no member has a route to it";
+  void ignore(const std::string& name, const char* reason = "no member has a route to it") {
+    const auto note = name + " is ignored: " + reason;
     if (!base::contains(found_.notes, note)) found_.notes.push_back(note);
   }
 
@@ -181,18 +189,34 @@ class ClusterSearch {
     for (const auto& more : concurrently(hosts, search)) {
       if (errors.keep(more)) all.insert(all.end(), more->begin(), more->end());
     }
-    const auto users = server_users(all, servers());
+    const auto users = server_users(all, servers(), named_);
     Candidates likely;
-    for (const auto& candidate : all)
-      (users.contains(candidate.installation.ordinary_user) ? likely : of_other_users_)
+    for (const auto& candidate : all) {
+      const auto& place = candidate.installation;
+      (place.is_service || users.contains(place.user) ? likely : of_other_users_)
           .push_back(candidate);
-    return identify(likely);
+      users_by_host_[place.executor.host].insert(place.user);
+    }
+    return identify(likely, users);
   }
 
-  std::vector<DiscoveredServer> identify(const Candidates& candidates) {
+  // A host that only a server has named may belong to another cluster.
+  bool is_named(const platform::Installation& place) const {
+    return platform::traits_of(place.executor).uses_images ||
+           base::contains(search_.hosts, place.executor.host) ||
+           std::ranges::any_of(named_, [&](const plan::Address& address) {
+             return ssh_names_.destination(address.host) == place.executor.host;
+           });
+  }
+
+  std::vector<DiscoveredServer> identify(const Candidates& candidates,
+                                         const std::set<std::string>& users) {
     auto answers = concurrently(candidates, [&](const auto& candidate) -> Result<DiscoveredServer> {
       if (!candidate.problem.empty()) return Error(ErrorCode::refused, candidate.problem);
-      return find_server_at(candidate.listens, candidate.installation, system_);
+      const auto& place = candidate.installation;
+      const bool is_member = users.contains(place.user) && is_named(place);
+      return find_server_at(
+          candidate.listens, place, system_, is_member ? Trust::member : Trust::unconfirmed);
     });
     std::vector<DiscoveredServer> identified;
     for (std::size_t i = 0; i < candidates.size(); ++i) {
@@ -292,9 +316,9 @@ class ClusterSearch {
   }
 
   std::optional<DiscoveredServer> find_behind_client_url(const std::string& text) {
-    const auto url = nats::Url::parse(text);
-    if (!url) return std::nullopt;
-    const plan::Address address{url->host, url->port == 0 ? nats::kDefaultClientPort : url->port};
+    const auto named = address_in(text);
+    if (!named) return std::nullopt;
+    const auto& address = *named;
     const auto has_port = [&](const nats::Varz& varz) { return varz.port == address.port; };
     if (auto server = find_monitoring(address, {}, system_, has_port)) return server;
     if (net::is_own_host(address.host)) return std::nullopt;
@@ -326,8 +350,10 @@ class ClusterSearch {
   void add_unmonitored_members() {
     if (system_.empty() || std::ranges::none_of(servers(), &DiscoveredServer::is_reported_only))
       return;
-    const auto& first = servers().front();
-    const plan::Node node{.client = client_address(first), .executor = first.installation.executor};
+    const auto member = first_member();
+    if (member == servers().end()) return;
+    const plan::Node node{.client = client_address(*member),
+                          .executor = member->installation.executor};
     platform::add_routes(node);
     auto answered = inspect_through_system_account({net::client_url(node)}, system_);
     if (!answered) return found_.obstacles.push_back(answered.error().what);
@@ -341,8 +367,13 @@ class ClusterSearch {
     std::erase_if(missing, [](const cluster::UnlistedServer& server) { return !server.client; });
     const auto inspect = [&](const cluster::UnlistedServer& unlisted) {
       const auto matches = [&](const nats::Varz& varz) { return varz.server_id == unlisted.id; };
-      if (auto server = find_monitoring(unlisted.client, servers(), system_, matches))
+      if (auto server = find_monitoring(unlisted.client, servers(), system_, matches)) {
+        // Anybody may listen on a guessed port, and must not choose where natsctl logs in.
+        if (server->installation.command.empty())
+          std::tie(server->varz.host, server->varz.port) =
+              std::tie(unlisted.client.host, unlisted.client.port);
         return *server;
+      }
       auto server = reported_server(unlisted, servers().front());
       if (const auto local = platform::inspect_local_server(unlisted.client))
         server.installation = *local;
@@ -369,17 +400,18 @@ class ClusterSearch {
   void add_silent_local_members() {
     for (const auto& peer : missing_peers(servers())) {
       if (!net::is_own_host(peer.ip)) continue;
-      const auto matches = [&](const nats::Varz& varz) { return varz.server_id == peer.remote_id; };
       std::set<std::vector<std::string>> tried;  // command lines
       for (const auto& listener : net::all_listeners()) {
         const plan::Address address{listener.is_wildcard() ? peer.ip : listener.host,
                                     listener.port};
         const auto local = platform::inspect_local_server(address);
         if (!local || !local->binary.filename().string().starts_with("nats-") ||
-            !server_users({}, servers()).contains(local->ordinary_user) ||
+            !server_users({}, servers()).contains(local->user) ||
             !tried.insert(local->command).second)
           continue;
-        if (auto server = find_monitoring(address, {}, system_, matches)) {
+        // Its user runs a member on this host, and so can read what that member receives.
+        auto server = find_local_server(address, system_, Trust::member);
+        if (server && server->varz.server_id == peer.remote_id) {
           add(*std::move(server));
           break;
         }
@@ -470,30 +502,50 @@ class ClusterSearch {
     return std::ranges::count(peers, server.varz.server_id, &nats::RoutePeer::remote_id) > 0;
   }
 
-  // Such a process is asked last, and only while a member is missing, since it can claim any ID. It
-  // gets no login, and its config is not read.
+  // Such a process can claim any ID. So it is asked last, only while a member is missing, and only if no
+  // other user runs a server on its host. It gets no login, and its config is not read.
   void add_members_of_other_users() {
     for (const auto& candidate : of_other_users_) {
       const auto& place = candidate.installation;
-      if (const auto wanted = wanted_members(); !wanted.empty()) {
+      const auto wanted = wanted_members();
+      if (!wanted.empty() && users_by_host_.at(place.executor.host).size() == 1) {
         if (!candidate.problem.empty()) {
           unidentified_.push_back(candidate);
           continue;
         }
-        auto server = find_server_at(candidate.listens, {.executor = place.executor}, {});
+        auto server = find_server_at(
+            candidate.listens, {.executor = place.executor}, system_, Trust::unconfirmed);
         if (server && is_among(wanted, *server)) {
           server->installation = place;
           add(*std::move(server));
           continue;
         }
       }
-      ignore(fmt::format("{} of user {}", candidate.name, place.ordinary_user));
+      ignore(fmt::format("{} of user {}", candidate.name, place.user),
+             "that user is not known to run this cluster");
     }
   }
 
   // ---- members that are down
 
+  // Only the operator knows whose servers are meant.
+  Error ask_for_url() const {
+    std::string what = "natsctl cannot tell whose servers you mean:";
+    std::set<std::string> users;
+    for (const auto& candidate : of_other_users_) {
+      const auto& place = candidate.installation;
+      if (!users.insert(place.user).second) continue;
+      std::set<int> ports;
+      for (const auto& address : candidate.listens)
+        ports.insert(address.port);
+      what += fmt::format("\n  user {} on {}", place.user, place.executor.host_name());
+      if (!ports.empty()) what += fmt::format(", with the ports {}", fmt::join(ports, ", "));
+    }
+    return {ErrorCode::invalid, what + "\nAlso name one of them by its URL: nats://HOST:PORT"};
+  }
+
   Error none_running() const {
+    if (down_.empty() && !of_other_users_.empty()) return ask_for_url();
     auto places = search_.hosts;
     for (const auto& candidate : down_)
       places.push_back(candidate.name);
@@ -533,8 +585,7 @@ class ClusterSearch {
   }
 
   Result<void> add_down_members() {
-    const auto running =
-        std::ranges::find_if(servers(), [](const auto& server) { return !is_temp_node(server); });
+    const auto running = first_member();
     if (running == servers().end()) return none_running();
     const auto model = *running;
     const auto add_unit_on = [&](const std::string& host) {
@@ -611,9 +662,11 @@ class ClusterSearch {
   const platform::Search& search_;
   const plan::Auth& system_;
   const SshNames ssh_names_;
-  std::set<std::string> tried_;  // destinations of ssh
-  Candidates of_other_users_;    // see server_users()
-  Candidates unidentified_;      // each with its problem
+  std::set<std::string> tried_;                                 // destinations of ssh
+  std::vector<plan::Address> named_;                            // in the operator's URLs
+  std::map<std::string, std::set<std::string>> users_by_host_;  // of all candidates
+  Candidates of_other_users_;                                   // see server_users()
+  Candidates unidentified_;                                     // each with its problem
   Candidates down_;
   std::set<std::string> retired_hosts_;
   std::vector<std::string> empty_hosts_;  // named by the operator, but without a running member

@@ -53,7 +53,7 @@ Result<DiscoveredServer> ask_as_system_user(cluster::SystemSettings settings) {
 std::optional<DiscoveredServer> ask_client_port(const plan::Node& node,
                                                 const config::ServerConfig& config) {
   const auto routes = config.address(config::Listener::cluster);
-  if (routes.port <= 0 || config.is_operator_mode()) return std::nullopt;
+  if (routes.port <= 0) return std::nullopt;
   const auto info = net::fetch_server_info(net::client_address(node), std::chrono::seconds(2));
   if (!info) return std::nullopt;
   const auto clients = config.address(config::Listener::clients);
@@ -102,7 +102,8 @@ Result<config::ServerConfig> read_config(const platform::Installation& installat
 
 Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addresses,
                                         const platform::Installation& installation,
-                                        const plan::Auth& system) {
+                                        const plan::Auth& system,
+                                        Trust trust) {
   Error failure(ErrorCode::not_found, kNoMonitoring);
   Error closed(ErrorCode::timeout, "its client port is closed");
   if (addresses.empty()) return closed;
@@ -141,7 +142,7 @@ Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addres
       temp->node.client = address;
       if (auto server = ask_as_system_user(cluster::temp_node_settings(*temp))) return server;
     }
-    if (system.empty()) continue;
+    if (trust == Trust::unconfirmed || system.empty()) continue;
     auto server = ask_as_system_user({.servers = {net::client_url(node)}, .auth = system});
     if (server) return server;
     if (server.error().code == ErrorCode::refused && failure.code == ErrorCode::not_found)
@@ -159,7 +160,9 @@ Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addres
   return failure;
 }
 
-Result<DiscoveredServer> find_local_server(const plan::Address& address, const plan::Auth& system) {
+Result<DiscoveredServer> find_local_server(const plan::Address& address,
+                                           const plan::Auth& system,
+                                           Trust trust) {
   const auto pid = net::is_own_host(address.host) ? net::listener_on(address) : std::nullopt;
   if (!pid) return Error(ErrorCode::not_found, "no such process on this host");
   const auto installation = TRY(platform::inspect_local_server(address));
@@ -169,7 +172,7 @@ Result<DiscoveredServer> find_local_server(const plan::Address& address, const p
     if (sockets.contains(listener.inode))
       addresses.push_back({listener.is_wildcard() ? address.host : listener.host, listener.port});
   }
-  auto server = TRY(find_server_at(addresses, installation, system));
+  auto server = TRY(find_server_at(addresses, installation, system, trust));
   server.installation = installation;
   return server;
 }

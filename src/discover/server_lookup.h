@@ -12,6 +12,9 @@
 // verifies certificates. Thread-safe.
 namespace discover {
 
+// Whether a process may get the login. See server_users() for how it is confirmed.
+enum class Trust { unconfirmed, member };
+
 // Asks the monitoring port of `node`, through its executor's tunnel if necessary.
 base::Result<DiscoveredServer> ask_monitoring(const plan::Node& node, const plan::Auth& system);
 
@@ -25,7 +28,7 @@ base::Result<config::ServerConfig> read_config(const platform::Installation& ins
                                                const plan::Address& listens);
 
 // Identifies the server by the first address that answers monitoring requests, or else by the first
-// that accepts `system`. Sends nothing to the ports that the server's config assigns to another
+// that accepts `system`, if it may get that login. Sends nothing to the ports that the server's config assigns to another
 // protocol, because the server would log an error. A member of a cluster that offers neither is
 // described by its client port and its config, and `is_reported_only`.
 //
@@ -33,10 +36,12 @@ base::Result<config::ServerConfig> read_config(const platform::Installation& ins
 // starting or stopping. Other errors say why natsctl cannot use it.
 base::Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addresses,
                                               const platform::Installation& installation,
-                                              const plan::Auth& system);
+                                              const plan::Auth& system,
+                                              Trust trust);
 
 // Finds the monitoring of the server of this host that listens at `address`, on any kind of port.
 base::Result<DiscoveredServer> find_local_server(const plan::Address& address,
-                                                 const plan::Auth& system);
+                                                 const plan::Auth& system,
+                                                 Trust trust);
 
 }  // namespace discover

@@ -87,10 +87,9 @@ void keep_named_clusters(std::vector<DiscoveredServer>& servers,
                          const std::vector<std::string>& urls) {
   std::vector<nats::Varz> named;
   for (const auto& text : urls) {
-    const auto url = nats::Url::parse(text);
-    if (!url) continue;
-    const auto info = net::fetch_server_info(
-        {url->host, url->port == 0 ? nats::kDefaultClientPort : url->port}, kPortProbeTimeout);
+    const auto address = address_in(text);
+    if (!address) continue;
+    const auto info = net::fetch_server_info(*address, kPortProbeTimeout);
     for (const auto& server : servers) {
       if (info && server.varz.server_id == info->server_id) named.push_back(server.varz);
     }
@@ -113,6 +112,16 @@ bool is_client_url(const std::string& url) {
   return url.starts_with("nats://") || url.starts_with("tls://");
 }
 
+std::optional<plan::Address> address_in(const std::string& text) {
+  if (!is_client_url(text)) {
+    const auto node = parse_monitoring_url(text);
+    return node ? std::optional(node->monitor) : std::nullopt;
+  }
+  const auto url = nats::Url::parse(text);
+  if (!url) return std::nullopt;
+  return plan::Address{url->host, url->port == 0 ? nats::kDefaultClientPort : url->port};
+}
+
 Result<DiscoveredServer> inspect_monitoring_url(const std::string& url, const plan::Auth& system) {
   auto parsed = parse_monitoring_url(url);
   if (!parsed) return std::move(parsed).error().in(url);
@@ -130,7 +139,7 @@ Result<DiscoveredServer> inspect_monitoring_url(const std::string& url, const pl
   // The config of a server on this host has the scheme and the path that the URL may lack.
   const auto installation = TRY(platform::inspect_local_server(node.monitor));
   if (!installation.command.empty()) {
-    auto local = find_server_at({node.monitor}, installation, system);
+    auto local = find_server_at({node.monitor}, installation, system, Trust::unconfirmed);
     if (local) local->installation = installation;
     if (local && local->monitor) return local;
   }
@@ -174,7 +183,8 @@ std::optional<DiscoveredServer> find_monitoring(
     const std::vector<DiscoveredServer>& known,
     const plan::Auth& system,
     const std::function<bool(const nats::Varz&)>& matches) {
-  if (auto local = find_local_server(address, system); local && matches(local->varz))
+  if (auto local = find_local_server(address, system, Trust::unconfirmed);
+      local && matches(local->varz))
     return *std::move(local);
   std::set<std::tuple<int, bool, std::string>> places;
   for (const auto& server : known) {

@@ -16,6 +16,9 @@ namespace discover {
 // Returns whether the URL is a client URL: nats:// or tls://.
 bool is_client_url(const std::string& url);
 
+// Returns the address in a client URL or a monitoring URL; nothing if it is invalid.
+std::optional<plan::Address> address_in(const std::string& text);
+
 // Inspects the server at "https://HOST:8222/PATH", "HOST:8222" or "HOST". An error says what is at
 // that address instead. It has ErrorCode::timeout if this host does not reach the address, and
 // ErrorCode::not_found if nothing listens there.
@@ -28,7 +31,7 @@ base::Result<std::vector<DiscoveredServer>> inspect_through_system_account(
 
 // Finds the monitoring of the server that listens at `address`, on any kind of port. Looks among the
 // ports of its process if that is on this host, and else where the `known` servers have theirs.
-// `matches` rejects other servers.
+// `matches` rejects other servers. It does not log in.
 std::optional<DiscoveredServer> find_monitoring(
     const plan::Address& address,
     const std::vector<DiscoveredServer>& known,

@@ -37,9 +37,11 @@ struct Installation {
   std::vector<std::string> command = {};  // complete command line; empty if the process is unknown
   plan::fs::path binary = {};             // symbolic links are resolved
   plan::fs::path working_directory = {};
-  // The user of a process that anybody could have started. It is empty for natsctl's own user, and for
-  // what only an administrator can start: a unit, a process of a system user, a container or a Pod.
-  std::string ordinary_user = {};
+  // Who runs the process, as the kernel says. Empty for root, natsctl's own user, a container and a Pod.
+  std::string user = {};
+  bool is_service = false;  // an administrator's unit starts it as a NATS server
+  // Its config, if natsctl's own record on its host shows that it is a temporary node.
+  plan::fs::path temp_node_config = {};
   std::string host = {};    // address of its host; empty: same as that of its monitoring
   std::set<int> busy = {};  // TCP ports in use on its host, if that is a remote one
 

@@ -100,6 +100,10 @@ class ServerControl {
   // of a new server. Read-only.
   virtual base::Result<ServerContext> context() { return ServerContext(); }
 
+  // Asks the server for its ID from its own host, where no address of the plan can lead elsewhere (I2).
+  // Empty if natsctl reaches the server in that way already, or if it gives no answer. Read-only.
+  virtual base::Result<std::string> ask_server_id() { return std::string(); }
+
   // Returns whether the process is running.
   virtual base::Result<bool> runs(const base::ProcessId& id) = 0;
 

@@ -3,6 +3,7 @@
 
 #include "actions/common/server.h"
 #include "base/contains.h"
+#include "checks/cluster_checks.h"
 #include "platform/platform.h"
 #include "tests/checks/check_fixture.h"
 #include "tests/support/findings.h"
@@ -33,6 +34,34 @@ TEST_SUITE("checks: hosts") {
     CHECK(problem_ids(found) == Ids{"host-unreachable"});
     CHECK(findings::with_id(found, "host-unreachable").size() == 1);
     CHECK(support::finds(found, "host-unreachable", "B"));
+  }
+
+  TEST_CASE("the host of a node must run the server at its addresses") {
+    CheckFixture before;
+    const auto problems = [&] { return problem_ids(before.findings(checks::check_executors)); };
+    const auto id_of = [&](const std::string& node) {
+      return before.cluster.snapshot(before.clock.now()).find(node)->varz->server_id;
+    };
+    CHECK(problems().empty());
+    SUBCASE("the host has that server") {
+      before.host("A").server_id = id_of("A");
+      CHECK(problems().empty());
+    }
+    SUBCASE("the host has the server of another node, or of another cluster") {
+      before.plan.policy.accept = {{"config-edited", "config-change"}};
+      for (const auto& id : {id_of("B"), std::string("UNKNOWN")}) {
+        before.host("A").server_id = id;
+        CHECK(support::finds(before.findings(), "wrong-server", "A"));
+      }
+    }
+    SUBCASE("the host gives no answer, and has the config of another node") {
+      std::swap(before.plan.nodes[0].config, before.plan.nodes[1].config);
+      CHECK(problems() == Ids{"wrong-server"});
+    }
+    SUBCASE("the config has a new name") {
+      before.dir.file("A.conf", "server_name: renamed");
+      CHECK(problems().empty());
+    }
   }
 
   TEST_CASE("the process behind the client port must be the monitored server") {

@@ -258,24 +258,43 @@ TEST_SUITE("discover: discover") {
   }
 
   TEST_CASE("only the users who evidently run the cluster can have members") {
-    const auto process = [](const std::string& host, const std::string& user) {
+    const auto process = [](const std::string& host, const std::string& user, int port = 4222) {
       return platform::Candidate{
           .name = host,
-          .installation = {.executor = {.type = "ssh", .host = host}, .ordinary_user = user},
-          .listens = {}};
+          .installation = {.executor = {.type = "ssh", .host = "deploy@" + host},
+                           .user = user,
+                           .host = host + ".example"},
+          .listens = {{host + ".example", port}}};
     };
+    const auto service = [&](const std::string& host, const std::string& user) {
+      auto candidate = process(host, user);
+      candidate.installation.is_service = true;
+      return candidate;
+    };
+    using discover::server_users;
     using Users = std::set<std::string>;
-    CHECK(discover::server_users(
-              {process("h1", ""), process("h1", "guest"), process("h2", "guest")}, {}) ==
+    CHECK(server_users({process("h1", ""), process("h1", "www"), process("h2", "www")}, {}) ==
           Users{""});
-    CHECK(discover::server_users({process("h1", "ann"),
-                                  process("h2", "ann"),
-                                  process("h2", "guest"),
-                                  process("h2", "guest")},
-                                 {}) == Users{"", "ann"});
+    CHECK(server_users({service("h1", "nats"), process("h1", "www"), process("h2", "www")}, {}) ==
+          Users{"", "nats"});
+    CHECK(server_users({service("h1", "nats"), service("h2", "nats"), service("h2", "edge")}, {}) ==
+          Users{"", "nats"});
+    CHECK(server_users({process("h1", "ann"), process("h2", "ann"), process("h2", "www")}, {}) ==
+          Users{"", "ann"});
+    CHECK(server_users({process("h1", "ann"), process("h2", "bob")}, {}) ==
+          Users{"", "ann", "bob"});
     auto member = server("a", 0);
-    member.installation.ordinary_user = "ann";
-    CHECK(discover::server_users({process("h2", "guest")}, {member}) == Users{"", "ann"});
+    member.installation.user = "ann";
+    CHECK(server_users({process("h2", "www")}, {member}) == Users{"", "ann"});
+
+    const std::vector shared = {process("h1", "ann"), process("h1", "www", 5222)};
+    CHECK(server_users(shared, {}) == Users{""});
+    for (const auto* host : {"h1", "h1.example"})
+      CHECK(server_users(shared, {}, {{host, 4222}}) == Users{"", "ann"});
+    CHECK(server_users(shared, {}, {{"h2", 5222}}) == Users{""});
+    // They listen on different addresses that the host's name may stand for.
+    CHECK(server_users({process("h1", "ann"), process("h1", "www")}, {}, {{"h1", 4222}}) ==
+          Users{""});
   }
 
   TEST_CASE("neither the cluster's name nor claimed routes make a process a member") {
@@ -331,19 +350,21 @@ TEST_SUITE("discover: discover") {
     CHECK_FALSE(in_cluster("other"));
   }
 
-  TEST_CASE("a temporary node is known by its tag, also if its process is not found") {
+  TEST_CASE("a temporary node is known by its tag, and adopted only with natsctl's record") {
     auto temp = server("temp", 1);
-    temp.installation.working_directory = "/state/temp";
+    temp.installation.working_directory = "/etc/tmpfiles.d";
     CHECK(discover::discover({server("a", 0), temp}, to()).plan.nodes.size() == 2);
     temp.varz.tags = {cluster::kAccessOnlyTag};
-    const auto plan = discover::discover({server("a", 0), temp}, to()).plan;
-    CHECK(plan.nodes.size() == 1);
-    CHECK(plan.temp_node->node.client.port == 4223);
-    CHECK(plan.temp_node->node.executor.dir == "/state/temp");
-    temp.installation = {};
     const auto found = discover::discover({server("a", 0), temp}, to());
     CHECK(found.plan.nodes.size() == 1);
+    CHECK(found.plan.temp_node == discover::discover({server("a", 0)}, to()).plan.temp_node);
     CHECK(found.gaps.empty());
     CHECK(found.notes.size() == 1);
+    temp.installation.temp_node_config = "/state/temp/temp.conf";
+    const auto adopted = discover::discover({server("a", 0), temp}, to());
+    CHECK(adopted.plan.nodes.size() == 1);
+    CHECK(adopted.plan.temp_node->node.client.port == 4223);
+    CHECK(adopted.plan.temp_node->node.executor.dir == "/state/temp");
+    CHECK(adopted.notes.empty());
   }
 }

@@ -6,6 +6,7 @@
 #include "tests/lab/lab.h"
 #include "tests/project_paths.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 
 #include <regex>
 
@@ -147,6 +148,77 @@ done)");
     INFO(found.output);
     CHECK(found.output.find("3 servers") != std::string::npos);
     CHECK(found.output.find("of user guest is ignored") != std::string::npos);
+  }
+
+  TEST_CASE("a login goes to no process of another user, whatever it claims") {
+    const SmallHosts cluster;
+    // It has no monitoring, logs each login, and is the main process of a unit, as a web server is.
+    cluster.hosts.on(
+        "h3", R"(printf '%s\n' '#!/bin/sh' 'exec /usr/sbin/nats-server "$@"' >/usr/local/bin/shop
+chmod +x /usr/local/bin/shop
+systemd-run --quiet --unit shop --uid www-data shop -DV -l /tmp/heard -p 5222 --cluster_name small \
+  --cluster nats://0.0.0.0:5224 --user a --pass b)");
+    const auto heard = [&] { return cluster.hosts.on("h3", "cat /tmp/heard 2>/dev/null || true"); };
+    support::eventually("the stranger runs",
+                        [&] { return heard().find("Server is ready") != std::string::npos; });
+    const auto status = [&](const std::string& hosts) {
+      return cluster.natsctl({"status",
+                              "--ssh",
+                              hosts,
+                              "--ssh-config",
+                              (cluster.hosts.dir() / "ssh_config").string(),
+                              "--sudo",
+                              "--system-user",
+                              "sys"});
+    };
+    for (const auto* hosts : {"h1,h2,h3", "h3"}) {
+      const auto shown = status(hosts);
+      INFO(shown.output);
+      CHECK(shown.ok());
+      CHECK(shown.output.find("of user www-data is ignored") != std::string::npos);
+    }
+    // Now nothing shows which of the two is the server.
+    cluster.hosts.on(
+        "h3",
+        "systemctl stop nats-server; setsid setpriv --reuid nats /usr/sbin/nats-server "
+        "-c /etc/nats-server.conf >/dev/null 2>&1 </dev/null &");
+    support::eventually("the member runs without its unit",
+                        [&] { return status("h1,h2,h3").ok(); });
+    const auto undecided = status("h3");
+    INFO(undecided.output);
+    CHECK_FALSE(undecided.ok());
+    CHECK(undecided.output.find("by its URL") != std::string::npos);
+    CHECK(heard().find("CONNECT") == std::string::npos);
+  }
+
+  TEST_CASE("a plan with two swapped hosts is an error") {
+    const SmallHosts cluster;
+    const auto check = [&](const std::string& first, const std::string& second) {
+      const auto plan = cluster.dir.file("plan.yaml",
+                                         fmt::format(R"(apiVersion: natsctl/v1
+kind: ClusterPlan
+release: {{ version: {} }}
+system_auth: {{ user: sys, password_env: NATS_SYSTEM_PASSWORD }}
+temp_node: {{ use: never, executor: {{ host: h1 }} }}
+excluded_servers: [b]
+defaults:
+  config: /etc/nats-server.conf
+  executor: {{ type: ssh, sudo: true, service: nats-server, ssh_config: {} }}
+nodes:
+  - {{ name: a, client: 10.78.0.1:4222, route: 10.78.0.1:6222, executor: {{ host: {} }} }}
+  - {{ name: c, client: 10.78.0.3:4222, route: 10.78.0.3:6222, executor: {{ host: {} }} }}
+)",
+                                                     support::old_server().version,
+                                                     (cluster.hosts.dir() / "ssh_config").string(),
+                                                     first,
+                                                     second));
+      return cluster.natsctl({"check", plan, "--playbook", "restart"});
+    };
+    const auto right = check("h1", "h3");
+    CHECK_MESSAGE(right.ok(), right.output);
+    const auto swapped = check("h3", "h1");
+    CHECK_MESSAGE(support::finds(swapped.output, "wrong-server"), swapped.output);
+    CHECK_MESSAGE(swapped.output.find("Its host h3 runs") != std::string::npos, swapped.output);
   }
 
   TEST_CASE("a stopped unit is shown as down, also if only another host is named") {

@@ -3,6 +3,8 @@
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/text.h"
+#include "platform/discovery.h"
+#include "platform/host/host_executor.h"
 #include "platform/platform.h"
 #include "tests/skip.h"
 #include "tests/support/executor_contract.h"
@@ -181,6 +183,67 @@ TEST_SUITE("platform: least privilege") {
     REQUIRE_FALSE(refused);
     CHECK(refused.error().what.find("user 4711") != std::string::npos);
     CHECK_FALSE(fs::exists(node.executor.dir));
+  }
+
+  TEST_CASE_FIXTURE(SharedHost, "a temporary node is known by the record of its start") {
+    const auto config = dir.file("state/A.conf", "listen: " + node.client.text());
+    const auto found = [&] {
+      return platform::inspect_local_server(node.client)->temp_node_config;
+    };
+    REQUIRE(executor->stage(to_stage(support::old_server())));
+    REQUIRE(executor->activate(support::old_server().version));
+    platform::StartSpec spec{{"-c", config}};
+    SUBCASE("natsctl starts it as a temporary node") {
+      spec.ttl = std::chrono::minutes(1);
+    }
+    SUBCASE("natsctl starts it as a member") {}
+    REQUIRE(executor->start(spec));
+    until_listening();
+    CHECK(found() == (spec.ttl ? config : fs::path()));
+  }
+
+  TEST_CASE_FIXTURE(SharedHost, "the server's user cannot forge the record of a temporary node") {
+    if (lacks_root()) return;
+    const auto found = [&] {
+      return platform::inspect_local_server(node.client)->temp_node_config;
+    };
+    const auto record = [&] {
+      return fmt::format("{} {} x\n", pid, base::identify(pid)->start_ticks);
+    };
+    const auto start_in = [&](const std::string& directory) {
+      const auto config = dir.file(directory + "/x.conf", "");
+      start_with(fmt::format(R"(program=$1; shift; exec $as_user "$program" -c {} "$@")",
+                             config.string()));
+    };
+    SUBCASE("in a directory of its own") {
+      start_in("own");
+      dir.file("own/temporary", record());
+      CHECK(found().empty());
+    }
+    SUBCASE("by naming the directory of another process") {
+      start_in("state");
+      dir.file("state/temporary", "1 1 x\n");
+      CHECK(found().empty());
+      dir.file("state/temporary", record());
+      CHECK(found() == dir / "state/x.conf");
+    }
+    CHECK(platform::inspect_local_server(node.client)->user != "");
+  }
+
+  TEST_CASE_FIXTURE(SharedHost, "a server cannot share the directory of another one by its name") {
+    start_with(R"(exec "$@")");
+    REQUIRE(executor->adopt(support::old_server().version));
+    const auto is_refused = [](const plan::Node& other) {
+      const auto found = platform::make_executor(other)->audit({});
+      return found && !findings::with_id(*found, "directory-unusable").empty();
+    };
+    CHECK_FALSE(is_refused(node));
+    const auto response =
+        platform::run_host_script(*net::local_transport(),
+                                  {},
+                                  {"directory", node.executor.dir, "1", "", "", "other.service"});
+    REQUIRE(response);
+    CHECK(response->value("other") == std::to_string(pid));
   }
 
   TEST_CASE_FIXTURE(SharedHost, "a new server has the rights of its model") {

@@ -33,6 +33,7 @@ class FakeExecutor final : public platform::Executor {
   std::map<std::string, std::string> files;  // written by write_file()
   std::string output;                        // returned by last_output()
   std::string package;                       // returned by find_package()
+  std::string server_id;                     // returned by ask_server_id()
   base::CommandResult outcome;               // result of every run()
   bool executes_commands = false;            // run() executes them on this host instead
   std::function<void()> on_start = [] {};
@@ -42,6 +43,8 @@ class FakeExecutor final : public platform::Executor {
   void run_foreign(const std::vector<int>& ports);
 
   base::Result<platform::Facts> facts() override;
+
+  base::Result<std::string> ask_server_id() override { return server_id; }
 
   std::string find_package(const std::string& /*version*/) override { return package; }
 

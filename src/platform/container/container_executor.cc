@@ -14,6 +14,7 @@
 #include "platform/container/container_names.h"
 #include "platform/container/container_ports.h"
 #include "platform/go_arch.h"
+#include "platform/host/host_executor.h"
 #include "platform/host/host_record_store.h"
 #include "platform/last_output.h"
 #include "platform/platform.h"
@@ -168,6 +169,10 @@ Result<Facts> ContainerExecutor::facts() {
                    .image = current.image_name};
   if (!activation) facts.active_release = facts.running->release;
   return facts;
+}
+
+Result<std::string> ContainerExecutor::ask_server_id() {
+  return ask_host_for_server_id(node_);
 }
 
 Result<findings::Findings> ContainerExecutor::audit(const ConfigSummary& /*config*/) {

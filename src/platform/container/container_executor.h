@@ -40,6 +40,7 @@ class ContainerExecutor final : public Executor {
 
   base::Result<Facts> facts() override;
   base::Result<ServerContext> context() override;
+  base::Result<std::string> ask_server_id() override;
   base::Result<findings::Findings> audit(const ConfigSummary& config) override;
   base::Result<findings::Findings> audit_release(const plan::Release& release) override;
   std::vector<std::string> describe_change(const plan::Release& release) override;

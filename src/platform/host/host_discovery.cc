@@ -24,23 +24,24 @@ using base::ErrorCode;
 using base::Result;
 
 // Fails for a unit of another user's service manager, which natsctl's user cannot control.
-Result<void> set_owner(Installation& installation, const FoundUnit& unit) {
+Result<void> set_runner(Installation& installation, const Runner& runner) {
   auto& spec = installation.executor;
-  if (unit.name.empty() || !unit.other_user.empty())
-    installation.ordinary_user = unit.ordinary_user;
-  if (!unit.other_user.empty()) {
+  installation.user = runner.user;
+  installation.is_service = runner.is_service;
+  installation.temp_node_config = runner.temp_node_config;
+  if (!runner.other_user.empty()) {
     const auto host = spec.host.substr(spec.host.find('@') + 1);
     return Error(
         ErrorCode::refused,
         fmt::format("the server runs as unit {} of the service manager of user {}; {}",
-                    unit.name,
-                    unit.other_user,
+                    runner.unit,
+                    runner.other_user,
                     host.empty()
-                        ? "run natsctl as " + unit.other_user
-                        : fmt::format("log in as {0}: --ssh {0}@{1}", unit.other_user, host)));
+                        ? "run natsctl as " + runner.other_user
+                        : fmt::format("log in as {0}: --ssh {0}@{1}", runner.other_user, host)));
   }
-  spec.service = unit.name;
-  spec.user_unit = unit.is_user_unit;
+  spec.service = runner.unit;
+  spec.user_unit = runner.is_user_unit;
   return {};
 }
 
@@ -71,9 +72,9 @@ Candidate candidate_of(const DiscoveredProcess& server,
                        .host = address,
                        .busy = server.busy_ports},
       .listens = listening_addresses(server, address)};
-  if (const auto owned = set_owner(candidate.installation, server.unit); !owned)
+  if (const auto owned = set_runner(candidate.installation, server.runner); !owned)
     candidate.problem = owned.error().what;
-  if (server.binary.empty() && !server.unit.ordinary_user.empty())
+  if (server.binary.empty() && !server.runner.user.empty())
     candidate.problem = "the server runs as another user; log in as that user, or pass --sudo";
   return candidate;
 }
@@ -121,7 +122,7 @@ Result<Installation> inspect_local_server(const plan::Address& listens) {
   const auto response =
       run_host_script(*net::local_transport(), {}, {"unit-of", text, installation.binary.string()});
   installation.is_binary_trusted = response && response->is_set("trusted");
-  if (response) TRY(set_owner(installation, read_unit(*response, text)));
+  if (response) TRY(set_runner(installation, read_runner(*response, text)));
   return installation;
 }
 

@@ -134,6 +134,25 @@ Result<HostResponse> run_host_script(net::Transport& transport,
   return response;
 }
 
+Result<std::string> ask_host_for_server_id(const plan::Node& node) {
+  const bool asks_monitoring = node.monitor && !node.monitor_tls;
+  const auto& address = asks_monitoring ? node.monitor : node.client;
+  if (!node.executor.is_remote() || node.executor.is_local_to_remote_host(address))
+    return std::string();
+  const auto url = node.monitor_url() + "/varz";
+  const auto request =
+      fmt::format("GET {} HTTP/1.0\r\n\r\n", url.substr(url.find('/', url.find("//") + 2)));
+  const plan::ExecutorSpec login{
+      .type = "ssh", .host = node.executor.host, .ssh_config = node.executor.ssh_config};
+  return TRY(run_host_script(*net::ssh_transport(login),
+                             login,
+                             {"server-id",
+                              std::to_string(address.port),
+                              proc_net_address(address.host) + "?",
+                              asks_monitoring ? request : ""}))
+      .value("id");
+}
+
 Result<std::vector<std::string>> next_arguments(const StartSpec& spec,
                                                 const ServerContext& predecessor) {
   if (spec.args.empty())
@@ -234,6 +253,10 @@ Result<Facts> HostExecutor::facts() {
   remember_identity(response);
   seen_process_ = response.process();
   return read_facts(response, dir_);
+}
+
+Result<std::string> HostExecutor::ask_server_id() {
+  return ask_host_for_server_id(node_);
 }
 
 // A server must not get natsctl's rights by exiting at the right moment, so this is never cleared.
@@ -351,7 +374,7 @@ Result<findings::Findings> HostExecutor::audit_server(const base::ProcessId& id)
 }
 
 Result<findings::Findings> HostExecutor::audit(const ConfigSummary& /*config*/) {
-  auto found = TRY(audit_mount());
+  auto found = TRY(audit_directory());
   if (!node_.executor.service.empty()) {
     findings::append(found, TRY(audit_unit_and_directory()));
   } else if (const auto current = TRY(facts()); current.running) {
@@ -360,10 +383,14 @@ Result<findings::Findings> HostExecutor::audit(const ConfigSummary& /*config*/) 
   return found;
 }
 
-Result<findings::Findings> HostExecutor::audit_mount() {
-  const auto mount = TRY(run_script({"noexec", dir_.string()})).value("mount");
-  if (mount.empty()) return findings::Findings();
-  return findings::Findings{directory_not_executable(node_, mount)};
+Result<findings::Findings> HostExecutor::audit_directory() {
+  const auto response = TRY(run_script(server_search_arguments("directory")));
+  findings::Findings found;
+  if (const auto other = response.value("other"); !other.empty())
+    found.push_back(directory_in_use(node_, other));
+  if (const auto mount = response.value("mount"); !mount.empty())
+    found.push_back(directory_not_executable(node_, mount));
+  return found;
 }
 
 Result<findings::Findings> HostExecutor::audit_unit_and_directory() {

@@ -23,6 +23,7 @@
 //   DIR/server                                            without a unit: "PID START RELEASE"
 //   DIR/start.sh, server.log                              for plain processes
 //   DIR/job.sh, job.log, job.failed, lock, silent         see restart.sh
+//   DIR/temporary                                         PID, start time and name of a temporary node
 //
 // A systemd unit runs its own program with its own arguments, see unit_program.h. It also has:
 //
@@ -42,6 +43,7 @@ class HostExecutor final : public Executor {
 
   base::Result<Facts> facts() override;
   base::Result<ServerContext> context() override;
+  base::Result<std::string> ask_server_id() override;
   base::Result<findings::Findings> audit(const ConfigSummary& config) override;
   std::string find_package(const std::string& version) override;
   base::Result<findings::Findings> audit_release(const plan::Release& release) override;
@@ -92,7 +94,7 @@ class HostExecutor final : public Executor {
   base::Result<HostResponse> begin_job(const std::string& verb, const RestartSpec& spec);
   base::Result<HostResponse> wait_for_job(HostResponse response);
   base::Result<UnitProgram> unit_program(const std::string& planned_version = {});
-  base::Result<findings::Findings> audit_mount();
+  base::Result<findings::Findings> audit_directory();
   base::Result<findings::Findings> audit_unit_and_directory();
   void remember_identity(const HostResponse& response);
   base::Result<std::string> login();
@@ -135,6 +137,9 @@ base::Result<HostResponse> run_host_script(net::Transport& transport,
                                            const plan::ExecutorSpec& spec,
                                            const std::vector<std::string>& arguments,
                                            base::Command command_options = {});
+
+// Does ServerControl::ask_server_id() for a process or a container of the node's host.
+base::Result<std::string> ask_host_for_server_id(const plan::Node& node);
 
 // Explains a failure of the script on the host and suggests a remedy. Pure.
 base::Error host_error(const std::string& host,

@@ -133,11 +133,13 @@ Facts read_facts(const HostResponse& response, const plan::fs::path& dir) {
   return facts;
 }
 
-FoundUnit read_unit(const HostResponse& response, const std::string& pid) {
-  return {.name = response.value("unit." + pid),
+Runner read_runner(const HostResponse& response, const std::string& pid) {
+  return {.user = response.value("user." + pid),
+          .unit = response.value("unit." + pid),
           .is_user_unit = response.is_set("user_unit." + pid),
           .other_user = response.value("other_user." + pid),
-          .ordinary_user = response.value("ordinary_user." + pid)};
+          .is_service = response.is_set("service." + pid),
+          .temp_node_config = response.value("temporary." + pid)};
 }
 
 std::vector<DiscoveredProcess> read_servers(const HostResponse& response) {
@@ -146,7 +148,7 @@ std::vector<DiscoveredProcess> read_servers(const HostResponse& response) {
     DiscoveredProcess server{.binary = response.value("program." + pid),
                              .directory = response.value("directory." + pid),
                              .command = response.values("argument." + pid),
-                             .unit = read_unit(response, pid),
+                             .runner = read_runner(response, pid),
                              .home = response.value("home"),
                              .is_unprivileged = response.is_set("unprivileged"),
                              .listens = {},

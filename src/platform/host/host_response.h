@@ -38,22 +38,24 @@ class HostResponse {
 // Parses the response to `facts`. `dir` is the node's directory on the host.
 Facts read_facts(const HostResponse& response, const plan::fs::path& dir);
 
-// The systemd unit whose main process is a given server.
-struct FoundUnit {
-  std::string name = {};      // empty if there is none
+// Who runs a server. The process has no influence on any of this.
+struct Runner {
+  std::string user = {};      // empty for root and for natsctl's own
+  std::string unit = {};      // the systemd unit whose main process it is; empty if there is none
   bool is_user_unit = false;  // belongs to the service manager of natsctl's user (systemctl --user)
-  std::string other_user = {};     // set if it belongs to another user's service manager
-  std::string ordinary_user = {};  // of the process; empty for a system user and for natsctl's own
+  std::string other_user = {};  // set if it belongs to another user's service manager
+  bool is_service = false;      // this and the next as in Installation
+  plan::fs::path temp_node_config = {};
 };
 
-FoundUnit read_unit(const HostResponse& response, const std::string& pid);
+Runner read_runner(const HostResponse& response, const std::string& pid);
 
 // A NATS server running on a host, whether or not natsctl started it.
 struct DiscoveredProcess {
   plan::fs::path binary;             // empty if the process cannot be inspected
   plan::fs::path directory;          // working directory
   std::vector<std::string> command;  // the complete command line
-  FoundUnit unit;
+  Runner runner;
   plan::fs::path home;           // home directory of natsctl's user on the host
   bool is_unprivileged = false;  // that user can neither become root nor write /var/lib/natsctl
   std::vector<plan::Address> listens;  // hosts as in /proc: "0.0.0.0" for all interfaces

@@ -114,11 +114,6 @@ main_pid() { # UNIT
   [ "${pid:-0}" != 0 ] && echo "$pid"
 }
 
-ordinary_user() { # PID -> its real user, unless that is a system user or natsctl's own
-  uid=$(awk '$1 == "Uid:" {print $2}' "/proc/$1/status" 2>/dev/null)
-  [ "${uid:-0}" -lt 1000 ] || [ "$uid" = "$(id -u)" ] || id -nu "$uid" 2>/dev/null || echo "$uid"
-}
-
 # PID: prints the unit whose main process it is, and whether that belongs to the user's own service manager or to another user's
 found_unit() (
   group=$(grep -m 1 -E '^(0:|[0-9]+:name=systemd):.*\.service$' "/proc/$1/cgroup") || return 0
@@ -142,6 +137,35 @@ unit_of() { # PID -> the unit whose main process it is
     case $line in *.service) unit=${line##*/} ;; esac
   done <"/proc/$1/cgroup"
   [ -z "$unit" ] || [ "$(main_pid "$unit")" != "$1" ] || echo "$unit"
+}
+
+# PID: prints who runs the process, from sources that it cannot influence. Sets `runner` to its user, unless that is root or natsctl's
+# own, and `is_service` if a unit starts it as a NATS server. Any main process of a unit could give itself that name.
+describe_runner() {
+  runner=unknown is_service=''
+  if read_identity "$1" 2>/dev/null && is_genuine "$1"; then
+    case $user in 0 | "$own_user") runner= ;; *) runner=$(id -nu "$user" 2>/dev/null) || runner=$user ;; esac
+  fi
+  field "user.$1" "$runner"
+  units_found=$(found_unit "$1")
+  [ -z "$units_found" ] || echo "$units_found"
+  case $units_found in
+    *"$newline"*) ;; # a user's own service manager starts what that user wants
+    unit.*) ! is_server_binary "$(started_program "${units_found#* }")" || { is_service=yes; echo "service.$1 yes"; } ;;
+  esac
+  temp_node_config "$1"
+}
+
+# PID, after read_identity: prints the config of a temporary node that natsctl has started. The arguments only say where to look for the
+# record. That counts if nobody but root and natsctl's user can write there, or if the process has all of natsctl's rights anyway.
+temp_node_config() {
+  record=$(words_of "$1" '' 2>/dev/null | sed -n '3s|^\(/.*\)/[^/]*[.]conf$|\1|p')
+  [ -n "$record" ] && { [ -e "$record/temporary" ] || [ ! -x "$record" ]; } || return 0
+  record=$(resolve "$record" 2>/dev/null)/temporary
+  { ! is_root && [ "$user" = "$own_user" ]; } || ! find_writers "$record" || return 0
+  $root test -f "$record" || return 0
+  line=$(as_reader "$record" cat "$record")
+  [ "${line% *}" != "$1 $(start_ticks "$1")" ] || field "temporary.$1" "${record%/*}/${line##* }.conf"
 }
 
 session_of() { sed 's/.*) //' "/proc/$1/stat" | cut -d' ' -f4; } # PID
@@ -357,11 +381,33 @@ TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Ni
     : ;;
   program) # DIR UNIT VERSION
     describe_program "$@" ;;
-  noexec) # DIR -> the mount point of its file system, if that runs no programs
+  directory) # DIR PORT HOST PIDFILE UNIT: another server that uses DIR, and the mount point of its file system if that runs no programs
+    if [ -e "$1/context" ]; then
+      at=$(as_reader "$1/context" sed -n '/^environment$/q; s/^unit //p' "$1/context" 2>/dev/null)
+      other=$([ -z "$at" ] || main_pid "$at")
+      { read -r pid start _ <"$1/server"; } 2>/dev/null && alive "$pid" "$start" && other=$pid
+      [ -z "$other" ] || [ "$other" = "$(find_server "$@")" ] || echo "other $other"
+    fi
     at=$1
     until [ -e "$at" ]; do at=$(dirname "$at"); done
     at=$(findmnt -no OPTIONS,TARGET -T "$at" 2>/dev/null | tail -n 1)
     case ,${at%% *}, in *,noexec,*) field mount "/${at#* /}" ;; esac ;;
+  server-id) # PORT HOST REQUEST -> the ID in what the listener of this host responds
+    inode=$(listener "$1" "$2")
+    at=$(listening | awk -v inode="$inode" '$2 == inode { sub(/:.*/, "", $1); print $1 }')
+    # shellcheck disable=SC2046,SC2183
+    case $at in
+      '') exit 0 ;;
+      00000000 | 00000000000000000000000000000000) at=127.0.0.1 ;;
+      ????????) at=$(printf %d.%d.%d.%d $(echo "$at" | sed 's/\(..\)\(..\)\(..\)\(..\)/0x\4 0x\3 0x\2 0x\1/')) ;;
+      *) exit 0 ;;
+    esac
+    # shellcheck disable=SC2016
+    if command -v bash >/dev/null; then
+      timeout 2 bash -c 'exec 3<>"/dev/tcp/$0/$1" && printf %s "$2" >&3 && grep -am 1 server_id <&3' "$at" "$1" "$3"
+    else
+      printf %s "$3" | timeout 2 nc "$at" "$1"
+    fi 2>/dev/null | sed -n 's/.*"server_id": *"\([A-Za-z0-9]*\)".*/id \1/p' ;;
   offer) # DIR PORT HOST PIDFILE UNIT VERSION: the package from which the node gets that release, if any
     at=$1/releases/$6
     if [ -e "$at/package.deb" ] && [ -e "$at/nats-server" ]; then
@@ -573,15 +619,14 @@ TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Ni
   forget) # DIR
     wait_for_job "$1"
     [ ! -d "$1" ] || (cd "$1" && $root rm -rf current previous releases server context start.sh server.log program activating held attributes \
-      job.sh job.log job.failed lock silent) || exit 1
+      job.sh job.log job.failed lock silent temporary) || exit 1
     $root rmdir "$1" 2>/dev/null
     : ;;
   supervisor) # PID
     find_supervisor "$1" ;;
   unit-of) # PID PROGRAM: also says whether natsctl may run that program with its own rights
     read_identity "$1" && ! find_writers "$2" && { [ "$user" = "$own_user" ] || is_server_binary "$2"; } && echo "trusted yes"
-    field "ordinary_user.$1" "$(ordinary_user "$1")"
-    found_unit "$1" ;;
+    describe_runner "$1" ;;
   servers) # all NATS servers on this host
     check_sudo
     echo "home $HOME"
@@ -594,13 +639,11 @@ TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Ni
       [ -n "$(start_ticks "$pid")" ] || continue
       echo "server $pid"
       words_of "$pid" "argument.$pid "
-      guest=$(ordinary_user "$pid")
-      field "ordinary_user.$pid" "$guest"
-      name=$(program "$pid") || [ -n "$guest" ] || [ -z "$(start_ticks "$pid")" ] || not_inspectable "$pid"
+      describe_runner "$pid"
+      name=$(program "$pid") || [ "${runner:+other}$is_service" = other ] || [ -z "$(start_ticks "$pid")" ] || not_inspectable "$pid"
       field "program.$pid" "${name% (deleted)}"
       field "directory.$pid" "$(target "$at/cwd")"
       sockets "$pid" "socket.$pid"
-      found_unit "$pid"
     done
     : ;;
   *) fail "unknown verb '$verb'" ;;

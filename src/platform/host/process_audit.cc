@@ -113,6 +113,13 @@ void add_lost_attribute(AuditReport& report,
 
 }  // namespace
 
+findings::Finding directory_in_use(const plan::Node& node, const std::string& pid) {
+  return kDirectoryUnusable.at(
+      node.name,
+      fmt::format("{} belongs to another server, process {}.", node.executor.dir.string(), pid),
+      "Set executor.dir to a directory of its own.");
+}
+
 findings::Finding directory_not_executable(const plan::Node& node, const std::string& mount) {
   return kDirectoryUnusable.at(
       node.name,
@@ -146,17 +153,17 @@ findings::Findings audit_supervisor(const HostResponse& parents, const plan::Nod
   if (!supervisor.empty())
     return report(fmt::format("The server runs under {}.", supervisor), set_commands);
   for (const auto& pid : parents.values("process")) {
-    const auto unit = read_unit(parents, pid);
-    if (unit.name.empty() || !unit.other_user.empty()) continue;
+    const auto runner = read_runner(parents, pid);
+    if (runner.unit.empty() || !runner.other_user.empty()) continue;
     if (pid != parents.value("process")) {
       return report(
-          fmt::format("The systemd unit {} runs the server through a wrapper.", unit.name),
+          fmt::format("The systemd unit {} runs the server through a wrapper.", runner.unit),
           set_commands);
     }
-    return report(fmt::format("The systemd unit {} runs the server.", unit.name),
+    return report(fmt::format("The systemd unit {} runs the server.", runner.unit),
                   fmt::format("Add `service: {}{}` to executor.",
-                              unit.name,
-                              unit.is_user_unit ? ", user_unit: true" : ""));
+                              runner.unit,
+                              runner.is_user_unit ? ", user_unit: true" : ""));
   }
   const auto shell = parents.value("loop");
   if (shell.empty()) return {};

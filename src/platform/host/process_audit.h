@@ -20,6 +20,10 @@ findings::Finding directory_inaccessible(const plan::Node& node,
                                          const ServerContext& running,
                                          const std::string& directory);
 
+// Returns the finding for an executor.dir that the server with this PID uses. Its name is chosen by a
+// server, which could otherwise put its binary in the place of another one's.
+findings::Finding directory_in_use(const plan::Node& node, const std::string& pid);
+
 // Returns the finding for an executor.dir on a file system that is mounted with `noexec`.
 findings::Finding directory_not_executable(const plan::Node& node, const std::string& mount);
 

@@ -27,10 +27,12 @@ is_server_binary() { # PATH; it is not run, since a script would start a server
   [ "$(as_reader "$1" head -c 2 "$1" 2>/dev/null | tr -d '\0')" != '#!' ]
 }
 
+started_program() { property ExecStart "$1" | sed -n '1s/^{ path=\(.*\) ; argv\[\]=.*/\1/p'; } # UNIT
+
 # DIR UNIT -> the path of the server binary that the next start of the unit runs. Behind a wrapper, that is the one that the wrapper
 # has started last.
 named_program() (
-  started=$(property ExecStart "$2" | sed -n '1s/^{ path=\(.*\) ; argv\[\]=.*/\1/p')
+  started=$(started_program "$2")
   case $started in /* | '') ;; *) started=$(command -v "$started") ;; esac
   if is_server_binary "$started"; then
     echo "$started"
@@ -40,8 +42,9 @@ named_program() (
     case $named in /*) ;; *) named=$(program "$pid") || exit 1 ;; esac
     named=${named% (deleted)}
     # A process can claim any name, and must not make root replace another program.
-    case ${named#"${named%/*/*}"} in *nats*) ;; *) [ "$named" = "$started" ] || fail "$2 runs $named, and neither its name nor that of its directory has 'nats'" ;; esac
-    [ "$(as_reader "$named" head -c 4 "$named" | tr -cd ELF)" = ELF ] || ! $root test -e "$named" || fail "$named is no binary"
+    [ "$named" = "$started" ] || is_server_binary "$named" || fail "$2 runs $named, whose name does not begin with nats-server"
+    [ "$(as_reader "$named" head -c 4 "$named" | tr -cd ELF)" = ELF ] || { ! $root test -e "$named" && [ "$named" = "$(cat "$1/program" 2>/dev/null || echo "$started")" ]; } ||
+      fail "$named is no binary"
     echo "$named"
   else
     cat "$1/program" 2>/dev/null

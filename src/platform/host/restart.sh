@@ -203,6 +203,7 @@ start_process() { # TTL NAME
   $login setsid env -i sh "$dir/start.sh" >>"$dir/server.log" 2>&1 9<&- &
   server=$!
   server_start=$(start_ticks "$server")
+  [ "$1" = 0 ] || echo "$server ${server_start:-0} $2" >"$dir/temporary" # see temp_node_config
   within 5 0.02 has_left_script
   has_exited "$server" "${server_start:=0}" || record_server
   # Other operators find the server only by its port.
@@ -225,5 +226,5 @@ watch_server() {
     touch "$dir/silent" || sleep 1
     within "$1" 0.3 has_news || kill -s USR2 "$server"
   done
-  rm -rf -- "$dir/silent" "$dir/start.sh" "$dir/context" "$dir/$2.conf" "$dir/$2.pem" "$dir/accounts"
+  rm -rf -- "$dir/temporary" "$dir/silent" "$dir/start.sh" "$dir/context" "$dir/$2.conf" "$dir/$2.pem" "$dir/accounts"
 }
