@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nats/config_writer.h"
 
+#include "base/text.h"
+
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <limits>
@@ -43,20 +46,30 @@ std::string quoted(const std::string& text) {
 }
 
 bool plain_key(const std::string& key) {
-  return !key.empty() && key != "include" &&
+  return !key.empty() && !base::equals_ignoring_case(key, "include") &&
          key.find_first_not_of(
              "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.") ==
              std::string::npos;
 }
 
+// Returns whether nats-server reads the key as one word without quotes.
+bool is_one_word(const std::string& key) {
+  const auto is_part = [](unsigned char c) { return c > ' ' && c < 0x7f && c != ':' && c != '='; };
+  return plain_key(key.substr(0, 1)) && std::ranges::all_of(key, is_part);
+}
+
 // Quoted keys do not support escapes, so this uses the kind of quote that the key does not contain.
-// A key that contains both can only have been read unquoted.
+// A key that contains both and is no single word cannot be written. It loses its double quotes,
+// because its parts would otherwise be read as further keys.
 std::string written_key(const std::string& key) {
   if (plain_key(key)) return key;
   for (const char quote : {'"', '\''}) {
     if (key.find(quote) == std::string::npos) return quote + key + quote;
   }
-  return key;
+  if (is_one_word(key)) return key;
+  auto changed = key;
+  std::ranges::replace(changed, '"', '\'');
+  return '"' + changed + '"';
 }
 
 // Always writes digits on both sides of the decimal point, because "1e+06" would be read as text.

@@ -49,6 +49,19 @@ TEST_SUITE("nats: config writer") {
     CHECK(nats::write_config(*again) == text);
   }
 
+  TEST_CASE("no key is read back as an include, a variable or further keys") {
+    for (const auto* key : {"INCLUDE", "a'\": 1\nlog_file", "a'\": $HOME\nb", "#'\"", "a'b\"c"}) {
+      auto config = ConfigValue::map();
+      config.set(key, ConfigValue::map());
+      const auto text = nats::write_config(config);
+      CAPTURE(text);
+      const auto again = nats::parse_config(text, "again.conf");
+      REQUIRE(again);
+      REQUIRE(again->fields().size() == 1);
+      CHECK(again->fields().front().key.size() == std::string(key).size());
+    }
+  }
+
   TEST_CASE("keys that were referenced as variables stay marked, at every level") {
     const auto config = nats::parse_config(R"(
       SITE: berlin
