@@ -6,6 +6,7 @@
 #include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
 #include "platform/temp_node_neighbor.h"
+#include "platform/version_line.h"
 #include "release/binary_version.h"
 
 #include <algorithm>
@@ -82,31 +83,57 @@ void complete_image(plan::Node& node,
   node.release = std::move(release);
 }
 
-// Copies the binary of the member's running image into the cache, and checks that it runs here.
-Result<plan::fs::path> copy_from_image(platform::Executor& executor, const plan::Node& member) {
-  const auto facts = TRY(executor.facts());
-  if (!facts.running) return Error(ErrorCode::not_found, "no server is running");
-  const auto file = cached_binary_of_image(facts.running->binary.string());
-  std::error_code failed;
-  plan::fs::create_directories(file.parent_path(), failed);
-  if (!plan::fs::exists(file, failed)) TRY(platform::copy_server_binary(executor, member, file));
-  TRY(version_of(file));
-  return file;
+// Returns the release of a server on another host: from monitoring, or else from its image, which
+// the engine runs there.
+Result<std::string> remote_version(platform::Executor& executor,
+                                   const platform::RunningServer& server,
+                                   const cluster::Sample* sample) {
+  if (sample && sample->varz) return sample->varz->version;
+  const auto result = TRY(executor.run({{server.binary.string(), "-v"}, std::chrono::seconds(10)}));
+  auto version = platform::version_in(result.output);
+  if (version.empty()) return Error(ErrorCode::protocol, "the image does not report its version");
+  return version;
 }
 
-// A temporary process next to containers runs their binary, so that an upgrade of images
-// needs no download. If that fails, it gets the official binary like any other process.
-void complete_temp_binary(plan::Plan& plan, platform::Executors& executors) {
+// Copies the binary of the member's running image into the cache. The copy from another host is
+// only uploaded to that host again. It must not run here (I30), so it is not executable.
+Result<plan::Release> copy_from_image(platform::Executor& executor,
+                                      const plan::Node& member,
+                                      const cluster::Snapshot& now) {
+  const auto facts = TRY(executor.facts());
+  if (!facts.running) return Error(ErrorCode::not_found, "no server is running");
+  plan::Release release;
+  release.binary = cached_binary_of_image(member.executor.host, facts.running->binary.string());
+  std::error_code failed;
+  plan::fs::create_directories(release.binary.parent_path(), failed);
+  if (!plan::fs::exists(release.binary, failed))
+    TRY(platform::copy_server_binary(executor, member, release.binary));
+  if (!platform::traits_of(member.executor).is_behind_ssh) {
+    release.version = TRY(version_of(release.binary));
+    return release;
+  }
+  plan::fs::permissions(release.binary, plan::fs::perms::owner_read, failed);
+  release.version = TRY(remote_version(executor, *facts.running, now.find(member.name)));
+  return release;
+}
+
+// A temporary process runs the binary of a container of its own host, so that an upgrade of images
+// needs no download. If there is none, it gets the official binary like any other process.
+void complete_temp_binary(plan::Plan& plan,
+                          const cluster::Snapshot& now,
+                          platform::Executors& executors) {
   auto& temp = plan.temp_node;
   if (!temp || temp->use == plan::TempNode::Use::never || !temp->binary.empty() ||
-      !plan.release.binary.empty() || platform::traits_of(temp->node.executor).uses_images)
+      !plan.release_of(temp->node).binary.empty() ||
+      platform::traits_of(temp->node.executor).uses_images)
     return;
   for (const auto& member : plan.nodes) {
     const auto traits = platform::traits_of(member.executor);
     if (!traits.uses_images || traits.has_ephemeral_address || !executors.contains(member.name))
       return;
-    if (const auto binary = copy_from_image(*executors.at(member.name), member)) {
-      temp->binary = *binary;
+    if (member.executor.host != temp->node.executor.host) continue;
+    if (const auto release = copy_from_image(*executors.at(member.name), member, now)) {
+      temp->node.release = *release;
       return;
     }
   }
@@ -169,7 +196,7 @@ findings::Findings complete_releases(plan::Plan& plan,
                                      platform::Executors& executors,
                                      const DownloadOptions& options,
                                      ReleaseFor who) {
-  complete_temp_binary(plan, executors);
+  complete_temp_binary(plan, now, executors);
   std::map<std::string, plan::Node*> incomplete;
   std::vector<const plan::Node*> inspected;
   for (auto* node : nodes_with_release(plan, who)) {

@@ -28,7 +28,8 @@ enum class ReleaseFor { all, temp_node };
 // - without release.binary, the package that a host's apt offers, or else the official binary of the
 //   version for the host's platform, downloaded if it is not in the cache yet;
 // - without release.image, the image that each container or Pod runs, with the release's version;
-// - for a temporary process next to containers, TempNode::binary: a copy of their binary.
+// - for a temporary process next to containers, the release of one on its host, with a copy of its
+//   binary. A binary of another host is never run here.
 // Skips nodes that already run the version, can borrow it or have a complete release, so repeated calls are
 // cheap. Does not change the cluster. Returns a finding for each binary or image that is needed and
 // cannot be determined; unreachable hosts are skipped, because other checks report them.

@@ -382,8 +382,8 @@ Result<ReleaseBinary> fetch_release(const std::string& version,
   return Fetch(version, platform, TRY(base_url_of(options)), directory, options).run();
 }
 
-fs::path cached_binary_of_image(const std::string& image_id) {
-  return cache_directory() / "images" / image_id.substr(image_id.find(':') + 1) / "nats-server";
+fs::path cached_binary_of_image(const std::string& host, const std::string& image_id) {
+  return cache_directory() / "images" / base::sha256(host + "\n" + image_id) / "nats-server";
 }
 
 }  // namespace release

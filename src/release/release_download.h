@@ -82,7 +82,8 @@ base::Result<std::string> resolve_version(const std::string& name,
 base::Result<std::filesystem::path> cache_directory_of(const std::string& version,
                                                        const DownloadOptions& options);
 
-// Returns where the cache keeps the binary from the image with this ID.
-std::filesystem::path cached_binary_of_image(const std::string& image_id);
+// Returns where the cache keeps the binary from the image with this ID. An engine can report any ID,
+// so each host has its own entries. `host` is the ssh destination, and empty for this host.
+std::filesystem::path cached_binary_of_image(const std::string& host, const std::string& image_id);
 
 }  // namespace release

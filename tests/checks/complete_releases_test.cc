@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "release/complete_releases.h"
 
+#include "base/files.h"
+#include "release/binary_version.h"
 #include "tests/checks/check_fixture.h"
 #include "tests/support/findings.h"
 #include "tests/support/release_server.h"
@@ -82,6 +84,50 @@ TEST_SUITE("checks: release") {
           "example.com:5000/nats:2.10.27-alpine");
     REQUIRE(found.size() == 1);
     CHECK(support::finds(found, "release-unavailable", "B"));
+  }
+
+  TEST_CASE("the binary of an image runs only on the host of its engine") {
+    CheckFixture before;
+    support::ReleaseServer downloads;  // with a cache of its own
+    downloads.publish_script("2.10.27", "linux-amd64");
+    before.plan.release = {.version = "2.10.27", .binary = {}, .sha256 = {}, .image = "nats:2"};
+    before.plan.release.mirror = downloads.url();
+    auto& temp = before.plan.temp_node->node;
+    std::string engine = "h1";
+    SUBCASE("a remote engine and a temporary node on its host") {
+      temp.executor = {.type = "ssh", .host = "h1"};
+    }
+    SUBCASE("a remote engine and a temporary node on this host") {}
+    SUBCASE("a local engine") {
+      engine = "";
+    }
+    for (auto& node : before.plan.nodes) {
+      node.executor = {.type = "docker", .host = engine};
+      before.host(node.name).state.running->binary = "sha256:5f0c";
+    }
+    const auto copy = release::cached_binary_of_image(engine, "sha256:5f0c");
+    const auto mark = before.dir / "mark";
+    std::filesystem::create_directories(copy.parent_path());
+    REQUIRE(base::write_file(copy,
+                             "#!/bin/sh\n: >" + mark.string() + "\necho 'nats-server: v2.9.10'\n",
+                             base::FileMode::executable));
+    const auto now = before.cluster.snapshot(before.clock.now());
+    CHECK(release::complete_releases(before.plan, now, before.executors).empty());
+    const auto release = release::release_of_temp(before.plan);
+    REQUIRE(release);
+    const bool is_near = temp.executor.host == engine;
+    CHECK(release->version == (is_near ? "2.9.10" : "2.10.27"));
+    CHECK((release->binary == copy) == is_near);
+    CHECK(std::filesystem::exists(mark) == engine.empty());
+  }
+
+  TEST_CASE("an engine cannot choose the cache entry of another host, or a path outside") {
+    const auto local = release::cached_binary_of_image("", "sha256:5f0c");
+    for (const auto* id : {"sha256:5f0c", "sha256:../../../bin", "sha256:/usr/bin"}) {
+      const auto remote = release::cached_binary_of_image("h1", id);
+      CHECK(remote != local);
+      CHECK(remote.parent_path().parent_path() == local.parent_path().parent_path());
+    }
   }
 
   TEST_CASE("the new image has the variant of the running one, also if that has only a digest") {
