@@ -56,12 +56,22 @@ findings::Findings check_temp_node(const Input& input) {
   // Configs that cannot be read are another finding.
   const bool has_configs =
       std::ranges::all_of(input.configs, [](const auto& named) { return bool(named.second); });
+  findings::Findings of_config;
   const auto config = playbook::is_access_only(*added)
-                          ? config::write_access_config(input.plan, input.configs)
-                          : config::write_temp_config(input.plan, input.configs);
-  if (!config && has_configs)
+                          ? config::write_access_config(input.plan, input.configs, &of_config)
+                          : config::write_temp_config(input.plan, input.configs, &of_config);
+  const bool lacks_acceptance = !config && !config.error().risks.empty();
+  if (config || (lacks_acceptance && temp->use != plan::TempNode::Use::automatic)) {
+    findings::append(found, std::move(of_config));
+  } else if (lacks_acceptance) {
+    // A node that is only help is omitted, so that the operator gets no further question (I29).
+    const auto risk = findings::blocking(of_config, input.plan.policy.accept).front();
+    found.push_back(platform::kTempNodeRefused.at(
+        node.name, risk.what, fmt::format("If they are meant for NATS, accept {}.", risk.id)));
+  } else if (has_configs) {
     found.push_back(platform::kTempNodeRefused.at(
         node.name, fmt::format("Its config cannot be created: {}.", config.error().what)));
+  }
   if (const auto release = release::release_of_temp(input.plan); !release) {
     found.push_back(platform::kWrongRelease.at(
         node.name,

@@ -1,1 +1,1 @@
-module(config DEPENDS base nats plan net platform cluster)
+module(config DEPENDS base nats findings plan net platform cluster)

@@ -72,6 +72,8 @@ nats::Url first_url_in(const ConfigValue& value) {
 
 // Returns a URL for each address, with the scheme and login of `url`.
 ConfigValue urls_like(nats::Url url, const Addresses& addresses) {
+  // nats-server would take the host from a scheme such as "//example.net/".
+  if (url.scheme != base::url_encode(url.scheme)) url.scheme = "nats";
   auto urls = ConfigValue::list();
   for (const auto& address : addresses) {
     url.host = address.host;
@@ -162,6 +164,10 @@ void ConfigEditor::remove_outputs() {
   erase_keys(tree_, {"pid_file", "ports_file_dir"});
 }
 
+Confinement ConfigEditor::confine(const std::filesystem::path& directory, TlsFiles tls_files) {
+  return config::confine(tree_, directory, tls_files);
+}
+
 void ConfigEditor::replace_paths(const Replace& replace) {
   for_each_block(tree_, [&](ConfigValue& block) {
     for (const auto key : kPathKeys) {
@@ -182,6 +188,11 @@ void ConfigEditor::listen_on(Listener listener, const nats::HostPort& address) {
   auto& block = block_at(tree_, block_of(listener));
   erase_keys(block, {"host", "port", "advertise", "client_advertise"});
   put(block, "listen", address.text());
+}
+
+void ConfigEditor::stop_listening(Listener listener) {
+  if (auto* block = tree_.find(block_of(listener)))
+    erase_keys(*block, {"listen", "host", "port", "advertise"});
 }
 
 void ConfigEditor::advertise(Listener listener, const nats::HostPort& address) {
@@ -344,8 +355,8 @@ void ConfigEditor::remove_jetstream() {
 
 void ConfigEditor::set_store(const std::string& directory, const StorageLimits& defaults) {
   const auto jetstream = config_.jetstream();
+  erase_keys(tree_, {"store_dir", "jetstream.store_dir"});
   if (!jetstream.enabled) return;
-  tree_.remove("store_dir");
   put(tree_, "jetstream.store_dir", directory);
   const auto set_limit = [&](const char* path, std::uint64_t bytes) {
     put(tree_, path, ConfigValue::integer(static_cast<std::int64_t>(bytes)));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "config/known_keys.h"
 #include "config/server_config.h"
 #include "nats/url.h"
 
@@ -19,7 +20,7 @@ struct KeyPair {
 };
 
 // Changes a config in place, to derive that of a temporary node or of a sandbox server from it.
-// Whatever no function mentions is kept, including unknown keys. Pure.
+// Whatever no function mentions is kept, including unknown keys, unless confine() is called. Pure.
 //
 //   auto copy = member;
 //   ConfigEditor editor(copy);
@@ -42,6 +43,10 @@ class ConfigEditor {
   // for monitoring and profiling.
   void remove_outputs();
 
+  // Removes what could give the author of the config access to the server's host (known_keys.h).
+  // Call it after the paths have been replaced.
+  Confinement confine(const std::filesystem::path& directory, TlsFiles tls_files);
+
   // Replaces the paths of certificates, keys, the store and the account directory.
   void replace_paths(const Replace& replace);
 
@@ -53,6 +58,7 @@ class ConfigEditor {
 
   // Adds the listener if it is missing, and removes its advertised address.
   void listen_on(Listener listener, const nats::HostPort& address);
+  void stop_listening(Listener listener);  // keeps its remote servers; not for clients
   void advertise(Listener listener, const nats::HostPort& address);
   void remove(Listener listener);  // with its whole block; not for clients
   void monitor_on(const nats::HostPort& address);
@@ -108,7 +114,7 @@ class ConfigEditor {
 
   void remove_jetstream();
 
-  // `defaults` are set where the config has no limit. Does nothing without JetStream.
+  // `defaults` are set where the config has no limit. Without JetStream, it removes the store.
   void set_store(const std::string& directory, const StorageLimits& defaults);
 
  private:

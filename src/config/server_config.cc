@@ -2,8 +2,8 @@
 #include "config/server_config.h"
 
 #include "base/text.h"
-#include "config/key_aliases.h"
 #include "config/key_paths.h"
+#include "config/known_keys.h"
 #include "config/server_args.h"
 #include "nats/config_writer.h"
 #include "nats/protocol.h"

@@ -82,7 +82,7 @@ class ServerConfig {
   ServerConfig() = default;
   explicit ServerConfig(nats::ConfigValue file, const std::vector<std::string>& args = {});
 
-  // All keys, also unknown ones, without aliases (key_aliases.h).
+  // All keys, also unknown ones, without aliases (known_keys.h).
   const nats::ConfigValue& tree() const { return tree_; }
 
   // Returns a config file with the same effect, without includes.

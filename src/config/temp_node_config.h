@@ -3,6 +3,7 @@
 
 #include "base/result.h"
 #include "config/read_config.h"
+#include "findings/finding.h"
 #include "plan/plan.h"
 #include "platform/executor.h"
 
@@ -20,6 +21,10 @@
 // Omitted: JetStream and its store (the temporary node must not become a peer of Raft groups),
 // client_advertise, log and PID files; leafnode, websocket and mqtt listeners, which would conflict
 // with the member's.
+//
+// A temporary node that does not run with the user and on the host of that member has other rights
+// than the author of the config. Its config is confined (known_keys.h), and it reads the TLS files of
+// its host only if the plan accepts that (I30). `found` receives the findings about both.
 namespace config {
 
 // Returns whether the temporary node can have the users of natsctl next to those of the members. It cannot
@@ -31,13 +36,17 @@ void admit_natsctl(ServerConfig& config, const std::string& password);
 
 // Returns the text of the config, with the users of natsctl if possible. Errors name the file that could not be read, or the member whose
 // users differ from those of `copy_from`.
-base::Result<std::string> write_temp_config(const plan::Plan& plan, const ServerConfigs& configs);
+base::Result<std::string> write_temp_config(const plan::Plan& plan,
+                                            const ServerConfigs& configs,
+                                            findings::Findings* found = nullptr);
 
 // Returns the config of a temporary node that takes no clients and gives natsctl access to every
 // account (cluster/temp_node_access.h): the same without the members' users, with users of natsctl
 // that have a new random password, and without a monitoring port.
 // An error in operator mode, where users are not in the config.
-base::Result<std::string> write_access_config(const plan::Plan& plan, const ServerConfigs& configs);
+base::Result<std::string> write_access_config(const plan::Plan& plan,
+                                              const ServerConfigs& configs,
+                                              findings::Findings* found = nullptr);
 
 // Returns the content of cluster::access_certificate_file(), to which that config refers.
 base::Result<std::string> issue_access_certificate(const plan::TempNode& temp);

@@ -18,6 +18,13 @@ const plan::Node* neighbor_of_temp_node(const plan::Plan& plan) {
   return neighbor;
 }
 
+// A temporary Pod is a copy of the member's Pod. A plain process takes the user of its neighbor.
+bool has_rights_of(const plan::Plan& plan, const plan::Node& member) {
+  const auto& executor = plan.temp_node->node.executor;
+  return executor.is_temporary_pod() || (executor.service.empty() && executor.start.empty() &&
+                                         neighbor_of_temp_node(plan) == &member);
+}
+
 base::Result<void> stage_binary_of_process(const plan::Node& node,
                                            const base::ProcessId& process,
                                            const std::string& version) {

@@ -15,6 +15,9 @@ namespace platform {
 // nullptr if there is none. Pure.
 const plan::Node* neighbor_of_temp_node(const plan::Plan& plan);
 
+// Returns whether the temporary node runs where that member does, and as its user. Pure.
+bool has_rights_of(const plan::Plan& plan, const plan::Node& member);
+
 // Stages the binary of a process on the node's host as a release of the node. It does not leave that
 // host. Idempotent.
 base::Result<void> stage_binary_of_process(const plan::Node& node,

@@ -254,7 +254,13 @@ Json to_json(const NodeSnapshot& node) {
 Result<NodeSnapshot> node_from_json(const Json& json) {
   NodeSnapshot node{.name = json["name"].text()};
   const auto text = base::join(json["config"].texts(), "\n");
-  node.config = config::ServerConfig(TRY(nats::parse_config(text, node.name + ".conf")));
+  // The config is that of another host, so it gets no variable and no file of this one (I30).
+  const auto no_variable = [](const std::string&) { return std::optional<std::string>(); };
+  const auto no_file = [](const std::filesystem::path& file) -> Result<std::string> {
+    return Error(ErrorCode::refused, file.string() + ": not in the snapshot");
+  };
+  node.config = config::ServerConfig(
+      TRY(nats::parse_config(text, node.name + ".conf", no_variable, no_file)));
   for (const auto& [file, pem] : json["certificates"].fields())
     node.certificates[file] = pem.text();
   for (const auto& [name, answer] : json["monitoring"].fields())

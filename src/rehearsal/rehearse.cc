@@ -41,10 +41,12 @@ const findings::Kind kPartNotRehearsed(
     {.id = "part-not-rehearsed",
      .severity = findings::Severity::note,
      .why = "The rehearsal says nothing about this part.",
-     .explanation = "Only natsctl's own clients use the sandbox, and they speak only the NATS "
-                    "protocol over TCP. The sandbox also leaves out what would reach beyond this "
-                    "host, such as hooks and leaf nodes that are not in the plan. `natsctl drill` "
-                    "tests whether your applications reconnect."});
+     .explanation =
+         "Only natsctl's own clients use the sandbox, and they speak only the NATS "
+         "protocol over TCP. The sandbox also leaves out what would reach beyond this "
+         "host, such as hooks, leaf nodes that are not in the plan, and config keys that "
+         "use other files or services or that natsctl does not know. `natsctl drill` "
+         "tests whether your applications reconnect."});
 
 const findings::Kind kConfigNotRehearsed(
     {.id = "config-not-rehearsed",

@@ -85,7 +85,7 @@ bool is_own_server(platform::Executor& executor, const plan::Node& node) {
 Result<fs::path> copy_binary(platform::Executor& executor,
                              const plan::Node& node,
                              const fs::path& directory) {
-  const auto file = directory / node.name / "nats-server";
+  const auto file = directory / ("node-" + base::url_encode(node.name)) / "nats-server";
   TRY(base::create_directory(file.parent_path()));
   TRY(platform::copy_server_binary(executor, node, file));
   return file;

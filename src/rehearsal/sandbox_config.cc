@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rehearsal/sandbox_config.h"
 
+#include "base/text.h"
 #include "config/config_editor.h"
 #include "nats/url.h"
 
@@ -16,6 +17,10 @@ using config::Listener;
 
 // The minimum duration that nats-server accepts. Servers with few clients need less.
 constexpr config::LameDuck kShortLameDuck{std::chrono::seconds(30), std::chrono::seconds(1)};
+
+std::filesystem::path sandbox_of(const plan::Node& node) {
+  return node.executor.dir.parent_path().parent_path();
+}
 
 // Returns whether another config means this server's leaf node port by the address.
 bool accepts_leaf_nodes_at(const SandboxServer& server, const nats::HostPort& address) {
@@ -46,11 +51,17 @@ class Relocation {
     if (move_listener(Listener::gateway, own_.gateway_port)) connect_gateways();
     if (config_.address(Listener::leafnodes).port != 0)
       move_listener(Listener::leafnodes, own_.leaf_port);
+    else
+      editor_.stop_listening(
+          Listener::leafnodes);  // the server may see a port where natsctl sees none
     editor_.redirect_leaf_remotes([this](const auto& hubs) { return find_hubs(hubs); });
     editor_.set_store(store_directory(own_.node).string(), own_.jetstream_limits);
     editor_.set_account_directory((own_.node.executor.dir / "accounts").string());
     editor_.remove_remote_resolver();  // a snapshot preloads its accounts
     editor_.set_lame_duck(kShortLameDuck);
+    const auto confined = editor_.confine(sandbox_of(own_.node), config::TlsFiles::remove);
+    for (const auto& key : confined.removed_keys)
+      left_out_.insert("the config key " + base::quoted(key));
     return config_;
   }
 
@@ -118,7 +129,7 @@ std::vector<config::ServerConfig> make_sandbox_configs(const std::vector<Sandbox
 }
 
 std::filesystem::path store_directory(const plan::Node& node) {
-  return node.executor.dir.parent_path().parent_path() / "jetstream" / node.name;
+  return sandbox_of(node) / "jetstream" / node.name;
 }
 
 }  // namespace rehearsal

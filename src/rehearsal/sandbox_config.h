@@ -16,8 +16,9 @@
 //
 // Removed: advertised addresses, log and PID files, syslog, and links to servers outside the plan.
 //
-// Everything else is kept, including unknown keys, so that the new release starts with what it will
-// find in production.
+// Of the rest, a server gets only the known keys that keep it inside the sandbox (I30, see
+// config/known_keys.h). These are all that a usual config has, so the new release starts with what
+// it will find in production.
 namespace rehearsal {
 
 inline constexpr const char* kSandboxHost = "127.0.0.1";
@@ -41,7 +42,7 @@ struct SandboxServer {
 };
 
 // Returns the config of each server, in the same order. `left_out` receives a sentence for each
-// link to a server outside the plan.
+// link to a server outside the plan, and for each key that is not copied.
 std::vector<config::ServerConfig> make_sandbox_configs(const std::vector<SandboxServer>& servers,
                                                        std::vector<std::string>& left_out);
 

@@ -117,7 +117,7 @@ Result<std::map<std::string, plan::Auth>> replace_operator(std::vector<SandboxSe
                                account,
                                servers.front().node.name));
     }
-    const auto file = directory / (account + ".creds");
+    const auto file = directory / (base::url_encode(account) + ".creds");
     const auto content = TRY(credentials(account, signing_key));
     TRY(base::write_file(file, content, base::FileMode::secret));
     logins[account] = {.creds = file};

@@ -3,6 +3,7 @@
 
 #include "base/files.h"
 #include "base/proc.h"
+#include "base/text.h"
 #include "base/wait.h"
 #include "rehearsal/sandbox_certificates.h"
 #include "rehearsal/sandbox_config.h"
@@ -23,6 +24,13 @@ namespace fs = std::filesystem;
 using base::Error;
 using base::ErrorCode;
 using base::Result;
+
+// A server has chosen its own name, which becomes that of files in the sandbox.
+Result<void> check_file_name(const std::string& name) {
+  if (name != "." && name != ".." && name.find('/') == std::string::npos) return {};
+  return Error(ErrorCode::invalid,
+               fmt::format("node {}: its name is no valid file name", base::quoted(name)));
+}
 
 // Gives a server its addresses and its directory.
 SandboxServer place(const plan::Node& original, const fs::path& directory, const PortBlock& ports) {
@@ -67,6 +75,7 @@ Result<std::vector<SandboxServer>> place_servers(const SandboxSource& source,
                                                  const fs::path& directory) {
   std::vector<SandboxServer> servers;
   for (const auto& node : source.plan.nodes) {
+    TRY(check_file_name(node.name));
     auto server = place(node, directory, ports[servers.size()]);
     server.node.config = directory / (node.name + ".conf");
     server.cluster = source.plan.cluster_of(node.name);
@@ -158,6 +167,7 @@ Result<Sandbox> make_sandbox(const SandboxSource& source, const fs::path& direct
   for (std::size_t i = 0; i < servers.size(); ++i)
     plan.nodes[i] = servers[i].node;
   if (plan.temp_node) {
+    TRY(check_file_name(plan.temp_node->node.name));
     plan.temp_node->node = place(source.plan.temp_node->node, directory, sandbox.ports.back()).node;
   }
   TRY(log_in(source, servers, sandbox, directory));

@@ -195,6 +195,35 @@ TEST_SUITE("checks: hosts") {
     CHECK(support::finds(before.findings(checks::check_temp_node), "temp-node-refused", "C"));
   }
 
+  TEST_CASE("a temporary node reads the TLS files of another host only if that is accepted") {
+    CheckFixture before;
+    auto& temp = *before.plan.temp_node;
+    const auto ids = [&] {
+      return support::problem_ids(
+          findings::blocking(before.findings(checks::check_temp_node), before.plan.policy.accept));
+    };
+    temp.node.executor.type = "ssh";
+    temp.node.executor.dir = "/state/C";
+    temp.node.executor.host = "h9";
+    CHECK(before.findings(checks::check_temp_node).empty());
+    for (const auto& node : before.plan.nodes) {
+      before.dir.file(
+          node.name + ".conf",
+          CheckFixture::config_of(node) + "tls { cert_file: /a.pem, key_file: /a.key }");
+    }
+    temp.use = plan::TempNode::Use::automatic;
+    CHECK(ids() == Ids{"temp-node-refused"});  // the run goes on without it
+    temp.use = plan::TempNode::Use::always;
+    CHECK(ids() == Ids{"temp-node-files"});
+    SUBCASE("it is accepted") {
+      before.plan.policy.accept.add("temp-node-files");
+    }
+    SUBCASE("the node runs next to the member") {
+      temp.node.executor = {};
+    }
+    CHECK(ids().empty());
+  }
+
   TEST_CASE("a busy port of the temporary node is reported only if the node is used") {
     CheckFixture before;
     CHECK(before.findings(checks::check_temp_node).empty());

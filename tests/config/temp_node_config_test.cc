@@ -131,6 +131,38 @@ TEST_SUITE("config: temporary node config") {
     CHECK(config.find("cluster")->find("advertise")->as_text() == "natsctl-c.shop:6444");
   }
 
+  TEST_CASE("a temporary node with other rights than the member gets only harmless keys") {
+    Derivation derive;
+    const config::ServerConfig member(*nats::parse_config(
+        kUsers + "max_payload: 2MB, ocsp_cache { local_store: /evil }, tomorrow: /evil", "a.conf"));
+    bool is_foreign = true;
+    SUBCASE("next to a container") {
+      derive.plan.nodes[0].executor.type = "docker";
+    }
+    SUBCASE("on another host") {
+      derive.plan.temp_node->node.executor = {.type = "ssh", .dir = "/state/C", .host = "h9"};
+    }
+    SUBCASE("next to the member's process") {
+      is_foreign = false;
+    }
+    for (const auto write : {config::write_temp_config, config::write_access_config}) {
+      findings::Findings found;
+      const auto text = write(derive.plan, {{"A", member}, {"B", member}}, &found);
+      REQUIRE(text);
+      CHECK(text->find("max_payload") != std::string::npos);
+      CHECK((text->find("/evil") == std::string::npos) == is_foreign);
+      REQUIRE(found.size() == (is_foreign ? 1 : 0));
+      if (is_foreign) CHECK(found[0].what.ends_with(R"("ocsp_cache", "tomorrow".)"));
+    }
+  }
+
+  TEST_CASE("the name of the cluster adds no key to the config of the temporary node") {
+    Derivation derive;
+    derive.configs(kUsers, kUsers);
+    derive.plan.cluster = "demo\nlog_file: /evil\n#";
+    CHECK(derive.made().find("log_file") == nullptr);
+  }
+
   TEST_CASE("an access-only node has only natsctl's users") {
     Derivation derive;
     const std::string member =

@@ -86,6 +86,19 @@ TEST_CASE("a snapshot file contains no secrets and no clients, and reads back as
   CHECK(now.find("A")->varz->version == "2.10.27");
 }
 
+TEST_CASE("a config in a snapshot file gets no variable and no file of this host") {
+  const support::TempDir dir;
+  dir.file("private.conf", "server_name: private\n");
+  const auto read_with = [&](const std::string& line) {
+    auto text = rehearsal::to_text(snapshot());
+    text.insert(text.find("\"server_name: "), Json(line).dump() + ",");
+    return rehearsal::read_snapshot(dir.file("cluster.json", text));
+  };
+  CHECK(read_with("server_tags: plain"));
+  CHECK_FALSE(read_with("server_tags: $PATH"));
+  CHECK_FALSE(read_with("include " + std::filesystem::relative(dir / "private.conf").string()));
+}
+
 TEST_CASE("other files and snapshots of a newer natsctl are rejected with a remedy") {
   const support::TempDir dir;
   const auto newer = rehearsal::read_snapshot(dir.file(

@@ -37,14 +37,14 @@ std::vector<std::string> texts(const ConfigValue& list) {
 
 TEST_SUITE_BEGIN("rehearsal: configs of the sandbox");
 
-TEST_CASE("only addresses and paths are replaced, and unknown keys are kept") {
+TEST_CASE("only addresses and paths of a usual config are replaced") {
   std::vector<std::string> left_out;
   const auto configs = rehearsal::make_sandbox_configs(
       {server("a",
               1000,
               "listen: 0.0.0.0:4222, client_advertise: a.example.net, http: 8222\n"
               "log_file: /var/log/nats.log, pid_file: /run/nats.pid, syslog: true\n"
-              "max_payload: 2MB, feature_of_tomorrow: { depth: 3 }\n"
+              "max_payload: 2MB\n"
               "cluster { name: shop, port: 6222, routes: [\"nats://u:p@b.example.net:6222\"] }\n"
               "jetstream { store_dir: /data, domain: hub, limits { max_ack_pending: 5 } }\n"
               "websocket { port: 443, no_tls: true }\n"),
@@ -57,7 +57,6 @@ TEST_CASE("only addresses and paths are replaced, and unknown keys are kept") {
   for (const auto* key : {"client_advertise", "log_file", "pid_file", "syslog"})
     CHECK_FALSE(config.find(key));
   CHECK(config.find("max_payload")->as_integer() == 2 * 1024 * 1024);
-  CHECK(config.find("feature_of_tomorrow")->find("depth")->as_integer() == 3);
   CHECK(texts(*config.find("cluster")->find("routes")) ==
         std::vector<std::string>{"nats-route://u:p@127.0.0.1:2001"});
   CHECK(config.find("cluster")->find("listen")->as_text() == "127.0.0.1:1001");
@@ -67,6 +66,25 @@ TEST_CASE("only addresses and paths are replaced, and unknown keys are kept") {
   CHECK(jetstream->find("limits")->find("max_ack_pending")->as_integer() == 5);
   CHECK(config.find("websocket")->find("listen")->as_text() == "127.0.0.1:1005");
   CHECK(left_out.empty());
+}
+
+TEST_CASE("a hostile config reaches nothing outside the sandbox, and its keys are named") {
+  std::vector<std::string> left_out;
+  const auto configs = rehearsal::make_sandbox_configs(
+      {server(
+           "a",
+           1000,
+           "\"log_f\u0130le\": /evil, key_of_tomorrow: /evil, ocsp_cache { local_store: /evil }\n"
+           "jetstream: enabled, JetStream { store_dir: /evil }\n"
+           "cluster { port: 6222 }, CLUSTER { routes: [ 'nats://evil:1' ] }\n"
+           "leafnodes { listen: 'evil:7422', port: 0\n"
+           "            remotes: [ { url: '//evil/://b.example.net:7422' } ] }\n"),
+       server("b", 2000, "leafnodes { port: 7422 }\n")},
+      left_out);
+  const auto text = configs.front().text();
+  CHECK_MESSAGE(text.find("evil") == std::string::npos, text);
+  CHECK(left_out == std::vector<std::string>{"the config key \"key_of_tomorrow\"",
+                                             "the config key \"ocsp_cache\""});
 }
 
 TEST_CASE("JetStream has the limits of the running server where the config has none") {
@@ -94,16 +112,16 @@ TEST_CASE("gateways and leaf nodes lead to servers of the sandbox, others are na
       {server("a",
               1000,
               "gateway { name: shop, port: 7222, gateways: [\n"
-              "  { name: west, url: \"nats://g:s@w.example.net:7222\", tls_timeout: 3 }\n"
+              "  { name: west, url: \"nats://g:s@w.example.net:7222\", tls { timeout: 3 } }\n"
               "  { name: east, url: \"nats://e.example.net:7222\" } ] }\n"
               "leafnodes { remotes: [ { url: \"nats-leaf://l:p@w.example.net\", account: APP }\n"
-              "                       { url: \"nats-leaf://hub.example.net:7000\" } ] }\n"),
+              "  { url: \"nats-leaf://hub.example.net:7000\", credentials: /hub.creds } ] }\n"),
        west},
       left_out);
   const auto& gateways = configs[0].tree().find("gateway")->find("gateways")->items();
   REQUIRE(gateways.size() == 2);
   CHECK(gateways[1].find("name")->as_text() == "west");
-  CHECK(gateways[1].find("tls_timeout")->as_integer() == 3);
+  CHECK(gateways[1].find("tls")->find("timeout")->as_integer() == 3);
   CHECK(texts(*gateways[1].find("urls")) == std::vector<std::string>{"nats://g:s@127.0.0.1:2003"});
   const auto& remotes = configs[0].tree().find("leafnodes")->find("remotes")->items();
   REQUIRE(remotes.size() == 1);

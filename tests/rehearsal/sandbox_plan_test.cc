@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rehearsal/sandbox_plan.h"
+
+#include "base/base64.h"
+#include "base/files.h"
+#include "tests/support/server_config.h"
+#include "tests/support/temp_dir.h"
+
+#include <doctest/doctest.h>
+
+TEST_CASE("the names of nodes and accounts lead to no file outside the sandbox") {
+  const support::TempDir dir;
+  REQUIRE(base::create_directory(dir / "sandbox"));
+  const auto make = [&](const std::string& node, const std::string& account) {
+    plan::Plan plan;
+    plan.nodes.emplace_back().name = node;
+    const auto jwt = "eyJ." + base::to_base64url(R"({"nats":{}})") + ".s";
+    rehearsal::ClusterSnapshot cluster;
+    cluster.nodes.push_back(
+        {.name = node,
+         .config = support::server_config("operator: " + jwt + "\nresolver_preload { '" + account +
+                                          "': " + jwt + " }")});
+    const rehearsal::Releases releases{.before = {}, .path = {plan.release}};
+    return rehearsal::make_sandbox({plan, cluster, releases}, dir / "sandbox");
+  };
+  const auto usual = make("A", "APP");
+  REQUIRE(usual);
+  CHECK(usual->left_out.empty());
+  CHECK_FALSE(make("../A", "APP"));
+  CHECK(make("A", "../APP"));
+  CHECK(std::distance(std::filesystem::directory_iterator(dir.path()), {}) == 1);
+}
